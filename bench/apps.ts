@@ -18,7 +18,8 @@ import { enterOwnNetwork } from '../test/support/host-network.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { quantilesOf } from './measure/quantiles.ts'
 
-const [UPDATE_MS_MAX, PLAN_MS_MAX] = [15_000, 2_000]
+const UPDATE_MS_MAX = 15_000
+const PLAN_MS_MAX = 2_000
 const LOOK_MS = 100
 const SERVE = 'trap "exit 0" TERM; mkdir -p /srv; echo -n $$VERSION > /srv/index.html; httpd -f -p 80 -h /srv & wait'
 
@@ -62,7 +63,8 @@ interface Update {
 /** The requests that look for the new version are also those by which the cluster judges it. */
 async function update(version: number): Promise<Update> {
   const startedMs = performance.now()
-  let [servedMs, endedMs] = [Infinity, Infinity]
+  let servedMs = Infinity
+  let endedMs = Infinity
   const look = async (): Promise<void> => {
     while (endedMs === Infinity) {
       const answers = await Promise.all(cluster.addresses.map(async address => await get(address, 'web.test')))
@@ -96,7 +98,8 @@ try {
   expectOk(await cluster.apply(project('web', 1, 3, 0), ['--yes']))
   const updates: Update[] = []
   while (updates.length < Number(values.runs)) updates.push(await update(updates.length + 1))
-  const [served, ended] = [updates.map(({ servedMs }) => servedMs), updates.map(({ endedMs }) => endedMs)]
+  const served = updates.map(({ servedMs }) => servedMs)
+  const ended = updates.map(({ endedMs }) => endedMs)
   const row = {
     servedP50Ms: quantilesOf(served).p50Ms,
     endedP50Ms: quantilesOf(ended).p50Ms,

@@ -26,7 +26,8 @@ const { values } = parseArgs({
     growth: { type: 'boolean' }
   }
 })
-const [count, scale] = [Number(values.backups), Number(values.scale)]
+const count = Number(values.backups)
+const scale = Number(values.scale)
 if (![count, scale].every(one => Number.isInteger(one) && one >= 1)) throw new Error('expected whole numbers from 1')
 
 function report(summary: string, errors: readonly string[]): void {
@@ -83,7 +84,8 @@ async function lastBackup(bank: Bank, backups: Backups): Promise<number> {
 
 async function loseNode(bank: Bank, backups: Backups): Promise<void> {
   const { cluster } = bank
-  const [node, atMs] = [await bank.avoidDatabaseNode(), await lastBackup(bank, backups)]
+  const node = await bank.avoidDatabaseNode()
+  const atMs = await lastBackup(bank, backups)
   await cluster.lose(node)
   await until('the report of the loss', async () => /unreachable/.test(await cluster.hivemind('member', 'list')))
   const startMs = performance.now()
@@ -157,7 +159,8 @@ async function withFiles(bank: Bank, backups: Backups, files: number) {
   await backups.take()
   const backupMs = performance.now() - startMs
   await bank.cluster.hivemind('app', 'restore', 'bank', '--yes')
-  const [restoreMs, bytes] = [performance.now() - startMs - backupMs, await peakMemory(bank)]
+  const restoreMs = performance.now() - startMs - backupMs
+  const bytes = await peakMemory(bank)
   const found = await until('the files', async () => await bank.query("SELECT count(*) FROM pg_ls_dir('files')"))
   const times = [backupMs, restoreMs].map(ms => `${(ms / 1_000).toFixed(1)} s`)
   report(
@@ -169,7 +172,8 @@ async function withFiles(bank: Bank, backups: Backups, files: number) {
 
 async function grow(bank: Bank, backups: Backups): Promise<void> {
   await backups.take()
-  const [small, large] = [await withFiles(bank, backups, 2_000), await withFiles(bank, backups, 20_000)]
+  const small = await withFiles(bank, backups, 2_000)
+  const large = await withFiles(bank, backups, 20_000)
   report(loadAverageText(), [
     ...(large.backupMs > 10 * small.backupMs ? ['the time of a backup has grown faster'] : []),
     ...(large.restoreMs > 10 * small.restoreMs ? ['the time of a restore has grown faster'] : []),

@@ -24,7 +24,9 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [members, runs, pauseMs] = [Number(values.members), Number(values.runs), Number(values.pause)]
+const members = Number(values.members)
+const runs = Number(values.runs)
+const pauseMs = Number(values.pause)
 
 const memoryMb = (group: HivemindAgents): number =>
   group.running().reduce((sum, name) => sum + residentBytes(group.pid(name)), 0) / group.running().length / 1e6

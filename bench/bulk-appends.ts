@@ -58,7 +58,8 @@ export const role = defineRole({
 
 /** @returns a function that counts how often the role has had to begin again */
 async function enableRole(node: string): Promise<() => number> {
-  const [source, file] = [join(fleet.directory, `code-${node}`), join(fleet.directory, `starts-${node}`)]
+  const source = join(fleet.directory, `code-${node}`)
+  const file = join(fleet.directory, `starts-${node}`)
   mkdirSync(source)
   writeFileSync(file, '')
   writeFileSync(join(source, 'index.ts'), roleText(`billing-${node}`, file))

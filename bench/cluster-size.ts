@@ -29,7 +29,8 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [members, voters] = [Number(values.members), Number(values.voters)]
+const members = Number(values.members)
+const voters = Number(values.voters)
 const light = members - voters
 const fleet = new Fleet()
 process.on('exit', () => fleet.killAll())
@@ -42,7 +43,9 @@ const rows: Array<{ phase: string; seconds: number; cpuPercent: number; mb: numb
 
 async function measure<Result>(phase: string, work: () => Promise<Result>): Promise<Result> {
   if (a === undefined) throw new Error('there is no voter')
-  const [startedAt, pid, cpu] = [Date.now(), a.pid, a.pid === 0 ? 0 : cpuMs(a.pid)]
+  const startedAt = Date.now()
+  const pid = a.pid
+  const cpu = a.pid === 0 ? 0 : cpuMs(a.pid)
   const result = await work()
   const ms = Date.now() - startedAt
   const row = {

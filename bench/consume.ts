@@ -46,7 +46,9 @@ const { values } = parseArgs({
   }
 })
 const withNats = hasPeer(values.peer, 'nats')
-const [backlog, runs, parts] = [Number(values.events), Number(values.runs), values.only.split(',')]
+const backlog = Number(values.events)
+const runs = Number(values.runs)
+const parts = values.only.split(',')
 if (!(backlog > BATCH_EVENTS && backlog % BATCH_EVENTS === 0)) throw new Error('--events needs thousands, from 2000')
 if (!(runs >= 1)) throw new Error('--runs needs a number from 1')
 if (parts.some(part => !PARTS.includes(part))) throw new Error(`--only needs some of ${PARTS.join()}`)

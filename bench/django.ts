@@ -30,7 +30,8 @@ const cleanup = new Cleanup()
 // The CA and the registry listen on the loopback of a.
 const cluster = new AppHosts(cleanup, 'a')
 const { directory } = cluster.fleet
-const [project, pebble] = [join(directory, 'shop'), new Pebble(directory)]
+const project = join(directory, 'shop')
+const pebble = new Pebble(directory)
 const file = join(project, 'compose.yaml')
 
 function writeProject(): void {
@@ -75,7 +76,8 @@ async function visit(address: string): Promise<unknown> {
 
 /** @returns the reference of Redis in a registry whose password the cluster has */
 async function publishRedis(): Promise<string> {
-  const [htpasswd, archive] = [join(directory, 'htpasswd'), join(directory, 'redis.tar')]
+  const htpasswd = join(directory, 'htpasswd')
+  const archive = join(directory, 'redis.tar')
   writeFileSync(htpasswd, HTPASSWD)
   const registry = await startRegistry(directory, { auth: { htpasswd: { realm: 'trial', path: htpasswd } } })
   const words = ['build', '--target=cache', `--tag=docker-archive:${archive}`, project]

@@ -20,7 +20,9 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [records, nodes, changes] = [Number(values.records), Number(values.nodes), Number(values.changes)]
+const records = Number(values.records)
+const nodes = Number(values.nodes)
+const changes = Number(values.changes)
 
 const isMet = (small: DnsScale, large: DnsScale): boolean =>
   large.mb <= LIMITS.mb &&

@@ -89,7 +89,8 @@ try {
   await fleet.stop()
 }
 
-const [without, withRole] = [medianOf(found.without), medianOf(found.withRole)]
+const without = medianOf(found.without)
+const withRole = medianOf(found.withRole)
 const total = withRole.agentMs + withRole.roleMs
 const isMet = total <= Math.max(LIMITS.ratio * without.agentMs, without.agentMs + LIMITS.moreMs)
 const row = (what: string, { agentMs, roleMs, timeMs }: Cost): string =>

@@ -41,7 +41,8 @@ interface Measured<Result> {
 
 /** @returns the result, how long it took, and the longest time in which no timer fired */
 async function measured<Result>(work: () => Promise<Result>): Promise<Measured<Result>> {
-  let [last, blockedMs] = [performance.now(), 0]
+  let last = performance.now()
+  let blockedMs = 0
   const check = (): void => {
     const now = performance.now()
     blockedMs = Math.max(blockedMs, now - last)

@@ -27,7 +27,8 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [events, runs] = [Number(values.events), Number(values.runs)]
+const events = Number(values.events)
+const runs = Number(values.runs)
 const cleanup = new Cleanup()
 const fleet = new Fleet()
 cleanup.add(() => fleet.killAll())

@@ -26,7 +26,9 @@ import { enterOwnNetwork } from '../test/support/host-network.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { requireProgram, residentBytes } from './measure/processes.ts'
 
-const [ROUND_TRIP_MS, RATIO_MAX, MB] = [100, 1.5, 1_000_000]
+const ROUND_TRIP_MS = 100
+const RATIO_MAX = 1.5
+const MB = 1_000_000
 const DIRECTIONS = ['in', 'out'] as const
 type Start = (script: string) => ChildProcessWithoutNullStreams
 
@@ -35,7 +37,9 @@ enterOwnNetwork()
 const cleanup = new Cleanup()
 const cluster = new AppHosts(cleanup)
 const { network, fleet } = cluster
-const [laptop, onLaptop, relayHost] = [new Laptop(cluster), network.prefix('c'), network.ip('client')]
+const laptop = new Laptop(cluster)
+const onLaptop = network.prefix('c')
+const relayHost = network.ip('client')
 
 /** @returns the port of a relay that leads to a port of node a */
 async function openLink(port: number): Promise<number> {
@@ -61,7 +65,8 @@ async function openLink(port: number): Promise<number> {
 }
 
 async function prepareSsh(): Promise<Start> {
-  const [key, known] = [join(fleet.directory, 'key'), join(fleet.directory, 'known_hosts')]
+  const key = join(fleet.directory, 'key')
+  const known = join(fleet.directory, 'known_hosts')
   runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', key)
   writeFileSync(known, `* ${readFileSync(`${key}.pub`, 'utf8')}`)
   mkdirSync('/run/sshd', { recursive: true })
@@ -132,9 +137,11 @@ async function peakMemory(start: Start, megabytes: number): Promise<Record<strin
 }
 
 try {
-  const [ssh, hivemind] = [await prepareSsh(), await prepareCluster()]
+  const ssh = await prepareSsh()
+  const hivemind = await prepareCluster()
   for (const direction of DIRECTIONS) {
-    const [theirs, ours] = [await copy(ssh, direction, 100), await copy(hivemind, direction, 100)]
+    const theirs = await copy(ssh, direction, 100)
+    const ours = await copy(hivemind, direction, 100)
     console.log(
       `100 MB ${direction}: ${ours.toFixed(1)} s, ssh ${theirs.toFixed(1)} s, ` +
         `ratio ${(ours / theirs).toFixed(2)} (limit ${RATIO_MAX})`

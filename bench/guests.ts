@@ -25,7 +25,8 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [guests, runs] = [Number(values.guests), Number(values.runs)]
+const guests = Number(values.guests)
+const runs = Number(values.runs)
 const nameOf = (at: number): string => `guest-${String(at).padStart(5, '0')}`
 
 interface Shown {

@@ -153,7 +153,8 @@ const earlier = values.before === undefined ? [] : runRelease(values.before)
 const rows: readonly Row[] = await Promise.all(
   CASES.map(async one => {
     const { leastWait, leastConn } = await run(one)
-    const [p50Ratio, p99Ratio] = [leastWait.p50Ms / leastConn.p50Ms, leastWait.p99Ms / leastConn.p99Ms]
+    const p50Ratio = leastWait.p50Ms / leastConn.p50Ms
+    const p99Ratio = leastWait.p99Ms / leastConn.p99Ms
     const isMet = p50Ratio <= MEDIAN_RATIO_MAX && p99Ratio <= one.p99RatioMax
     return { slots: one.slots, requests: leastWait.count, leastWait, leastConn, p50Ratio, p99Ratio, isMet }
   })

@@ -51,7 +51,8 @@ const talker = (bursts: number) =>
 async function deploy(): Promise<void> {
   await cluster.fleet.voters(HOSTS.length)
   await cluster.hivemind('role', 'enable', 'hypervisor')
-  const [image, file] = [join(cluster.fleet.directory, 'box.tar'), join(cluster.fleet.directory, 'compose.yaml')]
+  const image = join(cluster.fleet.directory, 'box.tar')
+  const file = join(cluster.fleet.directory, 'compose.yaml')
   writeFileSync(image, dockerArchive({}, [[{ type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }]]))
   await cluster.hivemind('image', 'import', 'box', image)
   const web = { ...service('echo up > /index.html; httpd -f -v'), 'x-hivemind': { route: 'web.test', port: 80 } }

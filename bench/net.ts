@@ -124,11 +124,13 @@ async function measure(encryption: Encryption): Promise<void> {
     return { megabytes: view.getFloat64(0, true) / 1e6, cpu: view.getFloat64(8, true) + cpuMs() }
   }
   for (const bytes of [256, 4_096, 262_144]) {
-    const [before, startedAt] = [await totals(), performance.now()]
+    const before = await totals()
+    const startedAt = performance.now()
     const blockedMs = await sendContinuously(net, server, bytes)
     const after = await totals()
     const megabytes = after.megabytes - before.megabytes
-    const [rate, cost] = [(megabytes * 1_000) / (performance.now() - startedAt), (after.cpu - before.cpu) / megabytes]
+    const rate = (megabytes * 1_000) / (performance.now() - startedAt)
+    const cost = (after.cpu - before.cpu) / megabytes
     const blocked = `event loop blocked for up to ${blockedMs.toFixed(0)} ms`
     console.log(`  ${bytes} B one way: ${cost.toFixed(1)} ms CPU per MB, ${rate.toFixed(0)} MB/s, ${blocked}`)
   }

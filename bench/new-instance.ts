@@ -34,7 +34,8 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [routes, runs] = [Number(values.routes), Number(values.runs)]
+const routes = Number(values.routes)
+const runs = Number(values.runs)
 
 const fleet = new Fleet()
 const server = createServer((_, answer) => answer.end('here'))

@@ -154,7 +154,8 @@ async function idle(cluster: PoolCluster): Promise<void> {
     await leaveAll(cluster, clients)
     for (const socket of sockets) socket.destroy()
   }
-  const [{ arrived, refused }, { length }] = [clients.figures, await cluster.machines()]
+  const { arrived, refused } = clients.figures
+  const { length } = await cluster.machines()
   report(
     refused === 0 && length === 1,
     `one host opens 1,000 idle connections ${2 * rounds} times: ` +

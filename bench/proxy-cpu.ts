@@ -69,7 +69,9 @@ async function startPlain(directory: string, workers: string, http: string, port
 
 async function startProxies(): Promise<readonly [ours: Proxy, plain: Proxy]> {
   const first = await freePort(5)
-  const [port, plainPort, instances] = [first, first + 1, [first + 2, first + 3, first + 4]]
+  const port = first
+  const plainPort = first + 1
+  const instances = [first + 2, first + 3, first + 4]
   const nginx = new Nginx({ listen: [`127.0.0.1:${port}`] })
   stops.push(async () => await nginx.stop())
   await nginx.start([route(HOST, '/', 'service:bench')])
@@ -137,7 +139,8 @@ try {
     for (let round = 0; round <= Number(values.rounds); round++)
       pairs.push([await measure(ours, headers), await measure(plain, headers)])
     pairs.shift() // Lua is compiled in the first round.
-    const [oursUs, plainUs] = [median(pairs.map(([one]) => one)), median(pairs.map(([, other]) => other))]
+    const oursUs = median(pairs.map(([one]) => one))
+    const plainUs = median(pairs.map(([, other]) => other))
     rows.push({ headers: name, oursUs, plainUs, ratio: median(pairs.map(([one, other]) => one / other)) })
   }
 } finally {

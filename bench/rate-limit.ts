@@ -25,7 +25,8 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [rate, seconds] = [Number(values.rate), Number(values.seconds)]
+const rate = Number(values.rate)
+const seconds = Number(values.seconds)
 
 interface Row {
   readonly clients: string

@@ -24,7 +24,8 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [members, cores] = [Number(values.members), Number(values.cores)]
+const members = Number(values.members)
+const cores = Number(values.cores)
 const fleet = new Fleet()
 process.on('exit', () => fleet.killAll())
 const prefix = limitCpu(cores)

@@ -30,8 +30,10 @@ const { values } = parseArgs({
     settle: { type: 'string', default: '30' }
   }
 })
-const [refreshes, restores] = [Number(values.refreshes), Number(values.restores)]
-const [seconds, settle] = [Number(values.seconds), Number(values.settle)]
+const refreshes = Number(values.refreshes)
+const restores = Number(values.restores)
+const seconds = Number(values.seconds)
+const settle = Number(values.settle)
 if (![refreshes - 1, restores, seconds, settle].every(one => Number.isInteger(one) && one >= 1))
   throw new Error('expected whole numbers from 1, and at least two refreshes')
 

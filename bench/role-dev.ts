@@ -53,8 +53,10 @@ interface Round {
 }
 
 async function measure(runs: number): Promise<readonly Round[]> {
-  const [desk, fleet] = [new Desk(), new Fleet()]
-  const [started, reloaded] = [join(desk.home, 'started'), join(desk.home, 'reloaded')]
+  const desk = new Desk()
+  const fleet = new Fleet()
+  const started = join(desk.home, 'started')
+  const reloaded = join(desk.home, 'reloaded')
   try {
     for (const directory of ['ordinary', 'developed']) desk.save(`${directory}/index.ts`, code(0))
     const { client } = await fleet.init()
@@ -91,7 +93,9 @@ function spreadOf(name: keyof Round): { readonly minMs: number; readonly medianM
   return { minMs: sorted[0] ?? 0, medianMs: sorted[sorted.length >> 1] ?? 0, maxMs: sorted.at(-1) ?? 0 }
 }
 
-const [start, restart, reload] = [spreadOf('startMs'), spreadOf('restartMs'), spreadOf('reloadMs')]
+const start = spreadOf('startMs')
+const restart = spreadOf('restartMs')
+const reload = spreadOf('reloadMs')
 const ratio = reload.medianMs / start.medianMs
 process.exitCode = ratio <= RATIO_MAX ? 0 : 1
 if (values.json) {

@@ -24,7 +24,8 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [count, runs] = [Number(values.resources), Number(values.runs)]
+const count = Number(values.resources)
+const runs = Number(values.runs)
 
 async function createResources(client: Client): Promise<void> {
   for (let from = 0; from < count; from += BATCH) {

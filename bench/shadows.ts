@@ -26,8 +26,10 @@ import { RELEASES, type Release, shop } from './measure/traffic/shadow-releases.
 
 const CHANGE_PERCENT_MAX = 10
 /** Requests between two looks at the report, and after which a release without a verdict counts as wrong. */
-const [BATCH, REQUESTS_MAX] = [250, 12_000]
-const [CLIENTS, ITEMS] = [5, 5_000]
+const BATCH = 250
+const REQUESTS_MAX = 12_000
+const CLIENTS = 5
+const ITEMS = 5_000
 
 const { values } = parseArgs({
   options: {
@@ -61,7 +63,8 @@ async function judge({ name, isPlanted, both, candidate }: Release, shadowed: Ro
   await rig.shadow(shadowed, [await rig.nginx.serve('new', shop([both, candidate]))], { perSecond: 1_000 })
   let report = rig.report(shadowed)
   for (let sent = 0; report.verdict === 'too little traffic' && sent < REQUESTS_MAX; sent += BATCH) {
-    const [before, endMs] = [report.compared, performance.now() + 1_000]
+    const before = report.compared
+    const endMs = performance.now() + 1_000
     await sendBatch(shadowed.host)
     report = await rig.until(
       shadowed,
@@ -123,7 +126,8 @@ async function measureApplications(): Promise<readonly Judged[]> {
 }
 
 async function measureSynthetic(): Promise<object> {
-  const [timed, cases] = [routeOf('timed'), RELEASES.map((release, at) => [release, routeOf(`release-${at}`)] as const)]
+  const timed = routeOf('timed')
+  const cases = RELEASES.map((release, at) => [release, routeOf(`release-${at}`)] as const)
   await rig.start([timed, ...cases.map(([, shadowed]) => shadowed)])
   const verdicts = []
   for (const [release, shadowed] of cases) verdicts.push(await judge(release, shadowed))

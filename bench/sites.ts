@@ -34,7 +34,9 @@ import { comparisonTable, missesLimit, processTable, type Row, SIDES, type Side 
 const STARTS = { swarm: startSwarmServer, hivemind: startHivemindServer }
 /** The limits for an idle node hold from this number of applications on. */
 const FULL_COUNT = 40
-const [MEMORY_RATIO_MAX, CPU_RATIO_MAX, GROWTH_MAX] = [1, 3, 1.2]
+const MEMORY_RATIO_MAX = 1
+const CPU_RATIO_MAX = 3
+const GROWTH_MAX = 1.2
 const PARALLEL_DEPLOYMENTS = 9
 
 const { values } = parseArgs({
@@ -50,7 +52,8 @@ const { values } = parseArgs({
 })
 const sides = SIDES.filter(side => side === (values.only ?? side))
 const [few = 0, many = 0] = /^(\d+),(\d+)$/.exec(values.counts)?.slice(1).map(Number) ?? []
-const [settleSeconds, seconds] = [Number(values.settle), Number(values.seconds)]
+const settleSeconds = Number(values.settle)
+const seconds = Number(values.seconds)
 if (sides.length === 0) throw new Error('--only: expected hivemind or swarm')
 if (!(few > 0 && many > few)) throw new Error('--counts: expected two rising numbers of applications, such as 4,40')
 if (!(settleSeconds >= 0 && seconds > 0)) throw new Error('--settle and --seconds: expected numbers of seconds')
@@ -89,7 +92,8 @@ async function deployAll(server: Server, sites: readonly Site[]): Promise<void> 
 }
 
 async function measureIdle(servers: readonly Server[], count: number, directory: string): Promise<void> {
-  const [idle, isFull] = [`idle with ${count}`, count >= FULL_COUNT]
+  const idle = `idle with ${count}`
+  const isFull = count >= FULL_COUNT
   await delay(settleSeconds * 1_000)
   const measured = await Promise.all(
     servers.map(async server => ({ server, footprints: await measureFootprints(seconds, server.namespace) }))

@@ -19,7 +19,9 @@ import { agent, measure, paced } from './measure/traffic/web-load.ts'
 
 const RATIO_MAX = 0.5
 const INSTANCES = 4
-const [FAST_MS, SLOW_MS, SLOW_ONE_IN] = [10, 600, 200]
+const FAST_MS = 10
+const SLOW_MS = 600
+const SLOW_ONE_IN = 200
 /** Until the balancers know the slow path. */
 const WARM_SECONDS = 30
 const SETTINGS = ['apart', 'off'] as const
@@ -86,7 +88,8 @@ try {
 const all = await Promise.all(measured)
 const rows = [false, true].map(isSlow => {
   const of = (at: number) => quantilesOf(all.filter(one => one.isSlow === isSlow).map(({ times }) => times[at] ?? 0))
-  const [apart, off] = [of(0), of(1)]
+  const apart = of(0)
+  const off = of(1)
   return { requests: isSlow ? 'slow' : 'others', apart, off, p99Ratio: apart.p99Ms / off.p99Ms }
 })
 const isMet = (rows[0]?.p99Ratio ?? 1) <= RATIO_MAX

@@ -37,12 +37,10 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [members, users, changes, runs] = [
-  Number(values.members),
-  Number(values.users),
-  Number(values.changes),
-  Number(values.runs)
-]
+const members = Number(values.members)
+const users = Number(values.users)
+const changes = Number(values.changes)
+const runs = Number(values.runs)
 const login = userInfo().uid === 0 ? 'nobody' : userInfo().username
 const group = await startHivemindGroup()
 
@@ -153,7 +151,8 @@ try {
     await measureChange(names, async () => await ask('user-enable', { name: 'ada' }))
   }
   group.check()
-  const [change, disable] = [quantilesOf(changeMs), quantilesOf(disableMs)]
+  const change = quantilesOf(changeMs)
+  const disable = quantilesOf(disableMs)
   const isMet = change.p99Ms <= CHANGE_P99_MS_MAX && disable.maxMs <= DISABLE_MS_MAX
   if (!isMet) process.exitCode = 1
   const row = (what: string, { count, p50Ms, p99Ms, maxMs }: typeof change): string =>

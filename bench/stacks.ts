@@ -26,14 +26,16 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '20' }
   }
 })
-const [names, rounds] = [values.stacks.split(','), Number(values.rounds)]
+const names = values.stacks.split(',')
+const rounds = Number(values.rounds)
 const stacks = STACKS.filter(({ name }) => names.includes(name))
 if (stacks.length !== names.length) throw new Error(`--stacks: expected some of ${ALL}`)
 if (!['hivemind', 'docker'].includes(values.engine)) throw new Error('--engine: expected hivemind or docker')
 if (!Number.isInteger(rounds) || rounds < 1) throw new Error('--rounds: expected a whole number from 1')
 
 async function works(engine: Engine, stack: Stack, round: number): Promise<boolean> {
-  const [project, startMs] = [projectOf(stack, round), performance.now()]
+  const project = projectOf(stack, round)
+  const startMs = performance.now()
   try {
     await deployStack(engine, stack, project)
     console.log(`${project.name} works after ${((performance.now() - startMs) / 1_000).toFixed(1)} s`)

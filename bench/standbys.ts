@@ -42,7 +42,9 @@ const { values } = parseArgs({
     drains: { type: 'string', default: '3' }
   }
 })
-const [minutes, seconds, drains] = [Number(values.minutes), Number(values.seconds), Number(values.drains)]
+const minutes = Number(values.minutes)
+const seconds = Number(values.seconds)
+const drains = Number(values.drains)
 if (![minutes, seconds, drains].every(one => Number.isInteger(one) && one >= 1))
   throw new Error('expected whole numbers from 1')
 const chosen = values.parts.split(',')
@@ -136,7 +138,9 @@ async function full(bank: Bank, standby: Standby): Promise<void> {
 async function powerOff(bank: Bank, standby: Standby, cause: string, promote: () => Promise<number>): Promise<void> {
   const { cluster } = bank
   const old = await standby.volume()
-  let [offMs, orderedMs, backMs] = [0, 0, 0]
+  let offMs = 0
+  let orderedMs = 0
+  let backMs = 0
   await bank.underLoad(async () => {
     // The worst moment is shortly before the next copy is complete.
     const {
@@ -183,7 +187,8 @@ async function command(bank: Bank, standby: Standby): Promise<void> {
 
 /** This process plays the power switch, which the fence command calls. The node is off by then. */
 async function fence(bank: Bank, standby: Standby): Promise<void> {
-  const [{ node }, host] = [await standby.volume(), bank.cluster.network.ip('client')]
+  const { node } = await standby.volume()
+  const host = bank.cluster.network.ip('client')
   let fencedMs: number | undefined
   await using powerSwitch = createServer(({ url }, response) => {
     if (url === `/${node}`) fencedMs ??= Date.now()
@@ -203,7 +208,9 @@ async function partition(bank: Bank, standby: Standby): Promise<void> {
   const old = await standby.volume()
   const hasFork = async (host?: string): Promise<boolean> =>
     (await until('an answer', async () => await bank.query("SELECT to_regclass('fork') IS NOT NULL", host))) === 't'
-  let [cutMs, healedMs, stoppedMs] = [0, 0, 0]
+  let cutMs = 0
+  let healedMs = 0
+  let stoppedMs = 0
   const overlaps = await witnessed(
     bank,
     async () =>

@@ -48,7 +48,8 @@ const { values } = parseArgs({
     json: { type: 'boolean', default: false }
   }
 })
-const [resources, events] = [Number(values.resources), Number(values.events)]
+const resources = Number(values.resources)
+const events = Number(values.events)
 const cluster = await startMonitored()
 try {
   const client = connect({ addr: `unix://${cluster.addressOf(await cluster.waitForLeader()).address}` })

@@ -33,7 +33,9 @@ const STEPS = [
   { name: 'from 3 to 30 replicas', replicas: 30, version: 2, added: 27, memoryRatioMax: 1 },
   { name: 'from 30 to 100 replicas', replicas: 100, version: 2, added: 70 }
 ]
-const [CPU_RATIO_MAX, TIME_RATIO_MAX, GROWTH_MAX] = [0.6, 1, 1.25]
+const CPU_RATIO_MAX = 0.6
+const TIME_RATIO_MAX = 1
+const GROWTH_MAX = 1.25
 const PROGRAMS_SECONDS = 10
 
 const { values } = parseArgs({
@@ -49,7 +51,8 @@ const { values } = parseArgs({
 })
 const sides = SIDES.filter(side => side === (values.only ?? side))
 const steps = STEPS.filter(({ replicas }) => replicas <= Number(values.replicas))
-const [settleSeconds, seconds] = [Number(values.settle), Number(values.seconds)]
+const settleSeconds = Number(values.settle)
+const seconds = Number(values.seconds)
 if (sides.length === 0) throw new Error('--only: expected hivemind or swarm')
 if (steps.length === 0) throw new Error('--replicas: expected 3, 30 or 100')
 if (!(settleSeconds >= 0 && seconds > 0)) throw new Error('--settle and --seconds: expected numbers of seconds')
@@ -68,13 +71,15 @@ async function measure(side: Side, cleanup: Cleanup): Promise<void> {
   const file = join(directory, 'compose.yaml')
   for (const step of steps) {
     const { name, replicas, added, memoryRatioMax } = step
-    const [cpuMs, startMs] = [managementCpuMs(), performance.now()]
+    const cpuMs = managementCpuMs()
+    const startMs = performance.now()
     await deploy(file, step)
     note(`${name}, s`, (performance.now() - startMs) / 1_000, TIME_RATIO_MAX)
     if (added !== undefined) note(costRow(replicas), (managementCpuMs() - cpuMs) / added)
     if (memoryRatioMax === undefined) continue
     await delay(settleSeconds * 1_000)
-    const [idle, footprints] = [`idle with ${replicas} replicas`, await measureFootprints(seconds)]
+    const idle = `idle with ${replicas} replicas`
+    const footprints = await measureFootprints(seconds)
     note(`${idle}, MB`, sum(footprints.map(({ mb }) => mb)), memoryRatioMax)
     note(`${idle}, % of a core`, sum(footprints.map(({ cpuPercent }) => cpuPercent)), CPU_RATIO_MAX)
     note(`${idle}, wake-ups a minute`, sum(footprints.map(({ wakeUpsAMinute }) => wakeUpsAMinute)))

@@ -15,7 +15,8 @@ import { USAGE, usageFacts } from '../packages/roles/ssh-proxy/src/shared/accoun
 import { expectOk, Fleet } from '../test/support/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
-const [REPORT_MS_MAX, HISTORY_BYTES_MAX] = [2_000, 10e6]
+const REPORT_MS_MAX = 2_000
+const HISTORY_BYTES_MAX = 10e6
 const MONTHLY_BYTES = 50e9
 const NONE = { put: [], drop: [] }
 

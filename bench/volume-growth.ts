@@ -29,7 +29,8 @@ const { values } = parseArgs({
     plain: { type: 'boolean' }
   }
 })
-const [megabytes, rounds] = [Number(values.megabytes), Number(values.rounds)]
+const megabytes = Number(values.megabytes)
+const rounds = Number(values.rounds)
 if (![megabytes, rounds].every(one => Number.isInteger(one) && one >= 1))
   throw new Error('expected whole numbers from 1')
 

@@ -44,7 +44,8 @@ function roundOf(number: number, first: number): readonly Write[] {
     { type: 'resource-removed', body: { id: name, from: 8 }, cause: first + 8 }
   ]
   for (let change = number * 20; change < number * 20 + 20; change++) {
-    const [spec, from] = [specOf(`user-${change % USERS}`, { quota: change }), Math.floor(change / USERS)]
+    const spec = specOf(`user-${change % USERS}`, { quota: change })
+    const from = Math.floor(change / USERS)
     writes.push(
       from === 0
         ? { type: 'resource-created', body: { ...spec, kind: 'user' } }

@@ -59,7 +59,8 @@ export const readNode = (
 ): { readonly program: Buffer; readonly license: string } =>
   withPackage(nodePin(architecture), parent, folder => {
     const program = readFileSync(join(folder, 'bin/node'))
-    const [found, expected] = [hash('sha256', program), NODE_SHA256[architecture]]
+    const found = hash('sha256', program)
+    const expected = NODE_SHA256[architecture]
     if (found !== expected) throw new Error(`${folder}/bin/node has the hash ${found}, expected ${expected}`)
     return { program, license: readFileSync(join(folder, 'LICENSE'), 'utf8') }
   })
@@ -73,7 +74,8 @@ export function replaceNativePackages(assembled: string, architectures: readonly
     .filter(([path]) => existsSync(join(assembled, path, 'package.json')))
     .flatMap(([, { optionalDependencies = {} }]) => Object.keys(optionalDependencies))
   for (const name of names) {
-    const [locked, to] = [LOCKED[`node_modules/${name}`], join(assembled, 'node_modules', name)]
+    const locked = LOCKED[`node_modules/${name}`]
+    const to = join(assembled, 'node_modules', name)
     if (locked?.os === undefined) continue
     rmSync(to, { recursive: true, force: true })
     if (locked.os.includes('linux') && architectures.some(one => locked.cpu?.includes(CPUS[one])))
@@ -92,7 +94,8 @@ export function withPackage<Result>(pin: Pin, parent: string, read: (folder: str
     return read(installed)
   const temporary = mkdtempSync(join(tmpdir(), 'hivemind-fetched-'))
   try {
-    const [file, cwd] = [fetchTarball(pin, temporary), join(temporary, 'package')]
+    const file = fetchTarball(pin, temporary)
+    const cwd = join(temporary, 'package')
     mkdirSync(cwd)
     extract({ file, cwd, strip: 1, strict: true, preserveOwner: false, sync: true })
     return read(cwd)

@@ -200,7 +200,8 @@ const directories = sorted(files.map(file => resolve(folder, dirname(file))))
 const counts = { projects: directories.length, passed: 0, different: 0, refusedByDockerToo: 0 }
 for (const directory of directories) {
   const environment = { PATH: process.env['PATH'] ?? '', HOME: process.env['HOME'] ?? '', PWD: directory }
-  const [ours, theirs] = [askUs(directory, environment), askDocker(program, directory, environment)]
+  const ours = askUs(directory, environment)
+  const theirs = askDocker(program, directory, environment)
   const isRefused = ours instanceof RefusedFile
   const docker = typeof theirs === 'string' ? [`Docker refuses it: ${theirs}`] : []
   const lines = isRefused

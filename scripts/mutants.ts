@@ -111,7 +111,8 @@ async function main(): Promise<number> {
   if (chosen.length === 0) throw new Error(`no bug matches ${values.only.join(' or ')}; --list shows all`)
   const unknown = values.kind.filter(kind => !KINDS.some(one => one === kind))
   if (unknown.length > 0) throw new Error(`--kind is ${unknown.join(', ')}, expected ${KINDS.join(', ')}`)
-  const [jobs, seeds] = [whole(values.jobs, availableParallelism()), whole(values.seeds, SEEDS)]
+  const jobs = whole(values.jobs, availableParallelism())
+  const seeds = whole(values.seeds, SEEDS)
   if (values.list) {
     for (const { id, rows, bug } of chosen) console.log(`${id}  ${rows.join(' ')}  ${bug}`)
     return 0

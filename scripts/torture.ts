@@ -240,7 +240,8 @@ async function broken(release?: OldRelease): Promise<number> {
   if (values.clusters === true) return await tortureClusters(say, seedOf())
   if (values.entries !== undefined) return await fillLog(say, whole(values.entries, 100_000))
   if (values.tasks !== undefined) {
-    const [tasks, targets] = [whole(values.tasks, 1_000), whole(values.targets, 20)]
+    const tasks = whole(values.tasks, 1_000)
+    const targets = whole(values.targets, 20)
     return await tortureTasks(say, { tasks, targets, seed: seedOf() })
   }
   if (values.minutes !== undefined || values.faults !== undefined) return await hurt()

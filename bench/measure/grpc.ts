@@ -7,8 +7,16 @@
 import { connect, type Socket } from 'node:net'
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
-const [CONTENT, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE] = [0, 1, 3, 4, 6, 7, 8]
-const [END_STREAM, END_HEADERS, ACK] = [1, 4, 1]
+const CONTENT = 0
+const HEADERS = 1
+const RST_STREAM = 3
+const SETTINGS = 4
+const PING = 6
+const GOAWAY = 7
+const WINDOW_UPDATE = 8
+const END_STREAM = 1
+const END_HEADERS = 4
+const ACK = 1
 const FRAME_HEAD = 9
 const MESSAGE_HEAD = 5
 /** Initial flow-control window (RFC 9113 6.9.2), and the one that we give to the server. */

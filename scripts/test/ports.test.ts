@@ -11,7 +11,8 @@ t.test('ports of a range are not given out again', async t => {
   const given = new Set<number>()
   let count = 0
   while (count < 0.9 * RANGE_SIZE) {
-    const [row, one] = [await freePort(ROW), await freePort()]
+    const row = await freePort(ROW)
+    const one = await freePort()
     for (let at = 0; at < ROW; at++) given.add(row + at)
     given.add(one)
     count += ROW + 1

@@ -43,7 +43,8 @@ export async function runSuite(files: readonly string[], report: Report, options
 
 /** One worker more than there are cores, since files also wait. A worker that has finished its own helps the others. */
 function workersFor(files: readonly string[]): Worker[] {
-  const [agents, others] = [files.filter(usesAgents), files.filter(file => !usesAgents(file))]
+  const agents = files.filter(usesAgents)
+  const others = files.filter(file => !usesAgents(file))
   const steady = availableParallelism() + 1
   return Array.from({ length: Math.max(steady + SPARE_WORKERS, SCENARIOS_AT_ONCE) }, (_, at) => ({
     queues: at === 0 ? [others, agents] : at < SCENARIOS_AT_ONCE ? [agents, others] : [others],

@@ -11,7 +11,9 @@ type Names = readonly string[]
 const inLayer = (wanted: string): Names =>
   [...WORKSPACES.values()].filter(({ layer }) => layer === wanted).map(({ name }) => name)
 
-const [CORE, SDK, ROLES] = [inLayer('core'), inLayer('sdk'), inLayer('roles')]
+const CORE = inLayer('core')
+const SDK = inLayer('sdk')
+const ROLES = inLayer('roles')
 /** The state machines that the kernel connects. None of them knows another. */
 const STATE_MACHINES: Names = ['raft', 'swim', 'control', 'feed']
 

@@ -26,7 +26,8 @@ export function weakAssertions(source: Source): Problem[] {
   const problems: Problem[] = []
   walk(tree, call => {
     if (!ts.isCallExpression(call) || !ts.isPropertyAccessExpression(call.expression)) return
-    const [method, pattern] = [call.expression.name.text, call.arguments[1]]
+    const method = call.expression.name.text
+    const pattern = call.arguments[1]
     if (!BY_SUBSET.has(method) || pattern === undefined) return
     for (const leaf of leavesOf(pattern)) {
       const advice = adviceFor(leaf, method)

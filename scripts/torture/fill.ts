@@ -37,7 +37,8 @@ export async function fillLog(say: (line: string) => void, entries: number): Pro
     await until('a snapshot near the end', async () => (await a.client.status()).snapshotIndex > entries - 11_000)
     const d = await fleet.join('d', 'b', ['--voter'])
     await until('d to vote and agree', async () => {
-      const [left, right] = [await a.client.status(), await d.client.status()]
+      const left = await a.client.status()
+      const right = await d.client.status()
       return left.quorum.voters === 4 && right.appliedIndex === left.appliedIndex && right.stateHash === left.stateHash
     })
     for (const { name, client } of [a, b, c, d]) {

@@ -100,7 +100,8 @@ t.test('a clone gets each write, reaches the real database in no way, and is pro
   const at = ['--data-dir', cluster.living.dataDir, '--timeout', '60s']
   const inside = async (guest: string, line: string): Promise<string> =>
     expectOk(await run(['vm', 'exec', guest, ...at, '--', 'sh', '-c', line])).stdout
-  const [[real = ''], clone] = [await replicasOf('db'), 'shop.shadow-4.db.1.1']
+  const [real = ''] = await replicasOf('db')
+  const clone = 'shop.shadow-4.db.1.1'
   await get(first, WEB, '/cgi-bin/order?before', 'POST')
   // Only the answers of `db` are compared, and it gets no request before the end of this test.
   const options = ['--shadow', '--promote', '--route', DB, '--answers', '5']

@@ -6,7 +6,9 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { get } from './load.ts'
 
-export const [APP, WEB, DB] = ['shop', 'shop.test', 'db.test']
+export const APP = 'shop'
+export const WEB = 'shop.test'
+export const DB = 'db.test'
 
 /** `unfit` fails its test, and `flaky` passes it and fails a fifth of the other requests. */
 export type Flaw = 'none' | 'crash' | 'unfit' | 'flaky' | 'loopback'

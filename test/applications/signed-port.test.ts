@@ -28,7 +28,9 @@ t.teardown(() => cleanup.run())
 /** The network is the test's own, so these ports are free. */
 const PORTS = { direct: 7443, terminating: 8443, passing: 9443 } as const
 const pathOf = (name: string): string => join(cluster.fleet.directory, name)
-const [authority, signed, compose] = [pathOf('authority.pem'), pathOf('signed.pem'), pathOf('shop/compose.yaml')]
+const authority = pathOf('authority.pem')
+const signed = pathOf('signed.pem')
+const compose = pathOf('shop/compose.yaml')
 const REQUEST = 'req -x509 -newkey rsa:2048 -nodes -keyout - -subj'.split(' ')
 writeFileSync(authority, runSystem('openssl', ...REQUEST, '/CN=authority'))
 mkdirSync(pathOf('shop'))

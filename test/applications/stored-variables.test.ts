@@ -103,7 +103,8 @@ t.test('variables are stored on a new cluster, and a checkout without .env deplo
 })
 
 t.test('a key changes under load, without a checkout, a failed request or a restart of the database', async t => {
-  const [before, load] = [await databases(), new Load([address], 'shop.test', 2)]
+  const before = await databases()
+  const load = new Load([address], 'shop.test', 2)
   renameSync(checkout, `${checkout}.away`)
   const result = await ci('app env set shop KEY', `${MARK}-2\n`)
   renameSync(`${checkout}.away`, checkout)

@@ -67,7 +67,8 @@ t.before(async () => {
     db: { ...small, ...databaseService('postgres') },
     count: { ...small, command: ['busybox', 'nc', '-ll', '-p', '7000', '-e', 'sh', '-c', 'echo hello; wc -c'] }
   }
-  const [file, volumes] = [join(directory, 'compose.yaml'), { data: { 'x-hivemind': { size: '256M' } } }]
+  const file = join(directory, 'compose.yaml')
+  const volumes = { data: { 'x-hivemind': { size: '256M' } } }
   writeFileSync(file, JSON.stringify({ name: 'shop', services, volumes }))
   expectOk(await cluster.apply(file, ['--yes']))
   await laptop.signIn(['ann', '--permission', 'deployer', '--apps', 'shop', '--grant', 'exec'])
@@ -177,10 +178,12 @@ if (IS_SWEEP) {
 }
 
 t.test('a command and a forwarded connection end when their token is revoked', async t => {
-  const [idle, port] = [await startIdle(), await forward(t, 'count', 7000)]
+  const idle = await startIdle()
+  const port = await forward(t, 'count', 7000)
   const socket = connect(port.local, '127.0.0.1')
   await once(socket, 'data')
-  const [closed, errors] = [once(socket, 'close'), text(idle.child.stderr)]
+  const closed = once(socket, 'close')
+  const errors = text(idle.child.stderr)
   await cluster.hivemind('access-token', 'revoke', 'ann')
   await Promise.all([closed, idle.awaitEnd()])
   t.match(await errors, /the connection to b has ended/)

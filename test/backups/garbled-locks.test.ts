@@ -21,7 +21,8 @@ for (const [index, which] of RESTICS.entries()) {
     const store = resticStore(directory)(access, new AbortController().signal)
     const backUp = async () => await restic(access, ['--json', 'backup', '--stdin'], { input: ['rows'] })
     await store.create()
-    const [locks, noise] = [join(access.repository, 'locks'), randomBytes(160)]
+    const locks = join(access.repository, 'locks')
+    const noise = randomBytes(160)
     for (const name of [hash('sha256', noise), 'a'.repeat(64)]) writeFileSync(join(locks, name), noise)
     t.notOk(await backUp().then(() => false, isDamaged))
     await store.unlock()

@@ -134,7 +134,8 @@ export class RecoveryModel extends PlacedModel {
   async settle(pausesMs: readonly number[] = [6_000, 6_000, 70_000, 70_000]): Promise<void> {
     for (const pauseMs of [0, ...pausesMs]) {
       this.now += pauseMs
-      let [index, quiet] = [this.log.index, 0]
+      let index = this.log.index
+      let quiet = 0
       await this.until(() => {
         ;[index, quiet] = [this.log.index, index === this.log.index ? quiet + 1 : 0]
         return quiet > QUIET_TICKS
@@ -236,7 +237,8 @@ export class RecoveryModel extends PlacedModel {
   /** @returns the refusals and warnings of its plan. @throws if the command fails */
   async type(line: string, dryRun = false): Promise<readonly string[]> {
     const { positionals, values } = parseArgs({ args: line.split(' '), options: OPTIONS, allowPositionals: true })
-    const [[noun, verb, ...names], { volume, ...options }] = [positionals, values]
+    const [noun, verb, ...names] = positionals
+    const { volume, ...options } = values
     const ask = noun === 'apply' ? 'app-apply' : `${noun}-${verb}`
     if (ask === 'node-remove') {
       this.removeNode(names.join())

@@ -65,7 +65,8 @@ async function query(sql: string): Promise<string> {
 }
 
 t.before(async () => {
-  const [image, repository] = [join(fleet.directory, 'postgres.tar'), join(fleet.directory, 'repository')]
+  const image = join(fleet.directory, 'postgres.tar')
+  const repository = join(fleet.directory, 'repository')
   buildImage('postgres', image)
   mkdirSync(repository)
   writeFileSync(file, FILE)

@@ -126,9 +126,11 @@ const footprint = (): number[] =>
 t.test('a refresh deletes the disks of earlier refreshes, says so first, and spares that of a restore', async t => {
   const ofRestore = await idOfCopy()
   await type('app restore staging --yes --wait 2m')
-  const [first, { stderr }] = [await idOfCopy(), await refresh()]
+  const first = await idOfCopy()
+  const { stderr } = await refresh()
   t.notMatch(stderr, 'this deletes')
-  const [second, before] = [await idOfCopy(), footprint()]
+  const second = await idOfCopy()
+  const before = footprint()
   const announcement = new RegExp(`this deletes the disks that earlier refreshes.*\\(${first}, `)
   const asked = await cluster.run(REFRESH.split(' '))
   t.match(asked.stdout + asked.stderr, announcement)
@@ -140,7 +142,8 @@ t.test('a refresh deletes the disks of earlier refreshes, says so first, and spa
 })
 
 t.test('a refresh whose service fails deletes nothing, even when that service is stopped', async t => {
-  const [before, present] = [await keptIds(), await idOfCopy()]
+  const before = await keptIds()
+  const present = await idOfCopy()
   await rows('blog', 'staging-poison')
   await type('app backup blog')
   expectOk(await fleet.run('a', 'app exec blog web -- busybox sed -i /poison/d /data/migrations'.split(' ')))

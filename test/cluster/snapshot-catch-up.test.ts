@@ -30,7 +30,8 @@ t.test('a new voter installs a snapshot, fetches the remaining history, and vote
   })
   const b = await fleet.join('b', 'a', ['--voter'])
   await until('b to vote and agree', async () => {
-    const [left, right] = [await a.client.status(), await b.client.status()]
+    const left = await a.client.status()
+    const right = await b.client.status()
     return right.appliedIndex === left.appliedIndex && right.stateHash === left.stateHash && left.quorum.voters === 2
   })
   const status = await b.client.status()

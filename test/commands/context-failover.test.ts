@@ -20,7 +20,8 @@ const knownPorts = () => new Set(knownVoters(env, saved()).voters.map(({ addr })
 const ports = { a: await freePort(), b: await freePort(), c: await freePort() }
 
 const REQUEST = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -subj'.split(' ')
-const [authorityFile, signedFile] = [join(fleet.directory, 'authority.pem'), join(fleet.directory, 'signed.pem')]
+const authorityFile = join(fleet.directory, 'authority.pem')
+const signedFile = join(fleet.directory, 'signed.pem')
 const authority = runSystem('openssl', ...REQUEST, '/CN=authority')
 writeFileSync(authorityFile, authority)
 
@@ -89,7 +90,8 @@ t.test('a command that acts on the agent itself goes to no other one', async t =
 
 t.test('a server with another certificate gets no request', async t => {
   const pem = runSystem('openssl', ...REQUEST, '/CN=hivemind')
-  let [connections, requests] = [0, 0]
+  let connections = 0
+  let requests = 0
   await using successor = createServer({ cert: pem, key: pem }, (_, answer) => answer.end(String(++requests)))
   await once(successor.on('connection', () => connections++).listen(ports.a, '127.0.0.1'), 'listening')
   age()
@@ -106,7 +108,8 @@ t.test('neither does one with another certificate of the same authority', async 
   keepVoters(env, saved(), { voters })
   await fleet.kill('b')
   const pem = signedPem()
-  let [connections, requests] = [0, 0]
+  let connections = 0
+  let requests = 0
   await using successor = createServer({ cert: pem, key: pem }, (_, answer) => answer.end(String(++requests)))
   await once(successor.on('connection', () => connections++).listen(ports.b, '127.0.0.1'), 'listening')
   t.match((await laptop('auth whoami')).stderr, /HIVE_API_UNTRUSTED/)

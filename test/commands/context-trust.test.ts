@@ -15,7 +15,8 @@ import { freePort } from '../support/ports.ts'
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 const REQUEST = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -subj'.split(' ')
-const [authority, signed] = [join(fleet.directory, 'authority.pem'), join(fleet.directory, 'signed.pem')]
+const authority = join(fleet.directory, 'authority.pem')
+const signed = join(fleet.directory, 'signed.pem')
 writeFileSync(authority, runSystem('openssl', ...REQUEST, '/CN=authority'))
 const NAME = ['-addext', 'subjectAltName=DNS:localhost']
 writeFileSync(signed, runSystem('openssl', ...REQUEST, '/CN=api', ...NAME, '-CA', authority))

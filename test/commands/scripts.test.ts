@@ -46,7 +46,9 @@ interface Step {
 }
 
 function stepsOf(name: string): readonly Step[] {
-  const [host, key, certificate] = [`${name}.test`, join(fleet.directory, 'key'), join(fleet.directory, 'certificate')]
+  const host = `${name}.test`
+  const key = join(fleet.directory, 'key')
+  const certificate = join(fleet.directory, 'certificate')
   execFileSync(
     'openssl',
     [

@@ -19,10 +19,8 @@ import { photograph } from './visitor.ts'
 
 const BUNDLE = join(import.meta.dirname, '../..', 'packages', 'node', 'ui', 'bundle')
 const COLOUR_RULES = ['color-contrast', 'link-in-text-block']
-const [DESKTOP, PHONE] = [
-  { width: 1280, height: 800 },
-  { width: 360, height: 740 }
-]
+const DESKTOP = { width: 1280, height: 800 }
+const PHONE = { width: 360, height: 740 }
 
 /** Each address, and what it shows only when its data is there. */
 const PAGES: Readonly<Record<string, string>> = {

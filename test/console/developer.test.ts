@@ -24,7 +24,8 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const [OLD_KEY, NEW_KEY] = ['sk_expired', 'sk_live/4711']
+const OLD_KEY = 'sk_expired'
+const NEW_KEY = 'sk_live/4711'
 const SMALL = { image: IMAGE, storage_opt: { size: '64M' }, mem_limit: '32M' }
 const JOB = { ...SMALL, command: ['sh', '-c', 'echo 7 orders'], 'x-hivemind': { schedule: '0 3 29 2 *' } }
 

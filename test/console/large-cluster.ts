@@ -16,7 +16,10 @@ import { until } from '../support/fleet.ts'
 import { localSettings } from '../support/local-settings.ts'
 import { freePort } from '../support/ports.ts'
 
-export const [NODES, GUESTS, USERS, ROUTES] = [500, 5_000, 5_000, 3]
+export const NODES = 500
+export const GUESTS = 5_000
+export const USERS = 5_000
+export const ROUTES = 3
 export const ROUTE = 'shop-0.example.com'
 const ROLES = ['placement', 'ssh-proxy', 'nginx', 'fleet', DEPLOYER, 'certificates']
 const BATCH = 500

@@ -69,7 +69,8 @@ const buy = async (): Promise<number> =>
 
 /** With the `location` of the manual. It ends with the network of this test. @returns the address of the console */
 async function startProxy(agent: string): Promise<string> {
-  const [port, file] = [await freePort(), join(fleet.directory, 'proxy.conf')]
+  const port = await freePort()
+  const file = join(fleet.directory, 'proxy.conf')
   const folders = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(name => `${name}_temp_path proxy-${name};`)
   writeFileSync(
     file,
@@ -306,7 +307,8 @@ t.test('a viewer sees no button, and can call none', async t => {
   const {
     items: [{ role = '', type = '', object = '' } = {}]
   } = await fleet.agent('a').client.call('problem-list')
-  const [deployer, placement] = ['roles/hivemind-deployer/asks', 'roles/placement/asks']
+  const deployer = 'roles/hivemind-deployer/asks'
+  const placement = 'roles/placement/asks'
   for (const [path, body] of Object.entries({
     [`${deployer}/app-restart`]: { input: { name: 'shop' } },
     [`${deployer}/app-rollback`]: { input: { name: 'shop' } },

@@ -28,7 +28,8 @@ export class Visitor {
 
   /** A tab with the console. */
   async open(address: string): Promise<Page> {
-    const [page, { origin }] = [await this.openOther(), new URL(address)]
+    const page = await this.openOther()
+    const { origin } = new URL(address)
     const { faults, streams } = this
     page.on('console', message => {
       if (message.text().startsWith(VIOLATION)) faults.push(message.text())

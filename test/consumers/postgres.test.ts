@@ -38,7 +38,8 @@ t.test('the store keeps its promises against PostgreSQL', { skip }, async t => {
   })
 
   t.test('a successor takes over from a holder that is silent inside its transaction', async t => {
-    const [frozen, thawed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    const frozen = Promise.withResolvers<void>()
+    const thawed = Promise.withResolvers<void>()
     const first = holder(
       t,
       storeOf(async (...given) => {

@@ -40,7 +40,8 @@ await t.test('a database with a standby', { skip }, async t => {
   const cleanup = new Cleanup()
   t.teardown(() => cleanup.run())
   const bank = await Bank.start(cleanup, { standby: '5s', size: '256m' }, 1)
-  const [{ cluster }, standby] = [bank, new Standby(bank)]
+  const { cluster } = bank
+  const standby = new Standby(bank)
   const old = await standby.caughtUp()
   const others = HOSTS.filter(host => host !== old.node)
   const write = async (): Promise<string> => await bank.query('INSERT INTO deposits VALUES (-1) RETURNING number')

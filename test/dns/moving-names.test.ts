@@ -32,7 +32,9 @@ const problems = async (): Promise<readonly string[]> =>
 
 t.test('40 names wait quietly, and one that arrives is ordered', { skip }, async t => {
   await fleet.voters(1)
-  const [port, httpsPort, listen] = [await freePort(), await freePort(), `127.0.0.1:${await freePort()}`]
+  const port = await freePort()
+  const httpsPort = await freePort()
+  const listen = `127.0.0.1:${await freePort()}`
   await enable('dns', { zone: 'test', listen })
   await hivemind('dns set *.test A 127.0.0.2 --ttl 1s')
   await enable('nginx', { port, httpsPort, address: '127.0.0.1' })

@@ -26,7 +26,8 @@ export class Observer {
   }
 
   async observe(): Promise<Observations> {
-    const [first, second] = [this.#surroundings.project('suite'), this.#surroundings.project('suite', '2')]
+    const first = this.#surroundings.project('suite')
+    const second = this.#surroundings.project('suite', '2')
     await this.#witness.listen()
     await this.#deploy(first)
     await this.#usePorts()

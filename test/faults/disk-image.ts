@@ -31,7 +31,8 @@ const MEMORY = '/dev/shm'
 /** Total size of all images of a test. Containers often have a smaller /dev/shm. */
 const MEMORY_BYTES = 1024 * 1024 * 1024
 /** Number and interval of attempts to release a busy image. */
-const [BUSY_TRIES, BUSY_MS] = [300, 100]
+const BUSY_TRIES = 300
+const BUSY_MS = 100
 const CHUNK = Buffer.alloc(64 * 1024, 'x')
 
 /** Blocks the process, since exit handlers cannot wait otherwise. */

@@ -26,8 +26,10 @@ export const role = defineRole({
 
 t.test('a role moves to a node whose disk is full, and away from it', { skip: imagesUnavailable('ext4') }, async t => {
   const { fleet, image } = fleetWithSmallDisk(t)
-  const [a, b] = [await fleet.init('a'), await fleet.join('b', 'a')]
-  const [code, marker] = [join(fleet.directory, 'code'), join(fleet.directory, 'marker')]
+  const a = await fleet.init('a')
+  const b = await fleet.join('b', 'a')
+  const code = join(fleet.directory, 'code')
+  const marker = join(fleet.directory, 'marker')
   mkdirSync(code)
   writeFileSync(join(code, 'index.ts'), roleWriting(marker))
   const worksOn = async (node: string): Promise<boolean> =>

@@ -61,7 +61,8 @@ function signal(host: string, program: string, name: NodeJS.Signals): void {
 t.before(async () => {
   await fleet.init('a')
   await fleet.join('b', 'a')
-  const [image, file] = [join(fleet.directory, 'box.tar'), join(fleet.directory, 'compose.yaml')]
+  const image = join(fleet.directory, 'box.tar')
+  const file = join(fleet.directory, 'compose.yaml')
   const service = (node: string): string =>
     'image: box, stop_grace_period: 1s, storage_opt: { size: 64M }, ' +
     `deploy: { placement: { constraints: [node.labels.host == ${node}] } }`
@@ -95,7 +96,8 @@ t.test('what somebody removes comes back long before the slow check, and only th
       'nft list tables | sort; ip route; cat /proc/sys/net/ipv4/ip_forward; ' +
         `ip -oneline link show up master ${bridge} | wc -l`
     )
-  const [before, log] = [state(), join(fleet.agent('b').dataDir, 'agent.log')]
+  const before = state()
+  const log = join(fleet.agent('b').dataDir, 'agent.log')
   for (const harm of [
     'nft flush ruleset',
     `ip address flush dev ${bridge}`,

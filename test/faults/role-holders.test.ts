@@ -42,7 +42,8 @@ t.test('a killed agent that returns does not work under its old grant', async t 
 })
 
 t.test('a drained node hands over as soon as its process has ended', async t => {
-  const [old, { length }] = [holders.holder(), holders.calls()]
+  const old = holders.holder()
+  const { length } = holders.calls()
   const next = holders.nextHolder()
   expectOk(await fleet.run(old, ['node', 'drain', old]))
   const ms = await next
@@ -52,7 +53,8 @@ t.test('a drained node hands over as soon as its process has ended', async t => 
 })
 
 t.test('a script that its role has left running ends when the node has no quorum', async t => {
-  const [holder, group] = [holders.holder(), Number(holders.calls().at(-1)?.pid)]
+  const holder = holders.holder()
+  const group = Number(holders.calls().at(-1)?.pid)
   t.ok(hasOthersInGroup(group))
   for (const name of fleet.agents.keys()) if (name !== holder) await fleet.kill(name)
   await until('the end of the script', () => !hasOthersInGroup(group))

@@ -53,7 +53,8 @@ t.test('after a power cut', { skip: imagesUnavailable('xfs') || unavailable('ssh
   })
 
   await t.test('a new storage on its own disk does not count as unmounted', async t => {
-    const [home, storage] = [t.testdir(), join(newDirectory(), 'guests')]
+    const home = t.testdir()
+    const storage = join(newDirectory(), 'guests')
     new Directories(home).use(storage)
     cutPower()
     t.doesNotThrow(() => new Directories(home).use(storage))
@@ -67,7 +68,8 @@ t.test('after a power cut', { skip: imagesUnavailable('xfs') || unavailable('ssh
   })
 
   await t.test('an ssh proxy keeps the host key that it has generated', async t => {
-    const [before, directory] = [process.cwd(), newDirectory()]
+    const before = process.cwd()
+    const directory = newDirectory()
     const unknown = Object.assign(new Error('there is no such secret'), { code: 'HIVE_SECRET_UNKNOWN' })
     process.chdir(directory)
     await new HostKey()

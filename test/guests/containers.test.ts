@@ -165,7 +165,8 @@ t.test('a volume that gets a backup schedule is converted when its container reb
 })
 
 t.test('root on a node that drains itself reaches no file of the voter through a volume', async t => {
-  const [secrets, point] = [join(fleet.agent('a').dataDir, 'of-the-voter'), join(fleet.directory, 'forged')]
+  const secrets = join(fleet.agent('a').dataDir, 'of-the-voter')
+  const point = join(fleet.directory, 'forged')
   for (const path of [secrets, point]) mkdirSync(path)
   writeFileSync(join(secrets, 'marker'), 'untouched')
   await onVoter('node', 'tag', 'b', 'first=yes')

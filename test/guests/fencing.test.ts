@@ -21,7 +21,8 @@ import { until } from '../support/until.ts'
 /** The clock moves only when a test moves it. */
 let now = Date.now()
 Date.now = () => now
-const [startedAt, elapsedMs] = [now, performance.now.bind(performance)]
+const startedAt = now
+const elapsedMs = performance.now.bind(performance)
 performance.now = () => elapsedMs() + now - startedAt
 let lastIndex = 100
 

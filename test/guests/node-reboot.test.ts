@@ -44,7 +44,8 @@ const pid = (): string => node.run('pidof qemu-system-x86_64')
 
 /** The files of the tarball, as docs/how-to/install.md describes it for systems without the Debian package. */
 function install(): void {
-  const [programs, command] = [join(folder, 'package'), join(folder, 'hivemind')]
+  const programs = join(folder, 'package')
+  const command = join(folder, 'hivemind')
   assemble(programs)
   writeFileSync(command, '#!/bin/sh\nexec node /opt/bin/hivemind.cjs "$@"\n', { mode: 0o755 })
   node.run(`mv ${node.copyIn(programs)} ${node.copyIn(join(ROOT, 'bin'))} /opt`)

@@ -11,7 +11,8 @@ import { runSystem } from '../support/cleanup.ts'
  * @param rootPercent - what ext4 keeps for root; servers usually have 5
  */
 export async function initOnDisk({ fleet }: AppHosts, size: string, rootPercent = 0): Promise<void> {
-  const [disk, point] = [join(fleet.directory, 'disk'), join(fleet.directory, 'a')]
+  const disk = join(fleet.directory, 'disk')
+  const point = join(fleet.directory, 'a')
   mkdirSync(point)
   runSystem('truncate', '--size', size, disk)
   runSystem('mkfs.ext4', '-q', '-m', String(rootPercent), disk)

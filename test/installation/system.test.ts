@@ -51,7 +51,8 @@ const sleeperPid = (): string => container.run('pidof sleep')
 const addAddress = (): string => container.run(`ip address add ${ADDRESS}/24 dev lo`)
 
 const next = join(folder, 'next.deb')
-let [first, upgrade] = ['', '']
+let first = ''
+let upgrade = ''
 t.before(async () => {
   const words = [join(ROOT, 'scripts/package.ts'), '--to', folder, '--only', 'deb']
   const [path = ''] = execFileSync(process.execPath, words, { encoding: 'utf8' }).match(/.*\.deb$/m) ?? []
@@ -137,7 +138,8 @@ t.test('one signal stops the agent cleanly, and managed processes survive it', a
 })
 
 t.test('a killed agent is started again', async t => {
-  const [pid, sleeper] = [mainPid(), sleeperPid()]
+  const pid = mainPid()
+  const sleeper = sleeperPid()
   container.run(`kill -9 ${pid}`)
   await until('the agent', async () => mainPid() !== pid && (await isActive()) && (await isHealthy()))
   t.equal(sleeperPid(), sleeper)

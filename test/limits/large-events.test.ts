@@ -11,7 +11,9 @@ import { Cleanup } from '../support/cleanup.ts'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { Heaps } from '../support/heaps.ts'
 
-const [EVENTS, STREAMS, IN_FLIGHT] = [500, 100, 4]
+const EVENTS = 500
+const STREAMS = 100
+const IN_FLIGHT = 4
 const GROWTH_MB_MAX = 150
 const TYPE = 'large'
 const payload = 'x'.repeat(LIMITS.eventBytesMax - TYPE.length - '""'.length)

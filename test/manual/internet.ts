@@ -75,7 +75,8 @@ export class Internet {
     createLan()
     this.#startNameServer()
     await Promise.all([this.#ca.start(80, `${GATEWAY}:53`), this.#cloud.listen()])
-    const [key, cert] = [join(this.#directory, 'front.key'), join(this.#directory, 'front.crt')]
+    const key = join(this.#directory, 'front.key')
+    const cert = join(this.#directory, 'front.crt')
     const names = `subjectAltName=${Object.values(HOSTS)
       .map(host => `DNS:${host}`)
       .join()}`

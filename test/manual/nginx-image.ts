@@ -20,7 +20,9 @@ const CONFIG = {
 
 /** @returns the path of an archive as `docker save` writes it */
 export function writeNginxImage(directory: string): string {
-  const [root, layer, image] = [join(directory, 'nginx'), join(directory, 'layer.tar'), join(directory, 'nginx.tar')]
+  const root = join(directory, 'nginx')
+  const layer = join(directory, 'layer.tar')
+  const image = join(directory, 'nginx.tar')
   copyPackages(root, ['nginx'])
   for (const [path, text] of Object.entries(FILES)) {
     mkdirSync(dirname(join(root, path)), { recursive: true })

@@ -75,7 +75,8 @@ t.test('the copy of the only voter is refused', async t => {
 t.test('copies of the leader, a voter and a plain node stop before they run a role', async t => {
   await fleet.join('b', 'a', ['--voter'])
   await fleet.join('d', 'a')
-  const [role, names] = [join(fleet.directory, 'store.ts'), ['a', 'b', 'd']]
+  const role = join(fleet.directory, 'store.ts')
+  const names = ['a', 'b', 'd']
   writeFileSync(role, ROLE)
   expectOk(await fleet.run('a', ['role', 'enable', role, '--on', names.join()]))
   expectOk(await fleet.run('a', ['resource', 'create', 'shelf', 'orders', '--parent', 'd']))

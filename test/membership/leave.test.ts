@@ -55,7 +55,8 @@ export const role = defineRole({
 `
 
 t.test('a plain member leaves, its roles clean up, its agent exits, and its identity cannot return', async t => {
-  const [source, file] = [join(fleet.directory, 'tidy.ts'), join(fleet.directory, 'released')]
+  const source = join(fleet.directory, 'tidy.ts')
+  const file = join(fleet.directory, 'released')
   writeFileSync(source, ROLE)
   expectOk(await fleet.run('a', ['role', 'enable', source, '--on', 'd', '--set', `file=${file}`]))
   const { code, stdout, stderr } = await fleet.run('d', ['leave', '--yes', '--reason', 'moved'])

@@ -68,7 +68,8 @@ async function askEverybody(net: Net) {
   const stamp = { cluster: clusterId((await statusOf('a')).cluster?.id ?? ''), lineage: 0, epoch: epoch(2) }
   const pull = { stamp, after: index(0), chain: NO_CHAIN, wantState: true, through: index(0) }
   const relayed = { nonce: new Uint8Array(16), signers: [await idOf('a')], hops: 0 }
-  const [ids, relay] = [await Promise.all(PRESENT.map(idOf)), await idOf('d')]
+  const ids = await Promise.all(PRESENT.map(idOf))
+  const relay = await idOf('d')
   await until('a connection to each member', () => net.peers().every(({ connected }) => connected))
   const signal = AbortSignal.timeout(60_000)
   return {

@@ -34,7 +34,10 @@ t.teardown(async () => {
 })
 
 await t.test('evidence', { skip: unavailable('nginx', 'sshd') }, async t => {
-  const [host, port, servicePort, sshPort] = ['127.0.0.1', await freePort(), await freePort(), await freePort()]
+  const host = '127.0.0.1'
+  const port = await freePort()
+  const servicePort = await freePort()
+  const sshPort = await freePort()
   await once(application.listen(servicePort, host), 'listening')
   await fleet.init('a')
 

@@ -25,7 +25,8 @@ t.test('the faults of hosts are listed with their causes, and end with their rep
   const fleet = new Fleet()
   t.teardown(() => fleet.stop())
   const type = async (line: string) => expectOk(await fleet.run('a', line.split(' ')))
-  const [node, pem] = [join(fleet.directory, 'node'), join(fleet.directory, 'https.pem')]
+  const node = join(fleet.directory, 'node')
+  const pem = join(fleet.directory, 'https.pem')
   const { client } = await fleet.init('a')
   const b = await fleet.join('b', 'a')
   const problems = async () => (await client.call('problem-list')).items

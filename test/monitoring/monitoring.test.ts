@@ -56,7 +56,8 @@ const healthy = (node: string) => until(`the health of ${node}`, async () => (aw
 t.test('Ansible reads the inventory from a file and from a script', async t => {
   await ran('node tag d zone=eu-west ssd')
   for (const node of ['a', 'd']) await shows('inventory', node, /tag_ssd/)
-  const [file, script] = [join(fleet.directory, 'hosts.json'), join(fleet.directory, 'hivemind.sh')]
+  const file = join(fleet.directory, 'hosts.json')
+  const script = join(fleet.directory, 'hivemind.sh')
   writeFileSync(file, await ran('inventory'))
   const command = `${process.execPath} ${pathOf('../../packages/node/cli/bin/hivemind.js')} --data-dir ${fleet.agent('d').dataDir}`
   writeFileSync(script, `#!/bin/sh\nexec ${command} inventory "$@"\n`, { mode: 0o755 })
@@ -150,7 +151,8 @@ t.test('an operator mutes a problem, which stays listed, and only an admin one o
   const as = async (permission: string) => ({
     env: { HIVEMIND_TOKEN: (await ran(`access-token create an-${permission} --permission ${permission}`)).trim() }
   })
-  const [operator, viewer] = [await as('operator'), await as('viewer')]
+  const operator = await as('operator')
+  const viewer = await as('viewer')
   await ran('resource create fault pump-safe')
   await until('both problems on each node', async () =>
     (await Promise.all(['a', 'b', 'c', 'd'].map(problemsAt))).every(

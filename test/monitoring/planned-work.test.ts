@@ -87,7 +87,8 @@ await t.test('planned work', { skip }, async t => {
 
   await fleet.init('a')
   for (const node of ['b', 'c']) await fleet.join(node, 'a', ['--voter'])
-  const [image, file] = [join(fleet.directory, 'box.tar'), join(fleet.directory, 'compose.yaml')]
+  const image = join(fleet.directory, 'box.tar')
+  const file = join(fleet.directory, 'compose.yaml')
   writeFileSync(
     image,
     dockerArchive({ Cmd: ['/bin/sh', '-c', 'sleep 2; exit 3'] }, [

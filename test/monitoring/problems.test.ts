@@ -54,7 +54,8 @@ const PORTS = { nginx: 8_080, shop: 9_001, inner: 9_002, broken: 9_003, late: 9_
 
 const fleet = new Fleet({}, name => ({ address: `${ADDRESSES[name]}:7946` }))
 const pebble = new Pebble(fleet.directory)
-const [provider, account] = [await new FakeProvider('hetzner').listen(), await new FakeAccount('hetzner').listen()]
+const provider = await new FakeProvider('hetzner').listen()
+const account = await new FakeAccount('hetzner').listen()
 const servers = new Map<number, Server>()
 const traffic = new Set(['shop.test'])
 const clients = setInterval(() => {
@@ -296,7 +297,8 @@ async function timed(
   step: 'make' | 'repair',
   isDone: (found: Problem | undefined, cause: RegExp) => boolean
 ): Promise<string> {
-  const [begunMs, seconds] = [new Map<string, number>(), new Map<string, number>()]
+  const begunMs = new Map<string, number>()
+  const seconds = new Map<string, number>()
   const steps = (async () => {
     for (const fault of FAULTS) {
       await fault[step]()

@@ -92,7 +92,8 @@ t.test('a closed tunnel comes before the route whose replica is behind it', { sk
   t.teardown(() => cleanup.run())
   await fleet.init('a')
   await fleet.join('b', 'a')
-  const [image, file] = [join(fleet.directory, 'box.tar'), join(fleet.directory, 'compose.yaml')]
+  const image = join(fleet.directory, 'box.tar')
+  const file = join(fleet.directory, 'compose.yaml')
   writeFileSync(
     image,
     dockerArchive({ Cmd: ['/bin/sh', '-c', 'httpd -f -p 8000 -h /'] }, [

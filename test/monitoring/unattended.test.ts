@@ -15,7 +15,8 @@ t.teardown(async () => {
 })
 await fleet.init()
 
-const [source, broken] = [join(fleet.directory, 'shop.ts'), join(fleet.directory, 'broken')]
+const source = join(fleet.directory, 'shop.ts')
+const broken = join(fleet.directory, 'broken')
 const server =
   'const server = net.createServer(socket => socket.destroy()).listen(process.env.PORT_MAIN, "127.0.0.1");' +
   'process.on("SIGHUP", () => server.close()); setInterval(() => {}, 1e6)'

@@ -30,7 +30,8 @@ async function dial(from: string, address: string, options = '--max-time 2'): Pr
   const line = `curl -s --noproxy '*' ${options} http://${address}/; echo $?`
   return Number((await run(program, [...words, 'sh', '-c', line], { timeoutMs: 60_000 })).stdout)
 }
-const [REFUSED, SILENT] = [7, 28]
+const REFUSED = 7
+const SILENT = 28
 
 async function accept(from: string, options: string): Promise<{ socket: Socket; ended: Promise<number> }> {
   const ended = dial(from, network.ip('own'), options)

@@ -16,7 +16,8 @@ import { expectOk, until } from '../support/fleet.ts'
 import type { Router } from '../support/nat-router.ts'
 
 export const [PUBLIC, BEHIND_NAT] = ['a', ['b', 'c']] as const
-const [ANSWER_MS, ORDER_PAUSE_MS] = [5_000, 250]
+const ANSWER_MS = 5_000
+const ORDER_PAUSE_MS = 250
 /** So many orders pass every replica. */
 const STREAK = 12
 

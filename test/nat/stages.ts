@@ -93,10 +93,12 @@ const update = async (site: NatSite): Promise<Cycle> => ({
 /** Through a node that does not vote, `exec` needs a token. */
 async function reachFromEveryNode({ cluster }: NatSite): Promise<Cycle> {
   const token = await cluster.hivemind('access-token', 'create', 'ann', '--permission', 'admin')
-  const [env, errors] = [{ HIVEMIND_TOKEN: token.trim() }, [] as string[]]
+  const env = { HIVEMIND_TOKEN: token.trim() }
+  const errors = [] as string[]
   for (const node of HOSTS) {
     const type = async (line: string) => await cluster.fleet.run(node, `--timeout 60s ${line}`.split(' '), { env })
-    const [exec, logs] = [await type(`app exec ${APP} db -- busybox ls /data/orders`), await type(`app logs ${APP}`)]
+    const exec = await type(`app exec ${APP} db -- busybox ls /data/orders`)
+    const logs = await type(`app logs ${APP}`)
     errors.push(...unless(exec.stdout === '/data/orders\n', `exec on ${node}: exit ${exec.code}: ${exec.stderr}`))
     errors.push(...unless(logs.stdout.includes('db starts'), `logs on ${node}: exit ${logs.code}: ${logs.stderr}`))
   }

@@ -44,13 +44,15 @@ const {
 } = cluster
 
 /** Two addresses of this process. No node has a route to the second. */
-const [NEAR, HIDDEN] = [network.ip('client'), '198.19.0.1']
+const NEAR = network.ip('client')
+const HIDDEN = '198.19.0.1'
 const PROXY = `http://ann:secret@${NEAR}:3128`
 const DEAD = 'http://127.0.0.1:1'
 const WAIT_MS = 240_000
 network.configure('client', `address add ${HIDDEN}/32 dev lo`)
 
-const [keyFile, caFile] = [`${directory}/front.key`, `${directory}/front.crt`]
+const keyFile = `${directory}/front.key`
+const caFile = `${directory}/front.crt`
 runSystem(
   'openssl',
   'req',
@@ -213,7 +215,8 @@ t.test('a context that was not added through the proxy stays direct', async t =>
 
 t.test('the command line works with a proxy as the only way out', async t => {
   network.configure('c', `route add unreachable ${network.ip('b')}`)
-  const [env, wrong] = [{ HTTPS_PROXY: PROXY }, { HTTPS_PROXY: PROXY.replace('secret', 'hunter2') }]
+  const env = { HTTPS_PROXY: PROXY }
+  const wrong = { HTTPS_PROXY: PROXY.replace('secret', 'hunter2') }
   const add = `context add far ${await linkFor('bob')}`
   const refused = { stderr: /^(?!.*hunter2).*through\s+the\s+proxy.*\s40[17]\s/s }
   t.match(await onLaptop(add, wrong), refused)

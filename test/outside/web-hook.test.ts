@@ -33,7 +33,8 @@ t.test('the check of a web hook', { skip }, async t => {
   const cwd = t.testdir()
   const request = 'req -x509 -newkey ed25519 -nodes -keyout key -out cert -subj /CN=hook -addext'.split(' ')
   await run('openssl', [...request, `subjectAltName=DNS:${HOST},IP:127.0.0.1`], { cwd })
-  const [key, cert] = [readFileSync(`${cwd}/key`), readFileSync(`${cwd}/cert`)]
+  const key = readFileSync(`${cwd}/key`)
+  const cert = readFileSync(`${cwd}/cert`)
   let received = ''
   const secure = await listen(
     createTlsServer({ key, cert }, socket =>
@@ -44,7 +45,9 @@ t.test('the check of a web hook', { skip }, async t => {
         })
     )
   )
-  const [port, dead, barred] = [await closedPort(), await closedPort(), await listen(createServer())]
+  const port = await closedPort()
+  const dead = await closedPort()
+  const barred = await listen(createServer())
   writeFileSync(
     `${cwd}/conf`,
     `Listen 127.0.0.1\nPort ${port}\nTimeout 600\nBasicAuth ann secret\nConnectPort ${secure}\nConnectPort ${dead}\n`

@@ -37,7 +37,8 @@ const shown = async (reason: RegExp) =>
   )
 
 t.test('a machine says what it waits for, and is ready when its ports answer', async t => {
-  const [port, packagePort] = [await freePort(), await freePort()]
+  const port = await freePort()
+  const packagePort = await freePort()
   await cluster.start(1, { paused: 'until all is set up', portCheck: 'on' })
   writeFileSync(path('shop.ts'), SHOP)
   await run('secret set fleet-user-data --roles fleet', USER_DATA)

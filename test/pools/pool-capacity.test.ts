@@ -24,7 +24,8 @@ const replaysOf = async ({ cluster }: CloudWorld): Promise<readonly string[]> =>
 
 t.test('a spare takes over as soon as a node is lost, and a new spare follows', async t => {
   await using world = await worldWith({ spares: 1, maximum: 2 })
-  const [[active = ''], spare] = [await namesIn(world, 'ready'), await namesIn(world, 'spare')]
+  const [active = ''] = await namesIn(world, 'ready')
+  const spare = await namesIn(world, 'spare')
   world.dead.add(active)
   await world.pass(1, 1)
   t.same(await namesIn(world, 'ready'), spare)
@@ -55,7 +56,8 @@ t.test('a refresh replaces each machine after its successor is ready, also with 
   await using world = await worldWith({ minimum: 2, maximum: 3, spares: 1 })
   await world.cluster.ask('pool-change', { name: 'px', size: 'large' })
   t.match(await world.cluster.ask('pool-refresh', { name: 'px' }), { refresh: '3 machines to replace' })
-  const [ready, all] = [new Set<number>(), new Set<number>()]
+  const ready = new Set<number>()
+  const all = new Set<number>()
   for (let step = 0; step < 40; step++) {
     if (step % 4 === 1) {
       await world.cluster.revoke()

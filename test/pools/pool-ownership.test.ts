@@ -12,7 +12,9 @@ import { freePort } from '../support/ports.ts'
 
 const fleet = new Fleet()
 const pathOf = (name: string): string => join(fleet.directory, name)
-const [own, other, copy] = [pathOf('own-project'), pathOf('other-project'), pathOf('copy')]
+const own = pathOf('own-project')
+const other = pathOf('other-project')
+const copy = pathOf('copy')
 t.teardown(async () => {
   await run(['agent', 'stop', '--data-dir', copy])
   await fleet.stop()

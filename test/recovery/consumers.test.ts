@@ -30,7 +30,8 @@ async function problemTypesOf(fleet: Fleet, { name }: Ledger): Promise<readonly 
 
 async function loseHistory(t: Test, fleet: Fleet, { keep, goBack }: Loss): Promise<void> {
   const type = async (node: string, line: string) => expectOk(await typeAt(fleet, node, line))
-  const [kept, lost] = [new Ledger(fleet.directory, 'kept'), new Ledger(fleet.directory, 'lost')]
+  const kept = new Ledger(fleet.directory, 'kept')
+  const lost = new Ledger(fleet.directory, 'lost')
   for (const { source } of [kept, lost]) await type('a', `role enable ${source} --on a`)
   await order(fleet, 'a', 1, 2)
   for (const ledger of [kept, lost]) await ledger.through(2)

@@ -77,7 +77,8 @@ const ON_NODES = casesOf('hypervisor', [
     values: { NODE: 'a', 'PORT:PORT': '8100:8000' },
     options: dryRun('vm migrate', 'volume migrate', 'app restart'),
     async compute(site) {
-      const [replica, volume] = [await vmOf(site, 'shop.web.1.1'), await vmOf(site, 'volume.shop_jobs')]
+      const replica = await vmOf(site, 'shop.web.1.1')
+      const volume = await vmOf(site, 'volume.shop_jobs')
       const guests = [replica, { ...(volume as Volume), grows: true }, undefined].map(vm => ({
         name: vm?.name ?? 'box',
         vm,

@@ -62,7 +62,8 @@ async function visit(page: Page, href: string, problems: readonly Raised[]): Pro
     addEventListener('hashchange', () => requestAnimationFrame(resolve), { once: true })
     location.hash = ${JSON.stringify(href)}
   })`)
-  const [missing, more] = [text(page, 'This does not exist'), button(page.locator('ul.items'), 'Show more').first()]
+  const missing = text(page, 'This does not exist')
+  const more = button(page.locator('ul.items'), 'Show more').first()
   for (const { cause } of problems) {
     await until(cause, async () => {
       if ((await text(page, cause).or(page.getByTitle(cause)).or(missing).count()) > 0) return true

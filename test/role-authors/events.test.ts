@@ -7,7 +7,8 @@ import { freePort } from '../support/ports.ts'
 import { Desk } from '../support/role-dev.ts'
 
 const desk = new Desk()
-const [store, second] = [join(desk.home, 'bills.db'), join(desk.home, 'b')]
+const store = join(desk.home, 'bills.db')
+const second = join(desk.home, 'b')
 const onSecond = async (line: string) => await run([...line.split(' '), '--data-dir', second])
 t.teardown(async () => {
   await onSecond('agent stop')

@@ -39,7 +39,8 @@ export const role = defineRole({
 const fleet = new Fleet()
 t.teardown(async () => await fleet.stop())
 const directory = t.testdir({ 'doors.ts': ROLE, 'hivemind.yaml': 'hivemind: 1\nresources: { door: { front: {} } }\n' })
-const [code, file] = [join(directory, 'doors.ts'), join(directory, 'hivemind.yaml')]
+const code = join(directory, 'doors.ts')
+const file = join(directory, 'hivemind.yaml')
 
 /** @param typed - the answer of a user at a terminal; without it, the command runs as in a script */
 async function outcome(line: string, typed?: string): Promise<readonly unknown[]> {
@@ -93,7 +94,8 @@ t.test('new settings are announced', async t => {
 })
 
 t.test('each command that takes a role from its last node says so', async t => {
-  const [last, own] = ['stops the role doors on b, and no reachable node is left to run it', 'leaves 1 door unwatched']
+  const last = 'stops the role doors on b, and no reachable node is left to run it'
+  const own = 'leaves 1 door unwatched'
   t.strictSame(await outcome('node tag b porter-', 'n\n'), [6, last, own])
   t.strictSame(await outcome('node remove b --dry-run'), [0, last, own])
   t.strictSame(await outcome(`role enable ${code} -l other --ignore-permissions --dry-run`), [0, last, own])
@@ -111,7 +113,8 @@ t.test('renaming a node and removing a secret name the role that suffers', async
 })
 
 t.test('setting a secret asks the roles that get a new value', async t => {
-  const [set, loss] = [`secret set pin --file ${file}`, 'changes the pin']
+  const set = `secret set pin --file ${file}`
+  const loss = 'changes the pin'
   t.strictSame(await outcome(`${set} --roles doors`, 'n\n'), [6, loss])
   t.notMatch(await hivemind('secret list'), 'pin')
   t.strictSame(await outcome(set, 'n\n'), [0], 'no role reads it')

@@ -10,7 +10,8 @@ import t from 'tap'
 import { expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
 
 const fleet = new Fleet()
-const [SCRIPT, PIDS] = [join(fleet.directory, 'script'), join(fleet.directory, 'pids')]
+const SCRIPT = join(fleet.directory, 'script')
+const PIDS = join(fleet.directory, 'pids')
 const ROLES = {
   leased: "holders: 'one'",
   declared: "holders: 'every', endsChildren: true",

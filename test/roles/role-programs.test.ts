@@ -60,7 +60,8 @@ const isOpen = (port: number): Promise<boolean> =>
 t.test('nginx serves through reloads, an update of its role and the death of its agent', { skip }, async t => {
   await fleet.init()
   const { client } = fleet.agent('a')
-  const [port, dns] = [await freePort(), await freePort()]
+  const port = await freePort()
+  const dns = await freePort()
   const names = { zone: 'hive.test', listen: `127.0.0.1:${dns}` }
   expectOk(await fleet.run('a', ['role', 'enable', 'dns', '--config', JSON.stringify(names)]))
   await client.call('resource-create', { body: { kind: 'page', name: 'p0', definition: { text: 'first' } } })

@@ -17,7 +17,8 @@ t.teardown(async () => {
   rmSync(directory, { recursive: true, force: true })
 })
 
-const [ONE, EVERY] = [`'one'`, `'every'`]
+const ONE = `'one'`
+const EVERY = `'every'`
 const write = (name: string, holders: string, more: string): string => {
   const at = join(directory, `${name}.ts`)
   writeFileSync(
@@ -138,7 +139,8 @@ t.test('a role follows the tags of nodes, and a token gives a new node its tags'
 
 const old = oldRelease(RELEASES['0.1.0'])
 t.test('a node of the first release is answered as before', { skip: old === null }, async t => {
-  const [cluster, port] = [new Fleet(), await freePort()]
+  const cluster = new Fleet()
+  const port = await freePort()
   t.teardown(async () => {
     await run(['agent', 'stop', '--data-dir', join(directory, 'old')], old?.hivemind)
     await cluster.stop()

@@ -53,7 +53,8 @@ async function forge({ dataDir }: Agent, identity: string, original: number): Pr
 
 t.test('a member refuses a forged entry, and gets true ones through an honest relay', async t => {
   const voter = await fleet.init('a')
-  const [liar, honest] = [await fleet.join('liar', 'a'), await fleet.join('honest', 'a')]
+  const liar = await fleet.join('liar', 'a')
+  const honest = await fleet.join('honest', 'a')
   const member = await fleet.join('member', 'a')
   const { id } = await liar.client.status()
   const event = await voter.client.log.append({ type: 'test.true', payload: 1 })

@@ -27,7 +27,8 @@ const ALLOWED: ReadonlySet<string> = new Set([
 
 t.test('of all types, only entries about the member itself and its own data are committed', async t => {
   const cluster = new Cluster(() => {})
-  const [voter, member] = [nodeId('voter'), nodeId('member')]
+  const voter = nodeId('voter')
+  const member = nodeId('member')
   const disk = clusterDisk([voter], [member], cluster.now)
   for (const id of [voter, member]) cluster.begin(id, copyOf(disk), null).kernel.raft.leaseGrantTicks = ticks(0)
   cluster.connectPeers()

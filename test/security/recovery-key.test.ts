@@ -20,7 +20,8 @@ async function found(fleet: Fleet): Promise<string> {
 
 /** The exit code of the test of a new backup with a key. */
 async function verify(fleet: Fleet, node: string, key: string): Promise<number | null> {
-  const [backup, keyFile] = [join(fleet.directory, 'x.hivebak'), join(fleet.directory, 'recovery.key')]
+  const backup = join(fleet.directory, 'x.hivebak')
+  const keyFile = join(fleet.directory, 'recovery.key')
   writeFileSync(keyFile, key)
   expectOk(await fleet.run(node, ['backup', 'save', backup]))
   return (await run(['backup', 'verify', backup, '--recovery-key-file', keyFile])).code

@@ -23,7 +23,8 @@ t.teardown(async () => {
 const hivemind = async (...words: readonly string[]): Promise<unknown> =>
   expectOk(await fleet.run('a', [...words, '--timeout', '60s']))
 
-const [host, port] = ['127.0.0.1', await freePort()]
+const host = '127.0.0.1'
+const port = await freePort()
 async function serve(listener: RequestListener): Promise<number> {
   const server = createServer(listener).listen(0, host)
   t.teardown(() => server.close().closeAllConnections())

@@ -107,7 +107,8 @@ async function answersOf({ request, options }: Door, token: string, more: object
 async function tokensOfAllKinds(): Promise<Record<string, { token: string; permission: TokenPermission | null }>> {
   const create = (name: string, permission: TokenPermission, ...more: readonly string[]): Promise<string> =>
     admin('access-token', 'create', name, '--permission', permission, ...more)
-  const [revoked, expired] = [await create('revoked', 'admin'), newAccessToken('expired')]
+  const revoked = await create('revoked', 'admin')
+  const expired = newAccessToken('expired')
   await admin('access-token', 'revoke', 'revoked')
   const definition = { hash: expired.hash, permission: 'admin', owner: '', expiresAt: Date.now() - 1 }
   await fleet.agent('a').client.call('resource-create', { body: { kind: 'access-token', name: 'expired', definition } })
@@ -243,7 +244,8 @@ t.test('people see what they may do, and why', async t => {
 t.test('a token is bound to networks, shows its last use, and ends with the sessions of its person', async t => {
   const create = (name: string, from: string): Promise<string> =>
     admin('access-token', 'create', name, '--person', 'ann', '--from', from, '--permission', 'viewer')
-  const [near, far] = [await create('near', '127.0.0.0/8'), await create('far', '10.9.9.0/24')]
+  const near = await create('near', '127.0.0.0/8')
+  const far = await create('far', '10.9.9.0/24')
   const status = (token: string): Promise<CommandResult> =>
     run(['status'], undefined, { env: { HOME: join(homes, 'ann'), HIVEMIND_TOKEN: token } })
   t.equal((await status(near)).code, 0)

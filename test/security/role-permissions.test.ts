@@ -247,7 +247,8 @@ t.test('what a role writes for a caller names the caller, the reason, the role a
 })
 
 t.test('a secret names who set it, also if a role on another node writes it', async t => {
-  const [key, file] = [join(fleet.directory, 'tls.key'), join(fleet.directory, 'tls.pem')]
+  const key = join(fleet.directory, 'tls.key')
+  const file = join(fleet.directory, 'tls.pem')
   spawnSync('openssl', [
     'req',
     '-x509',
@@ -341,7 +342,8 @@ t.test('audit records name the object, and refusals say what would help', async 
 })
 
 t.test('an operator gets by a resource or a key no more than by a command', async t => {
-  const [operator, admin] = [cluster.as('operator at a'), cluster.as('admin at a')]
+  const operator = cluster.as('operator at a')
+  const admin = cluster.as('admin at a')
   const pool = { provider: 'local', region: 'here', size: 'process', image: 'installed', maximum: 0 }
   const image = { sha256: 'a'.repeat(64), bytes: 1, format: 'raw' }
   for (const [kind, definition] of [

@@ -28,7 +28,8 @@ enterOwnNetwork()
 const cleanup = new Cleanup()
 const cluster = new AppHosts(cleanup, 'a')
 const { fleet, network } = cluster
-const [LOCAL, BY_NAME] = ['http://127.0.0.1:9000', 'http://localhost:9000']
+const LOCAL = 'http://127.0.0.1:9000'
+const BY_NAME = 'http://localhost:9000'
 const local = createServer((_, answer) => answer.end('local')).listen(9_000, '127.0.0.1')
 let operator: Client | undefined
 /** The address of the container of the admin-only application. */

@@ -46,7 +46,8 @@ export class Servers {
 
   async serve(release: Release, side: 'old' | 'clone'): Promise<Instance> {
     const name = `${side}${++this.#count}`
-    const [cwd, isShop] = [join(this.#directory, name), release.application === 'shop']
+    const cwd = join(this.#directory, name)
+    const isShop = release.application === 'shop'
     mkdirSync(cwd)
     writeFileSync(join(cwd, isShop ? SOURCES.shop : 'config.ru'), sourceOf(release))
     if (isShop) await this.#sql('postgres', `CREATE DATABASE ${name} TEMPLATE seed`)

@@ -30,7 +30,8 @@ t.test(
     skip: lacksNginx || lacksServers
   },
   async t => {
-    const [rig, servers] = [new ShadowRig(), new Servers()]
+    const rig = new ShadowRig()
+    const servers = new Servers()
     t.teardown(async () => await Promise.all([rig.stop(), servers.stop()]))
     await servers.start()
     await rig.start(CASES.map(([, shadowed]) => shadowed))

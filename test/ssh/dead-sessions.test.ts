@@ -69,7 +69,8 @@ const flood = createServer(socket =>
   .listen(0, '127.0.0.1')
   .unref()
 await once(flood, 'listening')
-const [ECHO, FLOOD] = [`127.0.0.1:${(await serveEcho()).port}`, `127.0.0.1:${(flood.address() as AddressInfo).port}`]
+const ECHO = `127.0.0.1:${(await serveEcho()).port}`
+const FLOOD = `127.0.0.1:${(flood.address() as AddressInfo).port}`
 
 await fleet.init()
 await hivemind(
@@ -170,11 +171,9 @@ await t.test('a live session keeps a second login out, however idle, slow or sta
     ...network.prefix('bridge'),
     ...'tc qdisc add dev to-modem root tbf rate 32kbit burst 4kb latency 3s'.split(' ')
   )
-  const [idle, slow, stalled] = [
-    await logIn('ada', 'desk'),
-    await download('bob', 'modem'),
-    await download('cyd', 'desk')
-  ]
+  const idle = await logIn('ada', 'desk')
+  const slow = await download('bob', 'modem')
+  const stalled = await download('cyd', 'desk')
   stalled.child.kill('SIGSTOP')
   await until('a long pause between the probes of a closed window', () =>
     /timer:\(persist,1\dsec/.test(socketOf('cyd'))

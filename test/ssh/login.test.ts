@@ -27,7 +27,8 @@ const keyOf = (user: string): string => join(fleet.directory, `${user}.key`)
 
 t.test('a user reaches the target through the proxy, and a stranger does not', { skip }, async t => {
   await fleet.init('a')
-  const [echo, port] = [await serveEcho(), await freePort()]
+  const echo = await serveEcho()
+  const port = await freePort()
   const target = `127.0.0.1:${echo.port}`
   const settings = { port, address: '127.0.0.1', targets: [target] }
   await hivemind('role', 'enable', 'ssh-proxy', '--on', 'a', '--config', JSON.stringify(settings))

@@ -43,7 +43,8 @@ const usageOf = async (user: string): Promise<number> =>
   Number(/"bytes": ?(\d+)/.exec(await hivemind('user', 'usage', user, '-o', 'json'))?.[1])
 
 t.test('two proxies and one voter', { skip }, async t => {
-  const [sink, port] = [await serveSink(), await freePort()]
+  const sink = await serveSink()
+  const port = await freePort()
   await fleet.init('a')
   for (const name of ['b', 'c']) await fleet.join(name, 'a')
   const settings = { port, address: HOSTS, targets: [`127.0.0.1:${sink.port}`] }

@@ -60,7 +60,8 @@ for (const [title, end] of Object.entries(ENDS)) {
       expectOk(await fleet.run(node, [...line.split(' '), '--timeout', '60s'])).stdout
     await fleet.init('a')
     await fleet.join('b', 'a')
-    const [target, port] = [`127.0.0.1:${(await serveEcho()).port}`, await freePort()]
+    const target = `127.0.0.1:${(await serveEcho()).port}`
+    const port = await freePort()
     const settings = JSON.stringify({ port, address: '127.0.0.1', targets: [target] })
     await type('a', `role enable ssh-proxy --on b --config ${settings}`)
     writeFileSync(join(fleet.directory, 'slow.ts'), SLOW_ROLE)

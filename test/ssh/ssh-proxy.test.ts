@@ -84,7 +84,10 @@ async function usageOf(user: string): Promise<number> {
 t.test('users of an ssh proxy', { skip }, async t => {
   await fleet.init()
   await fleet.join('b', 'a')
-  const [permitted, other, sink, port] = [await serveEcho(), await serveEcho(), await serveSink(), await freePort()]
+  const permitted = await serveEcho()
+  const other = await serveEcho()
+  const sink = await serveSink()
+  const port = await freePort()
   const targets = [permitted, sink].map(({ port }) => `127.0.0.1:${port}`)
   const settings = { port, address: HOSTS, capacity: { a: 3 }, hysteresis: 1, targets }
   await hivemind('role', 'enable', 'ssh-proxy', '--on', 'a,b', '--config', JSON.stringify(settings))
@@ -134,7 +137,9 @@ t.test('users of an ssh proxy', { skip }, async t => {
   })
 
   await t.test("disabling one ends the sessions on all nodes, and nobody else's", async t => {
-    const [ada, adaOnB, bob] = [connect('ada', 'a'), connect('ada', 'b'), connect('bob', 'a')]
+    const ada = connect('ada', 'a')
+    const adaOnB = connect('ada', 'b')
+    const bob = connect('bob', 'a')
     for (const client of [ada, adaOnB, bob]) await client.echo('in')
     t.same((await rowsOf('user', 'sessions', '--on', 'a')).map(({ user }) => user).toSorted(), ['ada', 'bob'])
     await hivemind('user', 'disable', 'ada', '--reason', 'left')

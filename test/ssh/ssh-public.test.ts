@@ -26,7 +26,8 @@ if (process.env['HIVEMIND_TEST_NAMESPACE'] === undefined) {
 }
 
 /** Delivered in this namespace, although no interface has them: the proxy takes them for other machines. */
-const [PUBLIC, PRIVATE] = ['203.0.113.5', '10.9.0.5']
+const PUBLIC = '203.0.113.5'
+const PRIVATE = '10.9.0.5'
 const OWN = '198.51.100.1'
 const fleet = new Fleet()
 const pathOf = (name: string): string => join(fleet.directory, name)
@@ -69,7 +70,9 @@ function makeKey(name: string, passphrase = ''): string {
 
 await fleet.init()
 await fleet.join('b', 'a')
-const [echo, sink, port] = [await serveEcho('::'), await serveSink(), await freePort()]
+const echo = await serveEcho('::')
+const sink = await serveSink()
+const port = await freePort()
 const ECHO = `127.0.0.1:${echo.port}`
 const BASE = { port, address: '127.0.0.1', targets: [ECHO, `127.0.0.1:${sink.port}`], loginSeconds: 600 }
 await hivemind('role', 'enable', 'ssh-proxy', '--on', 'b', '--config', JSON.stringify(BASE))
@@ -212,7 +215,8 @@ await t.test('a range of ports opens only those ports, and only of its host', as
 })
 
 await t.test('the deny list overrides targets, and the log has each forward that was permitted', async t => {
-  const [www, db] = [`www.test:${echo.port}`, `db.test:${echo.port}`]
+  const www = `www.test:${echo.port}`
+  const db = `db.test:${echo.port}`
   await configure({ targets: [www, db] }, 'authorized_keys', /db\.test/)
   const unseen = ssh('bob', [], db)
   await unseen.echo('in')
@@ -230,7 +234,8 @@ await t.test('the deny list overrides targets, and the log has each forward that
 await t.test('a wider target ends no session, unless it closes an address', async t => {
   const targets = (www: string, db: string): object => ({ targets: [www], groups: { dba: [db] } })
   await configure(targets(`www.test:${echo.port}`, `db.test:${echo.port}`), 'authorized_keys', /www\.test:\d/)
-  const [ada, bob] = [ssh('ada', [], `www.test:${echo.port}`), ssh('bob', [], `db.test:${echo.port}`)]
+  const ada = ssh('ada', [], `www.test:${echo.port}`)
+  const bob = ssh('bob', [], `db.test:${echo.port}`)
   for (const client of [ada, bob]) await client.echo('in')
   await configure(targets('www.test:*', 'db.test:*'), 'authorized_keys', /www\.test:\*/)
   for (const client of [ada, bob]) await client.echo('still in')
@@ -294,7 +299,8 @@ await t.test('a quota ends a transfer; a reset and a new user of that name begin
   await hivemind('user', 'add', 'eve', key, '--quota', '20MB/month')
   await applied('authorized_keys', / eve /)
   const useUp = async (): Promise<void> => {
-    const [eve, before] = [ssh('eve', [], `127.0.0.1:${sink.port}`), sink.received()]
+    const eve = ssh('eve', [], `127.0.0.1:${sink.port}`)
+    const before = sink.received()
     const chunk = Buffer.alloc(125_000)
     const timer = setInterval(() => {
       if (eve.child.stdin?.writableLength === 0) eve.child.stdin.write(chunk)

@@ -100,7 +100,8 @@ t.test('the last counts of a removed proxy overdraw the budget, and the next sav
 t.test('a proxy that is unreachable goes before larger amounts', async t => {
   const model = await started(new UsageModel(t, { ...CROWDED, proxies: 2 }))
   const savedOf = (index: number): number => model.view.usage.saved.ofNode(model.members[index]?.id ?? '').length
-  const [first, second] = [savedOf(0), savedOf(1)]
+  const first = savedOf(0)
+  const second = savedOf(1)
   model.change(1, { reachable: false })
   await pass(model, 20 * MINUTE_MS, 20 * MINUTE_MS, () => {})
   t.same([savedOf(0), savedOf(1) > second], [first, true])

@@ -16,7 +16,9 @@ import {
 } from '../../packages/roles/ssh-proxy/src/accounts/view.ts'
 import { dayOf, periodStarts, USAGE, WHOLE_MONTHS } from '../../packages/roles/ssh-proxy/src/shared/accounting.ts'
 
-export const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000]
+export const MINUTE_MS = 60_000
+export const HOUR_MS = 3_600_000
+export const DAY_MS = 86_400_000
 /** Every user has been busy on every proxy since then, so the counts have all their digits and all their sums. */
 const FIRST_MS = Date.parse('2029-12-01')
 const NONE = { put: [], drop: [] }

@@ -16,7 +16,8 @@ export interface Balancer {
 /** Voters a, b, c ..., whose nginx listens at 127.0.0.1, 127.0.0.2, 127.0.0.3 ... */
 export async function startBalancers(fleet: Fleet, count: number): Promise<readonly Balancer[]> {
   const agents = await fleet.voters(count)
-  const [port, httpsPort] = [await freePort(), await freePort()]
+  const port = await freePort()
+  const httpsPort = await freePort()
   const balancers = agents.map((agent, at) => ({ agent, host: `127.0.0.${at + 1}`, port, httpsPort }))
   const address = Object.fromEntries(balancers.map(({ agent, host }) => [agent.name, host]))
   const config = { port, httpsPort, address }

@@ -66,7 +66,8 @@ export class Machine {
     const account = isNobody === true && IS_ROOT ? { uid: NOBODY, gid: NOBODY } : {}
     const env = { ...clean, PATH: [join(this.folder, 'bin'), ...PROGRAMS].join(':'), HOME: home, NO_COLOR: '1' }
     const child = spawn(command, words, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], ...account })
-    let [stdout, stderr] = ['', '']
+    let stdout = ''
+    let stderr = ''
     child.stdout.on('data', chunk => {
       stdout += String(chunk)
     })

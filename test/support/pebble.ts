@@ -105,7 +105,8 @@ export class Pebble {
   }
 
   async #startNameServer(): Promise<string> {
-    const [address, management] = [`${this.#address}:${await freePort()}`, `127.0.0.1:${await freePort()}`]
+    const address = `${this.#address}:${await freePort()}`
+    const management = `127.0.0.1:${await freePort()}`
     const off = ['-http01', '', '-https01', '', '-tlsalpn01', '', '-defaultIPv6', '']
     const target = ['-defaultIPv4', this.#remote?.balancer ?? '127.0.0.1']
     this.#spawn('pebble-challtestsrv', [...off, ...target, '-dns01', address, '-management', management])
@@ -119,7 +120,8 @@ export class Pebble {
 
   /** Answer requests again. */
   async open(): Promise<void> {
-    const [key, cert] = [readFileSync(this.#keyFile), readFileSync(this.caFile)]
+    const key = readFileSync(this.#keyFile)
+    const cert = readFileSync(this.caFile)
     this.#proxy = createServer(this.#remote?.credentials ?? { key, cert }, (asked, answer) => {
       this.#answer(asked, answer).catch(() => answer.destroy())
     })

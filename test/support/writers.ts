@@ -80,7 +80,10 @@ const WRITE_EVERY_MS = 100
  * @returns a function that stops it; its result is the longest time without any acknowledgement, in milliseconds
  */
 export function keepAppending(clients: readonly Client[], ledger: Ledger, deadlineMs: number): () => Promise<number> {
-  let [number, stopped, longestMs, last] = [0, false, 0, performance.now()]
+  let number = 0
+  let stopped = false
+  let longestMs = 0
+  let last = performance.now()
   const notice = (): void => {
     longestMs = Math.max(longestMs, performance.now() - last)
     last = performance.now()

@@ -80,7 +80,8 @@ export class AcmeCluster {
 
   async start(): Promise<void> {
     process.chdir(this.#directory)
-    const [port, nameServer] = [await freePort(), await freePort()]
+    const port = await freePort()
+    const nameServer = await freePort()
     this.#resolver = `127.0.0.1:${port}`
     // The CA is not led to the zone `hidden.customer.example`.
     const zones = { zone: 'hive.example', zones: ['hidden.customer.example'] }

@@ -19,7 +19,8 @@ t.beforeEach(() => {
   pebble.replaced.length = 0
 })
 
-const [HOUR_MS, DAY_MS] = [3_600_000, 86_400_000]
+const HOUR_MS = 3_600_000
+const DAY_MS = 86_400_000
 const at = (ms: number): string => new Date(Date.now() + ms).toISOString()
 
 interface Shown {

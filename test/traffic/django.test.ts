@@ -17,13 +17,15 @@ import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { freePort } from '../support/ports.ts'
 import { endOfReload } from './reload.ts'
 
-const [PYTHON, HAPROXY] = ['/usr/bin/python3', '/usr/sbin/haproxy']
+const PYTHON = '/usr/bin/python3'
+const HAPROXY = '/usr/sbin/haproxy'
 const isInstalled =
   spawnSync(PYTHON, ['-c', 'import django, gunicorn']).status === 0 && spawnSync(HAPROXY, ['-v']).status === 0
 const skip = lacksNginx || (!isInstalled && 'needs python3-django, gunicorn and haproxy')
 
 /** Where connections of each come from. */
-const [PROXY, CLIENT] = ['127.0.0.2', '127.0.0.9']
+const PROXY = '127.0.0.2'
+const CLIENT = '127.0.0.9'
 const ports = {
   django: await freePort(),
   nginx: await freePort(),

@@ -121,7 +121,8 @@ t.test('the directive "gzip on" compresses CSS too', async t => {
 })
 
 t.test('the redirect loop behind a proxy is a problem until that proxy is trusted', async t => {
-  const [key, certificate] = [join(folder, 'a.key'), join(folder, 'a.crt')]
+  const key = join(folder, 'a.key')
+  const certificate = join(folder, 'a.crt')
   const words = 'req -x509 -newkey rsa:2048 -nodes -days 90 -subj /CN=a.test -addext subjectAltName=DNS:a.test'
   execFileSync('openssl', [...words.split(' '), '-keyout', key, '-out', certificate], { stdio: 'ignore' })
   await cluster.hivemind('role', 'enable', 'certificates')

@@ -30,9 +30,12 @@ const hivemind = async (line: string) => expectOk(await run(line))
 t.test('updates of balancers', { skip }, async t => {
   await fleet.init('a')
   await fleet.join('b', 'a')
-  const [port, httpsPort, listen] = [await freePort(), await freePort(), `127.0.0.1:${await freePort()}`]
+  const port = await freePort()
+  const httpsPort = await freePort()
+  const listen = `127.0.0.1:${await freePort()}`
   await once(squatter.listen(httpsPort, address.b), 'listening')
-  const [key, certificate] = [join(fleet.directory, 'shop.key'), join(fleet.directory, 'shop.crt')]
+  const key = join(fleet.directory, 'shop.key')
+  const certificate = join(fleet.directory, 'shop.crt')
   const request =
     'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=shop.test -addext ' +
     `subjectAltName=DNS:shop.test -keyout ${key} -out ${certificate}`

@@ -143,7 +143,8 @@ t.teardown(async () => {
 })
 
 t.test('a broken package leaves the old nginx serving, and the repaired one takes over', { skip }, async t => {
-  const [pid, endLoad] = [master(), startLoad()]
+  const pid = master()
+  const endLoad = startLoad()
   // `nginx -t` does not load this library.
   const [json = ''] = /\/\S+cjson\S+/.exec(mappingsOf(pid)) ?? []
   const [ssl = ''] = /\/\S+libssl\S+/.exec(mappingsOf(pid)) ?? []
@@ -165,7 +166,8 @@ t.test('a broken package leaves the old nginx serving, and the repaired one take
 })
 
 t.test('the next process of the role completes the change of a killed one', { skip }, async t => {
-  const [pid, endLoad] = [master(), startLoad()]
+  const pid = master()
+  const endLoad = startLoad()
   const role = childrenOf(fleet.agent('a').pid).find(one => one !== pid && readlinkSync(`/proc/${one}/cwd`) === home())
   install(NGINX)
   // `until` looks too rarely to find the moment between the old program and the new workers.

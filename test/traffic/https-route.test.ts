@@ -29,7 +29,9 @@ const hivemind = async (...words: readonly string[]): Promise<unknown> =>
   expectOk(await fleet.run('a', [...words, '--timeout', '60s']))
 
 t.test('a new route is served by HTTPS, to which HTTP redirects', { skip }, async t => {
-  const [host, port, httpsPort] = ['127.0.0.1', await freePort(), await freePort()]
+  const host = '127.0.0.1'
+  const port = await freePort()
+  const httpsPort = await freePort()
   await Promise.all([fleet.init('a'), pebble.start(port), once(server.listen(0, host), 'listening')])
   const authority = { agreed: true, directory: pebble.url, caFile: pebble.caFile }
   await hivemind('role', 'enable', 'nginx', '--config', JSON.stringify({ port, httpsPort, address: host }))

@@ -35,7 +35,9 @@ t.teardown(async () => {
 
 const ADDRESSES = { a: '127.0.0.1', b: '127.0.0.2' } as const
 type Balancer = keyof typeof ADDRESSES
-let [port, httpsPort, root] = [0, 0, '']
+let port = 0
+let httpsPort = 0
+let root = ''
 
 let via = 'a'
 const hivemind = async (...words: readonly string[]): Promise<string> => expectOk(await fleet.run(via, words)).stdout
@@ -144,7 +146,8 @@ t.test('HTTPS by ACME', { skip }, async t => {
   })
 
   await t.test('an imported certificate is served at once', async t => {
-    const [key, cert] = [join(fleet.directory, 'own.key'), join(fleet.directory, 'own.crt')]
+    const key = join(fleet.directory, 'own.key')
+    const cert = join(fleet.directory, 'own.crt')
     const words = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '9', '-subj', '/CN=own.test']
     const name = ['-addext', 'subjectAltName=DNS:own.test', '-keyout', key, '-out', cert]
     execFileSync('openssl', [...words, ...name], { stdio: 'ignore' })

@@ -27,7 +27,9 @@ if (skip === false) enterOwnNetwork({ hidesMounts: true })
 
 /** Everything that a visitor chooses has this word. */
 const MARK = 'visitor'
-const [SHOP_PORT, SECURE_PORT, CLOSED_PORT] = [9_001, 9_002, 9_003]
+const SHOP_PORT = 9_001
+const SECURE_PORT = 9_002
+const CLOSED_PORT = 9_003
 
 const fleet = new Fleet()
 const inFleet = (name: string): string => join(fleet.directory, name)
@@ -156,7 +158,8 @@ function install(path: string, content: Buffer): void {
 function installCrashing(library: string, name: string): () => void {
   const path = realpathSync(new RegExp(`/\\S+${library}\\S+`).exec(mappingsOf(master()))?.[0] ?? '')
   const [address = ''] = new RegExp(`^\\w+(?= T ${name}\\b)`, 'm').exec(runSystem('nm', '-D', path)) ?? []
-  const [good, at] = [readFileSync(path), Number.parseInt(address, 16)]
+  const good = readFileSync(path)
+  const at = Number.parseInt(address, 16)
   // These bytes are an illegal instruction on x64 and on arm64.
   install(path, Buffer.from(good).fill(0xff, at, at + 8))
   return () => install(path, good)

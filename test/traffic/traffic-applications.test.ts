@@ -78,7 +78,8 @@ async function readRouteStatus(name: string): Promise<RouteStatus> {
 
 /** Clients that keep their connections, and send what nginx may not repeat. @returns a function that ends them */
 function startClients(host: string): () => Promise<ReadonlySet<string>> {
-  const [agent, answers] = [new Agent({ keepAlive: true }), new Set<string>()]
+  const agent = new Agent({ keepAlive: true })
+  const answers = new Set<string>()
   let isRunning = true
   const clients = Array.from({ length: 4 }, async () => {
     while (isRunning) {
@@ -182,7 +183,8 @@ t.test('applications behind routes', { skip }, async t => {
     writeFileSync(file, `ann:${execFileSync('openssl', ['passwd', '-6', 'open'])}`)
     await hivemind(`secret set nginx.staff --roles nginx --file ${file}`)
     await hivemind(`route add admin.test --to ${to} --auth nginx.staff --allow 10.0.0.0/8,2001:db8::/32`)
-    const [office, ann] = [{ 'x-forwarded-for': '10.1.2.3' }, { authorization: `Basic ${btoa('ann:open')}` }]
+    const office = { 'x-forwarded-for': '10.1.2.3' }
+    const ann = { authorization: `Basic ${btoa('ann:open')}` }
     await answer(200, 'admin.test', { ...office, ...ann })
     await endOfReload(fleet.agent('a'))
     t.same([(await ask('admin.test', office)).status, (await ask('admin.test', ann)).status], [401, 403])

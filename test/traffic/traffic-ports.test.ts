@@ -34,7 +34,9 @@ for (const line of [
 ])
   runSystem('ip', ...line.split(' '))
 
-const [ONE, OTHER, FLOATING] = ['127.0.0.2', '127.0.0.4', '203.0.113.10']
+const ONE = '127.0.0.2'
+const OTHER = '127.0.0.4'
+const FLOATING = '203.0.113.10'
 const LOCAL_DATABASE = 'tcp://127.0.0.1:5432'
 const fleet = new Fleet()
 const postgres = new Postgres()
@@ -162,7 +164,8 @@ await t.test('all addresses are refused while another program has the port at on
 })
 
 await t.test('the ports change together with the address, and the PROXY protocol is turned on and off', async t => {
-  const [key, cert] = [join(fleet.directory, 'shop.key'), join(fleet.directory, 'shop.crt')]
+  const key = join(fleet.directory, 'shop.key')
+  const cert = join(fleet.directory, 'shop.crt')
   const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=shop.test'.split(' ')
   runSystem('openssl', ...request, '-addext', 'subjectAltName=DNS:shop.test', '-keyout', key, '-out', cert)
   await hivemind('role enable certificates')

@@ -160,7 +160,8 @@ t.test('web traffic', { skip }, async t => {
   })
 
   await t.test('a request that can be repeated gets another instance; others get an error with an id', async t => {
-    const [broken, good] = [await freePort(), await serve('good')]
+    const broken = await freePort()
+    const good = await serve('good')
     const to = [broken, good].map(port => `http://127.0.0.1:${port}`).join()
     await hivemind('route', 'add', 'retry.test', '--to', to)
     const texts = await until('the route in all workers', async () => {
@@ -227,7 +228,8 @@ t.test('web traffic', { skip }, async t => {
       (price: number): Handler =>
       ({ method }, answer) =>
         answer.writeHead(method === 'POST' ? 403 : 200).end(JSON.stringify({ id: Math.random(), price }))
-    const [old, next] = [await serve('old', priced(5)), await serve('next', priced(6))]
+    const old = await serve('old', priced(5))
+    const next = await serve('next', priced(6))
     await hivemind('route', 'add', 'priced.test', '--to', `http://127.0.0.1:${old}`)
     await register('b', 'priced', next)
     const both = async (): Promise<boolean> =>
@@ -296,7 +298,8 @@ t.test('web traffic', { skip }, async t => {
       'the route on b',
       async () => (await ask('copy.test', '/api', { balancer: BALANCERS.b })).status !== 404
     )
-    const [log, path] = [join(home(), 'access.log'), join(fleet.directory, 'access.log')]
+    const log = join(home(), 'access.log')
+    const path = join(fleet.directory, 'access.log')
     const linesOf = (): readonly string[] =>
       readFileSync(log, 'latin1')
         .split('\n')
@@ -314,7 +317,8 @@ t.test('web traffic', { skip }, async t => {
   })
 
   await t.test('a calibration keeps users at the other instance, and its result outlasts a change', async t => {
-    let [loaded, reached] = [0, 0]
+    let loaded = 0
+    let reached = 0
     let usersServed = Promise.withResolvers<void>()
     await register('a', 'weak', await serve('other'))
     await register(

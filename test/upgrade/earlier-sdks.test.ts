@@ -57,7 +57,8 @@ for (const [release, commit] of skip === false ? Object.entries(RELEASES) : []) 
   const modules = releasedModules(commit, folder)
 
   t.test(`a role with the SDK of ${release} works, and its second version reads a new default`, async t => {
-    const [name, code] = [`sites-${release.replaceAll('.', '')}`, join(folder, 'role')]
+    const name = `sites-${release.replaceAll('.', '')}`
+    const code = join(folder, 'role')
     const view = (): unknown => JSON.parse(readFileSync(join(fleet.agent('a').dataDir, 'roles', name, 'view'), 'utf8'))
     mkdirSync(code)
     await bundleReleased(modules, '@hivemind/role', join(code, 'sdk.mjs'))

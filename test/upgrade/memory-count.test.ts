@@ -33,7 +33,8 @@ t.test('a replica of 0.1.5 is measured from upgrade finish on, while it keeps ru
   await programs.assemble('new', ROOT)
   programs.install('a', 'old')
   await cluster.fleet.init('a')
-  const [image, file] = [join(cluster.fleet.directory, 'box.tar'), join(cluster.fleet.directory, 'compose.yaml')]
+  const image = join(cluster.fleet.directory, 'box.tar')
+  const file = join(cluster.fleet.directory, 'compose.yaml')
   writeFileSync(image, dockerArchive({}, [[{ type: 'file', name: 'sleep', text: readFileSync('/bin/busybox') }]]))
   writeFileSync(file, COMPOSE)
   await cluster.hivemind('role', 'enable', 'hypervisor')

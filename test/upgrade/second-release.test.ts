@@ -54,7 +54,8 @@ step('upgrade finish gives the shipped roles their manifests, and clients notice
   const roles = async () => (await client.call('role-list')).items
   const nginxPids = (): readonly string[] =>
     ['a', 'b'].map(node => readFileSync(join(fleet.agent(node).dataDir, 'roles/nginx/nginx.pid'), 'utf8'))
-  const [before, pids] = [await roles(), nginxPids()]
+  const before = await roles()
+  const pids = nginxPids()
   await clientsGoOn(t, 'the steps before')
   const { item } = await json<{ roles: string[] }>('new', 'b', 'upgrade finish')
   t.comment(`updated ${item.roles.join(', ')}`)

@@ -3,7 +3,8 @@ import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'n
 import { join } from 'node:path'
 
 const PERIOD_US = 100_000
-const [V1, V2] = ['/sys/fs/cgroup/cpu', '/sys/fs/cgroup']
+const V1 = '/sys/fs/cgroup/cpu'
+const V2 = '/sys/fs/cgroup'
 
 /**
  * Create the group. It is removed when this process exits.

@@ -87,7 +87,8 @@ function decodeHeader(bytes: Buffer): { readonly header: Header; readonly bytes:
   if (bytes.length === 0) return null
   const fields = new Map<Value, Value>()
   for (let left = (bytes[0] ?? 0) & 0x0f; left > 0; left--) {
-    const [key, value] = [decodeValue(reading), decodeValue(reading)]
+    const key = decodeValue(reading)
+    const value = decodeValue(reading)
     if (key === null || value === null) return null
     fields.set(key, value)
   }

@@ -11,7 +11,8 @@ export interface SerfAgent {
 }
 
 export async function startSerf(): Promise<SerfAgent> {
-  const [port, rpcPort] = [await freePort(), await freePort()]
+  const port = await freePort()
+  const rpcPort = await freePort()
   const rpc = `-rpc-addr=127.0.0.1:${rpcPort}`
   const args = ['agent', '-node', 'bench', '-bind', `127.0.0.1:${port}`, rpc, '-log-level', 'err']
   const child = spawn('serf', args, { stdio: 'ignore' })

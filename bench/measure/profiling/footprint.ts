@@ -61,7 +61,8 @@ function nameOf(pid: number): string {
 
 function countersOf(pid: number): Counters {
   const ticks = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ').map(Number) ?? []
-  const [ownMs, childrenMs] = [sum(ticks.slice(11, 13)) * TICK_MS, sum(ticks.slice(13, 15)) * TICK_MS]
+  const ownMs = sum(ticks.slice(11, 13)) * TICK_MS
+  const childrenMs = sum(ticks.slice(13, 15)) * TICK_MS
   return { pid, parent: ticks[1] ?? 0, name: nameOf(pid), ownMs, childrenMs, wakeUps: wakeUpsOf(pid) }
 }
 

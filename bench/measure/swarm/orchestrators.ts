@@ -48,7 +48,8 @@ const composeText = ({ replicas, version }: Deployment, image: string): string =
 
 /** @returns the path of its archive */
 export function buildImage(directory: string): string {
-  const [root, archive] = [join(directory, 'root'), join(directory, 'box.tar')]
+  const root = join(directory, 'root')
+  const archive = join(directory, 'box.tar')
   cpSync('/bin/busybox', join(root, 'bin/busybox'))
   for (const name of ['sh', 'httpd', 'wget', 'mkdir', 'chmod']) symlinkSync('busybox', join(root, 'bin', name))
   writeImage(archive, root, {})

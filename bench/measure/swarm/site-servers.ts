@@ -48,7 +48,8 @@ const pageOf = ({ name, version }: Site): string => `${name} ${version}\n`
 
 /** @returns its path */
 function writeComposeFile(directory: string, { name, version }: Site, image = 'box'): string {
-  const [file, script] = [join(directory, `${name}.yaml`), '/cgi-bin/index.cgi']
+  const file = join(directory, `${name}.yaml`)
+  const script = '/cgi-bin/index.cgi'
   const web = {
     image,
     command: serve(`mkdir -p /cgi-bin; printf '${PAGE_SCRIPT}' > ${script}; chmod +x ${script}`, '/'),

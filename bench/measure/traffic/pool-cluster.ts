@@ -86,7 +86,9 @@ export class PoolCluster implements AsyncDisposable {
   /** Make the machines of the pool `px` ssh proxies. @returns their clients */
   async startProxies(settings: object = {}): Promise<SshClients> {
     const keys = join(this.fleet.directory, 'keys')
-    const [keyFile, hostKey, knownHostsFile] = [join(keys, 'user'), join(keys, 'host'), join(keys, 'known_hosts')]
+    const keyFile = join(keys, 'user')
+    const hostKey = join(keys, 'host')
+    const knownHostsFile = join(keys, 'known_hosts')
     mkdirSync(keys)
     for (const path of [keyFile, hostKey]) runSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', path])
     writeFileSync(knownHostsFile, `* ${readFileSync(`${hostKey}.pub`, 'utf8')}`)

@@ -32,7 +32,8 @@ export async function* judgeApplications(only: string, answers: number): AsyncGe
     .filter(({ title }) => title.includes(only))
     .map((release, at) => [release, route(`release-${at}`, '/', `service:release-${at}`)] as const)
   if (cases.length === 0) throw new Error(`no release has "${only}" in its title`)
-  const [rig, servers] = [new ShadowRig(), new Servers()]
+  const rig = new ShadowRig()
+  const servers = new Servers()
   try {
     await servers.start()
     await rig.start(cases.map(([, shadowed]) => shadowed))

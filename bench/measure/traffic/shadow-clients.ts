@@ -15,7 +15,9 @@ export interface ClientRound {
   readonly received: number
 }
 
-const [PER_SECOND, WRITE_EVERY, ANSWER_MS] = [100, 10, 5]
+const PER_SECOND = 100
+const WRITE_EVERY = 10
+const ANSWER_MS = 5
 const { socketPath, host } = workerData as { readonly socketPath: string; readonly host: string }
 const agent = new Agent({ keepAlive: true })
 const answer = shop([
@@ -32,7 +34,8 @@ await once(server, 'listening')
 parentPort?.postMessage((server.address() as AddressInfo).port)
 
 async function timeOf(count: number): Promise<number> {
-  const [startMs, method] = [performance.now(), count % WRITE_EVERY === 0 ? 'POST' : 'GET']
+  const startMs = performance.now()
+  const method = count % WRITE_EVERY === 0 ? 'POST' : 'GET'
   const [reply] = await once(
     request({ socketPath, agent, method, path: `/items/${count}`, headers: { host } }).end(),
     'response'

@@ -11,7 +11,8 @@ const MKFS = ['-q', '-O', 'has_journal', '-E', 'nodiscard,assume_storage_prezero
 /** It has the default mount options, and direct I/O, so that nothing is cached twice. @returns its mount point */
 export async function mountJournalledExt4(cleanup: Cleanup, sizeGiB: number): Promise<string> {
   const directory = mkdtempSync(join(tmpdir(), 'hm-'))
-  const [file, point] = [join(directory, 'disk'), join(directory, 'ext4')]
+  const file = join(directory, 'disk')
+  const point = join(directory, 'ext4')
   cleanup.add(() => {
     if (isMounted(point)) runSystem('umount', '--lazy', point)
     rmSync(directory, { recursive: true })

@@ -69,7 +69,8 @@ t.test('paths of one machine and registry hosts are rejected', async t => {
 })
 
 t.test('a TODO comment needs an issue number', async t => {
-  const [later, broken] = ['TO' + 'DO', 'FIX' + 'ME']
+  const later = 'TO' + 'DO'
+  const broken = 'FIX' + 'ME'
   t.same(
     lines(
       leakProblems(

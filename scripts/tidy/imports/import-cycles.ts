@@ -51,7 +51,8 @@ function siblingImports({ path, tree }: Source): Edge[] {
   return importsOf(tree)
     .filter(({ specifier }) => specifier.startsWith('.'))
     .map(({ specifier, node }) => {
-      const [from, to] = [path.split('/'), posix.join(posix.dirname(path), specifier).split('/')]
+      const from = path.split('/')
+      const to = posix.join(posix.dirname(path), specifier).split('/')
       const depth = from.findIndex((part, index) => part !== to[index]) + 1
       return { from: from.slice(0, depth).join('/'), to: to.slice(0, depth).join('/'), line: lineOf(tree, node) }
     })

@@ -60,7 +60,8 @@ const FAULTS: Readonly<Record<string, (target: Target) => Promise<unknown>>> = {
     await restartServer(backups)
   },
   async 'all disks are full'({ backups }) {
-    const [filler, { bavail, bsize }] = [join(tmpdir(), 'filler'), statfsSync(tmpdir())]
+    const filler = join(tmpdir(), 'filler')
+    const { bavail, bsize } = statfsSync(tmpdir())
     try {
       runSystem('fallocate', '--length', String(bavail * bsize), filler)
       for (;;) appendFileSync(filler, Buffer.alloc(bsize))

@@ -9,7 +9,9 @@ import { type AppHosts, HOSTS } from '../../../test/support/app-hosts.ts'
 import { expectOk, until } from '../../../test/support/fleet.ts'
 import type { Cycle } from '../fault.ts'
 
-const [APP, WEB, DB] = ['clinic', 'clinic.test', 'db.clinic.test']
+const APP = 'clinic'
+const WEB = 'clinic.test'
+const DB = 'db.clinic.test'
 const REPLICAS = 3
 const OUTAGE_SECONDS = 300
 const RECOVERY_SECONDS = 60
@@ -156,7 +158,8 @@ async function cutPower(cluster: AppHosts, booting: readonly string[]): Promise<
     await Promise.all(booting.map(async host => await cluster.bringBack(host)))
     await until('the first answer', async () => served() > 0)
     await awaitServing(cluster)
-    const [seconds, before] = [secondsSince(bootMs), served()]
+    const seconds = secondsSince(bootMs)
+    const before = served()
     await until('answers of all replicas', async () => served() > before + 20 * REPLICAS)
     return {
       summary: `power cut: all replicas serve ${seconds} s after the boot of ${booting.join(', ')}`,

@@ -15,7 +15,8 @@ import { type AppHosts, HOSTS } from '../../../test/support/app-hosts.ts'
 import { expectOk, until } from '../../../test/support/fleet.ts'
 import type { Cycle } from '../fault.ts'
 
-const [APP, JOB] = ['clock', 'tick']
+const APP = 'clock'
+const JOB = 'tick'
 const MINUTE_MS = 60_000
 const DOWN_MS = 15_000
 /** A run gets its record, its guest and its start within this time around the full minute. */
@@ -91,7 +92,8 @@ function violationsOf(runs: readonly RunStatus[], events: readonly string[]): st
   return [
     ...strangers,
     ...runs.flatMap(({ run, at, state, note }, nth) => {
-      const [start, end] = [`start ${hosts[nth]}`, `end ${hosts[nth]}`]
+      const start = `start ${hosts[nth]}`
+      const end = `end ${hosts[nth]}`
       const starts = events.filter(line => line === start).length
       const minutes = (Date.parse(at) - Date.parse(runs[nth - 1]?.at ?? '')) / MINUTE_MS
       return Object.entries({

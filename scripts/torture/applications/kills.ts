@@ -10,7 +10,8 @@ import { type RunningCommand, startCommand, until } from '../../../test/support/
 import type { Cycle } from '../fault.ts'
 
 const VICTIMS = ['holder', 'leader', 'hypervisor', 'client'] as const
-const [REPLICAS, CONTAINERS] = [3, 4]
+const REPLICAS = 3
+const CONTAINERS = 4
 const DELAY_MS = 300
 const SETTLED_MS = 120_000
 const REPLACED_MS_MAX = 30_000
@@ -42,7 +43,8 @@ export class Kills {
   }
 
   async duringRollout(nth: number): Promise<Cycle> {
-    const [cluster, version] = [this.#cluster, `kill-${nth}`]
+    const cluster = this.#cluster
+    const version = `kill-${nth}`
     const victim = VICTIMS[nth % VICTIMS.length] ?? 'client'
     const [step = '', isReached = () => true] = Object.entries(STEPS)[nth % Object.keys(STEPS).length] ?? []
     const before = await cluster.status(APP)

@@ -65,7 +65,8 @@ class Cycles {
   }
 
   async run(victim: Victim, step: Step): Promise<Cycle> {
-    const [bank, standby] = [this.#bank, this.#standby]
+    const bank = this.#bank
+    const standby = this.#standby
     await bank.avoidDatabaseNode()
     const old = await standby.caughtUp()
     let outcome = { summary: '', lossFromMs: Infinity }
@@ -92,13 +93,15 @@ class Cycles {
    * it.
    */
   async #duringTransfer(victim: Victim, old: VolumeState, { name, btrfs }: Extract<Step, { btrfs: RegExp }>) {
-    const [bank, standby] = [this.#bank, this.#standby]
+    const bank = this.#bank
+    const standby = this.#standby
     const isRunning = (pid: number): boolean => {
       const [program, ...words] = commandLineOf(pid)
       return program === 'btrfs' && btrfs.test(words.join(' ')) && words.join().includes(bank.cluster.fleet.directory)
     }
     const killAtStep = async (then = (): void => {}): Promise<string> => {
-      const [kill, before] = [await this.#aim(victim, old), new Set(processIds())]
+      const kill = await this.#aim(victim, old)
+      const before = new Set(processIds())
       await awaitStep(name, () => processIds().some(pid => !before.has(pid) && isRunning(pid)))
       return await kill(then)
     }
@@ -117,7 +120,9 @@ class Cycles {
 
   /** The command may fail, but the cluster must finish the promotion, or give it up and serve as before. */
   async #duringPromotion(victim: Victim, old: VolumeState, step: Exclude<Step, { btrfs: RegExp }>) {
-    const [bank, cluster, standby] = [this.#bank, this.#bank.cluster, this.#standby]
+    const bank = this.#bank
+    const cluster = this.#bank.cluster
+    const standby = this.#standby
     const sets = async () => replacementSets(await this.#guests())
     if (step.isCutOff) {
       cluster.partition(old.node)

@@ -16,7 +16,8 @@ async function underLoad(
   change: () => Promise<unknown>
 ): Promise<Cycle> {
   const [address = ''] = addresses
-  const [runs, requests] = [await linesOf(address, 'runs'), await linesOf(address, 'requests')]
+  const runs = await linesOf(address, 'runs')
+  const requests = await linesOf(address, 'requests')
   const load = new Load(addresses, GALLERY)
   const newRuns = async (): Promise<readonly string[]> => (await linesOf(address, 'runs')).slice(runs.length)
   try {

@@ -2,7 +2,8 @@
 import { draw, prng, type RandomSource } from '@hivemind/base'
 import { NODES, pick } from '../mixed/steps.ts'
 
-export const [HOUR_MS, DAY_MS] = [3_600_000, 86_400_000]
+export const HOUR_MS = 3_600_000
+export const DAY_MS = 86_400_000
 /** Alerts begin 14 days before an expiry, so no step passes over one. */
 const STEP_DAYS_MAX = 13
 export const PREVIEW_DAYS = 15
@@ -40,7 +41,8 @@ export const minuteOf = (ms: number, timeZone = 'UTC'): string =>
 
 /** The days whose 02:30 in `ZONE` lies in a period. That time is skipped in spring, and comes twice in autumn. */
 export function nightsBetween(fromMs: number, toMs: number): readonly string[] {
-  const [from, to] = [minuteOf(fromMs, ZONE), minuteOf(toMs, ZONE)]
+  const from = minuteOf(fromMs, ZONE)
+  const to = minuteOf(toMs, ZONE)
   return Array.from({ length: (toMs - fromMs) / DAY_MS + 3 }, (_, days) => dayOf(fromMs + days * DAY_MS)).filter(
     day => from < `${day} 02:30` && `${day} 02:30` <= to
   )
@@ -50,7 +52,8 @@ const lastSundayUpTo = (dayMs: number): number => dayMs - new Date(dayMs).getUTC
 
 /** The times of as few stops as a period needs. They are by day, so that no stop lasts past midnight or 02:30. */
 function fill(chance: RandomSource, fromMs: number, toMs: number): readonly number[] {
-  const [first, last] = [Math.floor(fromMs / DAY_MS), Math.floor(toMs / DAY_MS)]
+  const first = Math.floor(fromMs / DAY_MS)
+  const last = Math.floor(toMs / DAY_MS)
   const steps = Math.ceil((last - first) / STEP_DAYS_MAX)
   if (steps <= 1) return []
   const spareDays = steps * STEP_DAYS_MAX - (last - first)
@@ -67,8 +70,10 @@ export function drawCalendar(seed: number, trueYear: number): Calendar {
   const chance = { prng: prng(seed) }
   const year = trueYear + 4 - ((trueYear + 1) % 4)
   const date = (text: string, years = 0): number => Date.parse(`${year + years}-${text}Z`)
-  const [startMs, expiryMs] = [date('01-28T12:00'), date('02-20T00:00')]
-  const [springMs, autumnMs] = [lastSundayUpTo(date('03-31T00:00')), lastSundayUpTo(date('10-31T00:00'))]
+  const startMs = date('01-28T12:00')
+  const expiryMs = date('02-20T00:00')
+  const springMs = lastSundayUpTo(date('03-31T00:00'))
+  const autumnMs = lastSundayUpTo(date('10-31T00:00'))
   const landmarks = [
     startMs,
     date('01-31T23:00'),

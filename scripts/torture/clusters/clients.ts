@@ -33,7 +33,9 @@ export class Clients {
 
   /** @param goesOn - is told the seconds since the start */
   async load(site: Site, perSecond: number, goesOn: (seconds: number) => boolean): Promise<readonly Outcome[]> {
-    const [agent, startedAt, sent] = [new Agent({ keepAlive: true }), performance.now(), [] as Array<Promise<Outcome>>]
+    const agent = new Agent({ keepAlive: true })
+    const startedAt = performance.now()
+    const sent = [] as Array<Promise<Outcome>>
     for (let at = 0; goesOn(at); at -= Math.log((1 + draw(this.#chance, STEPS)) / STEPS) / perSecond) {
       const waitMs = startedAt + at * 1_000 - performance.now()
       if (waitMs > 0) await delay(waitMs)
@@ -43,7 +45,8 @@ export class Clients {
   }
 
   async #send({ name, port }: Site, agent: Agent, second: number): Promise<Outcome> {
-    const [path, startedAt] = [`/orders/${++this.#count}`, performance.now()]
+    const path = `/orders/${++this.#count}`
+    const startedAt = performance.now()
     const [method, body] = this.#count % 2 === 0 ? ['POST', path.repeat(100)] : ['GET', '']
     const outcome = (error: string, isAway = false): Outcome => ({
       method,

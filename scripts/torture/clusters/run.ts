@@ -59,7 +59,8 @@ class Trial {
   }
 
   async run(): Promise<void> {
-    const [{ eu, us }, secret] = [this, randomBytes(32).toString('hex')]
+    const { eu, us } = this
+    const secret = randomBytes(32).toString('hex')
     for (const site of [eu, us]) await site.start(secret)
     for (const site of [eu, us])
       await site.run(['route', 'add', HOST, '--to', 'service:shop', '--clusters', `${eu.url},${us.url}`])
@@ -92,7 +93,9 @@ class Trial {
     const all = await this.#load(phase, at => at < seconds)
     const [eu = [], us = []] = [all.eu, all.us].map(some => some.filter(({ second }) => second >= SETTLING))
     const shares = [...Map.groupBy(eu, ({ second }) => second).values()].map(percentAway)
-    const [share, least, most] = [percentAway(eu), Math.min(...shares), Math.max(...shares)]
+    const share = percentAway(eu)
+    const least = Math.min(...shares)
+    const most = Math.max(...shares)
     this.#say(
       `${name}: eu sends ${share} % away (${least} to ${most} % in a second), ${timesOf(eu)}; ` +
         `us sends ${percentAway(us)} %, ${timesOf(us)}`

@@ -72,7 +72,8 @@ const moveRole: Fault = async ({ site, chance }) => {
 }
 
 const updateRole: Fault = async ({ site, chance }) => {
-  const [name, node] = [pick(chance, CONSUMING_ROLES), pick(chance, NODES)]
+  const name = pick(chance, CONSUMING_ROLES)
+  const node = pick(chance, NODES)
   const { config, revision: generation } = await site.role(name, node)
   await until(`the update of ${name}`, async () => {
     const { update, config: present } = await site.role(name, node)

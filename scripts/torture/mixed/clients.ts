@@ -19,8 +19,11 @@ import type { Journal } from './journal.ts'
 import { NODES } from './steps.ts'
 import { APP, DNS_NODE, OFFICE, ROLE, ROUTE, SSH_NODE, USER, VOLUME } from './workload.ts'
 
-const [PAUSE_MS, SSH_PAUSE_MS, SECONDARY_PAUSE_MS] = [2_000, 5_000, 500]
-const [ZONE, DNS_PORT] = ['hive.internal', 7_453]
+const PAUSE_MS = 2_000
+const SSH_PAUSE_MS = 5_000
+const SECONDARY_PAUSE_MS = 500
+const ZONE = 'hive.internal'
+const DNS_PORT = 7_453
 export const API_PORT = 7_443
 const ANSWER_MS = 5_000
 
@@ -219,7 +222,9 @@ export class Clients {
   }
 
   async #look(node: string): Promise<void> {
-    const [{ client }, startMs, limit] = [this.#cluster.machine(node), Date.now(), { deadlineMs: ANSWER_MS }]
+    const { client } = this.#cluster.machine(node)
+    const startMs = Date.now()
+    const limit = { deadlineMs: ANSWER_MS }
     const seen = await Promise.all([client.call('status', {}, limit), client.call('problem-list', {}, limit)]).then(
       ([{ item, meta }, { items }]) => {
         this.leader = item.leader?.name ?? this.leader

@@ -11,7 +11,8 @@ import { APP, composeFile, DNS_NODE, imageArchive, roleSource, SSH_NODE, USER } 
 /** The host of this process. */
 export const OWN = 'client'
 /** This process has a network of its own, so the ports are free. */
-export const [OUTSIDE_PORT, SECONDARY_PORT] = [9_000, 9_053]
+export const OUTSIDE_PORT = 9_000
+export const SECONDARY_PORT = 9_053
 const SETUP_SECONDS = 300
 
 export class Cluster {

@@ -7,7 +7,8 @@ import type { Cluster } from './cluster.ts'
 import type { Journal } from './journal.ts'
 import { type FaultName, isOneWay, NODES } from './steps.ts'
 
-const [HOUR_SECONDS, YEAR_SECONDS] = [3_600, 365 * 86_400]
+const HOUR_SECONDS = 3_600
+const YEAR_SECONDS = 365 * 86_400
 
 /** The packets that get lost on the links of a fault. TCP passes a small MTU, as if a router clamped its MSS. */
 const DROPPED: Partial<Record<FaultName, string>> = {

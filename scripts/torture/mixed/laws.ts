@@ -203,7 +203,8 @@ export function* silentLosses(history: History): Iterable<Violation> {
 
 /** Law 5: once a new holder has acted, no earlier one acts on another node. */
 function* doubleHolders(history: History): Iterable<Violation> {
-  const [woken, reported] = [new Set<string>(), new Set<number>()]
+  const woken = new Set<string>()
+  const reported = new Set<number>()
   let holder: Entry<'act'> | undefined
   for (const entry of history) {
     if (entry.type === 'wake') woken.add(entry.node)
@@ -236,7 +237,8 @@ function* missingHolders(history: History): Iterable<Violation> {
 
 /** Law 6: without a fault no client fails, unless a command has named its object or announced the interruption. */
 function* interruptions(history: History): Iterable<Violation> {
-  const [excuses, reported] = [excusesOf(history), new Set<string>()]
+  const excuses = excusesOf(history)
+  const reported = new Set<string>()
   for (const { client, objects, startMs, lagMs = 0, atMs, error } of entriesOf(history, 'probe')) {
     if (error === null) reported.delete(client)
     if (error === null || reported.has(client)) continue

@@ -128,7 +128,8 @@ export class Operator {
   async type(words: readonly string[], effects: readonly Effect[] = [], on?: string): Promise<string | null> {
     this.#commands++
     const before = await this.observe()
-    const [node, startMs] = [on ?? this.#node, Date.now()]
+    const node = on ?? this.#node
+    const startMs = Date.now()
     const patience = PATIENCE_SECONDS[this.#faults.areActive ? 'duringFault' : 'usual']
     const { code, stdout, stderr } = await this.#cluster.machine(node).type(words, patience)
     const endMs = Date.now()

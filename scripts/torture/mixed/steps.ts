@@ -82,7 +82,8 @@ function parseStep(text: string): Step {
     return { text, type: 'command', name: verb, operand, isDetached }
   if (text === 'settle' || text === 'notices' || text === 'close') return { text, type: text }
   if (fits('wait \\d{1,5}', text)) return { text, type: 'wait', seconds: Number(operand) }
-  const [name, node] = [FAULT_NAMES.find(one => one === words[0]), words.slice(1).join(' ')]
+  const name = FAULT_NAMES.find(one => one === words[0])
+  const node = words.slice(1).join(' ')
   if ((verb === 'fault' || verb === 'heal') && name !== undefined && fits(name === 'repository' ? '' : NODE, node))
     return { text, type: verb, name, node }
   throw new Error(`"${text}" is no step; scripts/torture/README.md lists them`)

@@ -7,7 +7,9 @@ import type { Journal } from './journal.ts'
 import { NODES } from './steps.ts'
 import { OFFICE, SSH_NODE } from './workload.ts'
 
-const [FORMER_USER, TOKEN, SECRET] = ['bob', 'former-ci', 'nginx.staff']
+const FORMER_USER = 'bob'
+const TOKEN = 'former-ci'
+const SECRET = 'nginx.staff'
 
 interface Stranger {
   readonly client: string

@@ -8,8 +8,13 @@
 import { readFileSync } from 'node:fs'
 import { dockerArchive } from '../../../packages/roles/hypervisor/test/support/tar-archive.ts'
 
-export const [APP, ROUTE, VOLUME, ROLE, USER] = ['shop', 'shop.test', 'shop_data', 'ticker', 'ada']
-export const [DNS_NODE, SSH_NODE] = ['b', 'c']
+export const APP = 'shop'
+export const ROUTE = 'shop.test'
+export const VOLUME = 'shop_data'
+export const ROLE = 'ticker'
+export const USER = 'ada'
+export const DNS_NODE = 'b'
+export const SSH_NODE = 'c'
 /** The site of the sidecar. Some releases give it the other host, or a route for the path. */
 export const OFFICE = { host: 'office.test', otherHost: 'staff.test', path: '/api', user: 'ann', password: 'sesame' }
 

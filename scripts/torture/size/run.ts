@@ -171,7 +171,8 @@ class Stages {
   async #underWrites(title: string, through: string, work: () => Promise<void>): Promise<void> {
     const agent = this.#cluster.fleet.agent(through)
     const startMs = performance.now()
-    let [isDone, slowestMs] = [false, 0]
+    let isDone = false
+    let slowestMs = 0
     const keepWriting = async (): Promise<void> => {
       for (; !isDone; await pause(WRITE_EVERY_MS)) {
         const sentMs = performance.now()
@@ -195,7 +196,8 @@ class Stages {
 
   /** @returns whether it was acknowledged */
   async #write(through: string, deadlineMs: number): Promise<boolean> {
-    const [{ client }, first] = [this.#cluster.fleet.agent(through), ++this.#writes]
+    const { client } = this.#cluster.fleet.agent(through)
+    const first = ++this.#writes
     await appendNumbers([client], this.#ledger, { first, count: 1, inFlight: 1, deadlineMs, whileDegraded: 'wait' })
     return this.#ledger.acknowledged.has(first)
   }

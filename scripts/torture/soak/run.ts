@@ -54,15 +54,18 @@ export const churnPlan = (replicas: number): Plan => ({
 export async function soak(say: Say, { minutes, rounds, workloadOf, limits }: Plan): Promise<number> {
   const lacking = appsUnavailable() || unavailable('restic', 'btrfs')
   if (lacking !== false) throw new Error(`a soak cannot run here: ${lacking}`)
-  const [cleanup, ending] = [new Cleanup(), new AbortController()]
+  const cleanup = new Cleanup()
+  const ending = new AbortController()
   try {
-    const [heaps, cluster] = [new Heaps(cleanup), new AppHosts(cleanup)]
+    const heaps = new Heaps(cleanup)
+    const cluster = new AppHosts(cleanup)
     const workload = workloadOf(cluster)
     const agents = await heaps.probing(async () => await cluster.fleet.voters(workload.nodes))
     await workload.start(ending.signal)
     say(`soak in ${cluster.fleet.directory}: up to ${rounds} rounds${minutes ? ` in ${minutes} minutes` : ''}`)
     const samples: Array<readonly Reading[]> = []
-    const [startMs, lengthMs] = [performance.now(), (minutes ?? Infinity) * 60_000]
+    const startMs = performance.now()
+    const lengthMs = (minutes ?? Infinity) * 60_000
     const elapsedMs = (): number => performance.now() - startMs
     let failures = 0
     for (let round = 1; round <= rounds && elapsedMs() < lengthMs; round++) {

@@ -35,7 +35,8 @@ export const unpackPhp = (): string =>
 /** Each fills a root, and returns the configuration of its image. */
 const RECIPES = {
   postgres(root: string): object {
-    const [version, folder] = [readdirSync('/usr/lib/postgresql').at(-1), '/var/lib/postgresql/data']
+    const version = readdirSync('/usr/lib/postgresql').at(-1)
+    const folder = '/var/lib/postgresql/data'
     copyPackages(root, [`postgresql-${version}`, `postgresql-client-${version}`])
     addFolders(root, 999, folder, '/var/run/postgresql')
     cpSync('/usr/share/zoneinfo/Etc/UTC', join(root, 'usr/share/zoneinfo/UTC'))

@@ -11,7 +11,8 @@ const ROOT = join(import.meta.dirname, '../../..')
 /** @returns its path below `tmp`, where later runs find it again */
 export function oldPackage(): string {
   const name = `hivemind_${OLD_VERSION}_amd64.deb`
-  const [path, checkout] = [join(ROOT, 'tmp', name), join(ROOT, 'tmp', `${name}.checkout`)]
+  const path = join(ROOT, 'tmp', name)
+  const checkout = join(ROOT, 'tmp', `${name}.checkout`)
   if (existsSync(path)) return path
   const release = oldRelease(RELEASES[OLD_VERSION])
   assert.ok(release, `the history of this checkout does not reach back to ${OLD_VERSION}`)

@@ -27,7 +27,8 @@ function shareOf(kind: Kind, { cuts, seed }: Given) {
 async function cutDuring(machine: Machine, title: string, command: Work, moment: Work): Promise<void> {
   const shop = new Shop(machine)
   const clients = await shop.startClients()
-  const [reached, typed] = [moment(), command()]
+  const reached = moment()
+  const typed = command()
   try {
     await Promise.race([reached, typed])
   } finally {

@@ -25,7 +25,8 @@ export async function checkOrders(machine: Machine, version: number, count: numb
 export const ORDERS = 100_000
 
 export const deploy: Part = async machine => {
-  const [project, image] = [join(machine.folder, 'shop.tar'), join(machine.folder, 'postgres.tar')]
+  const project = join(machine.folder, 'shop.tar')
+  const image = join(machine.folder, 'postgres.tar')
   buildImage('postgres', image)
   runSystem('tar', '-cf', project, '-C', import.meta.dirname, 'shop')
   await machine.run('tar -x', readFileSync(project))

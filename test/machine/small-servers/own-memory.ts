@@ -46,7 +46,9 @@ export const measured =
     await part(machine, given)
     const samples = (await machine.run(`cat ${SAMPLES}`)).split('\n').map(line => line.split(' ').map(Number))
     const peakMiB = (column: number): number => Math.ceil(Math.max(...samples.map(one => one[column] ?? 0)) / 1_024)
-    const [ownMiB, allMiB, reserveMiB] = [peakMiB(0), peakMiB(1), await reserveMiBOf(machine)]
+    const ownMiB = peakMiB(0)
+    const allMiB = peakMiB(1)
+    const reserveMiB = await reserveMiBOf(machine)
     console.log(
       `# at most ${ownMiB} MiB for hivemind, and ${allMiB} MiB for all but guests; the reserve is ${reserveMiB} MiB`
     )

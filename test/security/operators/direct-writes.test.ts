@@ -55,7 +55,9 @@ const SEEDS: Readonly<Record<string, object>> = {
   pool: { provider: 'local', region: 'here', size: 'process', image: 'installed', maximum: 0 },
   image: { sha256: 'a'.repeat(64), bytes: 1, format: 'rootfs' }
 }
-const [FORBIDDEN, DECLINED, UNCHECKED] = ['HIVE_API_FORBIDDEN', 'HIVE_ROLE_DECLINED', 'HIVE_ROLE_UNCHECKED']
+const FORBIDDEN = 'HIVE_API_FORBIDDEN'
+const DECLINED = 'HIVE_ROLE_DECLINED'
+const UNCHECKED = 'HIVE_ROLE_UNCHECKED'
 const PATIENT = { deadlineMs: 60_000 }
 const OWNERS = SHIPPED_ROLES.filter(role => kindsOf(role).length > 0)
 const KINDS = OWNERS.flatMap(kindsOf)
@@ -180,7 +182,9 @@ t.test('a role that hangs lets no write through', async t => {
 t.test('one token has half of the queue of a role, through all nodes together', async t => {
   const ask = async (who: string): Promise<string> =>
     await codeOf(cluster.as(who).askRole({ role: 'placement', ask: 'vm-disks', reads: true, ...PATIENT }))
-  let [flood, other, ended] = [[] as Array<Promise<string>>, Promise.resolve(''), 0]
+  let flood = [] as Array<Promise<string>>
+  let other = Promise.resolve('')
+  let ended = 0
   await whileFrozen('placement', async () => {
     flood = Array.from({ length: 70 }, (_, at) => ask(`viewer at ${at < 10 ? 'b' : 'a'}`).finally(() => ended++))
     await until('the refusals', async () => ended >= 38)

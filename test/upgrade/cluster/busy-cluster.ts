@@ -154,7 +154,8 @@ export class BusyCluster {
       await this.#whenReady(node, ['service', 'register', 'shop', ...where])
     }
     await this.#whenReady('a', ['dns', 'set', 'www.hive.test', 'A', '192.0.2.7'])
-    const [key, certificate] = [this.path('shop.key'), this.path('shop.crt')]
+    const key = this.path('shop.key')
+    const certificate = this.path('shop.crt')
     execFileSync(
       'openssl',
       [

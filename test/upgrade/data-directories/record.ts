@@ -118,7 +118,8 @@ function checkPaths(folder: string, paths: readonly string[]): void {
 async function record(version: Version, scratch: string): Promise<void> {
   const old = oldRelease(RELEASES[version])
   if (old === null) throw new Error(`the history does not contain release ${version}`)
-  const [written, packed] = [join(scratch, 'written'), join(scratch, 'packed')]
+  const written = join(scratch, 'written')
+  const packed = join(scratch, 'packed')
   mkdirSync(written)
   const recorded = await write(new StoredNode(written, old.hivemind), version)
   writeFileSync(join(written, 'recorded.json'), JSON.stringify(recorded))

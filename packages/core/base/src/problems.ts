@@ -87,7 +87,8 @@ export const needsText = (needs: keyof typeof TAKERS): string => `needs ${TAKERS
 
 /** An effect often ends by quoting its cause. Shown below that cause, it does without the clauses that both end in. */
 export function withoutQuote(effect: string, cause: string): string {
-  const [own, said] = [effect.split(': '), cause.split(': ')]
+  const own = effect.split(': ')
+  const said = cause.split(': ')
   while (own.length > 1 && own.at(-1) === said.pop()) own.pop()
   const rest = own.join(': ')
   // A name that only introduced the quote goes with it.

@@ -15,7 +15,8 @@ import {
 
 /** The published algorithm of cyrb53 for a text. */
 function ofText(text: string): Fingerprint {
-  let [high, low] = [0xdeadbeef, 0x41c6ce57]
+  let high = 0xdeadbeef
+  let low = 0x41c6ce57
   for (const unit of text.split('')) {
     high = Math.imul(high ^ unit.charCodeAt(0), 2654435761)
     low = Math.imul(low ^ unit.charCodeAt(0), 1597334677)
@@ -36,7 +37,8 @@ t.test('different data has different fingerprints', async t => {
 })
 
 t.test('the fingerprint of a set depends on its records only', async t => {
-  const [left, right] = [noFingerprint(), noFingerprint()]
+  const left = noFingerprint()
+  const right = noFingerprint()
   const records = Array.from({ length: 100 }, (_, at) => fingerprint({ at }))
   for (const one of records) include(left, one)
   for (const one of records.toReversed()) include(right, one)

@@ -3,7 +3,8 @@ import t from 'tap'
 import { draw, drawHex, prng } from '../src/prng.ts'
 
 t.test('a seed gives the same numbers in all releases', async t => {
-  const [left, right] = [{ prng: prng(7) }, { prng: prng(7) }]
+  const left = { prng: prng(7) }
+  const right = { prng: prng(7) }
   const draws = Array.from({ length: 5 }, () => draw(left, 1_000))
   t.same(
     Array.from({ length: 5 }, () => draw(right, 1_000)),

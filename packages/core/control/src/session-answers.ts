@@ -93,7 +93,8 @@ function placeOf(answers: Answers, sequence: number): number {
   const { values, first } = answers
   const end = values.length
   if (end === first || (values[end - VALUES_PER_ANSWER] as number) < sequence) return end
-  let [from, to] = [0, countOf(answers)]
+  let from = 0
+  let to = countOf(answers)
   while (from < to) {
     const middle = (from + to) >>> 1
     if ((values[first + middle * VALUES_PER_ANSWER] as number) < sequence) from = middle + 1

@@ -79,7 +79,8 @@ t.test('a state that no log could have produced is refused', async t => {
   apply(control, 'event-appended', { event: 'load', payload: 1 }, { session: 'r', sequence: 1 })
   const good = exportState(control)
   t.notOk(refused(good))
-  const [member, session] = [good.members[0]!, good.sessions[0]!]
+  const member = good.members[0]!
+  const session = good.sessions[0]!
   const told = (over: object, words: string): void => {
     t.match(importState({ ...good, ...over }), { code: 'HIVE_STATE_DAMAGED', message: words }, words)
   }

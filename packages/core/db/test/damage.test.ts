@@ -47,7 +47,8 @@ async function check(db: Db): Promise<string[]> {
 for (const reopened of [false, true]) {
   test(`a flipped bit in a ${reopened ? 'table' : 'log'} may lose values, but never changes them`, async t => {
     const root = t.testdir()
-    const [original, copy] = [join(root, 'original'), join(root, 'db')]
+    const original = join(root, 'original')
+    const copy = join(root, 'db')
     await fill(original, reopened)
     cpSync(original, copy, { recursive: true })
     const intact = await openDb({ directory: copy })

@@ -82,7 +82,8 @@ t.test('replicas agree after a phase of faults', async t => {
 })
 
 t.test('the same seed has the same history', async t => {
-  const [one, other] = [run(3), run(3)]
+  const one = run(3)
+  const other = run(3)
   t.same(one.sent, other.sent)
   t.same([...one.at('a').feed.stored.values()], [...other.at('a').feed.stored.values()])
 })

@@ -4,7 +4,8 @@ import t from 'tap'
 import { type Effect, FEED_LIMITS, type Feed, start, step } from '../src/index.ts'
 import { CLUSTER, publication, TOPIC, toolsOf } from './simulation.ts'
 
-const [a, b] = [nodeId('a'), nodeId('b')]
+const a = nodeId('a')
+const b = nodeId('b')
 const KIB = LIMITS.feedKiBMax
 
 /** Two connected replicas. */

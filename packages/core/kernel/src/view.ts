@@ -151,7 +151,8 @@ export function clusterStatus(kernel: Kernel): ClusterStatus {
   const {
     control: { cluster, epoch, members }
   } = kernel
-  const [leader, degraded] = [knownLeader(kernel), isDegraded(kernel)]
+  const leader = knownLeader(kernel)
+  const degraded = isDegraded(kernel)
   return {
     cluster: cluster === null ? null : { id: cluster.id, name: cluster.name },
     epoch,

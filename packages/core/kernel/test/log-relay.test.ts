@@ -120,7 +120,8 @@ for (const liar of ['r', 's']) {
 t.test('a request goes from relay to relay until it reaches a signer, and not in a circle', async t => {
   const cluster = newCluster()
   const r = cutOff(cluster, 'r', [...VOTERS, 'm'])
-  const [m, s] = [nodeId('m'), cluster.at('s')]
+  const m = nodeId('m')
+  const s = cluster.at('s')
   const asked = { signers: VOTERS.map(nodeId), hops: 0 }
   t.equal(nextHop(r.kernel, m, asked), 's')
   t.equal(nextHop(s.kernel, r.id, asked), s.kernel.pull?.from)

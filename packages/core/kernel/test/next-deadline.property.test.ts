@@ -26,14 +26,16 @@ class CheckedCluster extends Cluster {
 function checkIdleTicks(kernel: Kernel, now: number): number {
   const idle = idleTicks(kernel)
   if (idle === 0) return 0
-  const [one, other] = [cloneOf(kernel), cloneOf(kernel)]
+  const one = cloneOf(kernel)
+  const other = cloneOf(kernel)
   for (let left = idle; left > 0; left--) {
     const effects = step(one, { type: 'tick', now: wallMs(now) })
     if (effects.length > 0) throw new Error(`${kernel.self} is active ${left} ticks too early: ${effects[0]?.type}`)
     if (idleTicks(one) < left - 1) throw new Error(`${kernel.self} lowers its idle ticks without an input`)
   }
   if (step(other, { type: 'idle', ticks: idle, now: wallMs(now) }).length > 0) throw new Error('idle ticks had effects')
-  const [slow, fast] = [plain(one), plain(other)]
+  const slow = plain(one)
+  const fast = plain(other)
   if (slow !== fast) throw new Error(`${kernel.self} differs after ${idle} ticks at once: ${differenceOf(slow, fast)}`)
   return idle
 }

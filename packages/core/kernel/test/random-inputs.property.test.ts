@@ -105,7 +105,8 @@ t.test('a node never throws, leaves no gap in its log, and answers every request
 t.test('the same inputs give the same effects', async t => {
   fc.assert(
     fc.property(subject, story, (who, inputs) => {
-      const [one, other] = [new Driver(who), new Driver(who)]
+      const one = new Driver(who)
+      const other = new Driver(who)
       for (const numbers of inputs) {
         one.giveRandom(numbers)
         other.giveRandom(numbers)

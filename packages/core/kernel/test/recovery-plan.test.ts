@@ -98,7 +98,8 @@ t.test("a plan follows from the survivors' logs", async t => {
 t.test('a plan does not depend on the order of the survivors', async t => {
   const read = (terms: string, name = 'a'): SurvivorReport =>
     reportOf({ name: 'log', args: [name], settings: { terms, voters: 'a,b,c,d,e' } })
-  const [one, other] = [read('1,1,2'), read('1,1', 'b')]
+  const one = read('1,1,2')
+  const other = read('1,1', 'b')
   t.same(planRecovery([one, other]), planRecovery([other, one]))
   t.notSame(planRecovery([one, other]), planRecovery([one, read('1', 'b')]))
   const lineage = (plan: ReturnType<typeof planRecovery>): number => ('code' in plan ? 0 : plan.lineage.to)

@@ -16,7 +16,8 @@ import { addressesSignature } from './fixtures/json-tools.ts'
 const MESSAGES = 100_000
 /** Messages between two ticks. */
 const BATCH = 500
-const [LIAR, VICTIM] = [nodeId('e'), nodeId('d')]
+const LIAR = nodeId('e')
+const VICTIM = nodeId('d')
 
 /** Real messages of d, which e repeats. */
 const recorded: Framed[] = []
@@ -108,7 +109,8 @@ function isDeceived({ kernel }: Node): boolean {
 t.test('100,000 false reports of one member about another change nothing', async t => {
   const cluster = startCluster()
   const leader = cluster.at('a')
-  const [before, places] = [leader.kernel.control.appliedIndex, JSON.stringify([...leader.kernel.control.members])]
+  const before = leader.kernel.control.appliedIndex
+  const places = JSON.stringify([...leader.kernel.control.members])
   const stops = recorded.filter(
     ({ message }) => 'updates' in message && message.updates.some(one => one.status === 'stopped')
   )

@@ -2,7 +2,10 @@
 import t from 'tap'
 import { readClock, startClock } from '../src/steady-clock.ts'
 
-const [SECOND, MINUTE, HOUR, YEAR] = [1_000, 60_000, 3_600_000, 365 * 86_400_000]
+const SECOND = 1_000
+const MINUTE = 60_000
+const HOUR = 3_600_000
+const YEAR = 365 * 86_400_000
 const RIGHT = Date.UTC(2026, 0, 1)
 
 /** A node whose clock is `wrongByMs` off; the result is the error of its present time. */

@@ -18,7 +18,8 @@ t.test('addresses are converted to multiaddrs and back', async t => {
 })
 
 t.test('the expected identity replaces the one in the address', async t => {
-  const [a, b] = [await createIdentity(), await createIdentity()]
+  const a = await createIdentity()
+  const b = await createIdentity()
   t.equal(toMultiaddr(`/ip4/1.2.3.4/tcp/5/p2p/${a.id}`, b.id).toString(), `/ip4/1.2.3.4/tcp/5/p2p/${b.id}`)
 })
 

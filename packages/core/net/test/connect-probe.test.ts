@@ -46,7 +46,8 @@ t.test('a killed peer is closed at once and reported as gone', async t => {
 
 t.test('a peer whose listener closes after its connections is reported as gone', async t => {
   const network = testNetwork(t, { keepaliveMs: NEVER_MS })
-  const [node, other] = [await network.start(), await network.start()]
+  const node = await network.start()
+  const other = await network.start()
   other.net.setPeers([peerOptions(node, { keepConnected: false })])
   const sockets: Socket[] = []
   let ending = false
@@ -75,7 +76,8 @@ t.test('a peer whose listener closes after its connections is reported as gone',
 t.test('an unwatched peer is not probed, and is connected again when it returns', async t => {
   const network = testNetwork(t)
   const node = await network.start({ keepaliveMs: NEVER_MS })
-  const [watched, other] = [await network.start(), await network.start()]
+  const watched = await network.start()
+  const other = await network.start()
   for (const peer of [watched, other]) peer.net.setPeers([peerOptions(node, { keepConnected: false })])
   node.net.setPeers([peerOptions(watched), peerOptions(other, { watched: false })])
   await network.until(() => isOpen(node, watched) && isOpen(node, other))

@@ -4,7 +4,8 @@ import { peerOptions, type TestNode, testNetwork } from './fixtures/test-network
 
 t.test('a node reconnects after a copy of it has ended', async t => {
   const network = testNetwork(t)
-  const [receiver, original] = [await network.start(), await network.start()]
+  const receiver = await network.start()
+  const original = await network.start()
   receiver.net.setPeers([{ id: original.id, addresses: [], admitted: true, keepConnected: false }])
   const send = async (from: TestNode, mark: number): Promise<void> => {
     from.net.send(receiver.id, 'swim', new Uint8Array([mark]))

@@ -17,7 +17,8 @@ t.test('bytes that are not an Ed25519 key are rejected', async t => {
 })
 
 t.test('a signature is valid for its signer and its bytes only', async t => {
-  const [a, b] = [await createIdentity(), await createIdentity()]
+  const a = await createIdentity()
+  const b = await createIdentity()
   const bytes = new TextEncoder().encode('epoch 7')
   const signature = signBytes(a, bytes)
   t.ok(verifySignature(a.id, bytes, signature))

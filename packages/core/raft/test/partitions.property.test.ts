@@ -68,7 +68,9 @@ const format = ({ slowest, changes }: Outcome): string =>
   `${slowest} ticks without progress, elected: ${changes.join(' ')}`
 
 t.test('three nodes make progress over every set of links that connects a quorum', async t => {
-  let [connected, slowest, most] = [0, 0, 0]
+  let connected = 0
+  let slowest = 0
+  let most = 0
   for (let bits = 0; bits < 64; bits++) {
     for (const leader of [0, 1, 2, 3]) {
       for (const notice of NOTICES) {

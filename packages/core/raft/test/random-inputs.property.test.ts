@@ -70,7 +70,8 @@ function compareStatus(before: RaftView, after: RaftView, { votes }: Memory): vo
 function compareVote(input: Input, before: RaftView, after: RaftView): void {
   if (before.repair === null || after.votedFor === null || after.votedFor === before.votedFor) return
   const request = input.type === 'message' && input.message.type === 'vote-request' ? input.message : null
-  const [lastIndex, lastTerm] = [request?.lastIndex ?? 0, request?.lastTerm ?? 0]
+  const lastIndex = request?.lastIndex ?? 0
+  const lastTerm = request?.lastTerm ?? 0
   const { index, term } = before.repair
   if (lastTerm < term || (lastTerm === term && lastIndex < index))
     throw new Error(`a vote under repair, which lost ${index} of term ${term}, for ${lastIndex} of term ${lastTerm}`)

@@ -18,7 +18,9 @@ import {
   traceStateOf
 } from '../src/index.ts'
 
-const [A, B, C] = [nodeId('a'), nodeId('b'), nodeId('c')]
+const A = nodeId('a')
+const B = nodeId('b')
+const C = nodeId('c')
 const TIMES = { heartbeatTicks: ticks(2), electionTicksMin: ticks(10), quorumTimeoutTicks: ticks(20) }
 
 function node(...voters: readonly (typeof A)[]): Raft {

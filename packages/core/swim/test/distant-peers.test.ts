@@ -3,7 +3,9 @@ import { type NodeId, nodeId, prng } from '@hivemind/base'
 import t from 'tap'
 import { conditionOf, type Input, PROBE_PERIOD_TICKS, type Swim, start, step } from '../src/index.ts'
 
-const [A, B, C] = [nodeId('a'), nodeId('b'), nodeId('c')]
+const A = nodeId('a')
+const B = nodeId('b')
+const C = nodeId('c')
 
 class Star {
   /** The conditions that b has found for c. */

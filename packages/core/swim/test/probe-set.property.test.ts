@@ -80,7 +80,8 @@ test('the probe set does not grow with the cluster', t => {
 test('a join changes the observers of a few members only, in any size of cluster', t => {
   for (const count of [100, 1_000]) {
     const [comer = nodeId(''), ...members] = named(count + 1)
-    const [small, large] = [ringsOf(members), ringsOf([comer, ...members])]
+    const small = ringsOf(members)
+    const large = ringsOf([comer, ...members])
     const observers = (rings: Rings, one: NodeId): string => [...observersOf(rings, one)].sort().join()
     const changed = members.filter(one => observers(small, one) !== observers(large, one))
     t.ok(changed.length <= 2 * OBSERVERS, `${changed.length} of ${count}`)

@@ -88,7 +88,8 @@ async function compare(model: Model, wal: Wal): Promise<void> {
   while (wal.first() + read.length <= wal.last().index) {
     read.push(...(await wal.read(index(wal.first() + read.length), wal.last().index, 500)))
   }
-  const [now, expected] = [read.map(plain), model.entries.map(plain)]
+  const now = read.map(plain)
+  const expected = model.entries.map(plain)
   if (now.join() !== expected.join()) throw new Error(`reads ${now.join()}, expected ${expected.join()}`)
   if (read.length > 0 && !Buffer.from(read.at(-1)?.chain ?? []).equals(wal.last().chain))
     throw new Error('the chain hash of the last entry differs')

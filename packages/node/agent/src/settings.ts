@@ -133,7 +133,8 @@ function startMode(raw: unknown): StartMode {
     fields['tokenFile'] === undefined
       ? ''
       : text(fields, 'tokenFile', { pattern: /^[^/\0]+$/, expected: 'a file name in the data directory' })
-  const [voter, replaces] = [fields['voter'] === true, fields['replaces'] === true]
+  const voter = fields['voter'] === true
+  const replaces = fields['replaces'] === true
   const cluster = fields['cluster'] === undefined ? {} : { cluster: text(fields, 'cluster', CLUSTER_ID) }
   return { type: 'join', peers: peers(fields, 'peers'), voter, replaces, tokenFile, ...cluster, ...vouched }
 }

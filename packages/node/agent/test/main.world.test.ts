@@ -22,7 +22,8 @@ function run(t: Test, words: readonly string[]): Agent & { stderr: () => string 
     stdio: ['ignore', 'pipe', 'pipe']
   })
   t.teardown(() => child.kill('SIGKILL'))
-  let [stdout, stderr] = ['', '']
+  let stdout = ''
+  let stderr = ''
   child.stderr.on('data', chunk => {
     stderr += String(chunk)
   })

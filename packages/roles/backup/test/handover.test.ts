@@ -47,7 +47,8 @@ async function withMissingBackup(): Promise<World> {
 
 t.test('the next holder makes a backup that was ordered, and makes it once', async t => {
   const world = await backedUp()
-  const [before, { writes }] = [world.shop.backups.find(hasData)?.at ?? 0, world]
+  const before = world.shop.backups.find(hasData)?.at ?? 0
+  const { writes } = world
   await world.holder.workers.get(SHOP)?.request()
   t.equal(world.writes, writes, 'the first holder has not begun it')
   world.changeHolder()

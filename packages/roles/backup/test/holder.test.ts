@@ -247,7 +247,8 @@ t.test('a backup from a clock a year ahead promises no later writes, and does no
     chooseBackup({ subject: SHOP, names: ['shop_a'], at: undefined, atMs: Number.NaN, now: world.now }, [
       ...rows.values()
     ]).at
-  const [earlier, firstAt] = [new Map(world.rows), chosenAt()]
+  const earlier = new Map(world.rows)
+  const firstAt = chosenAt()
   world.now += 365 * DAY_MS
   await world.run(10)
   await world.holder.workers.get(SHOP)?.request()

@@ -38,7 +38,8 @@ export function renewalTime({
   issuedAt,
   expiresAt
 }: Pick<Certificate, 'name' | 'issuedAt' | 'expiresAt'>): number {
-  const [from, to] = [Date.parse(issuedAt), Date.parse(expiresAt)]
+  const from = Date.parse(issuedAt)
+  const to = Date.parse(expiresAt)
   return Math.round(to - (to - from) * LEFT * (1 + SPREAD * shareOf(name)))
 }
 

@@ -10,7 +10,10 @@ import { type Change, timeText } from '../src/store.ts'
 import { afterFailure } from '../src/transitions.ts'
 
 const NOW = Date.parse('2030-01-01')
-const [HOST, OWN, OLD, ROUTER] = ['shop.test', '192.0.2.1', '192.0.2.2', '192.0.2.3']
+const HOST = 'shop.test'
+const OWN = '192.0.2.1'
+const OLD = '192.0.2.2'
+const ROUTER = '192.0.2.3'
 const REFUSED = new ValidationError('unauthorized', '404', [HOST])
 
 /** Five hours in which every order fails. @returns the minutes of the orders, and the certificate after them */

@@ -136,7 +136,9 @@ t.test('hosts below a wildcard wait through its temporary errors', async t => {
 })
 
 t.test('the living names of a shared certificate get their own before it expires', async t => {
-  const [routed, other, dead] = ['a.example.com', 'b.example.com', 'dead.example.com']
+  const routed = 'a.example.com'
+  const other = 'b.example.com'
+  const dead = 'dead.example.com'
   const shared = { ...ISSUED, names: [routed, other, dead] }
   const refused = (...hosts: readonly string[]) =>
     ({ ...shared, ...afterFailure(shared, new ValidationError('dns', 'no', hosts), LETS_ENCRYPT, NOW) }) as Certificate

@@ -116,7 +116,8 @@ t.test('commands that write have a dry run, and certificates can be read without
 t.test('an order that is under way leaves an imported certificate alone', { skip }, async t => {
   const files = mkdtempSync(join(tmpdir(), 'hm-orders-'))
   t.teardown(() => rmSync(files, { recursive: true }))
-  const [key, cert] = [join(files, 'key'), join(files, 'cert')]
+  const key = join(files, 'key')
+  const cert = join(files, 'cert')
   const name = ['-subj', '/CN=shop.test', '-addext', 'subjectAltName=DNS:shop.test,DNS:localhost']
   const words = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '90', ...name, '-keyout', key, '-out', cert]
   execFileSync('openssl', words, { stdio: 'ignore' })

@@ -60,7 +60,8 @@ export const isLegacySpec = ({ runtime }: ServiceSpec): boolean => runtime === u
  * release 0.1.3 and `apparmor:unconfined`.
  */
 export function comparableRuntimes(known: ServiceSpec, wanted: ServiceSpec) {
-  const [before, after] = [known.runtime, (known.appArmor ? wanted : withoutAppArmor(wanted)).runtime]
+  const before = known.runtime
+  const after = (known.appArmor ? wanted : withoutAppArmor(wanted)).runtime
   const comparable = (one: ServiceSpec['runtime']) => ({ ...formerlyRefused(one), noAppArmor: one?.noAppArmor })
   return before === undefined || after === undefined
     ? ([comparable(before), comparable(after)] as const)

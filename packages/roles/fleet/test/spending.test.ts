@@ -45,7 +45,9 @@ t.test('the budget is never exceeded', async () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 900 }), fc.nat(4_000), steps, (price, cents, steps) => {
       const budgets = [{ cents, pool: 'px' }]
-      let [now, known, machines] = [START, EMPTY, [] as readonly BilledMachine[]]
+      let now = START
+      let known = EMPTY
+      let machines = [] as readonly BilledMachine[]
       return steps.every(({ hours, keep }, at) => {
         const wanted = cents === 0 ? 0 : Math.min(3, affordable(price, budgets, machines, known, now))
         machines = [...machines, ...Array.from({ length: wanted }, (_, nth) => machine(`${at}-${nth}`, now, price))]

@@ -86,7 +86,8 @@ export function makeFleet(settings = {}, ...others: readonly ResourceRow[]) {
 
   const report = (origin: string, names: readonly string[], load: number): FeedRow => {
     const most = names.length * world.perMachine
-    const [medianMs, perSecond] = [load > most || world.isDatabaseSlow ? 500 : 50, Math.min(load, most)]
+    const medianMs = load > most || world.isDatabaseSlow ? 500 : 50
+    const perSecond = Math.min(load, most)
     const routes = [{ route: 'shop.test', requests: perSecond * 3, medianMs, baselineMs: 50 }]
     const away = world.sendsAway && { sentAway: (load - perSecond) / 2 }
     const served = world.passes ? names : []

@@ -191,7 +191,8 @@ export class AddressKeeper {
     const {
       self: { id: self }
     } = context
-    const [state, now] = [this.#stateOf(entry), bootMs()]
+    const state = this.#stateOf(entry)
+    const now = bootMs()
     state.unheldSinceMs = isHolderPresent ? null : (state.unheldSinceMs ?? now)
     const ready = this.#readyFor(entry, context)
     const isWatcher =
@@ -243,7 +244,8 @@ export class AddressKeeper {
     if (bootMs() - state.renewedMs < RENEW_MS) return true
     const isNew = !isOnInterface(address.ip)
     const binding = await this.#bindingOf(address, state)
-    const [nowMs, untilMs] = [bootMs(), renewableUntil(state.readMs)]
+    const nowMs = bootMs()
+    const untilMs = renewableUntil(state.readMs)
     if (nowMs + COMMAND_MS > untilMs) return false
     const [isRenewed] = await Promise.all([
       renewAddress(address.ip, binding, untilMs),
@@ -262,7 +264,8 @@ export class AddressKeeper {
   }
 
   async #announceIfDue({ address: { ip } }: AddressView, state: LocalState, binding: Binding): Promise<void> {
-    const [nowMs, untilMs] = [bootMs(), renewableUntil(state.readMs)]
+    const nowMs = bootMs()
+    const untilMs = renewableUntil(state.readMs)
     if (nowMs - state.addedMs < (ANNOUNCE_MS[state.announced] ?? Infinity) || nowMs + COMMAND_MS > untilMs) return
     state.announced++
     await announce(ip, binding, untilMs)

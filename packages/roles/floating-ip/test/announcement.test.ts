@@ -25,7 +25,9 @@ t.test('gratuitous ARP is a request for the own address', async t => {
 t.test('an unsolicited neighbour advertisement has a valid checksum', async t => {
   const frame = announcement('2001:db8::10', '52:54:00:12:34:56')
   t.equal(frame.slice(0, 28), '33330000000152540012345686dd')
-  const [source, target, message] = [frame.slice(44, 76), frame.slice(76, 108), frame.slice(108)]
+  const source = frame.slice(44, 76)
+  const target = frame.slice(76, 108)
+  const message = frame.slice(108)
   t.equal(source, '20010db8000000000000000000000010')
   t.equal(target, 'ff020000000000000000000000000001')
   t.match(message, /^8800....20000000/)

@@ -21,7 +21,8 @@ t.test('a command runs in time, or not at all', { skip: process.platform !== 'li
 })
 
 t.test('a command that was frozen does nothing when it continues', { skip: process.platform !== 'linux' }, async t => {
-  const [pidFile, file] = [join(directory, 'pid'), join(directory, 'late')]
+  const pidFile = join(directory, 'pid')
+  const file = join(directory, 'late')
   const ended = runUntil(inMs(60_000), ['sh', '-c', `echo $$ > ${pidFile}; kill -STOP $$; touch ${file}`])
   while (!read(pidFile).endsWith('\n')) await pause(5)
   const pid = Number(read(pidFile))

@@ -96,7 +96,8 @@ export const legacyTestOrigin = ({ host }: Pick<Route, 'host'>, instanceId: stri
 
 /** What keeps the target rule, which came with release 0.1.3, from taking effect; null if nothing does. */
 export function pendingUpgrade(state: RoleState): TargetRule['behind'] {
-  const [balancers, published] = [publishersOf(ROUTES, state.members), readFacts(ROUTES, state.feeds)]
+  const balancers = publishersOf(ROUTES, state.members)
+  const published = readFacts(ROUTES, state.feeds)
   if (balancers.length > 0 && state.capabilities?.includes(TARGET_RULE) !== true) return 'manifest'
   const isOld = (id: string): boolean =>
     published.has(id) && (published.get(id)?.facts.routes?.format ?? 1) < ROUTE_FORMAT

@@ -92,7 +92,9 @@ export function sendRequest(
       timeout: idleTimeoutMs,
       maxHeaderSize: headerBytesMax
     })
-    let [connectedMs, isSettled, hasTimedOut] = [startedMs, false, false]
+    let connectedMs = startedMs
+    let isSettled = false
+    let hasTimedOut = false
     const expire = (limitMs: number): void => {
       hasTimedOut = true
       outgoing.destroy(new RequestTimeout(limitMs))

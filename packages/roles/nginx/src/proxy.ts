@@ -311,7 +311,8 @@ export class WebProxy {
 
   /** The status from which `problems.ts` derives the problems. */
   status(view: View): ProxyStatus {
-    const [pools, candidates] = [this.#servedPools(view), this.candidatesOf(view)]
+    const pools = this.#servedPools(view)
+    const candidates = this.candidatesOf(view)
     const poolsFor = (route: Route): Pools =>
       isStream(route) ? { [targetPool(route)]: this.#tcpInstances(route, pools, view) } : pools
     return {
@@ -430,7 +431,8 @@ export class WebProxy {
 
   /** Report to the deployer which version of each route with groups is in effect, and what its instances do. */
   async reportGroups(context: ProxyContext): Promise<void> {
-    const [loaded, { view }] = [this.#loaded, context]
+    const loaded = this.#loaded
+    const { view } = context
     if (loaded.length === 0) return this.#groups.withdraw(context)
     const { sent, isConfirmed } = this.#instances
     if (this.#groups.maySkip([view, this.#settings, sent, isConfirmed, this.tests.finished])) return

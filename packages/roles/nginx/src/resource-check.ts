@@ -39,7 +39,8 @@ export function checkResource(
   const kept = Object.entries(before).filter(([field]) => KEPT_FIELDS.includes(field))
   const definition = { ...Object.fromEntries(kept), ...row.definition }
   const read: (row: ResourceRow) => Route | Targets | string = row.kind === ROUTE.name ? readRoute : readShadowTargets
-  const [after, earlier] = [read({ ...row, definition }), read({ ...row, definition: before })]
+  const after = read({ ...row, definition })
+  const earlier = read({ ...row, definition: before })
   if (typeof after === 'string') return after
   const problem =
     'host' in after ? (pathProblem(after, config) ?? permissionProblem(after, config) ?? filedUsersProblem(row)) : null

@@ -203,7 +203,8 @@ function selectPools(
   offers: readonly Offer[]
 ): Pick<View, 'services' | 'draining' | 'offered' | 'reports' | 'servers'> {
   const byService = Map.groupBy(offers, ({ service }) => service)
-  const [leaving, spares] = [leavingNodes(state), spareNodes(state)]
+  const leaving = leavingNodes(state)
+  const spares = spareNodes(state)
   const drained = new Set(state.members.filter(({ isDraining }) => isDraining).map(({ name }) => name))
   const routesByPool = Map.groupBy(drained.size === 0 ? [] : routes, targetPool)
   const grouped = new Set(routes.filter(({ groups }) => groups !== undefined).map(targetPool))
@@ -350,7 +351,8 @@ function selectRoutes({ resources }: Pick<RoleState, 'resources'>, config: Local
   const invalid: InvalidRoute[] = []
   const unserved: Route[] = []
   const unclaimed: string[] = []
-  const [routes, closed] = [new Map<string, Route>(), new Map<string, Route>()]
+  const routes = new Map<string, Route>()
+  const closed = new Map<string, Route>()
   const rows = resources
     .filter(({ kind }) => kind === ROUTE.name)
     .sort((one, other) => (one.name < other.name ? -1 : 1))

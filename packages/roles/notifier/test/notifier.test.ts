@@ -276,7 +276,8 @@ t.test('many problems are sent as one mail, and their text triggers no mention i
 })
 
 t.test('a password goes only to a mail server that is trusted, and errors name the cause', async t => {
-  const [key, cert] = [join(t.testdir(), 'key.pem'), join(t.testdirName, 'cert.pem')]
+  const key = join(t.testdir(), 'key.pem')
+  const cert = join(t.testdirName, 'cert.pem')
   execFileSync(
     'openssl',
     [

@@ -44,7 +44,8 @@ async function serve(t: Test, bytes: Buffer, breaksAfter = Infinity) {
 
 t.test('a download that breaks off goes on at the next node', async t => {
   const { store, part } = makeStore(t)
-  const [broken, whole] = [await serve(t, BYTES, 100_000), await serve(t, BYTES)]
+  const broken = await serve(t, BYTES, 100_000)
+  const whole = await serve(t, BYTES)
   await t.rejects(store.fetch(WANTED, [broken.url], signal), /^cannot fetch the package: http/)
   const { length } = readFileSync(part)
   t.ok(length > 0 && length < BYTES.length)

@@ -151,7 +151,8 @@ const guest: Rule = ({ name, definition, tags }, find) => {
   ]
   if (name.startsWith('volume.')) return [...ofAnyGuest, ...links(name.replace('.', '/'), 'part', '', [object])]
   const isStopped = textAt(definition, 'wanted') === 'stopped'
-  const [app, run] = [textAt(definition, 'replica.application'), textAt(definition, 'run')]
+  const app = textAt(definition, 'replica.application')
+  const run = textAt(definition, 'run')
   if (app === '') {
     return [
       ...ofAnyGuest,
@@ -174,7 +175,8 @@ const guest: Rule = ({ name, definition, tags }, find) => {
 }
 
 const user: Rule = ({ name, definition }) => {
-  const [object, suspended] = [`user/${name}`, textAt(definition, 'suspended')]
+  const object = `user/${name}`
+  const suspended = textAt(definition, 'suspended')
   return [
     ...links(object, 'shared', 'role/', ['ssh-proxy']),
     ...haltIf(

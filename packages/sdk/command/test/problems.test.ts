@@ -33,7 +33,8 @@ t.test('an effect repeats neither the words nor the remedy of its cause', async 
 })
 
 t.test('a remedy stays one line unless a step needs somebody else', async t => {
-  const [look, restart] = [{ text: 'Look.' }, { text: 'Restart.' }]
+  const look = { text: 'Look.' }
+  const restart = { text: 'Restart.' }
   t.strictSame(linesOf({ ...cause, steps: [look, restart] }), [cause.cause, '→ Look. Restart.'])
   t.strictSame(linesOf({ ...cause, steps: [look, { ...restart, needs: 'admin' }] }), [
     cause.cause,

@@ -31,7 +31,8 @@ function property(title: string, trial: (random: RandomSource) => readonly [unkn
 }
 
 property('a text with doubled dollar signs reads as itself, and a value is never expanded again', random => {
-  const [text, value] = [textOf(random), textOf(random)]
+  const text = textOf(random)
+  const value = textOf(random)
   return [interpolate(`${text.replaceAll('$', '$$$$')}\${A}`, { ...variables, lookup: () => value }), text + value]
 })
 
@@ -45,7 +46,9 @@ const drawTemplate = (random: RandomSource, depth: number): string =>
 
 property('a template that is filled with stored values gives what the shell would give with them', random => {
   const drawValues = () => new Map(NAMES.map(name => [name, pick(random, [undefined, '', textOf(random)])]))
-  const [text, local, stored] = [drawTemplate(random, 3), drawValues(), drawValues()]
+  const text = drawTemplate(random, 3)
+  const local = drawValues()
+  const stored = drawValues()
   const template = parseTemplate(text, name => {
     const value = local.get(name)
     return value === undefined ? { name } : { name, given: [value] }
@@ -73,7 +76,8 @@ property('quoted values of an env file read as they were written', random => {
 })
 
 property('durations, sizes and ports read as their numbers', random => {
-  const [a, b] = [1 + draw(random, 60_000), draw(random, 30)]
+  const a = 1 + draw(random, 60_000)
+  const b = draw(random, 30)
   const ports = parsePorts(`[::]:${a}-${a + b}:1-${1 + b}`)
   const read = [parseSeconds(`${a}m${b}s`), parseMiB(`${a}G`), ports.length, ports.at(-1)?.published]
   return [read, [a * 60 + b, a * 1_024, b + 1, a + b]]

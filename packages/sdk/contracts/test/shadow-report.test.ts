@@ -104,7 +104,8 @@ t.test('the noise of one balancer explains the differences of another', async t 
 })
 
 t.test('counts and times of balancers add up, and those that do not follow are named', async t => {
-  const [fast, slow] = [{ [timeClassOf(2)]: 80 }, { [timeClassOf(64)]: 20 }]
+  const fast = { [timeClassOf(2)]: 80 }
+  const slow = { [timeClassOf(64)]: 20 }
   t.match(reportOf({ compared: 2_000, oldTimes: fast }, { compared: 1_000, oldTimes: slow, version: 0 }, null), {
     verdict: 'same',
     compared: 3_000,

@@ -84,7 +84,8 @@ t.test('a refusal of sudo or sudo-rs says what the account needs', async t => {
 })
 
 t.test('an account that answers instead of running the script is quoted', async t => {
-  const [folder, path] = [t.testdir(), process.env['PATH']]
+  const folder = t.testdir()
+  const path = process.env['PATH']
   process.env['PATH'] = `${folder}:${path}`
   const ssh = new Ssh(new AbortController().signal, false)
   t.teardown(async () => {

@@ -30,7 +30,8 @@ const CHECKS: Readonly<Record<string, Check>> = {
     if ('refusal' in read) return read.refusal.message
     const stored = stateOf(state)
     const whole = deepFreeze({ ...stored, resources: stored.resources.map(defaultsOf(role.manifest.kinds)) })
-    const [one, other] = [role.select(whole, read.config), role.select(structuredClone(whole), read.config)]
+    const one = role.select(whole, read.config)
+    const other = role.select(structuredClone(whole), read.config)
     const text = JSON.stringify(one)
     if (text !== JSON.stringify(other)) return 'equal states give different views'
     return JSON.stringify(JSON.parse(text ?? 'null')) === (text ?? 'null') ? null : 'the view is no JSON'

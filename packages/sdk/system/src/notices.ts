@@ -84,8 +84,10 @@ export async function checkWebHook(webHook: string): Promise<void> {
   const url = parseUrl(webHook, WEB, WEB_HOOK)
   const proxy = proxyFor(url)
   const isSecure = url.protocol === 'https:'
-  const [host, port] = [url.hostname.replace(/^\[|\]$/g, ''), Number(url.port) || (isSecure ? 443 : 80)]
-  const [net, tls] = [process.getBuiltinModule('node:net'), process.getBuiltinModule('node:tls')]
+  const host = url.hostname.replace(/^\[|\]$/g, '')
+  const port = Number(url.port) || (isSecure ? 443 : 80)
+  const net = process.getBuiltinModule('node:net')
+  const tls = process.getBuiltinModule('node:tls')
   let socket: Socket | undefined
   try {
     const signal = AbortSignal.timeout(TIMEOUT_MS)

@@ -87,7 +87,8 @@ t.test('any bytes survive as a path, and no escape changes its parts', async t =
 
 t.test('holes, hard links, times, closed folders, any names and absolute links arrive', async t => {
   const home = t.testdir({ from: { closed: { first: 'F' }, '100%25\n': 'N' } })
-  const [from, to] = [`${home}/from`, `${home}/to`]
+  const from = `${home}/from`
+  const to = `${home}/to`
   const latin = (folder: string): Buffer => Buffer.concat([Buffer.from(folder), Buffer.from('/caf\xE9', 'latin1')])
   const sparse = openSync(`${from}/sparse`, 'w')
   writeSync(sparse, 'middle', 3_000_001)
@@ -231,7 +232,8 @@ t.test('--delete makes the destination equal to the source, and follows no link'
 
 t.test('a copy that breaks off at any block deletes nothing, and its repetition clears up', async t => {
   const home = twoSides(t)
-  const [before, archive] = [contentOf(`${home}/to`), Buffer.concat([...send(`${home}/from`)])]
+  const before = contentOf(`${home}/to`)
+  const archive = Buffer.concat([...send(`${home}/from`)])
   for (let bytes = 0; bytes < archive.length; bytes += 512) {
     await t.rejects(mirror([archive.subarray(0, bytes)], `${home}/to`), /ended too early/)
     t.equal(contentOf(`${home}/to`), before, `after ${bytes} bytes`)

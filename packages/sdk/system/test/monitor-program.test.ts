@@ -3,7 +3,8 @@ import t from 'tap'
 import { MonitorProgram } from '../src/programs.ts'
 
 t.test('a monitor passes whole lines on, and is replaced when it has printed much', async t => {
-  const [lines, events] = [[] as string[], new EventEmitter()]
+  const lines = [] as string[]
+  const events = new EventEmitter()
   const monitor = new MonitorProgram(['sh', '-c', 'seq 30000; echo "pid $$"; exec sleep 600'], line => {
     if (line.startsWith('pid')) events.emit('pid', line)
     else lines.push(line)

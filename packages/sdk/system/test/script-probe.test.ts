@@ -34,7 +34,8 @@ interface Check {
 
 /** Start a check whose program starts a child, and then runs `rest`. Its time passes only when the test says so. */
 async function startCheck(t: Test, rest: string): Promise<Check> {
-  const [file, clock] = [join(t.testdir(), 'pid'), new AbortController()]
+  const file = join(t.testdir(), 'pid')
+  const clock = new AbortController()
   const timeout = t.capture(AbortSignal, 'timeout', () => clock.signal)
   const result = runProbe(script(`trap "" TERM; sleep infinity & echo $! > '${file}'; ${rest}`), { timeoutMs: 300 })
   t.same(timeout.args(), [[300]])

@@ -96,7 +96,8 @@ function findNext<State, Call>(
   while (done[search.from] === 1) search.from++
   const first = search.from
   // An operation that returned comes before those that began later.
-  let [limit, stop] = [Number.POSITIVE_INFINITY, first]
+  let limit = Number.POSITIVE_INFINITY
+  let stop = first
   for (let one = operations[first]; one !== undefined && one.from <= limit; one = operations[++stop])
     if (done[stop] === 0) limit = Math.min(limit, one.to)
   if (limit === Number.POSITIVE_INFINITY) return 'all done' // The rest was never answered.

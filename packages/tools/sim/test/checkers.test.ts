@@ -52,7 +52,8 @@ import {
 
 /** Two nodes apply an entry; the second one has this content. */
 function histories(content: string): readonly Observation[] {
-  const [one, other] = [mark(1, 1, 'x'), mark(1, 1, content)]
+  const one = mark(1, 1, 'x')
+  const other = mark(1, 1, content)
   return [synced(A, [one]), synced(B, [other]), applied(A, one), applied(B, other)]
 }
 

@@ -15,7 +15,10 @@ interface Known {
 const known =
   (simulation: SimulationName) =>
   (seed: number, showed: string): Known => ({ simulation, seed, showed })
-const [raft, kernel, tasks, moves] = [known('raft'), known('kernel'), known('tasks'), known('moves')]
+const raft = known('raft')
+const kernel = known('kernel')
+const tasks = known('tasks')
+const moves = known('moves')
 
 export const REGRESSIONS: readonly Known[] = [
   known('joins')(4600004, 'a plain member refuses a command of the operator, who tries another member'),

@@ -63,7 +63,8 @@ export class Backups implements Subject {
   async finish(): Promise<void> {
     const oldestMs = Math.min(...this.#promised())
     await this.#site.type(`app restore ${APP} --yes --at`, new Date(oldestMs + HOUR_MS).toISOString())
-    const [found, expected] = [await this.#query('all'), this.#stopsMs.filter(atMs => atMs < oldestMs)]
+    const found = await this.#query('all')
+    const expected = this.#stopsMs.filter(atMs => atMs < oldestMs)
     if (found.join() !== expected.join())
       throw new Error(`the backup of ${dayOf(oldestMs)} has the writes of [${found.map(dayOf).join(', ')}]`)
   }

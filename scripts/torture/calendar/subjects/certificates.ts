@@ -45,7 +45,8 @@ export class Certificates implements Subject {
   #flawOf(certificate: X509Certificate | undefined, host: string): string | null {
     if (certificate?.checkHost(host) === undefined) return 'is for another host'
     if (!certificate.verify(this.#authority.root.publicKey)) return 'is not from the CA'
-    const [{ now }, endMs] = [this.#site, certificate.validToDate.getTime()]
+    const { now } = this.#site
+    const endMs = certificate.validToDate.getTime()
     if (now < certificate.validFromDate.getTime()) return 'is not valid yet'
     if (now >= endMs) return `has expired on ${dayOf(endMs)}`
     return null
@@ -66,7 +67,8 @@ export class Certificates implements Subject {
   async #import(host: string, expiresMs: number): Promise<Expiring> {
     const site = this.#site
     const { key, cert } = this.#authority.issue(`DNS:${host}`, expiresMs - LIFETIME_DAYS * DAY_MS)
-    const [chainFile, keyFile] = [site.cluster.write('own.crt', cert), site.cluster.write('own.key', key)]
+    const chainFile = site.cluster.write('own.crt', cert)
+    const keyFile = site.cluster.write('own.key', key)
     await site.type('certificate import', chainFile, '--key', keyFile)
     return { name: host, expiresMs, renew: () => this.#import(host, site.now + (LIFETIME_DAYS - 1) * DAY_MS) }
   }

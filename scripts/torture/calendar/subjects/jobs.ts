@@ -72,7 +72,8 @@ export class Jobs implements Subject {
   async *complaints(): AsyncIterable<string> {
     const nights = nightsBetween(this.#site.calendar.startMs, this.#site.now)
     for (const [job, [, days]] of Object.entries({ ...this.#services, task: NIGHTLY, role: TWICE_A_MONTH })) {
-      const [due, runs] = [nights.filter(day => days.test(day)).length, this.#runs.filter(one => one === job).length]
+      const due = nights.filter(day => days.test(day)).length
+      const runs = this.#runs.filter(one => one === job).length
       if (runs !== due) yield `the job ${job} was due ${due} times, and has run ${runs} times`
     }
     const { items } = await this.#site.client.call('resource-list', { query: { kind: 'hivemind-run' } })

@@ -7,7 +7,8 @@ import { HOUR_MS } from '../dates.ts'
 import { POOL_HOSTS, type Site, type Subject } from '../site.ts'
 
 const PEAK = { cron: '0 0 27 1,6,11 *', length: '3d', days: /-(01|06|11)-2[789]T/ }
-const [PRICE, BUDGET] = [100, 200]
+const PRICE = 100
+const BUDGET = 200
 /** Providers charge each hour that has begun, up to this many in a month. */
 const HOURS_BILLED_MAX = 672
 
@@ -48,7 +49,8 @@ export class Pool implements Subject {
   }
 
   async setUp(): Promise<void> {
-    const [site, { cluster }] = [this.#site, this.#site]
+    const site = this.#site
+    const { cluster } = this.#site
     const url = site.serve('provider', (call, body) => JSON.stringify(this.#answer(call, JSON.parse(body))))
     const userData = cluster.write('user-data', '{{token}} {{peers}}')
     await site.type('secret set fleet-user-data --roles fleet --file', userData)

@@ -7,7 +7,8 @@ import { ANSWER_MS, type Site, type Subject } from '../site.ts'
 import type { Expiring, Person } from './person.ts'
 
 /** A token for a week is meant to expire, and raises no alert. */
-const [USUAL_DAYS, SHORT_DAYS] = [90, 7]
+const USUAL_DAYS = 90
+const SHORT_DAYS = 7
 
 export class Tokens implements Subject {
   readonly #site: Site

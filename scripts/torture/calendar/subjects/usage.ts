@@ -13,7 +13,8 @@ import type { Pool } from './pool.ts'
 /** The handshakes of ssh count too, and must be far below 1 % of this. */
 const FILE_BYTES = 16_000_000
 /** The end of a quota drops what is still on its way to the client, so small files use up the last of it. */
-const [SMALL_FILES, SMALL_FILE_BYTES] = [4, 125_000]
+const SMALL_FILES = 4
+const SMALL_FILE_BYTES = 125_000
 const QUOTA_BYTES = 2 * FILE_BYTES + SMALL_FILES * SMALL_FILE_BYTES
 const USERS = { regular: 'ada', limited: 'bob', guest: 'eve' } as const
 
@@ -36,7 +37,8 @@ export class Usage implements Subject {
   }
 
   async setUp(): Promise<void> {
-    const [site, { cluster }] = [this.#site, this.#site]
+    const site = this.#site
+    const { cluster } = this.#site
     site.serve('file', bytes => Buffer.alloc(Number(bytes)))
     await site.type(`role enable ssh-proxy -l pool=px --set targets=${cluster.outside}`)
     await cluster.addUser(USERS.regular)
@@ -81,7 +83,8 @@ export class Usage implements Subject {
     const hasEnded = month < monthOf(this.#site.now)
     if (hasEnded && !rows.every(({ complete }) => complete)) yield `the report of ${month} is incomplete`
     for (const user of Object.values(USERS)) {
-      const [moved, reported] = [this.#movedBy(user, month), rows.find(({ name }) => name === user)?.bytes ?? 0]
+      const moved = this.#movedBy(user, month)
+      const reported = rows.find(({ name }) => name === user)?.bytes ?? 0
       // Before the month's first download, only logins have counted.
       if (Math.abs(reported - moved) > Math.max(moved, FILE_BYTES) / 100)
         yield `the report of ${month} has ${reported} bytes for ${user}, who has moved ${moved}`

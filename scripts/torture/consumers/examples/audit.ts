@@ -20,7 +20,8 @@ export async function untilLogged({ workload }: Stage, what: string, holds: () =
 export async function auditBooks({ examples, workload }: Stage): Promise<void> {
   const { laws } = workload
   await workload.readLeadersLog()
-  const [charges, changes] = [laws.charges.length, laws.history.length]
+  const charges = laws.charges.length
+  const changes = laws.history.length
   const [violation] = await until(`${charges} charges and ${changes} inventory rows`, async () => {
     const books = await examples.books()
     await workload.readLeadersLog()

@@ -6,7 +6,8 @@ import { config, events, numbersOf, Session } from './store.ts'
 
 /** Long enough that many faults interrupt a task. */
 const WORK_MS = 200
-const [forEvents, forTasks] = [new Session(), new Session()]
+const forEvents = new Session()
+const forTasks = new Session()
 
 export const role = defineRole({
   name: 'mailer',

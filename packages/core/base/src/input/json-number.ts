@@ -38,7 +38,8 @@ export function isKeptNumber(text: string): boolean | null {
 /** Digits without zeros at either end, and the power of ten of the first one. */
 function significant([, whole = '0', fraction = '', power = '0']: readonly (string | undefined)[]) {
   const all = whole + fraction
-  let [from, end] = [0, all.length]
+  let from = 0
+  let end = all.length
   while (all[from] === '0') from++
   while (end > from && all[end - 1] === '0') end--
   return { digits: all.slice(from, end), exponent: Number(power) + whole.length - from }

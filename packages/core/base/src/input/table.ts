@@ -79,7 +79,8 @@ const named = <Column extends string>(
 /** The rows with a value. A value in quotes may contain separators, line ends, and quotes that are written twice. */
 function* rowsOf(text: string, separator: string): Generator<Row, void, void> {
   const field = new RegExp(` *"((?:[^"]|"")*)" *(?=[${separator}\n]|$)|[^${separator}\n]*`, 'y')
-  let [at, line] = [0, 1]
+  let at = 0
+  let line = 1
   while (at < text.length) {
     const fields: string[] = []
     const first = line

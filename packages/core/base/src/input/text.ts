@@ -41,7 +41,8 @@ function encodingProblem(bytes: Uint8Array, encoding: Encoding, firstLine: numbe
 /** The valid characters at the start, by binary search for the longest prefix that can be decoded. */
 function textBeforeError(bytes: Uint8Array, encoding: Encoding): string {
   let text = ''
-  let [valid, invalid] = [0, bytes.length + 1]
+  let valid = 0
+  let invalid = bytes.length + 1
   while (invalid - valid > 1) {
     const middle = Math.floor((valid + invalid) / 2)
     try {
@@ -58,7 +59,8 @@ function textBeforeError(bytes: Uint8Array, encoding: Encoding): string {
 
 /** `line 3 column 14`, both from 1. */
 export function lineAndColumn(text: string, at: number, firstLine = 1): string {
-  let [line, start] = [firstLine, 0]
+  let line = firstLine
+  let start = 0
   for (let end = text.indexOf('\n'); end >= 0 && end < at; end = text.indexOf('\n', start)) {
     line++
     start = end + 1

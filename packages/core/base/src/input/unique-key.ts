@@ -9,7 +9,8 @@ const IPV6 = /^([0-9a-f:.]{2,45})(\/\d{1,3})?$/i
 /** A key with its value as most tools write it: MAC addresses, IPv6 addresses (RFC 5952) and names. */
 export function usualKey(key: string): string {
   const dash = key.indexOf('-')
-  const [family, value] = [key.slice(0, dash), key.slice(dash + 1)]
+  const family = key.slice(0, dash)
+  const value = key.slice(dash + 1)
   return `${family}-${usualValue(family, value)}`
 }
 

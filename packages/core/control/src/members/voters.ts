@@ -45,7 +45,8 @@ export function checkVoterReplaced(
   control: Control,
   { member, by }: EntryBodies['voter-replaced']
 ): ErrorDetails | null {
-  const [before, after] = [control.members.get(member), control.members.get(by)]
+  const before = control.members.get(member)
+  const after = control.members.get(by)
   if (before === undefined) return unknownMember(member)
   if (after === undefined) return unknownMember(by)
   if (before.wanted !== 'voter') return errorOf('HIVE_VOTER_NOT', `"${before.name}" is no voter`)

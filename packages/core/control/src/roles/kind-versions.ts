@@ -26,7 +26,9 @@ export const withDroppedFields = (
 /** What the author must change, if no resource can be made to fit both versions first; otherwise null. */
 export function adviceForAuthor(present: Schema, next: Schema, { field, found }: Mismatch): string | null {
   const path = field.slice('definition'.length)
-  const [before, after, name] = [schemaAt(present, path), schemaAt(next, path), path.slice(1)]
+  const before = schemaAt(present, path)
+  const after = schemaAt(next, path)
+  const name = path.slice(1)
   if (before === undefined && found === undefined)
     return `Give the new field ${name} a default, or make it optional until every resource has it.`
   if (before === undefined || after === undefined || shareValues(before, after)) return null

@@ -3,7 +3,8 @@ import t from 'tap'
 import { adminsPartOf, type Control, hasData, start } from '../../src/index.ts'
 
 const guest = (id: string, definition: object) => ({ id, kind: 'vm', name: id, parent: 'N1', definition })
-const [replica, plain] = [guest('replica', { replica: {}, installed: true }), guest('plain', {})]
+const replica = guest('replica', { replica: {}, installed: true })
+const plain = guest('plain', {})
 
 const stateWith = (change: object = {}): Control =>
   ({

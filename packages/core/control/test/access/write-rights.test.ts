@@ -20,7 +20,8 @@ import {
 } from '../../src/index.ts'
 import { apply, asking, enabling, founded, token } from '../fixtures/entries.ts'
 
-const [a, b] = [nodeId('a'), nodeId('b')]
+const a = nodeId('a')
+const b = nodeId('b')
 const NEW = { actor: 'account:root@a' }
 const HOUR = 60 * 60_000
 

@@ -74,7 +74,8 @@ t.test('the elected owner of an admin-only type gets to a plain node only if an 
 })
 
 t.test('a new version must accept what the previous one did', async t => {
-  const [int, text] = [{ type: 'integer' }, { type: 'string' }]
+  const int = { type: 'integer' }
+  const text = { type: 'string' }
   for (const [before, after, flaw] of [
     [int, { type: 'number' }],
     [{ ...int, maximum: 5 }, int],

@@ -15,7 +15,8 @@ import {
 } from '../../src/index.ts'
 import { apply, asking, claimOf, enabling, founded } from '../fixtures/entries.ts'
 
-const [a, b] = [nodeId('a'), nodeId('b')]
+const a = nodeId('a')
+const b = nodeId('b')
 const ORDERS: ConsumerSpec = { name: 'orders', events: ['load'], from: 'now', resumes: true }
 const ABOUT = { role: 'web', consumer: 'orders' }
 const consumes = [ORDERS]

@@ -5,7 +5,8 @@ import { checkUnderstood } from '../../src/compat.ts'
 import { type Control, exportState, fenceOf, holdersOf, importState, type Member, type Role } from '../../src/index.ts'
 import { apply, enabling, founded } from '../fixtures/entries.ts'
 
-const [a, b] = [nodeId('a'), nodeId('b')]
+const a = nodeId('a')
+const b = nodeId('b')
 const role = (control: Control): Role => control.roles.get('web') as Role
 const tag = (control: Control, put: Readonly<Record<string, string>>, drop: readonly string[] = []) =>
   apply(control, 'member-tagged', { member: a, put, drop })

@@ -24,7 +24,8 @@ import {
 } from '../../src/index.ts'
 import { apply, asking, enabling, founded } from '../fixtures/entries.ts'
 
-const [a, b] = [nodeId('a'), nodeId('b')]
+const a = nodeId('a')
+const b = nodeId('b')
 const TASK: JobTask = {
   role: 'lead',
   action: 'fill',

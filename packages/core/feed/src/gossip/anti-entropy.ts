@@ -107,7 +107,8 @@ const isNewer = (feed: Feed, version: OriginVersion): boolean =>
 /** @param buckets - those that the peer listed in full */
 function missingAtPeer(feed: Feed, versions: readonly OriginVersion[], buckets: readonly number[]): NodeId[] {
   if (buckets.length === 0) return []
-  const [listed, known] = [new Set(buckets), new Set(versions.map(({ origin }) => origin))]
+  const listed = new Set(buckets)
+  const known = new Set(versions.map(({ origin }) => origin))
   const missing = [...feed.stored].filter(([origin, { bucket }]) => listed.has(bucket) && !known.has(origin))
   return missing.map(([origin]) => origin)
 }

@@ -80,7 +80,8 @@ function namesOf(kernel: Kernel, ids: readonly NodeId[]): string {
 }
 
 function learningReason(kernel: Kernel, before: readonly NodeId[], after: readonly NodeId[]): string {
-  const [begin, end] = [after.filter(id => !before.includes(id)), before.filter(id => !after.includes(id))]
+  const begin = after.filter(id => !before.includes(id))
+  const end = before.filter(id => !after.includes(id))
   return sentences(
     describe(kernel, begin, 'becomes a learner', 'become learners'),
     describe(kernel, end, 'is not needed as voter', 'are not needed as voters')

@@ -175,7 +175,8 @@ function longestLog(reports: readonly SurvivorReport[]): SurvivorReport | null {
   }
   return (
     [...reports].sort((one, other) => {
-      const [left, right] = [rank(one), rank(other)]
+      const left = rank(one)
+      const right = rank(other)
       const at = left.findIndex((value, place) => value !== right[place])
       return at === -1 ? (one.id < other.id ? -1 : 1) : (right[at] ?? 0) - (left[at] ?? 0)
     })[0] ?? null
@@ -225,7 +226,8 @@ function divergenceError(reports: readonly SurvivorReport[], best: SurvivorRepor
   for (const report of reports) {
     const shared = lastShared(report, best)
     if (shared === null) continue
-    const [left, right] = [chainsOf(report), chainsOf(best)]
+    const left = chainsOf(report)
+    const right = chainsOf(best)
     const differs = [...left].find(([at, chain]) => at <= shared && right.has(at) && right.get(at) !== chain)
     if (differs !== undefined) {
       const why = `entry ${differs[0]} differs on ${report.name} and ${best.name} although it has the same term`
@@ -248,7 +250,8 @@ function lastShared(one: SurvivorReport, other: SurvivorReport): Index | null {
   let found = 0
   for (const left of one.runs) {
     for (const right of other.runs) {
-      const [from, through] = [Math.max(left.from, right.from), Math.min(left.through, right.through)]
+      const from = Math.max(left.from, right.from)
+      const through = Math.min(left.through, right.through)
       if (left.term === right.term && from <= through) found = Math.max(found, through)
     }
   }

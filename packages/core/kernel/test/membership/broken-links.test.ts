@@ -113,7 +113,8 @@ t.test('every voter knows the broken links until they are repaired, and a member
 t.test('a voter that fetches the log from another one does not take that for contact with the leader', async t => {
   const site = new Site('a')
   site.cut('ac bm', 17)
-  const [c, leader] = [site.at('c'), nodeId('a')]
+  const c = site.at('c')
+  const leader = nodeId('a')
   const commit = c.kernel.control.appliedIndex
   startPull(c.kernel, nodeId('b'), 'snapshot', commit, [])
   const pull = c.kernel.pull?.id ?? 0

@@ -115,7 +115,8 @@ t.test('a declaration that is refused holds back no events', async t => {
   const refused = draft('role-update-decided', { role: 'none', revision: 2, go: false }, {}, 0)
   cluster.send('m', [draft('key-claimed', { key: 'ip-1', holder: 'm' }, {}, 0), refused])
   cluster.deliverRequests()
-  const [event, later] = [cluster.send('a', events(1)), cluster.send('a', setting)]
+  const event = cluster.send('a', events(1))
+  const later = cluster.send('a', setting)
   cluster.run(3)
   t.equal(cluster.outcome(later), Number(cluster.outcome(event)) + 1)
 })

@@ -69,7 +69,8 @@ export class HandshakeQueue {
 
   /** The larger group loses a connection, so each keeps half of the places however many sources the other has. */
   #enforceLimit(): void {
-    const [members, others] = [this.#members.waiting, this.#others.waiting]
+    const members = this.#members.waiting
+    const others = this.#others.waiting
     if (members.size + others.size <= NET_LIMITS.waitingMax) return
     const evicted = (members.size > others.size ? members : others).nextToEvict()
     if (evicted !== undefined) this.#end(evicted, false)
@@ -92,7 +93,8 @@ export class HandshakeQueue {
 
   /** Begin one handshake. On the way, close the connections whose clients would give up in the middle of theirs. */
   #beginNext(): void {
-    const [members, others] = [this.#members.ready, this.#others.ready]
+    const members = this.#members.ready
+    const others = this.#others.ready
     const [first, second] = this.#isMembersTurn ? [members, others] : [others, members]
     this.#isMembersTurn = !this.#isMembersTurn
     for (let next = first.take() ?? second.take(); next !== undefined; next = first.take() ?? second.take()) {

@@ -9,7 +9,8 @@ const never = new AbortController().signal
 /** The router counts the connections that the hidden node makes. */
 async function behindRouter(t: Test) {
   const network = testNetwork(t, { keepaliveMs: 3_600_000 })
-  const [voter, hidden] = [await network.start(), await network.start()]
+  const voter = await network.start()
+  const hidden = await network.start()
   const router = await startRelay(t, voter.net.addresses()[0] ?? '')
   for (const { net } of [voter, hidden]) net.setBehindNat(new Set([hidden.id]))
   voter.net.setPeers([peerOptions(hidden)])

@@ -18,7 +18,8 @@ const never = new AbortController().signal
 /** Two nodes, connected through a relay that counts connections. */
 async function relayed(t: Test): Promise<{ network: TestNetwork; a: TestNode; b: TestNode; relay: Relay }> {
   const network = testNetwork(t)
-  const [a, b] = [await network.start(), await network.start()]
+  const a = await network.start()
+  const b = await network.start()
   const relay = await startRelay(t, b.net.addresses()[0] ?? '')
   b.net.setPeers([peerOptions(a, { keepConnected: false })])
   a.net.setPeers([peerOptions(b, { addresses: [relay.address] })])
@@ -64,7 +65,8 @@ t.test('a small pull uses the shared connection', async t => {
 
 t.test('concurrent pulls share a connection, and each gets its own answer', async t => {
   const network = testNetwork(t)
-  const [a, b] = [await network.start(), await network.start()]
+  const a = await network.start()
+  const b = await network.start()
   await connect(network, a, b)
   b.onPull = async (request, stream) => await stream.write(new Uint8Array([...request, 9]))
   const pull = async (mark: number) => await readAll(a.net.pull(b.id, new Uint8Array([mark]), never))
@@ -79,7 +81,8 @@ t.test('concurrent pulls share a connection, and each gets its own answer', asyn
 /** `a` has dialled `b`, which knows no address of `a`. */
 async function withoutAddress(t: Test): Promise<{ a: TestNode; b: TestNode }> {
   const network = testNetwork(t)
-  const [a, b] = [await network.start(), await network.start()]
+  const a = await network.start()
+  const b = await network.start()
   b.net.setPeers([peerOptions(a, { keepConnected: false, addresses: [] })])
   a.net.setPeers([peerOptions(b)])
   await network.until(() => isOpen(a, b) && isOpen(b, a))
@@ -105,7 +108,8 @@ async function withSilentServer(t: Test): Promise<{ a: TestNode; b: TestNode; ac
     for (const socket of accepted) socket.destroy()
   })
   const network = testNetwork(t)
-  const [a, b] = [await network.start(), await network.start()]
+  const a = await network.start()
+  const b = await network.start()
   const addresses = [`127.0.0.1:${(server.address() as AddressInfo).port}`]
   a.net.setPeers([peerOptions(b, { keepConnected: false, addresses })])
   b.net.setPeers([peerOptions(a)])

@@ -23,7 +23,10 @@ interface Busy {
 
 function busyQueue(t: Test): Busy {
   const queue = new HandshakeQueue(host => host === MEMBER)
-  const [begun, refused, decisions, clock] = [[] as string[], [] as string[], [] as Array<Promise<unknown>>, { ms: 0 }]
+  const begun = [] as string[]
+  const refused = [] as string[]
+  const decisions = [] as Array<Promise<unknown>>
+  const clock = { ms: 0 }
   t.capture(performance, 'now', () => clock.ms)
   const connect: Busy['connect'] = (name, host, bytes = 1) => {
     const [, connection] = multiaddrConnectionPair()

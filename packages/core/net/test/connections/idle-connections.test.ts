@@ -7,7 +7,8 @@ const neither = { keepConnected: false, peerKeepsConnected: false }
 
 t.test('an idle connection that neither end keeps is closed', async t => {
   const network = testNetwork(t)
-  const [a, b] = [await network.start({ keepaliveMs: 50 }), await network.start({ keepaliveMs: 50 })]
+  const a = await network.start({ keepaliveMs: 50 })
+  const b = await network.start({ keepaliveMs: 50 })
   a.net.setPeers([peerOptions(b)])
   b.net.setPeers([peerOptions(a, { keepConnected: false })])
   await network.until(() => isOpen(a, b) && isOpen(b, a))
@@ -27,7 +28,9 @@ t.test('an idle connection that neither end keeps is closed', async t => {
 t.test('a connection that one end keeps stays open', async t => {
   const network = testNetwork(t)
   const fast = { keepaliveMs: 25 }
-  const [a, b, c] = [await network.start(fast), await network.start(fast), await network.start()]
+  const a = await network.start(fast)
+  const b = await network.start(fast)
+  const c = await network.start()
   a.net.setPeers([peerOptions(b, { peerKeepsConnected: false }), peerOptions(c, { keepConnected: false })])
   b.net.setPeers([peerOptions(a, { keepConnected: false, peerKeepsConnected: true })])
   c.net.setPeers([peerOptions(a, { peerKeepsConnected: false })])

@@ -12,7 +12,8 @@ for (const encryption of ['tls', 'noise'] as const) {
   for (const end of ['client', 'server'] as const) {
     t.test(`both ends close a ${encryption} connection that drops what the ${end} sends`, async t => {
       const network = testNetwork(t, { keepaliveMs: 50, encryption: [encryption] })
-      const [a, b] = [await network.start(), await network.start()]
+      const a = await network.start()
+      const b = await network.start()
       const relay = await startRelay(t, b.net.addresses()[0] ?? '')
       b.net.setPeers([peerOptions(a, { keepConnected: false })])
       a.net.setPeers([peerOptions(b, { addresses: [relay.address] })])
@@ -29,7 +30,8 @@ for (const encryption of ['tls', 'noise'] as const) {
 t.test('a node that receives nothing but keepalives keeps its connection', async t => {
   const network = testNetwork(t)
   // The intervals differ, so that the timers fire in every possible order.
-  const [a, b] = [await network.start({ keepaliveMs: 20 }), await network.start({ keepaliveMs: 19 })]
+  const a = await network.start({ keepaliveMs: 20 })
+  const b = await network.start({ keepaliveMs: 19 })
   b.net.setPeers([peerOptions(a, { keepConnected: false })])
   a.net.setPeers([peerOptions(b)])
   await network.until(() => isOpen(a, b) && isOpen(b, a))
@@ -42,7 +44,8 @@ t.test('a node that receives nothing but keepalives keeps its connection', async
 
 t.test('a transfer over a slow link ends, although the keepalives wait behind its data', async t => {
   const network = testNetwork(t, { keepaliveMs: 200 })
-  const [a, b] = [await network.start(), await network.start()]
+  const a = await network.start()
+  const b = await network.start()
   const relay = await startRelay(t, b.net.addresses()[0] ?? '', 200)
   b.net.setPeers([peerOptions(a, { keepConnected: false })])
   a.net.setPeers([peerOptions(b, { addresses: [relay.address] })])

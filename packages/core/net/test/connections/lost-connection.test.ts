@@ -13,7 +13,8 @@ t.test('frames use the second connection after the first is lost', async t => {
   })
   node.net.setPeers([{ id: raw.id, addresses: [], admitted: true, keepConnected: false }])
   const [address = ''] = node.net.addresses()
-  const [first, second] = [await raw.dial(address), await raw.dial(address)]
+  const first = await raw.dial(address)
+  const second = await raw.dial(address)
   await second.newStream('/hivemind/join/1') // Now the node knows the second connection, too.
   await network.until(() => node.connectionEvents.length === 1)
 

@@ -17,7 +17,8 @@ t.test('a node that moves listens at the new address only', async t => {
 
 t.test('a node keeps its listener if the new address is in use', async t => {
   const network = testNetwork(t)
-  const [{ net }, other] = [await network.start(), await network.start()]
+  const { net } = await network.start()
+  const other = await network.start()
   const before = net.addresses()
   t.equal(await codeOf(net.moveTo(other.net.addresses())), 'HIVE_NET_LISTEN')
   t.same(net.addresses(), before)

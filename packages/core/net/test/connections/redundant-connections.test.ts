@@ -9,8 +9,10 @@ import { isOpen, peerOptions, testNetwork } from '../fixtures/test-network.ts'
 
 t.test('one connection stays, and frames arrive in order meanwhile', async t => {
   const network = testNetwork(t)
-  const [a, b] = [await network.start({ keepaliveMs: 200 }), await network.start({ keepaliveMs: 200 })]
-  const [toA, toB] = [await startRelay(t, a.net.addresses()[0] ?? ''), await startRelay(t, b.net.addresses()[0] ?? '')]
+  const a = await network.start({ keepaliveMs: 200 })
+  const b = await network.start({ keepaliveMs: 200 })
+  const toA = await startRelay(t, a.net.addresses()[0] ?? '')
+  const toB = await startRelay(t, b.net.addresses()[0] ?? '')
   a.net.setPeers([peerOptions(b, { addresses: [toB.address] })])
   b.net.setPeers([peerOptions(a, { addresses: [toA.address] })])
   const request = async (from: typeof a, to: typeof toA): Promise<unknown> =>
@@ -38,7 +40,8 @@ t.test('one connection stays, and frames arrive in order meanwhile', async t => 
 
 t.test('a connection with a pull is not redundant', async t => {
   const network = testNetwork(t)
-  const [a, b] = [await network.start({ keepaliveMs: 100 }), await network.start({ keepaliveMs: 100 })]
+  const a = await network.start({ keepaliveMs: 100 })
+  const b = await network.start({ keepaliveMs: 100 })
   a.net.setPeers([peerOptions(b)])
   b.net.setPeers([peerOptions(a, { keepConnected: false })])
   await network.until(() => isOpen(a, b) && isOpen(b, a))

@@ -23,7 +23,9 @@ const portOf = ({ net }: TestNode, localAddress: string): TcpNetConnectOpts => (
 for (const [what, opening] of Object.entries(OPENINGS)) {
   t.test(`a member and a joining node get in while five addresses hold connections that sent ${what}`, async t => {
     const network = testNetwork(t)
-    const [node, joining, member] = [await network.start(PATIENT), await network.start(), await rawNode(t)]
+    const node = await network.start(PATIENT)
+    const joining = await network.start()
+    const member = await rawNode(t)
     const [address = ''] = node.net.addresses()
     node.net.setPeers([{ id: member.id, addresses: [], admitted: true, keepConnected: false }])
     for (const host of [2, 3, 4, 5, 6]) await holdConnections(t, portOf(node, `127.0.0.${host}`), 40, { opening })

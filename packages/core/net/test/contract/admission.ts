@@ -6,7 +6,8 @@ import { codeOf, connect, isOpen, peerOptions, readAll, testNetwork } from '../f
 export function testAdmission(t: Test, options: Partial<NetOptions>): void {
   t.test('frames of a peer that is not admitted are ignored and counted', async t => {
     const network = testNetwork(t, options)
-    const [stranger, b] = [await network.start(), await network.start()]
+    const stranger = await network.start()
+    const b = await network.start()
     stranger.net.setPeers([peerOptions(b)])
     await network.until(() => isOpen(stranger, b))
     stranger.net.send(b.id, 'raft', new Uint8Array([1]))
@@ -16,7 +17,8 @@ export function testAdmission(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a stranger can send a join request', async t => {
     const network = testNetwork(t, options)
-    const [stranger, b] = [await network.start(), await network.start()]
+    const stranger = await network.start()
+    const b = await network.start()
     b.onJoin = async frame => new Uint8Array([...frame, 9])
     const { from, reply } = await stranger.net.requestJoin(b.net.addresses()[0] ?? '', new Uint8Array([1, 2]), 5_000)
     t.same([from, reply], [b.id, new Uint8Array([1, 2, 9])])
@@ -26,7 +28,8 @@ export function testAdmission(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a stranger cannot pull', async t => {
     const network = testNetwork(t, options)
-    const [stranger, b] = [await network.start(), await network.start()]
+    const stranger = await network.start()
+    const b = await network.start()
     stranger.net.setPeers([peerOptions(b)])
     await network.until(() => isOpen(stranger, b))
     const pulled = stranger.net.pull(b.id, new Uint8Array([1]), new AbortController().signal)
@@ -36,7 +39,8 @@ export function testAdmission(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a removed peer is disconnected before setPeers returns', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     b.net.setPeers([])
     t.same(b.connectionEvents, [`opened ${a.id}`, `closed ${a.id}`])
@@ -46,7 +50,8 @@ export function testAdmission(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a connected stranger that becomes admitted is opened without a new dial', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     a.net.setPeers([peerOptions(b)])
     await network.until(() => isOpen(a, b))
     b.net.setPeers([peerOptions(a, { keepConnected: false, addresses: [] })])
@@ -58,7 +63,9 @@ export function testAdmission(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a known peer that is not admitted is neither dialled nor opened', async t => {
     const network = testNetwork(t, options)
-    const [a, b, c] = [await network.start(), await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
+    const c = await network.start()
     a.net.setPeers([peerOptions(b, { admitted: false }), peerOptions(c)])
     c.net.setPeers([peerOptions(a, { keepConnected: false })])
     await network.until(() => isOpen(a, c))

@@ -52,7 +52,8 @@ export function testBroadcasts(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a broadcast without anybody to hear it is no error', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     t.equal(await a.net.broadcast(Buffer.from('alone')), 0)
     await connect(network, a, b)
     await reach(network, a, [b], 'together')

@@ -12,7 +12,8 @@ const admit = (node: TestNode, ...others: readonly TestNode[]): void =>
 export function testCalls(t: Test, options: Partial<NetOptions>): void {
   t.test('a call connects the peer, and yields what it answers', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     admit(a, b)
     admit(b, a)
     b.onCall = async ([first = 0], stream) => {
@@ -25,7 +26,8 @@ export function testCalls(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a call is refused by a node that does not admit the caller', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     b.onCall = async (_request, stream) => await stream.write(new Uint8Array([1]))
     t.equal(await codeOf(readAll(a.net.call(b.id, new Uint8Array([1]), never))), 'HIVE_NET_NOT_CONNECTED')
     admit(a, b)
@@ -34,7 +36,8 @@ export function testCalls(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a call to a stopped peer fails without effect', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     admit(a, b)
     await b.net.stop()
     const error = await readAll(a.net.call(b.id, new Uint8Array([1]), never)).catch((error: unknown) => error)

@@ -6,7 +6,8 @@ import { connect, isOpen, peerOptions, testNetwork } from '../fixtures/test-netw
 export function testConnections(t: Test, options: Partial<NetOptions>): void {
   t.test('two admitted peers connect, and each reports it once', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     t.same([a.connectionEvents, b.connectionEvents], [[`opened ${b.id}`], [`opened ${a.id}`]])
     t.match(a.net.peers(), [{ id: b.id, connected: true, admitted: true, remoteAddress: b.net.addresses()[0] }])
@@ -21,7 +22,8 @@ export function testConnections(t: Test, options: Partial<NetOptions>): void {
 
   t.test('two nodes that dial each other at once can both send', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     a.net.setPeers([peerOptions(b)])
     b.net.setPeers([peerOptions(a)])
     await network.until(() => isOpen(a, b) && isOpen(b, a))
@@ -33,7 +35,9 @@ export function testConnections(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a node is found at an address only if its identity is proved there', async t => {
     const network = testNetwork(t, options)
-    const [a, b, other] = [await network.start(), await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
+    const other = await network.start()
     await connect(network, a, b)
     t.equal(await a.net.findAddressError(b.id, b.net.addresses()), undefined)
     t.equal(await a.net.findAddressError(b.id, other.net.addresses()), 'another node or program answers there')
@@ -47,7 +51,8 @@ export function testConnections(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a peer that restarts is connected again', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     const listen = b.net.addresses()
     await b.net.stop()
@@ -65,7 +70,9 @@ export function testConnections(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a peer that stopped is reported as gone, a disconnected one is not', async t => {
     const network = testNetwork(t, options)
-    const [a, b, c] = [await network.start(), await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
+    const c = await network.start()
     await connect(network, a, b)
     await connect(network, a, c)
     a.net.setPeers([peerOptions(b, { admitted: false }), peerOptions(c)])
@@ -80,7 +87,8 @@ export function testConnections(t: Test, options: Partial<NetOptions>): void {
   t.test('a peer that stopped before it was ever connected is reported as gone', async t => {
     const network = testNetwork(t, options)
     const node = await network.start()
-    const [watched, other] = [await network.start(), await network.start()]
+    const watched = await network.start()
+    const other = await network.start()
     const choices = [peerOptions(watched), peerOptions(other, { watched: false })]
     await watched.net.stop()
     await other.net.stop()
@@ -92,7 +100,8 @@ export function testConnections(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a node with another identity at the address of a peer is rejected', async t => {
     const network = testNetwork(t, options)
-    const [a, impostor] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const impostor = await network.start()
     const { id } = await createIdentity()
     impostor.net.setPeers([peerOptions(a, { keepConnected: false })])
     a.net.setPeers([{ id, addresses: impostor.net.addresses(), admitted: true, keepConnected: true }])
@@ -105,7 +114,8 @@ export function testConnections(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a node that stops reports each open peer as closed', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     await a.net.stop()
     t.same(a.connectionEvents, [`opened ${b.id}`, `closed ${b.id}`])

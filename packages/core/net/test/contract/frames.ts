@@ -7,7 +7,8 @@ import { connect, testFrame, testNetwork } from '../fixtures/test-network.ts'
 export function testFrames(t: Test, options: Partial<NetOptions>): void {
   t.test('frames of one protocol arrive whole and in order', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     const sizes = Array.from({ length: 2_000 }, (_, at) => 1 + ((at * 7_919) % 3_000))
     sizes.forEach((size, at) => {
@@ -22,7 +23,8 @@ export function testFrames(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a received frame does not keep a larger buffer alive', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     a.net.send(b.id, 'ask', new Uint8Array([1, 2, 3]))
     await network.until(() => b.received.length === 1)
@@ -33,7 +35,8 @@ export function testFrames(t: Test, options: Partial<NetOptions>): void {
 
   t.test('the largest frame is sent, a larger or empty one is dropped and counted', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     const largest = testFrame(LIMITS.frameBytesMax)
     t.ok(a.net.send(b.id, 'ask', largest))
@@ -46,7 +49,8 @@ export function testFrames(t: Test, options: Partial<NetOptions>): void {
 
   t.test('frames over the budget of a peer are dropped, the others arrive', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     const size = 1024 * 1024
     const sent = Array.from({ length: 24 }, () => a.net.send(b.id, 'raft', new Uint8Array(size)))
@@ -60,7 +64,8 @@ export function testFrames(t: Test, options: Partial<NetOptions>): void {
 
   t.test('nothing is sent to a peer that is unknown or disconnected', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     t.notOk(a.net.send(b.id, 'raft', new Uint8Array([1])))
     a.net.setPeers([{ id: b.id, addresses: [], admitted: true, keepConnected: true }])
     t.notOk(a.net.send(b.id, 'raft', new Uint8Array([1])))

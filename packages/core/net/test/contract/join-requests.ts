@@ -12,7 +12,8 @@ export function testJoinRequests(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a request without an answer fails at the deadline', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     const answer = Promise.withResolvers<Uint8Array>()
     b.onJoin = async () => await answer.promise
     const asked = codeOf(a.net.requestJoin(b.net.addresses()[0] ?? '', new Uint8Array([1]), 3_000))
@@ -23,7 +24,8 @@ export function testJoinRequests(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a request that the peer fails to handle is refused', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     b.onJoin = async () => {
       throw new Error('no')
     }
@@ -32,7 +34,8 @@ export function testJoinRequests(t: Test, options: Partial<NetOptions>): void {
 
   t.test('the largest frames are sent both ways, larger ones are not', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     const [address = ''] = b.net.addresses()
     const largest = testFrame(LIMITS.joinFrameBytesMax)
     t.ok(Buffer.from((await a.net.requestJoin(address, largest, 5_000)).reply).equals(largest))

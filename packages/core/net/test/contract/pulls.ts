@@ -8,7 +8,8 @@ const never = new AbortController().signal
 export function testPulls(t: Test, options: Partial<NetOptions>): void {
   t.test('a pull yields what the peer writes and ends when it does', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     b.onPull = async (request, stream) => {
       for (let at = 0; at < 50; at++) await stream.write(testFrame(1 + at * 4_000, (request[0] ?? 0) + at))
@@ -20,7 +21,8 @@ export function testPulls(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a writer waits for a slow reader, and continues when it reads', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     const [size, count] = [256 * 1024, 160] // 40 MiB
     let written = 0
@@ -41,7 +43,8 @@ export function testPulls(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a reader that leaves the loop ends the stream', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     const ended = Promise.withResolvers<string>()
     b.onPull = async (_request, stream) => {
@@ -60,7 +63,8 @@ export function testPulls(t: Test, options: Partial<NetOptions>): void {
 
   t.test('an aborted pull rejects with the reason', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     const abort = new AbortController()
     b.onPull = async (_request, stream) => {
@@ -72,7 +76,8 @@ export function testPulls(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a writer that fails ends the stream after whole frames', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     const read = Promise.withResolvers<void>()
     b.onPull = async (_request, stream) => {
@@ -93,7 +98,8 @@ export function testPulls(t: Test, options: Partial<NetOptions>): void {
 
   t.test('a pull fails when the peer stops, and while it is disconnected', async t => {
     const network = testNetwork(t, options)
-    const [a, b] = [await network.start(), await network.start()]
+    const a = await network.start()
+    const b = await network.start()
     await connect(network, a, b)
     b.onPull = async (_request, stream) => {
       await stream.write(new Uint8Array([1]))

@@ -31,7 +31,8 @@ const bytes = (...values: readonly number[]): Uint8Array => Uint8Array.from(valu
 
 t.test('agents send frames without opening a stream', async t => {
   const network = testNetwork(t)
-  const [a, b] = [await network.start(), await network.start()]
+  const a = await network.start()
+  const b = await network.start()
   const written: number[] = []
   const write = Socket.prototype.write
   t.teardown(() => {

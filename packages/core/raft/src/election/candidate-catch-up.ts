@@ -42,7 +42,8 @@ export function handleLogTail(raft: Raft, ready: Ready, tail: Message & { type: 
   const { prevIndex, prevTerm, entries } = tail
   const last = entries.at(-1)
   if (last === undefined || raft.leader !== null || raft.role === 'candidate' || last.term > raft.term) return
-  const [ownTerm, ownIndex] = [lastTermOf(raft.log), lastIndexOf(raft.log)]
+  const ownTerm = lastTermOf(raft.log)
+  const ownIndex = lastIndexOf(raft.log)
   if (last.term < ownTerm || (last.term === ownTerm && last.index <= ownIndex)) return
   if (termIn(raft.log, prevIndex) !== prevTerm || mergeEntries(raft, ready, entries) !== null) return
   raft.electionTimeout = raft.electionElapsed

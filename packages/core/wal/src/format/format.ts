@@ -149,12 +149,10 @@ export function decodeSuperblock(file: Buffer, at: number): Superblock | 'versio
   if (bytes.compare(SUPERBLOCK_MAGIC, 0, 8, 0, 8) !== 0) return null
   if (bytes.readUInt32LE(124) !== crc32c(bytes, 0, 0, 124)) return null
   if (bytes.readUInt32LE(8) !== VERSION) return 'version'
-  const [sequence, baseIndex, baseTerm, fileBytes] = [
-    readU64(bytes, 16),
-    readU64(bytes, 24),
-    readU64(bytes, 32),
-    readU64(bytes, 108)
-  ]
+  const sequence = readU64(bytes, 16)
+  const baseIndex = readU64(bytes, 24)
+  const baseTerm = readU64(bytes, 32)
+  const fileBytes = readU64(bytes, 108)
   const ringSlots = bytes.readUInt32LE(104)
   const sound =
     sequence > 0 &&
@@ -202,7 +200,8 @@ function writeState(bytes: Buffer, at: number, state: State): void {
 function readState(bytes: Buffer, header: number, at: number, term: number): State | null {
   const flags = bytes[header + 22] ?? 0
   const voteBytes = bytes[header + 23] ?? 0
-  const [repairIndex, repairTerm] = [readU64(bytes, at), readU64(bytes, at + 8)]
+  const repairIndex = readU64(bytes, at)
+  const repairTerm = readU64(bytes, at + 8)
   if (voteBytes > VOTE_BYTES_MAX || !(repairIndex >= 0) || !(repairTerm >= 0)) return null
   const vote = bytes.toString('utf8', at + STATE_TAIL_BYTES, at + STATE_TAIL_BYTES + voteBytes)
   return {
@@ -217,8 +216,11 @@ function readState(bytes: Buffer, header: number, at: number, term: number): Sta
 export const typeAt = (bytes: Buffer, at: number): number => bytes[at + TYPE_AT] ?? 0
 
 function readFields(bytes: Buffer, at: number): RecordFields | null {
-  const [type, kind] = [bytes[at + 20] ?? 0, KINDS[bytes[at + 21] ?? 255]]
-  const [index, term, commit] = [readU64(bytes, at + 32), readU64(bytes, at + 40), readU64(bytes, at + 48)]
+  const type = bytes[at + 20] ?? 0
+  const kind = KINDS[bytes[at + 21] ?? 255]
+  const index = readU64(bytes, at + 32)
+  const term = readU64(bytes, at + 40)
+  const commit = readU64(bytes, at + 48)
   if (type < ENTRY || type > SEAL || kind === undefined) return null
   if (!(index >= 0) || !(term >= 0) || !(commit >= 0)) return null
   return {

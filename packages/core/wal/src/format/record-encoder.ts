@@ -149,7 +149,8 @@ export function encodeGroup(
   const size = records.reduce((sum, record, nth) => sum + recordBytes(payloadBytes(record, cursor.ordinal + nth)), 0)
   const slotCount = Math.min(records.length, ringSlots)
   const buffer = allocate(size + slotCount * SLOT_BYTES)
-  const [bodies, slots] = [buffer.subarray(0, size), buffer.subarray(size)]
+  const bodies = buffer.subarray(0, size)
+  const slots = buffer.subarray(size)
   const offsets: number[] = []
   const checksum: RunningChecksum = { value: cursor.checksum, bytes: 0 }
   let { link, stateChange, stateRecord, position } = cursor

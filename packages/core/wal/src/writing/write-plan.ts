@@ -141,7 +141,9 @@ export function countFitting(
   current: State,
   ringSlots: number
 ): number {
-  let [bytes, count, state] = [0, 0, current]
+  let bytes = 0
+  let count = 0
+  let state = current
   for (const job of jobs) {
     if (job.type !== 'append') break
     if (count > 0 && job.truncateTo !== null && job.truncateTo.index < base.index) break

@@ -19,7 +19,8 @@ async function appendCommitted(disk: MemoryDisk): Promise<void> {
 t.test('the commit index never exceeds the log', async t => {
   const completed = new MemoryDisk()
   await appendCommitted(completed)
-  const [ends, wrong] = [new Set<number>(), new Set<string>()]
+  const ends = new Set<number>()
+  const wrong = new Set<string>()
   for (let cutAt = 1; cutAt <= completed.operations; cutAt++) {
     for (let seed = 1; seed <= 20; seed++) {
       const disk = new MemoryDisk()

@@ -104,13 +104,15 @@ async function readLog(wal: Wal): Promise<{ first: number; texts: string[]; hard
 
 /** @returns what is wrong with the reopened log, or null */
 async function findError(wal: Wal, done: number): Promise<string | null> {
-  const [before, after] = [modelAfter(done), modelAfter(done + 1)]
+  const before = modelAfter(done)
+  const after = modelAfter(done + 1)
   const now = await readLog(wal)
   const { repair, damage } = wal.restored
   if (damage.some(one => one.type === 'amnesia')) return `amnesia: ${JSON.stringify(damage)}`
   if (now.hard !== before.hard && now.hard !== after.hard && now.hard !== '3 a')
     return `hard state ${now.hard}, acknowledged ${before.hard}`
-  const [old, updated] = [texts(before.entries), texts(after.entries)]
+  const old = texts(before.entries)
+  const updated = texts(after.entries)
   // Compaction deletes whole segments only, so the first index may be lower than requested.
   const isPrefixOf = (expected: string[]): boolean =>
     now.texts.every((text, nth) => text === expected[now.first - before.first + nth])
@@ -159,7 +161,8 @@ async function continueLog({ disk, wal }: { disk: MemoryDisk; wal: Wal }): Promi
   disk.cutAt = Number.POSITIVE_INFINITY
   const { index: at, term } = wal.last()
   await wal.append(batch([entry(at + 1, term + 1), entry(at + 2, term + 1)], { hard: [99, 'z'] }))
-  const [expected, { repair }] = [await readLog(wal), wal.restored]
+  const expected = await readLog(wal)
+  const { repair } = wal.restored
   const copy = disk.survivor('none')
   const again = await openSmall(copy)
   const now = await readLog(again)

@@ -11,7 +11,8 @@ const ENTRIES = 40
 
 async function run(disk: MemoryDisk): Promise<{ acknowledged: number; after: number; codes: Set<unknown> }> {
   const codes = new Set<unknown>()
-  let [acknowledged, after] = [0, 0]
+  let acknowledged = 0
+  let after = 0
   try {
     const wal = await openSmall(disk)
     for (let at = 1; at <= ENTRIES; at++) {

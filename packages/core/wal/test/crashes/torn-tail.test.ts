@@ -23,7 +23,8 @@ async function threeEntries(): Promise<{
   const [[name, bytes]] = [...disk.image()] as [[string, Buffer]]
   const slot = (ordinal: number): Buffer => bytes.subarray(RING_AT + ordinal * SLOT, RING_AT + (ordinal + 1) * SLOT)
   const body = (ordinal: number): Buffer => {
-    const [offset, length] = [slot(ordinal).readUInt32LE(8), slot(ordinal).readUInt32LE(12)]
+    const offset = slot(ordinal).readUInt32LE(8)
+    const length = slot(ordinal).readUInt32LE(12)
     return bytes.subarray(offset, offset + 88 + length)
   }
   return { name, bytes, slot, body }

@@ -67,7 +67,8 @@ t.test('two segments with exchanged names are rejected', async t => {
 })
 
 t.test('a segment of another history is rejected, although owner and sequence match', async t => {
-  const [{ image, names, last }, other] = [await threeSegments('entry'), await threeSegments('ENTRY')]
+  const { image, names, last } = await threeSegments('entry')
+  const other = await threeSegments('ENTRY')
   const wal = await openSmall(
     MemoryDisk.of(new Map([...image, [names[1] as string, other.image.get(names[1] as string) as Buffer]]))
   )

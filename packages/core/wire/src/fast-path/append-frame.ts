@@ -105,7 +105,9 @@ function readAppend(cursor: Cursor): AppendRequest | null {
 
 function readEntry(bytes: Uint8Array, from: number, end: number, index: number): Entry | null {
   const cursor = new Cursor(bytes, from, end)
-  let [term, kindNumber, payload] = [0, 0, NO_BYTES]
+  let term = 0
+  let kindNumber = 0
+  let payload = NO_BYTES
   while (cursor.at < end) {
     const tag = cursor.tag()
     if (tag === PAYLOAD) {

@@ -62,7 +62,8 @@ export function fastDecodeEnvelope(bytes: Uint8Array): Envelope | null {
     sequence: 0,
     at: 0
   }
-  let [bodyFrom, bodyEnd] = [-1, -1]
+  let bodyFrom = -1
+  let bodyEnd = -1
   while (cursor.at < bytes.length) {
     const tag = bytes[cursor.at++] as number
     if (tag === VERSION || tag === AT || tag === SEQUENCE) {

@@ -55,7 +55,8 @@ export class HostNames {
 
   /** Call this when the members may have changed. */
   update(): void {
-    const [before, names] = [this.#names, new Map<string, string>()]
+    const before = this.#names
+    const names = new Map<string, string>()
     for (const member of this.#options.members()) {
       const name = nameOf(member)
       if (name !== undefined) names.set(member.id, name)

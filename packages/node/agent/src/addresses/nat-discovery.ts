@@ -140,7 +140,9 @@ export class NatDiscovery {
     const isNeighbour = this.#table.has(id) && this.#table.get(id) === this.#table.get(kernel.self)
     if (member === undefined || remoteAddress === undefined || isNeighbour) return undefined
     const advertised = addressesOf(kernel, member)
-    const [addresses, atMs, last] = [`${remoteAddress} ${advertised}`, performance.now(), this.#checks.get(id)]
+    const addresses = `${remoteAddress} ${advertised}`
+    const atMs = performance.now()
+    const last = this.#checks.get(id)
     if (last?.addresses === addresses && (!this.#table.has(id) || atMs - last.atMs < RECHECK_MS)) return last.done
     // A member with a new connection may have restarted without its copy.
     if (last !== undefined && last.addresses !== addresses && this.#table.size > 0) this.#fetchedBy.set(id, 'unknown')

@@ -100,7 +100,8 @@ export class AuditLog {
   }
 
   record(record: AuditRecord): void {
-    const [budget, nowMs] = [budgetOf(record), performance.now()]
+    const budget = budgetOf(record)
+    const nowMs = performance.now()
     if (record.code === undefined) this.#acts.charge(budget, nowMs, this.#append(record))
     else if (!this.#refusals.allows(budget, nowMs)) this.#omit(budget, record)
     else if (!this.#allRefusals.take(null, nowMs)) this.#omit(null, record)

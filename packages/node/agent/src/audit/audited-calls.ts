@@ -17,7 +17,8 @@ export type CallAudit = (
 }
 
 export const roleRestart: CallAudit = ({ role, author, reason }, node) => {
-  const [caller, object] = [callerIn(authorAt(String(author), node)), String(role).slice(0, 64)]
+  const caller = callerIn(authorAt(String(author), node))
+  const object = String(role).slice(0, 64)
   return {
     refused: { event: 'role-refused', ...caller, object: `${object} restart` },
     done: { event: 'role-restarted', ...caller, object, ...reasonIn(reason) }

@@ -166,7 +166,8 @@ async function sectionAfter(start: Buffer, bytes: ByteReader): Promise<Section> 
     throw damaged(`a section has ${length} bytes, at most ${SECTION_BYTES_MAX} are allowed`)
   const rest = await bytes.take(length + HASH_BYTES)
   if (rest === null) throw damaged(`section ${type} is truncated`)
-  const [payload, sha256] = [rest.subarray(0, length), rest.subarray(length)]
+  const payload = rest.subarray(0, length)
+  const sha256 = rest.subarray(length)
   const found = createHash('sha256').update(start).update(payload).digest()
   if (!found.equals(sha256)) throw damaged(`the SHA-256 of section ${type} is wrong`)
   return { type, payload, sha256 }

@@ -144,7 +144,8 @@ class BackupVerifier {
   }
 
   async end(): Promise<CheckedBackup> {
-    const [meta, done] = [this.#meta, this.#done]
+    const meta = this.#meta
+    const done = this.#done
     if (meta === null || done === null) throw damaged('its first or last section is missing')
     if (done.entries !== this.#entries || this.#at !== meta.index || this.#term !== meta.term)
       throw damaged(

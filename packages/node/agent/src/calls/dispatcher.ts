@@ -29,14 +29,12 @@ export class Dispatcher {
 
   /** Check the caller and the input, run the handler, and write the audit record. */
   async *answer(name: CallName, input: unknown, from: NodeId, signal: AbortSignal): Frames {
-    const [
-      call,
-      {
-        kernel: { self, control },
-        handlers,
-        audit
-      }
-    ] = [callNamed(name), this.#options]
+    const call = callNamed(name)
+    const {
+      kernel: { self, control },
+      handlers,
+      audit
+    } = this.#options
     const misdirected = call.to?.(control, self) ?? null
     if (misdirected !== null) throw new HivemindError(misdirected)
     const denied = from === self ? null : (call.from(control, from) ?? anyMember(control, from))

@@ -241,7 +241,9 @@ export class PeerCalls {
     const text = Buffer.from(frame).toString()
     const wrapped = unwrapTicket(text)
     if (wrapped === null) return relay(tunnel, connectToRole(text))
-    const [{ to, ticket }, claimant, closed] = [wrapped, claimantOfNode(from), new AbortController()]
+    const { to, ticket } = wrapped
+    const claimant = claimantOfNode(from)
+    const closed = new AbortController()
     this.#expectForwarding(to)
     tunnel.once('close', this.#forwardedTunnels.take(claimant, `node ${to}`)).once('close', () => closed.abort())
     relay(tunnel, await this.#openTunnel(claimant, to, ticket, closed.signal))

@@ -56,7 +56,8 @@ export class DebugSwitches {
   }
 
   settings(node: string, inRaft: boolean): DebugSettings {
-    const [on, until] = [this.#trace !== null, untilOf(this.#trace?.period)]
+    const on = this.#trace !== null
+    const until = untilOf(this.#trace?.period)
     return {
       node,
       log: { level: this.#log.level, configured: this.#configured, until: untilOf(this.#level) },

@@ -47,7 +47,8 @@ export class EntryIndexer<Row> {
 
   /** Index newly applied rows. */
   add(rows: readonly AppliedRow[]): void {
-    const [first, last] = [rows[0], rows.at(-1)]
+    const first = rows[0]
+    const last = rows.at(-1)
     if (first === undefined || last === undefined || last.entry.index <= this.#target) return
     const follows = first.entry.index === this.#target + 1
     if (this.#buffer.length > BUFFERED_ROWS_MAX || !follows) this.#clearBuffer(first.entry.index)

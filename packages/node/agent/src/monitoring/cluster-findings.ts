@@ -81,7 +81,8 @@ const absentNode = (control: Control, id: NodeId) => ({
 /** There is one finding for each voter, because its firewall can break hundreds of links at once. */
 export function linkFindings(control: Control, links: readonly BrokenLink[]): readonly Finding[] {
   return [...Map.groupBy(links, ({ voter }) => voter)].map(([id, own]) => {
-    const [voter, others] = [nameOf(control, id), own.map(({ member }) => nameOf(control, member))]
+    const voter = nameOf(control, id)
+    const others = own.map(({ member }) => nameOf(control, member))
     const addresses = control.members.get(id)?.addresses ?? []
     return finding('link-broken', `node/${voter}`, { voter, addresses, others })
   })
@@ -130,7 +131,8 @@ function isAbsent(control: Control, name: string): boolean {
 
 /** Secrets show that somebody counts on an absent role. */
 function unusedSecrets(control: Control, { name, secrets: declared }: ShippedRole): readonly Finding[] {
-  const [use, secrets] = [OUTAGES[name]?.secrets, declared.filter(one => control.secrets.has(one))]
+  const use = OUTAGES[name]?.secrets
+  const secrets = declared.filter(one => control.secrets.has(one))
   if (use === undefined || secrets.length === 0) return []
   return [
     finding('unattended', `role/${name}`, {

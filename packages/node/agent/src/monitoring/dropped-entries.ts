@@ -72,7 +72,8 @@ async function firstDifference(old: Wal, wal: Wal, { epochs }: Control): Promise
   if (low > old.last().index) return toIndex(old.last().index + 1)
   for (let high = Math.min(old.last().index, wal.last().index); low <= high; ) {
     const at = toIndex(Math.floor((low + high) / 2))
-    const [[one], [other]] = [await old.read(at, at, 1), await wal.read(at, at, 1)]
+    const [one] = await old.read(at, at, 1)
+    const [other] = await wal.read(at, at, 1)
     if (one !== undefined && other !== undefined && sameChain(one.chain, other.chain)) low = at + 1
     else high = at - 1
   }

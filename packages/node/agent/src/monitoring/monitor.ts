@@ -199,7 +199,8 @@ export class Monitor {
   /** Add causes and mutes. A healthy agent neither loads the ranking nor keeps its graph. */
   async #explain(all: readonly ClusterProblem[]): Promise<readonly ClusterProblem[]> {
     const { kernel, runtime } = this.#options
-    const [problems, pauses] = [all.filter(one => !isDrainPause(one)), all.filter(isDrainPause)]
+    const problems = all.filter(one => !isDrainPause(one))
+    const pauses = all.filter(isDrainPause)
     this.#causes =
       problems.length === 0 || all.length < 2
         ? null
@@ -383,7 +384,8 @@ export class Monitor {
 
   #publish(): void {
     const { kernel, runtime, https, dataDirectory, log } = this.#options
-    const [own, port] = [this.#withNotices(), https()]
+    const own = this.#withNotices()
+    const port = https()
     const now = { problems: JSON.stringify(own), https: port?.problem === '' ? port.listen : '' }
     if (now.problems === this.#published.problems && now.https === this.#published.https) return
     const problems = own.length === 0 ? null : encodeProblems(kernel.name, own)

@@ -89,7 +89,8 @@ export class DroppedEntries {
     const root = join(dataDirectory, 'archive')
     const found = []
     for (const archive of existsSync(root) ? readdirSync(root).map(name => join(root, name)) : []) {
-      const [file, compared] = [join(archive, DROPPED_FILE), join(archive, COMPARED_FILE)]
+      const file = join(archive, DROPPED_FILE)
+      const compared = join(archive, COMPARED_FILE)
       try {
         if (!existsSync(compared)) {
           const { saveDroppedEntries } = await import('./dropped-entries.ts')

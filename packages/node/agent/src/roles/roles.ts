@@ -167,7 +167,9 @@ export class Roles {
   reconcile(): void {
     if (this.#stopped) return
     const { self } = this.#node
-    const [control, degraded, behindNat] = [this.#node.control(), this.#node.degraded(), this.#node.behindNat()]
+    const control = this.#node.control()
+    const degraded = this.#node.degraded()
+    const behindNat = this.#node.behindNat()
     this.#leases.update()
     this.code.reconcile()
     this.#hostNames.update()

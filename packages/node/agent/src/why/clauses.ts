@@ -14,7 +14,8 @@ const ROLE_ENTRIES_MAX = 20
 export async function clauseOf(entry: Entry, object: string, history: History): Promise<string> {
   const who = authorOf(entry).text
   const deed = await deedOf(entry, history)
-  const [{ cause }, { reason }] = [entry, deed ?? entry]
+  const { cause } = entry
+  const { reason } = deed ?? entry
   const done = nodeClause(entry, who, object) ?? `${who} ${deed?.action ?? (await actionOf(entry, object, history))}`
   const by = /^(task|cron) /.test(cause) ? ` with ${cause}` : ''
   return reason === '' ? done + by : `${done}${by}: ${reason.replace(/\s+/g, ' ').replace(/[. ]+$/, '')}`
@@ -170,7 +171,8 @@ async function changeOf(
       'its unique keys': keys,
       'its parent': parent === '' ? 'none' : await history.label(parent)
     }) as Fields
-  const [was, is] = [await fieldsOf(before.body), await fieldsOf(entry.body)]
+  const was = await fieldsOf(before.body)
+  const is = await fieldsOf(entry.body)
   const isSwitched = typeof is['enabled'] === 'boolean' && was['enabled'] === !is['enabled']
   const verb = !isSwitched ? 'changed' : is['enabled'] === true ? 'enabled' : 'disabled'
   // What the verb and the reason say is not told again.
@@ -215,7 +217,8 @@ export function differences(before: Fields, after: Fields): string {
     names
       .filter(name => !isDeepStrictEqual(before[name], after[name]))
       .map(name => {
-        const [was, is] = [valueText(name, before[name]), valueText(name, after[name])]
+        const was = valueText(name, before[name])
+        const is = valueText(name, after[name])
         const shown = name.slice(0, WORD_MAX).toWellFormed()
         if (after[name] === undefined) return `no ${shown}`
         if (is === null) return shown

@@ -104,7 +104,8 @@ async function storyOf({ entries, end }: Chain, history: History, clock: Clock):
   const steps = await Promise.all(
     told.map(async ({ entry, id }, at) => {
       const object = id === '' ? 'a node' : id === told[at - 1]?.id ? 'it' : await history.label(id)
-      const [time, clause] = [clock(entry.at), await clauseOf(entry, object, history)]
+      const time = clock(entry.at)
+      const clause = await clauseOf(entry, object, history)
       const text = at === 0 ? `At ${time}, ${clause}.` : `That goes back to ${time}, when ${clause}.`
       return { text, index: entry.index, at: timeText(entry.at) }
     })

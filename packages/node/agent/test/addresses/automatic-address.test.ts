@@ -72,7 +72,9 @@ for (const [title, situation, host] of CASES) {
 }
 
 t.test('a starting node logs a change only from an address that it has had', async t => {
-  const [guessed, former, now] = [['127.0.0.1:7400'], ['127.0.0.2:7400'], ['127.0.0.3:7400']]
+  const guessed = ['127.0.0.1:7400']
+  const former = ['127.0.0.2:7400']
+  const now = ['127.0.0.3:7400']
   const changesFrom = async (addresses: readonly string[]): Promise<readonly object[]> => {
     const changes: object[] = []
     const ignore = (): void => {}

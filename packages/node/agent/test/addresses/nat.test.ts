@@ -6,7 +6,10 @@ import { NatDiscovery } from '../../src/addresses/nat-discovery.ts'
 import { decodeNatTable, encodeNatTable, hiddenNodes } from '../../src/addresses/nat-table.ts'
 
 const newId = async () => (await createIdentity()).id
-const [A, B, C, D] = [await newId(), await newId(), await newId(), await newId()]
+const A = await newId()
+const B = await newId()
+const C = await newId()
+const D = await newId()
 const ROUTER = '203.0.113.7'
 const folder = t.testdir()
 

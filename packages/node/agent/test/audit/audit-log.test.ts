@@ -53,7 +53,8 @@ const ACT: AuditRecord = { event: 'role-asked', actor: 'token:ci', from: 'a', ob
 
 /** An audit log whose clock moves only when the test says so. */
 function frozen(t: Test) {
-  const [directory, clock] = [t.testdir({}), { ms: 0 }]
+  const directory = t.testdir({})
+  const clock = { ms: 0 }
   performance.now = () => clock.ms
   t.teardown(() => Reflect.deleteProperty(performance, 'now'))
   const audit = new AuditLog({ file: name => join(directory, name) }, { warn() {} }, { write() {}, close() {} })
@@ -131,7 +132,9 @@ t.test(
     const { audit, written } = frozen(t)
     for (const actor of ['role:deployer', ACT.actor])
       for (let count = 0; count < 5_000; count++) audit.record({ ...ACT, actor })
-    const [a, signal, answer] = ['a' as never, new AbortController().signal, () => ({ value: '', index: 1 }) as never]
+    const a = 'a' as never
+    const signal = new AbortController().signal
+    const answer = () => ({ value: '', index: 1 }) as never
     const kernel = { self: a, control: { voters: [a], members: new Map() } }
     const { ask } = callsOf(a, () => dispatcherOf(kernel, { 'secret-read': answer, 'secret-set': answer }, audit))
     await ask(a, 'secret-read', { role: 'deployer', name: 'key', index: 0 }, signal)

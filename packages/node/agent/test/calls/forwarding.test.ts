@@ -40,7 +40,9 @@ async function startNode() {
   return { id: identity.id, kernel, calls, net }
 }
 
-const [a, b, c] = [await startNode(), await startNode(), await startNode()]
+const a = await startNode()
+const b = await startNode()
+const c = await startNode()
 const nodes = [a, b, c]
 for (const { net } of nodes) {
   net.setPeers(

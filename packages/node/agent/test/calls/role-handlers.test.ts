@@ -3,7 +3,9 @@ import { nodeId } from '@hivemind/base'
 import t from 'tap'
 import { roleCallHandlers } from '../../src/roles/reach/handlers.ts'
 
-const [SELF, VOTER, MEMBER] = [nodeId('a'), nodeId('b'), nodeId('c')]
+const SELF = nodeId('a')
+const VOTER = nodeId('b')
+const MEMBER = nodeId('c')
 const { signal } = new AbortController()
 
 function makeNode() {

@@ -36,7 +36,9 @@ async function sharesOf<Caller>(callers: readonly Caller[], take: (caller: Calle
 const newLoad = () => limitLoad(fastify(), { calls: 8, bodyBytes: 80, streams: 8 }, new AbortController().signal)
 
 t.test('a token has half of the connections, calls, bytes and streams of an agent', async t => {
-  const [load, other, callers] = [newLoad(), newLoad(), [CI, OTTO, ANN]]
+  const load = newLoad()
+  const other = newLoad()
+  const callers = [CI, OTTO, ANN]
   t.strictSame(await sharesOf(callers, caller => admitCall(load, caller, 0)), [4, 3, 1])
   t.strictSame(await sharesOf(callers, caller => admitCall(other, caller, 20)), [2, 1, 1])
   t.strictSame(await sharesOf(callers, caller => openStream(load, caller)), [4, 3, 1])
@@ -70,7 +72,9 @@ t.test('a token of any name has 24 streams of a role, and those that it has left
 })
 
 t.test('a token has a share of the calls and tunnels to another agent, and gets it back', async t => {
-  const [calls, to, left] = [new PeerCalls(), nodeId('12D3KooWb'), new AbortController()]
+  const calls = new PeerCalls()
+  const to = nodeId('12D3KooWb')
+  const left = new AbortController()
   const tunnel = new PassThrough().setMaxListeners(0)
   const net = {
     async *call() {

@@ -22,12 +22,20 @@ import {
 import { errorOf } from '../../src/errors.ts'
 import { dispatcherOf, NO_AUDIT } from '../fixtures/calls.ts'
 
-const [SELF, VOTER, MEMBER, SHUT_OUT] = [nodeId('self'), nodeId('voter'), nodeId('member'), nodeId('out')]
+const SELF = nodeId('self')
+const VOTER = nodeId('voter')
+const MEMBER = nodeId('member')
+const SHUT_OUT = nodeId('out')
 const never = new AbortController().signal
-const [SERVED, DENIED, FORBIDDEN] = ['served', 'HIVE_WRITE_DENIED', 'HIVE_API_FORBIDDEN']
-const [BAD_REQUEST, BAD_ASK, BAD_CODE] = ['HIVE_API_BAD_REQUEST', 'HIVE_ROLE_ASK', 'HIVE_ROLE_CODE']
+const SERVED = 'served'
+const DENIED = 'HIVE_WRITE_DENIED'
+const FORBIDDEN = 'HIVE_API_FORBIDDEN'
+const BAD_REQUEST = 'HIVE_API_BAD_REQUEST'
+const BAD_ASK = 'HIVE_ROLE_ASK'
+const BAD_CODE = 'HIVE_ROLE_CODE'
 
-const [role, sha256] = ['shop', 'a'.repeat(64)]
+const role = 'shop'
+const sha256 = 'a'.repeat(64)
 const ASK = { role, ask: 'sell', deadlineMs: 1_000 }
 const WRAPPED = { node: MEMBER, name: 'roll-call', input: null }
 const SECRET = { role, name: 'shop.key', index: 1 }
@@ -114,7 +122,8 @@ function agent(answer: () => unknown = () => SERVED, voters = [SELF, VOTER]) {
 
 for (const name of NAMES) {
   t.test(`${name} checks its caller, its input and the size of its answer`, async t => {
-    const [{ send }, [input, forMember, malformed = SERVED]] = [agent(), EXPECTED[name]]
+    const { send } = agent()
+    const [input, forMember, malformed = SERVED] = EXPECTED[name]
     t.strictSame([await send(name, SELF), await send(name, VOTER)], [SERVED, SERVED])
     t.equal(await send(name, MEMBER), forMember)
     const forOthers = forMember === SERVED ? FORBIDDEN : forMember

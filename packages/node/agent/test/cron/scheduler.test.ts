@@ -89,7 +89,8 @@ const nextTurn = (): Promise<void> => new Promise(resolve => setImmediate(resolv
 t.test('a leader proposes a due job once, and other agents propose nothing', async t => {
   const { control, conditions, add, make, proposed } = leader()
   t.equal(add('hourly'), null)
-  const [one, other] = [make(), make()]
+  const one = make()
+  const other = make()
   conditions.now = at('2026-01-01T00:59:59Z')
   one.proposeDue()
   conditions.leads = false

@@ -10,7 +10,8 @@ const FLEET = { role: { id: 'fleet', proposes: { events: ['scaled'] } } }
 
 /** The index has the events of all writers, as release 0.1.6 has left it. */
 async function historyOf(t: Test, envelopes: readonly Envelope[], marks: Record<number, Mark> = {}) {
-  const [wal, db] = [await newWal(t), await newDb(t)]
+  const wal = await newWal(t)
+  const db = await newDb(t)
   await append(wal, entriesOf(envelopes))
   const rows = envelopes.map((envelope, at) => ({ type: eventIn(envelope)!.event, index: index(at + 1) }))
   await db.indexEvents(rows, index(rows.length))

@@ -28,7 +28,8 @@ function rowsOf(from: number, through: number): AppliedRow[] {
 }
 
 async function made(t: Test) {
-  const [wal, db] = [await newWal(t), await newDb(t)]
+  const wal = await newWal(t)
+  const db = await newDb(t)
   await append(wal, ENTRIES)
   const faults: unknown[] = []
   return { wal, db, faults, indexing: eventIndexer({ wal, db, onFailure: fault => faults.push(fault) }) }

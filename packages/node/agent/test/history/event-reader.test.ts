@@ -12,12 +12,15 @@ import { OutcomeStore } from '../../src/history/outcome-store.ts'
 import { callsOf, dispatcherOf } from '../fixtures/calls.ts'
 import { append, eventEntries, newDb, newWal, type Test } from '../fixtures/disk.ts'
 
-const [VOTER, MEMBER] = [nodeId('12D3KooWa'), nodeId('12D3KooWb')]
+const VOTER = nodeId('12D3KooWa')
+const MEMBER = nodeId('12D3KooWb')
 const END = index(1_200)
 const REFUSED = 6
 const WANTED = Array.from({ length: END / 3 }, (_, nth) => 3 * nth + 3).filter(at => at !== REFUSED)
 const QUERY = { after: index(0), types: ['third'], limit: 50, bytesMax: 1_000_000 }
-const [LOST, COMPACTED, NOT_KNOWN] = ['HIVE_LOG_HISTORY_LOST', 'HIVE_LOG_COMPACTED', 'HIVE_API_NOT_KNOWN']
+const LOST = 'HIVE_LOG_HISTORY_LOST'
+const COMPACTED = 'HIVE_LOG_COMPACTED'
+const NOT_KNOWN = 'HIVE_API_NOT_KNOWN'
 
 /** @param snapshot - the node has applied only the entries after it */
 async function newNode(t: Test, self: NodeId, network = new Map<NodeId, Dispatcher>(), snapshot = 0, term = 1) {

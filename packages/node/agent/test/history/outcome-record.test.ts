@@ -25,7 +25,8 @@ t.test('a record that is filled and trimmed knows what either node has applied',
   const mark = fc.constantFrom<Mark | null>(null, 'refused', 'repeated')
   const history = fc.array(fc.record({ mark, here: fc.boolean(), there: fc.boolean() }), { minLength: 12 })
   const property = fc.property(history, fc.nat(8), fc.nat(30), (entries, first, sent) => {
-    const [own, other] = [new OutcomeRecord(), new OutcomeRecord()]
+    const own = new OutcomeRecord()
+    const other = new OutcomeRecord()
     for (const [nth, { mark, here, there }] of entries.entries()) {
       if (here) add(own, nth + 1, mark)
       if (there) add(other, nth + 1, mark)

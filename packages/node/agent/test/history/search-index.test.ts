@@ -27,7 +27,8 @@ const envelopeAt = (at: number): Envelope => ({ ...eventEnvelope('other'), ...WR
 
 /** A log as an older release has left it, without any index. */
 async function made(t: Test) {
-  const [wal, db] = [await newWal(t), await newDb(t)]
+  const wal = await newWal(t)
+  const db = await newDb(t)
   for (let first = 1; first <= END; first += 200) {
     await append(
       wal,

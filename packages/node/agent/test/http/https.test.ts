@@ -34,7 +34,8 @@ t.test('an unknown token and a wrong one get the same answer after the same time
     const text = (await response.toArray()).join('')
     return { text, status: response.statusCode, connection: response.headers.connection, ms: performance.now() - began }
   }
-  const [unknown, malformed] = [await ask(newAccessToken('nobody').text), await ask('x')]
+  const unknown = await ask(newAccessToken('nobody').text)
+  const malformed = await ask('x')
   t.match(unknown, { status: 401, connection: 'close' })
   t.equal(malformed.text, unknown.text)
   t.ok(Math.min(unknown.ms, malformed.ms) >= 49, 'the check of a token takes a part of the time')
@@ -56,7 +57,8 @@ t.test('the oldest connection without a token makes room, and one with a token s
     await Promise.all([once(socket, 'connect'), once(listener, 'connection')])
     return socket
   }
-  const [known, first] = [await open(), await open()]
+  const known = await open()
+  const first = await open()
   t.teardown(() => {
     for (const socket of accepted) socket.destroy()
     listener.close()
@@ -106,7 +108,8 @@ t.test('the port moves to an address that includes the present one, and back whe
 t.test('the address of a port with a certificate of an authority is a name in it', async t => {
   const { client } = await startServer(t)
   const directory = t.testdir({})
-  const [certificateFile, keyFile] = [join(directory, 'hive.crt'), join(directory, 'hive.key')]
+  const certificateFile = join(directory, 'hive.crt')
+  const keyFile = join(directory, 'hive.key')
   const openssl = (...words: readonly string[]): Buffer =>
     execFileSync('openssl', words, { stdio: 'pipe', cwd: directory })
   const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes']

@@ -215,7 +215,8 @@ t.test('a stopping server answers calls in progress, refuses new ones, and close
     entered.resolve()
     await release.promise
   }
-  const [socket, idle] = [await openRpc(run), await openRpc(run)]
+  const socket = await openRpc(run)
+  const idle = await openRpc(run)
   const first = answers(socket, '{"id":1,"call":"log-read"}\n', 2)
   await entered.promise
   const stopped = run.server.stop()

@@ -64,7 +64,8 @@ t.test('accounts that do not read their answers do not lock the lite socket', as
   node.control().settings.set('lite.access', { id: 'lite.access', value: 'everyone', index: index(1), at: wallMs(0) })
   // An answer that does not fit into the kernel's buffer keeps its connection open.
   node.over = { members: node.members.map(member => ({ ...member, name: 'x'.repeat(200_000) })) }
-  const [lite, path] = [new LiteSockets(node, { warn: () => undefined }), newSocketPath()]
+  const lite = new LiteSockets(node, { warn: () => undefined })
+  const path = newSocketPath()
   await lite.start(path)
   t.teardown(() => {
     lite.stop()
@@ -76,7 +77,8 @@ t.test('accounts that do not read their answers do not lock the lite socket', as
 
 t.test('only a client of the socket for services makes the agent fetch the instances', async t => {
   const node = new FakeNode()
-  const [lite, path] = [new LiteSockets(node, { warn: () => undefined }), newSocketPath()]
+  const lite = new LiteSockets(node, { warn: () => undefined })
+  const path = newSocketPath()
   const setAccess = (value: string): unknown =>
     node.control().settings.set('lite.access', { id: 'lite.access', value, index: index(1), at: wallMs(0) })
   const fetches = t.capture(node.monitor.records, 'instances', node.monitor.records.instances)

@@ -23,7 +23,8 @@ const PENDING = { type: 'pending', request: 'J-1', clusterName: 'lab' } as const
 t.test('each reply goes to its request', async t => {
   const heard: Input[] = []
   const protocol = new JoinProtocol(input => heard.push(input))
-  const [first, second] = [protocol.receive(WHO, HELLO, UNUSED, SELF), protocol.receive(WHO, HELLO, UNUSED, SELF)]
+  const first = protocol.receive(WHO, HELLO, UNUSED, SELF)
+  const second = protocol.receive(WHO, HELLO, UNUSED, SELF)
   t.match(heard, [
     { type: 'join-asked', id: 1, from: WHO },
     { type: 'join-asked', id: 2 }

@@ -4,7 +4,8 @@ import t from 'tap'
 import { LastWords } from '../../src/membership/last-words.ts'
 import { dispatcherOf } from '../fixtures/calls.ts'
 
-const [b, stranger] = [nodeId('b'), nodeId('x')]
+const b = nodeId('b')
+const stranger = nodeId('x')
 const aMinuteLater = (): number => performance.now() + 60_000
 
 function voter() {

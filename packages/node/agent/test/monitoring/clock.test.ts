@@ -4,10 +4,12 @@ import { ClockCheck, timeOf } from '../../src/monitoring/host/clock.ts'
 import { WallClock } from '../../src/os/time.ts'
 import { callsOf, dispatcherOf } from '../fixtures/calls.ts'
 
-const [HOUR_MS, YEAR_MS] = [3_600_000, 365 * 86_400_000]
+const HOUR_MS = 3_600_000
+const YEAR_MS = 365 * 86_400_000
 const RIGHT = Date.UTC(2030, 0)
 
-let [errorMs, elapsedMs] = [0, 0]
+let errorMs = 0
+let elapsedMs = 0
 t.beforeEach(t => {
   errorMs = 0
   t.intercept(Date, 'now', { value: () => RIGHT + elapsedMs + errorMs })

@@ -144,7 +144,8 @@ t.test('a replaced program gets the remedy of its owner, and that of a stranger 
 const skip = process.getuid?.() !== 0 && 'needs root'
 
 t.test('the home of a role counts only for the account of that role', { skip }, async t => {
-  const [root, uid] = [mkdtempSync(join(tmpdir(), 'hivemind-host-')), 54_321]
+  const root = mkdtempSync(join(tmpdir(), 'hivemind-host-'))
+  const uid = 54_321
   t.teardown(() => rmSync(root, { recursive: true }))
   chmodSync(root, 0o755)
   const program = join(root, 'server')

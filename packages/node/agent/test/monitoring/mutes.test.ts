@@ -59,7 +59,8 @@ t.test('the index follows mutes that are created, changed and removed, and a sta
     resources: new Map([[id, row(id, 1)]]),
     changedResources: { count: 0, ids: [] }
   })
-  const [index, control] = [new MuteIndex(), stateWith('R1')]
+  const index = new MuteIndex()
+  const control = stateWith('R1')
   const idsIn = (state: typeof control): readonly string[] => index.mutes(state).map(({ resource }) => resource.id)
   const change = (id: string, resource: Resource | null): readonly string[] => {
     if (resource === null) control.resources.delete(id)

@@ -103,7 +103,8 @@ t.test('problems that do not fit into the fact of a node are counted, and the wo
 
 t.test('steps push no problem out of the fact of a node, and a long remedy stays whole', async t => {
   const many = Array.from({ length: 100 }, (_, at): NodeProblem => {
-    const [text, word] = ['x'.repeat(at === 0 ? 401 : 400), createHash('sha512').update(String(at)).digest('base64')]
+    const text = 'x'.repeat(at === 0 ? 401 : 400)
+    const word = createHash('sha512').update(String(at)).digest('base64')
     return { ...PROBLEM, object: `route/r${at}`, since: at, remedy: text, steps: [{ text, command: [word] }] }
   })
   const sent = (problems: readonly NodeProblem[]) => decodeProblems(encodeProblems('b', problems), 'b', 0)

@@ -4,7 +4,8 @@ import t from 'tap'
 import { draftOf } from '../../src/calls/drafts.ts'
 import { RecoveryKeyCheck } from '../../src/monitoring/recovery-key-findings.ts'
 
-const [member, key] = ['12D3KooWa' as never, '1'.repeat(32)]
+const member = '12D3KooWa' as never
+const key = '1'.repeat(32)
 const note = { actor: 'leader', reason: '' }
 const founder = { id: member, name: 'a', addresses: ['127.0.0.1:7400'], version: '0.1.2' }
 const CREATED = draftOf('cluster-created', { cluster: 'C1' as never, name: 'test', founder }, note)

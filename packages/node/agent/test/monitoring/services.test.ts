@@ -36,7 +36,8 @@ function cluster(t: Test, { count = 2, isInformed = true, down = '' }) {
   const dataDirectory = t.testdir()
   const asked: string[] = []
   const recordsOf = (self: string, stored: Published, calls: object): VoterRecords => {
-    const [feed, topics] = [{ self, replicas: new Set(VOTERS) }, new Map([['services', { stored }]])]
+    const feed = { self, replicas: new Set(VOTERS) }
+    const topics = new Map([['services', { stored }]])
     const kernel = { self, control, feed, topics, open: new Set() }
     return new VoterRecords({ dataDirectory, kernel, calls } as never, () => isInformed)
   }

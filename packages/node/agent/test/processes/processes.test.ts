@@ -319,7 +319,8 @@ t.test('processes stop without an agent as their templates say, and the next age
   const dies = { signal: 'SIGTERM', ms: 5_000, kills: true }
   node.put('p1', shell(FOREVER, { stop: dies, restarts: 0 }))
   node.put('p2', shell(IGNORES_SIGTERM, { stop: { signal: 'SIGTERM', ms: 100, kills: false } }))
-  const [first, second] = [await node.becomes('p1', 'ONLINE'), await node.becomes('p2', 'ONLINE')]
+  const first = await node.becomes('p1', 'ONLINE')
+  const second = await node.becomes('p2', 'ONLINE')
   node.processes.stop()
   t.same(await stopWithoutAgent(node.directory), { stopped: [first?.pid], running: [second?.pid] })
   node.restart()
@@ -366,7 +367,8 @@ t.test('a process that has restarted while its state could not be saved is adopt
 })
 
 t.test('only a process of the right account is found', { skip: process.getuid?.() !== 0 && 'needs root' }, async t => {
-  const [home, work] = [join(root, 'processes/web.server'), join(root, 'roles/web')]
+  const home = join(root, 'processes/web.server')
+  const work = join(root, 'roles/web')
   for (const path of [home, work]) mkdirSync(path, { recursive: true })
   const child = spawn('sleep', ['600'], { uid: 65_534, cwd: '/', detached: true, env: { [HOME_VARIABLE]: home } })
   t.teardown(() => child.kill())

@@ -283,7 +283,10 @@ t.test('a process is never started while another one of it runs, whatever is req
   fc.assert(
     fc.property(fc.array(fc.tuple(input, fc.constantFrom(0, 100, 1_000, 40_000)), { maxLength: 60 }), steps => {
       const lifecycle = initialLifecycle(desired({ checks: true }), 0)
-      let [now, running, version, restarted] = [0, false, 1, 0]
+      let now = 0
+      let running = false
+      let version = 1
+      let restarted = 0
       for (const [one, ms] of steps) {
         now += ms
         if (one.type === 'exited') {

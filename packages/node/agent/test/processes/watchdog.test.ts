@@ -51,7 +51,8 @@ for (const shell of SHELLS) {
 }
 
 t.test('a group ends when its watchdog is killed, or cannot be started', async t => {
-  const [killed, missing] = [await startGroup(['bash', '--norc']), await startGroup(['/nowhere/sh'])]
+  const killed = await startGroup(['bash', '--norc'])
+  const missing = await startGroup(['/nowhere/sh'])
   process.kill(await pidOf(killed.watchdog), 'SIGKILL')
   for (const { ended, watchdog } of [killed, missing]) {
     await ended

@@ -35,7 +35,8 @@ const start = (over: Partial<PullFrame & { type: 'start' }> = {}): PullFrame => 
 })
 
 t.test('entries arrive once, in order, with the same hash chain', async t => {
-  const [source, taker] = [await newSource(t, 1_500), await newTaker(t)]
+  const source = await newSource(t, 1_500)
+  const taker = await newTaker(t)
   await append(source.wal, eventEntries(1, 1_500))
   t.match(await taker.take(source, NONE, index(1_500)), { error: null })
   t.equal(taker.wal.last().index, 1_500)
@@ -48,7 +49,8 @@ t.test('entries arrive once, in order, with the same hash chain', async t => {
 })
 
 t.test('a snapshot and the log before it are on the disk before the kernel gets it', async t => {
-  const [source, taker] = [await newSource(t, 10_050), await newTaker(t)]
+  const source = await newSource(t, 10_050)
+  const taker = await newTaker(t)
   await append(source.wal, eventEntries(1, 10_050))
   await saveState(source.db, state)
   t.match(await taker.take(source, NONE, index(10_050)), { error: null })
@@ -65,7 +67,8 @@ t.test('a snapshot and the log before it are on the disk before the kernel gets 
 })
 
 t.test('the log starts where the log of the source starts', async t => {
-  const [source, taker] = [await newSource(t, 10_050), await newTaker(t)]
+  const source = await newSource(t, 10_050)
+  const taker = await newTaker(t)
   await append(source.wal, eventEntries(1, 10_050))
   await saveState(source.db, state)
   const first = await source.wal.dropBefore(index(8_000))
@@ -77,7 +80,9 @@ t.test('the log starts where the log of the source starts', async t => {
 })
 
 t.test('another source closes the gap that an interrupted transfer left', async t => {
-  const [short, whole, taker] = [await newSource(t, 10_050), await newSource(t, 10_050), await newTaker(t)]
+  const short = await newSource(t, 10_050)
+  const whole = await newSource(t, 10_050)
+  const taker = await newTaker(t)
   for (const { wal, db } of [short, whole]) {
     await append(wal, eventEntries(1, 10_050))
     await saveState(db, state)
@@ -102,7 +107,8 @@ t.test('another source closes the gap that an interrupted transfer left', async 
 
 t.test('existing entries are kept, and conflicting ones are replaced', async t => {
   for (const inTerm of [1, 2]) {
-    const [source, taker] = [await newSource(t, 10_000), await newTaker(t)]
+    const source = await newSource(t, 10_000)
+    const taker = await newTaker(t)
     await append(source.wal, eventEntries(1, 10_000, inTerm))
     await saveState(source.db, { ...state, appliedTerm: term(inTerm) })
     await append(taker.wal, eventEntries(1, 900, 1))
@@ -171,7 +177,8 @@ t.test('invalid frames are rejected, and nothing is written', async t => {
 })
 
 t.test('a source with a different log is an error', async t => {
-  const [source, taker] = [await newSource(t, 20), await newTaker(t)]
+  const source = await newSource(t, 20)
+  const taker = await newTaker(t)
   await append(source.wal, eventEntries(1, 20, 2))
   await append(taker.wal, eventEntries(1, 5, 1))
   t.match(await taker.take(source, index(5), index(20)), { error: { code: 'HIVE_PULL_DIVERGED' } })
@@ -179,7 +186,8 @@ t.test('a source with a different log is an error', async t => {
 })
 
 t.test('a cancelled transfer writes nothing and reports nothing', async t => {
-  const [source, taker] = [await newSource(t, 100), await newTaker(t)]
+  const source = await newSource(t, 100)
+  const taker = await newTaker(t)
   await append(source.wal, eventEntries(1, 100))
   void taker.take(source, NONE, NONE)
   taker.pulling?.stop()
@@ -192,7 +200,8 @@ t.test('a cancelled transfer writes nothing and reports nothing', async t => {
 })
 
 t.test('a transfer that is cancelled while it reads the log overwrites nothing', async t => {
-  const [source, taker] = [await newSource(t, 10_000), await newTaker(t)]
+  const source = await newSource(t, 10_000)
+  const taker = await newTaker(t)
   await append(source.wal, eventEntries(1, 10_000, 2))
   await saveState(source.db, { ...state, appliedTerm: term(2) })
   await append(taker.wal, eventEntries(1, 5, 1))

@@ -22,7 +22,8 @@ import {
 } from '../fixtures/log-transfer.ts'
 
 const NONE = index(0)
-const [voter, relay] = [await createIdentity(), await createIdentity()]
+const voter = await createIdentity()
+const relay = await createIdentity()
 const source = await newSource(t, 10_050)
 await append(source.wal, eventEntries(1, 10_050))
 await saveState(source.db, stateAt(10_000))

@@ -43,7 +43,8 @@ function makePlace(t: Pick<Test, 'teardown'>): Place {
   const path = mkdtempSync(join(tmpdir(), 'hm-account-'))
   t.teardown(() => rmSync(path, { recursive: true, force: true }))
   chmodSync(path, 0o755)
-  const [home, code] = [join(path, 'agent'), join(path, 'code')]
+  const home = join(path, 'agent')
+  const code = join(path, 'code')
   mkdirSync(join(home, 'roles', 'other'), { recursive: true })
   mkdirSync(join(home, 'wal'))
   writeFileSync(join(home, 'wal', '1'), 'entries')

@@ -17,7 +17,8 @@ t.test('the log accepts the schema of every shipped kind', async t => {
 })
 
 t.test("the kinds of a shipped role are those of its code, and only a team's own keep dropped fields", async t => {
-  const [schema, earlier] = [{ type: 'object' }, { type: 'object', properties: { old: { type: 'string' } } }]
+  const schema = { type: 'object' }
+  const earlier = { type: 'object', properties: { old: { type: 'string' } } }
   const schemaFor = (at: string, definer: string): unknown =>
     withKeptFields(
       { kinds: new Map([['route', { schema: earlier, role: definer } as unknown as Kind]]) },
@@ -34,7 +35,8 @@ t.test('a role drops a field of a kind that it shares with another role, and cha
       { kinds: new Map([['site', { schema: stored, role: definer } as unknown as Kind]]) },
       { role: 'second', source: { type: 'path', at: '/opt/second' }, kinds: [{ kind: 'site', schema }] }
     ).kinds[0]?.schema
-  const [dropped, other] = [{ type: 'object' }, { type: 'object', title: 'other' }]
+  const dropped = { type: 'object' }
+  const other = { type: 'object', title: 'other' }
   t.strictSame(schemaFor(dropped, 'first'), stored)
   t.strictSame(schemaFor(other, 'first'), other)
   t.strictSame(schemaFor(dropped), dropped, 'the kind of an operator is adopted instead')

@@ -57,7 +57,8 @@ t.test('a full file is rotated, and one old file is kept', async t => {
     trace.flush()
   }
   trace.close()
-  const [old, now] = [numbersIn(`${path}.1`), numbersIn(path)]
+  const old = numbersIn(`${path}.1`)
+  const now = numbersIn(path)
   t.equal(old.at(-1), (now[0] ?? 0) - 1, 'no line is lost between the two')
   t.equal(now.at(-1), 30)
   t.notOk(existsSync(`${path}.2`))

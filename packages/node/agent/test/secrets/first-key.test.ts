@@ -13,8 +13,11 @@ const REQUEST = { name: 'a', value: 'eA==', roles: [], reason: '' }
 
 /** @param failing - the types of entries that the log refuses once */
 function founder(t: Test, failing = new Set<string>()): { voter: Secrets; control: Control } {
-  const [self, folder] = [nodeId('12D3KooWa'), t.testdir()]
-  const [secretKeys, secrets, keys] = [new Map(), new Map(), new Map()]
+  const self = nodeId('12D3KooWa')
+  const folder = t.testdir()
+  const secretKeys = new Map()
+  const secrets = new Map()
+  const keys = new Map()
   const control = {
     ...applied(self),
     cluster: { id: 'C1' },

@@ -7,7 +7,8 @@ import { keyId, seal } from '../../src/secrets/cipher.ts'
 import { Secrets, type SecretsOptions } from '../../src/secrets/secrets.ts'
 import { applied } from '../http/fixtures/applied.ts'
 
-const [a, b] = [nodeId('12D3KooWa'), nodeId('12D3KooWb')]
+const a = nodeId('12D3KooWa')
+const b = nodeId('12D3KooWb')
 const key = randomBytes(32)
 const FOR_VOTERS = 'hivemind-voters-token'
 const DENIED = { code: 'HIVE_SECRET_DENIED' }
@@ -15,7 +16,8 @@ const DENIED = { code: 'HIVE_SECRET_DENIED' }
 /** Both nodes hold the roles `host`, which observes guests, and `other`. The guest on `node` names a secret. */
 function stateWith(node: NodeId, named = 'apps.one') {
   const state = applied(a)
-  const [lead, grant] = [state.roles.get('lead'), state.grants.get(`lead/${a}`)]
+  const lead = state.roles.get('lead')
+  const grant = state.grants.get(`lead/${a}`)
   const roles = {
     host: { observes: ['vm'] },
     other: { observes: [] },

@@ -5,7 +5,8 @@ import t from 'tap'
 import { Secrets, type SecretsOptions } from '../../src/secrets/secrets.ts'
 import { applied } from '../http/fixtures/applied.ts'
 
-const [holder, other] = [nodeId('12D3KooWa'), nodeId('12D3KooWb')]
+const holder = nodeId('12D3KooWa')
+const other = nodeId('12D3KooWb')
 /** The node `holder` has the role `lead` under fence 2. */
 const state = applied(holder)
 const secret = {

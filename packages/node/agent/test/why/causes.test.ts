@@ -30,7 +30,8 @@ async function shop(t: Test): Promise<LoggedCluster> {
   const cluster = await LoggedCluster.found(t)
   for (const [role, kinds] of Object.entries(KINDS))
     enable(cluster, role, { kinds: kinds.map(kind => ({ kind, schema: { type: 'object' } })) })
-  const [match, parent] = [{ host: 'shop.test', path: '/' }, claimOf('a').id]
+  const match = { host: 'shop.test', path: '/' }
+  const parent = claimOf('a').id
   const specs = {
     web: { routes: [match], dependsOn: [{ service: 'db' }] },
     db: { volumes: [{ name: 'pg' }] },
@@ -279,10 +280,8 @@ const splitAfter = (seconds: number): readonly ClusterProblem[] =>
     { ...ON_A, object: 'network/lan', type: 'network-split', dependsOn: ['tunnel/a/b'] }
   ].map(one => critical(one.object, { ...one, since: ROUTE.since + seconds * 1_000 }))
 const SPLIT = 'network-split = tunnel-fails'
-const [ROUTE_AT_A, ROUTE_AT_B] = [
-  { ...ROUTE, ...ON_A },
-  { ...ROUTE, ...reportedBy('b') }
-]
+const ROUTE_AT_A = { ...ROUTE, ...ON_A }
+const ROUTE_AT_B = { ...ROUTE, ...reportedBy('b') }
 const impairedAfter = (seconds: number): ClusterProblem =>
   critical('vm/web', { type: 'guest-impaired', since: ROUTE.since + seconds * 1_000 })
 
@@ -381,7 +380,8 @@ for (const [title, problems, expected] of LINKS) {
 }
 
 t.test('causes are searched again only when the problems or the resources have changed', async t => {
-  const [cluster, cache] = [await shop(t), new CandidateCache()]
+  const cluster = await shop(t)
+  const cache = new CandidateCache()
   const find = (cause: ClusterProblem) =>
     cache.find({ control: cluster.control, topics: new Map() }, [ROUTE, cause]).candidates
   const countWith = (cause: ClusterProblem): number => [...find(cause).values()].flat().length

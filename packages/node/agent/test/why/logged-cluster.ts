@@ -91,7 +91,9 @@ export class LoggedCluster {
 
   /** Admit a node with a token. @returns its ID */
   join(name: string): ReturnType<typeof nodeId> {
-    const [claim, token, leader] = [claimOf(name), { id: 'T1', secretHash: 'ab'.repeat(32) }, { actor: 'leader' }]
+    const claim = claimOf(name)
+    const token = { id: 'T1', secretHash: 'ab'.repeat(32) }
+    const leader = { actor: 'leader' }
     this.write('token-created', { ...token, role: '', uses: 1, voter: false, expiresAt: wallMs(2e12) })
     const cause = this.write(
       'join-requested',

@@ -22,7 +22,9 @@ export async function localChecks(dataDir: string): Promise<Check[]> {
   const pid = runningPid(dataDir)
   const end = await lastEnd(dataDir, pid !== null)
   const ended: CheckRow[] = end === null ? [] : [['last end', 'failing', end.found, end.remedy]]
-  const [settings, identity, disk] = [settingsCheck(dataDir), identityCheck(dataDir), diskCheck(dataDir)]
+  const settings = settingsCheck(dataDir)
+  const identity = identityCheck(dataDir)
+  const disk = diskCheck(dataDir)
   const running = processRow(dataDir, pid)
   const rows = [
     ...(fault === null ? [directoryRow(dataDir)] : unusable),
@@ -129,7 +131,8 @@ const fullRow = (shortage: string): CheckRow => [
 ]
 
 export function diskRow(freeBytes: number, totalBytes: number): CheckRow {
-  const [node, found] = ['this node', `${formatSize(freeBytes)} free`]
+  const node = 'this node'
+  const found = `${formatSize(freeBytes)} free`
   if (freeBytes < SPACE_MIN_BYTES) return fullRow(`${found}: the disk is full`)
   const { steps } = sharedProblem('running-out', 'node', { node, low: [{ kind: 'space', name: 'space' }] })
   if (freeBytes < FREE_DISK_MIN) return ['disk', 'failing', `${found}, less than ${formatSize(FREE_DISK_MIN)}`, steps]

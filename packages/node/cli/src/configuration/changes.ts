@@ -79,8 +79,10 @@ export interface FieldChange {
 /** The fields that differ between cluster and file, with passwords hidden. */
 export function fieldsOf({ section, wanted, present }: Change): readonly FieldChange[] {
   if (wanted === undefined || present === undefined) return []
-  const [before, after] = [flat(shown(section, present.spec)), flat(shown(section, wanted.spec))]
-  const [was, is] = [flat(present.spec), flat(wanted.spec)]
+  const before = flat(shown(section, present.spec))
+  const after = flat(shown(section, wanted.spec))
+  const was = flat(present.spec)
+  const is = flat(wanted.spec)
   return [...new Set([...was.keys(), ...is.keys()])]
     .filter(field => !isSame(was.get(field), is.get(field)))
     .map(field => ({ field, from: before.get(field), to: after.get(field) }))

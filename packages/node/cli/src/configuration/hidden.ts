@@ -71,7 +71,9 @@ function restoreValue(wanted: Value, present: unknown, shown: unknown, path: rea
   if (!JSON.stringify(wanted).includes(HIDDEN)) return wanted
   if (isSame(wanted, shown)) return present as Value
   if (Array.isArray(wanted)) {
-    const [values, all, left] = [listOf(present), listOf(shown), [...listOf(shown)]]
+    const values = listOf(present)
+    const all = listOf(shown)
+    const left = [...listOf(shown)]
     return wanted.map((one, place) => {
       // A password in a command line belongs to the option before it.
       const found = left.findIndex(

@@ -125,6 +125,7 @@ function placeOf(name: string): { readonly word: number; readonly verb: number }
 
 /** Compares the names of two shipped commands. */
 export function byUse(one: string, other: string): number {
-  const [left, right] = [placeOf(one), placeOf(other)]
+  const left = placeOf(one)
+  const right = placeOf(other)
   return left.word - right.word || left.verb - right.verb
 }

@@ -45,7 +45,8 @@ export function commandOf(role: string, declared: RoleCommand): AnyCommand {
   const { about, details, examples, fields } = command
   const positional = command.arguments.flatMap(argument => fields.filter(field => field.name === argument))
   const named = nameOptions(fields.filter(field => !positional.includes(field)))
-  const [listed, unlisted] = [listedOptions(named), unlistedOptions(named)]
+  const listed = listedOptions(named)
+  const unlisted = unlistedOptions(named)
   const isFree = (option: string): boolean => !(option in listed || option in unlisted)
   const standard = Object.fromEntries(Object.entries(standardOptions(command)).filter(([option]) => isFree(option)))
   return {

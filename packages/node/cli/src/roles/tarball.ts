@@ -109,7 +109,9 @@ export function realpathIn(entries: readonly TarballEntry[]): (path: string) => 
   const targets = new Map(entries.map(({ path, target }) => [path, target]))
   const folders = foldersIn(entries)
   return path => {
-    let [at, links, names] = ['.', 0, path.split('/')]
+    let at = '.'
+    let links = 0
+    let names = path.split('/')
     for (let name = names.shift(); name !== undefined; name = names.shift()) {
       const next = posix.join(at, name)
       const target = targets.get(next)

@@ -133,7 +133,8 @@ t.test('logs -f picks up a new replica, and goes on after a break without repeat
     'app-replicas': inTurn(item([replica('one')]), item(['one', 'two'].map(replica))),
     logs: ({ vm }) => (vm === 'one' ? one() : open(line('new')))
   })
-  const [stop, seen] = [new AbortController(), new Set<string>()]
+  const stop = new AbortController()
+  const seen = new Set<string>()
   const { exit, out } = await app('logs shop -f', {
     stop: stop.signal,
     onOut: text => seen.add(text).size === 3 && stop.abort()

@@ -21,7 +21,8 @@ const PLAN: Plan = {
   refusals: [],
   notes: []
 }
-const [IN_USE, HASH] = ['app-shop.0000000000000000', 'f'.repeat(64)]
+const IN_USE = 'app-shop.0000000000000000'
+const HASH = 'f'.repeat(64)
 const WEB = { service: 'web', image: IN_USE, imageSource: 'nginx:1', state: 'serving', ready: 1, wanted: 1, note: '' }
 const IMAGE = {
   id: 'R1',

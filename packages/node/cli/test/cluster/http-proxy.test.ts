@@ -21,7 +21,8 @@ async function closedPort(): Promise<number> {
 }
 
 async function startProxy(t: Test): Promise<string> {
-  const [port, file] = [await closedPort(), `${directory(t)}/tinyproxy.conf`]
+  const port = await closedPort()
+  const file = `${directory(t)}/tinyproxy.conf`
   writeFileSync(file, `Listen 127.0.0.1\nPort ${port}\nTimeout 600\nBasicAuth ann secret\n`)
   const proxy = spawn('tinyproxy', ['-d', '-c', file], { stdio: 'ignore' })
   t.teardown(() => proxy.kill('SIGKILL'))

@@ -5,7 +5,9 @@ import { job, answers as samples } from '../route-answers.ts'
 import { withAgent } from '../with-agent.ts'
 
 /** Indexes of entries: one of the revoked token, one of a token with a similar name, and one that is gone. */
-const [OWN, FOREIGN, COMPACTED] = [7, 8, 1]
+const OWN = 7
+const FOREIGN = 8
+const COMPACTED = 1
 
 const resource = (kind: string, name: string, createdIndex: number, changedIndex = createdIndex) => ({
   id: `R${name}`,

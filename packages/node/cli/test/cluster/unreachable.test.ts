@@ -40,7 +40,8 @@ t.test('a node that was removed is told to join again, and not to start its agen
 })
 
 t.test('--timeout, which the hint names, also counts while the command of a role is looked up', async t => {
-  const [silent, path] = [createServer(), join(directory(t), 'agent.sock')]
+  const silent = createServer()
+  const path = join(directory(t), 'agent.sock')
   t.teardown(() => silent.close().closeAllConnections())
   await once(silent.listen(path), 'listening')
   const { err } = await ran(['app', 'list', '--addr', `unix://${path}`, '--timeout', '50ms'])

@@ -35,7 +35,8 @@ async function silentAgent(t: Test, path: string) {
 }
 
 t.test('each cluster has a line, and the exit code is that of the worst', async t => {
-  const [eu, us] = [await cluster(t), await cluster(t, { leader: null })]
+  const eu = await cluster(t)
+  const us = await cluster(t, { leader: null })
   const { exit, out } = await ran(WORDS, { env: laptop(t, { us, eu, asia: GONE }) })
   t.equal(exit, 7)
   t.match(out, /^CONTEXT {2}HEALTH {5}NODES {6}VOTERS {2}VERSION {2}NOTE\n/)
@@ -62,7 +63,8 @@ t.test('a cluster that hangs holds up no other, and gets only its own token', as
   const path = join(directory(t), 'agent.sock')
   const { asked } = await silentAgent(t, path)
   const env = { ...laptop(t, { asia: `unix://${path}`, eu: await cluster(t) }), HIVEMIND_TOKEN: 'of-another' }
-  const [shown, stop] = [Promise.withResolvers<string>(), new AbortController()]
+  const shown = Promise.withResolvers<string>()
+  const stop = new AbortController()
   const running = ran(WORDS, { env, onOut: shown.resolve, stop: stop.signal })
   t.match(await shown.promise, /^eu +HEALTHY/m)
   t.equal((await asked)[0].headers.authorization, 'Bearer asia')

@@ -164,7 +164,8 @@ t.test('a read-only proxy asks for the rights of a viewer, and shows nothing of 
 
 t.test('signing out ends that session with its streams, and no other', async t => {
   const { seen, send, statusOf, signIn } = await start(t)
-  const [{ session }, other] = [await signIn(), await signIn()]
+  const { session } = await signIn()
+  const other = await signIn()
   const stream = t.rejects(text(await send('GET /v1/changes', session)), { code: 'ECONNRESET' })
   t.equal(await statusOf('POST /v1/logout', session), 200)
   await stream

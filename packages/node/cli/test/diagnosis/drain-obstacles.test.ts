@@ -17,7 +17,8 @@ const problem = (type: string, fields: Partial<ClusterProblem> = {}): ClusterPro
 })
 
 t.test('a drain names the worst obstacle, after its root cause', async t => {
-  const [kept, full] = [problem('kept-disks', { impact: 'aside' }), problem('full', { object: 'node/b' })]
+  const kept = problem('kept-disks', { impact: 'aside' })
+  const full = problem('full', { object: 'node/b' })
   const muted = { severity: 'critical', until: '', reason: '', by: 'order' } as const
   for (const [problems, expected] of [
     [[problem('lost', { severity: 'critical' }), problem('slow')], 'lost'],

@@ -21,7 +21,8 @@ for (const [name, cleansUp] of [
 ] as const) {
   t.test(`a command that ${cleansUp ? 'must clean up' : 'only prints'} ${name}`, t => {
     const directory = t.testdir()
-    const [script, cleaned] = [join(directory, 'command.ts'), join(directory, 'cleaned')]
+    const script = join(directory, 'command.ts')
+    const cleaned = join(directory, 'cleaned')
     writeFileSync(script, SOURCE(join(import.meta.dirname, '../../src/terminal/process-io.ts'), cleansUp, cleaned))
     const line = `"${process.execPath}" --conditions=hivemind-src "${script}" | head -1`
     t.equal(execFileSync('/bin/sh', ['-c', line], { encoding: 'utf8' }), 'status\n')

@@ -11,12 +11,16 @@ t.test('docs/reference/cli.md matches the commands; npm run docs -- --fix update
 const item = (name: string, about = 'A long description. '.repeat(4)): Item => ({ name, text: `${name}: ${about}` })
 
 t.test('only the commonest description of a name is shared', async t => {
-  const [usual, other] = [item('NAME', 'A node.'), item('NAME', 'A role.')]
+  const usual = item('NAME', 'A node.')
+  const other = item('NAME', 'A role.')
   t.strictSame(commonItems([other, other, usual, usual, usual, item('FILE')], 2), [usual])
 })
 
 t.test('repeated options link to the command that describes them, and never to another link', async t => {
-  const [a, b, c, otherB] = [item('--a'), item('--b'), item('--c'), item('--b', 'Another meaning.')]
+  const a = item('--a')
+  const b = item('--b')
+  const c = item('--c')
+  const otherB = item('--b', 'Another meaning.')
   const lists = withReferences(
     new Map([
       ['vm add', [a, b]],

@@ -127,7 +127,8 @@ t.test('a field that is a file is given by its path, and what was refused is lis
   const done = await withAgent(t, answer([]), ['user', 'import', path])
   t.match(done, { exit: 0, err: '', out: 'CREATED\n1\n' })
   t.match(done.asked.at(-1), { body: { input: { file: 'name\nada' } } })
-  const [marked, named] = [`@${path}`, join(dirname(path), '@users.csv')]
+  const marked = `@${path}`
+  const named = join(dirname(path), '@users.csv')
   writeFileSync(named, 'name\neve')
   for (const [given, text] of [
     [marked, /ada/],

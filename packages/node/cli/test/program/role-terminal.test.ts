@@ -37,7 +37,8 @@ async function attach(t: Test, isTerminal: boolean) {
   t.teardown(agent.close)
   echo.write({ node: 'b', value: { id: 'c1', title: 'web' } })
   const raw: boolean[] = []
-  let [out, err] = ['', '']
+  let out = ''
+  let err = ''
   const stdin = Object.assign(
     new PassThrough(),
     isTerminal ? { isTTY: true, setRawMode: (on: boolean) => raw.push(on) } : {}

@@ -9,11 +9,9 @@ const node = (name: string, more: Partial<Node> = {}): Node => ({
   condition: 'alive',
   ...more
 })
-const [a, b, c] = [
-  node('a', { roles: ['web'] }),
-  node('b', { tags: { lb: '' } }),
-  node('c', { condition: 'unreachable' })
-]
+const a = node('a', { roles: ['web'] })
+const b = node('b', { tags: { lb: '' } })
+const c = node('c', { condition: 'unreachable' })
 
 t.test('a holder is the last one if no reachable node can follow it', async t => {
   t.equal(departureOf('web', [a, b, c], [a]), null)

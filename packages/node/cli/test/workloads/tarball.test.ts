@@ -20,7 +20,8 @@ const root = t.testdir({
     node_modules: { one: { 'package.json': '{"name":"one","version":"1.0.0"}', 'test.key': 'public' } }
   }
 })
-const [role, tarball] = [join(root, 'pages'), join(root, 'pages-1.0.0.tgz')]
+const role = join(root, 'pages')
+const tarball = join(root, 'pages-1.0.0.tgz')
 
 type Entry = HeaderData & { readonly text?: string }
 const INDEX: Entry = { path: 'index.js', text: 'export {}' }

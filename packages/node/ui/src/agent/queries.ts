@@ -36,7 +36,9 @@ export const DEPLOYER = 'hivemind-deployer'
 export const BACKUP = 'hivemind-backup'
 
 /** How often to read without a sign of a change: what somebody watches happen, measurements, and the rest. */
-const [WATCHED_MS, MEASURED_MS, SETTLED_MS] = [1_000, 4_000, 15_000]
+const WATCHED_MS = 1_000
+const MEASURED_MS = 4_000
+const SETTLED_MS = 15_000
 const OUTPUT_LINES = 1_000
 const OUTPUT_NODES = 16
 /** The agent answers a long search in parts of a second, which may be empty. */

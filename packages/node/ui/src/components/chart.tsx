@@ -44,7 +44,8 @@ function Figure<Slot extends { readonly at: string }>(props: ChartProps<Slot>): 
   const box = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
   const marks = useRef<readonly number[]>([])
-  const [width, colours] = [useWidth(box), useCell(theme)]
+  const width = useWidth(box)
+  const colours = useCell(theme)
   useLayoutEffect(() => {
     if (box.current === null || width === 0) return undefined
     const settings = { lines: series, format, width, height, unit, slotMs, marks: () => marks.current, onCursor }

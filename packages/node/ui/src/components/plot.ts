@@ -72,7 +72,8 @@ function drawMarks(plot: uPlot, times: readonly number[], colour: string): void 
 
 export function optionsOf(settings: PlotSettings): uPlot.Options {
   const { lines, format, width, height, unit, slotMs, marks, onCursor } = settings
-  const [muted, border] = [resolve('muted'), resolve('border')]
+  const muted = resolve('muted')
+  const border = resolve('border')
   const axis = { stroke: muted, font: `12px ${getComputedStyle(document.body).fontFamily}`, ticks: { show: false } }
   return {
     width,

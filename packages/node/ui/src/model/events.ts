@@ -24,7 +24,8 @@ export interface LogEvent {
 type Phrase = Partial<Pick<LogEvent, 'object' | 'text' | 'tone' | 'reason'>>
 type NodeNames = ReadonlyMap<string, string>
 
-const [CHANGED, KEEPS_SIZE] = ['was changed', 'keeps its size']
+const CHANGED = 'was changed'
+const KEEPS_SIZE = 'keeps its size'
 
 const at = (value: unknown, ...path: readonly string[]): unknown =>
   path.reduce((inner, key) => (Object(inner) as Record<string, unknown>)[key], value)
@@ -65,7 +66,8 @@ function eventPhrase({ type, payload, actor }: Entry): Phrase {
   if (type !== 'fleet-scaled' || actor?.startsWith('role:fleet@') !== true) return { text: `event ${type}` }
   const reasons = at(payload, 'reasons')
   const count = (...path: readonly string[]): number => Number(textAt(payload, 'change', ...path))
-  const [created, drained] = [count('create'), count('drain', 'length')]
+  const created = count('create')
+  const drained = count('drain', 'length')
   return {
     object: `pool/${textAt(payload, 'pool')}`,
     reason: Array.isArray(reasons) ? reasons.join('; ') : '',
@@ -77,7 +79,8 @@ function eventPhrase({ type, payload, actor }: Entry): Phrase {
 function phraseOf(type: string, body: unknown, { object = '', member }: Entry, nodes: NodeNames): Phrase {
   const id = textAt(body, 'member')
   const name = nodes.get(id) ?? member ?? id
-  const [node, role] = [`node/${name}`, `role/${textAt(body, 'role')}`]
+  const node = `node/${name}`
+  const role = `role/${textAt(body, 'role')}`
   switch (type) {
     case 'resource-created':
       return { text: 'was created', ...resourcePhrase(object, at(body, 'definition')) }
@@ -146,7 +149,8 @@ function resourcePhrase(object: string, definition: unknown): Phrase {
 }
 
 function applicationPhrase(definition: unknown): Phrase {
-  const [wanted, serving] = [textAt(definition, 'wanted'), textAt(definition, 'serving')]
+  const wanted = textAt(definition, 'wanted')
+  const serving = textAt(definition, 'serving')
   const failure = textAt(definition, 'rollout', 'failure', 'reason')
   if (failure !== '' && textAt(definition, 'rollout', 'release') === wanted)
     return { text: `gave up release ${wanted}`, tone: 'bad', reason: failure }

@@ -1,6 +1,8 @@
 /** Lays out hexagons in rows, every other one shifted by half a cell. Pure. */
 
-const [RADIUS, WIDTH, ROW_HEIGHT] = [13, 25, 22]
+const RADIUS = 13
+const WIDTH = 25
+const ROW_HEIGHT = 22
 
 /** The outline of a cell around the origin. */
 export const HEXAGON = Array.from({ length: 6 }, (_, corner) => (corner * Math.PI) / 3)

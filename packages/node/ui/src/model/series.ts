@@ -66,7 +66,8 @@ export function outagesIn(slots: ReadonlyArray<Counts & { readonly at: string }>
   const outages: Outage[] = []
   let wasFailing = false
   for (const slot of slots.filter(({ requests }) => requests > 0)) {
-    const [at, isFailing] = [Date.parse(slot.at), slot.errors * 2 >= slot.requests]
+    const at = Date.parse(slot.at)
+    const isFailing = slot.errors * 2 >= slot.requests
     if (isFailing) {
       const begun = wasFailing ? outages.splice(-1) : []
       outages.push({ from: begun[0]?.from ?? at, to: at + slotMs, ...totalOf([...begun, slot]) })

@@ -83,7 +83,8 @@ export function GuestPage({ name }: { readonly name: string }): JSX.Element {
 }
 
 function memoryOf({ usage, memoryMiB, memoryLimit }: Guest): JSX.Element | string {
-  const [used, limit] = [usage && bytesText(usage.memoryMiB * MIB), bytesText(memoryMiB * MIB)]
+  const used = usage && bytesText(usage.memoryMiB * MIB)
+  const limit = bytesText(memoryMiB * MIB)
   if (memoryLimit !== undefined) return used ? `${used} used · no limit of its own` : 'No limit of its own'
   return usage ? <Meter share={usage.memoryMiB / memoryMiB} text={`${used} of ${limit}`} /> : limit
 }

@@ -14,7 +14,9 @@ import { ApplicationTable } from './applications/applications.tsx'
 import { NodeMap } from './nodes/node-map.tsx'
 import { useErrorsNow } from './traffic/route.tsx'
 
-const [ENTRIES, HEADLINES, APPLICATIONS] = [100, 9, 8]
+const ENTRIES = 100
+const HEADLINES = 9
+const APPLICATIONS = 8
 
 export function OverviewPage(): JSX.Element {
   const { value: status } = useQuery(queries.status)

@@ -130,7 +130,8 @@ const Budgets = ({ pool }: { readonly pool?: string }): JSX.Element => (
 )
 
 function Budget({ row: { pool, budget, spent, forecast } }: { readonly row: BudgetRow }): JSX.Element {
-  const [share, expected] = [Number(spent) / Number(budget), Number(forecast) / Number(budget)]
+  const share = Number(spent) / Number(budget)
+  const expected = Number(forecast) / Number(budget)
   return (
     <li class='budget'>
       <div class='line'>

@@ -38,7 +38,8 @@ const FillStat = ({ label, fill }: { readonly label: string; readonly fill: Fill
 export function NodeStats({ node }: { readonly node: string }): JSX.Element {
   const sample = useQuery(queries.nodeUsage(node)).value?.samples.at(-1)
   const host = useQueryOf('placement', queries.hypervisors).value?.find(({ name }) => name === node)
-  const [totalBytes, freeBytes] = [(host?.memoryMiB ?? 0) * MIB, (host?.freeMemoryMiB ?? 0) * MIB]
+  const totalBytes = (host?.memoryMiB ?? 0) * MIB
+  const freeBytes = (host?.freeMemoryMiB ?? 0) * MIB
   return (
     <Stats>
       <Stat label='CPU' value={wholePercentText(sample?.cpuPercent)} note='of all processors' />

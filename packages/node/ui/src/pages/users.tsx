@@ -62,7 +62,8 @@ export const UsersPage = (): JSX.Element => (
 )
 
 function Users(): JSX.Element {
-  const [users, sessions] = [useQuery(queries.users), useQuery(queries.sessions)]
+  const users = useQuery(queries.users)
+  const sessions = useQuery(queries.sessions)
   const usages = useQueryOf('accounts', queries.usages)
   const rows = useMemo(() => {
     const used = new Map(usages.value?.map(row => [row.name, row]))

@@ -87,7 +87,8 @@ async function list({ access, snapshot, options }: SnapshotSource, path: string)
 async function* namesInRest(source: SnapshotSource): AsyncGenerator<string> {
   const [{ Parser }, { refuseCompressed }] = await Promise.all([import('tar'), import('@hivemind/system/copy')])
   const names: string[] = []
-  let [header, hasEnded] = ['', false]
+  let header = ''
+  let hasEnded = false
   const take = (entry: ReadEntry): void => {
     names.push(/^\d+ GNU\.sparse\.name=(.*)$/m.exec(header)?.[1] ?? entry.path)
     header = ''

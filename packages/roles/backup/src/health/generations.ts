@@ -31,7 +31,8 @@ export const presentAccess = (target: Target, subject: Subject, recoveryKey: str
 
 /** The backups that should be in the present repository. */
 export function presentBackups(subject: Subject, recoveryKey = ''): Backup[] {
-  const [folder, secret] = [presentFolder(subject, recoveryKey), presentSecret(subject)]
+  const folder = presentFolder(subject, recoveryKey)
+  const secret = presentSecret(subject)
   return subject.backups.filter(one =>
     subject.name === CLUSTER ? one.parts[0]?.name === folder : one.secret === secret
   )

@@ -49,7 +49,8 @@ export class UserSecrets {
   }
 
   async write(context: SecretStore & Pick<Context<unknown, View>, 'view' | 'again' | 'log'>): Promise<void> {
-    const [sources, copied] = [sourcesIn(context.view), new Map<string, string>()]
+    const sources = sourcesIn(context.view)
+    const copied = new Map<string, string>()
     for (const [name, source] of sources) {
       const key = `${name} ${source.secret}`
       try {

@@ -17,7 +17,9 @@ import { rollBack } from './applications.ts'
 import type { OrderContext } from './order.ts'
 import { restore } from './restore.ts'
 
-const [MINUTE_MS, HOUR_MS, DAY_MS] = [60_000, 3_600_000, 86_400_000]
+const MINUTE_MS = 60_000
+const HOUR_MS = 3_600_000
+const DAY_MS = 86_400_000
 /** A release is blamed for a problem that began within this time after it. */
 const RECENT_MS = DAY_MS
 
@@ -77,7 +79,8 @@ async function rollbackStep(
   context: OrderContext,
   now: number
 ): Promise<Way> {
-  const [applied, target] = [lastApplied(application), rollbackTarget(application)]
+  const applied = lastApplied(application)
+  const target = rollbackTarget(application)
   if (applied === undefined || target === undefined || since < applied.at || since > applied.at + RECENT_MS) return
   const services = servicesOf(application, applied.number)
   const changed = services.filter(
@@ -117,7 +120,8 @@ async function restoreStep(
   // Backups go on while a program crashes, and then have the damage too.
   const backup = backups.find(({ at }) => at <= since)
   if (backup === undefined) return
-  const [at, volumes] = [formatMoment(backup.at), keys.filter(key => partIn(backup, volumeName(name, key)))]
+  const at = formatMoment(backup.at)
+  const volumes = keys.filter(key => partIn(backup, volumeName(name, key)))
   const rights = await tryOrder(
     context,
     async dry => await restore(restoreRequest.parse({ name, volumes, at }), dry, now)

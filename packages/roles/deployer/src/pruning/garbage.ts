@@ -73,7 +73,8 @@ const servedFirst = ({ app: { past } }: Application) =>
  * never served, and then its oldest.
  */
 function keptOf({ applications, rows }: Inventory): ReadonlySet<string> {
-  const [kept, usage] = [new Set<string>(), new Usage().addSecrets(secretsOf(rows(VARIABLE_SET.name)))]
+  const kept = new Set<string>()
+  const usage = new Usage().addSecrets(secretsOf(rows(VARIABLE_SET.name)))
   const count = (application: Application, number: number): Usage =>
     usage.add(revisionsOf(application, number)).addSecrets([application.releases.get(number)?.templates ?? []].flat())
   const keep = (application: Application, number: number): void => {

@@ -51,7 +51,8 @@ export class Pruner {
   }
 
   #due(inventory: Inventory): Garbage {
-    const [garbage, nowMs] = [garbageOf(inventory), this.#now()]
+    const garbage = garbageOf(inventory)
+    const nowMs = this.#now()
     const before = this.#sinceMs
     this.#sinceMs = new Map(
       Object.values(garbage)

@@ -72,7 +72,8 @@ export function draftOf(
       ])
     )
   const { app, releases } = application ?? {}
-  const [current, serving] = [knownIn(number), knownIn(app?.serving ?? 0)]
+  const current = knownIn(number)
+  const serving = knownIn(app?.serving ?? 0)
   const filed = releases?.get(number)?.services ?? {}
   const hasSameCount = ({ name, replicas }: WantedService): boolean => ownValue(filed, name)?.replicas === replicas
   const byName = new Map(wanted.map(one => [one.name, one]))

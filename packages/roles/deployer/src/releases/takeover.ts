@@ -75,7 +75,8 @@ export class Takeover {
 
   /** The field of the release. */
   get fields(): Pick<Release, 'takes'> {
-    const [{ takeFrom: from }, routes] = [this.#request, this.routes]
+    const { takeFrom: from } = this.#request
+    const routes = this.routes
     return from === undefined || routes.length === 0 ? {} : { takes: { from, routes, isByAdmin: this.#caller.isAdmin } }
   }
 

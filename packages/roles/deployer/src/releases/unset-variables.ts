@@ -41,7 +41,8 @@ export function unsetVariableRefusals(
     successions.some(
       ({ before, after }) => after.name === (service ?? after.name) && lengthAt(after, field) < lengthAt(before, field)
     )
-  const [filled, blank] = [new Set(release.variables?.filled), new Set(release.variables?.blank)]
+  const filled = new Set(release.variables?.filled)
+  const blank = new Set(release.variables?.blank)
   const lost = unset.filter(one => filled.has(one.name) || (!blank.has(one.name) && shrinks(one)))
   const names = [...new Set(lost.map(({ name }) => name))].sort()
   const store = shellLine(hivemind`app env set ${release.app} ${names.slice(0, 1)}`)

@@ -68,7 +68,8 @@ export class VolumeIdentity {
   }
 
   #replacementProblem(old: Mount, key: string, { volumeAliases, empty }: Choices): string | null {
-    const [used, next] = [this.#nameOf(old), volumeName(this.#app, key)]
+    const used = this.#nameOf(old)
+    const next = volumeName(this.#app, key)
     if (this.#exists(key)) {
       // The file asks to keep the data, but an earlier release, since undone, has given the key a volume.
       if (ownValue(volumeAliases, key) !== old.name) return null

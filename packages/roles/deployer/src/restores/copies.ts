@@ -10,7 +10,8 @@ export const isCopyOf = (source: Application, copy: Application | undefined): bo
 
 /** @throws unless `app restore SOURCE --as NAME` has made that application */
 export function findCopy(name: string, source: string, { applications }: Inventory): Application {
-  const [original, copy] = [findApplication(source, applications), applications.get(name)]
+  const original = findApplication(source, applications)
+  const copy = applications.get(name)
   if (copy === undefined) throw notFound(`there is no application "${name}"; to make that copy, leave out --replace`)
   if (isCopyOf(original, copy)) return copy
   throw new Error(

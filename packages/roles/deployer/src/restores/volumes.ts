@@ -158,7 +158,8 @@ export class AppVolumes {
   fromBackup(request: Request, now: number): Selection {
     const { name: source, volumes, empty, as } = request
     const among = as === undefined ? this.#known : this.names
-    const [named, emptied] = [this.#find(volumes, among), this.#find(empty, among)]
+    const named = this.#find(volumes, among)
+    const emptied = this.#find(empty, among)
     const wanted = (named.length > 0 ? named : this.names).filter(name => !emptied.includes(name))
     const backups = wanted.length === 0 && emptied.length > 0 ? [] : this.#backupsFor(wanted, request, now)
     const [backup] = backups
@@ -193,7 +194,8 @@ export class AppVolumes {
   }
 
   #newVolume(name: string, backup: Backup | undefined, request: Request): NewVolume {
-    const [copy, part] = [newCopyIn(request), partIn(backup, volumeName(request.name, name))]
+    const copy = newCopyIn(request)
+    const part = partIn(backup, volumeName(request.name, name))
     const specs = this.#services.filter(one => ownVolumes(one).includes(name)).map(({ spec }) => spec)
     const sizes = specs.flatMap(({ volumes }) => volumes).map(one => (one.name === name ? (one.sizeMiB ?? 0) : 0))
     const old = this.#rowOf(name)

@@ -132,7 +132,8 @@ function routeVerdicts({ service, current, next }: ServicePlan, rollout: Rollout
   return ingressesOf(rollout.name, target)
     .filter(({ isHttp }) => isHttp)
     .flatMap(ingress => {
-      const [route, before] = [routeOf(ingress, rollout), rollout.formerOwnerOf(ingress.key)?.version ?? fallback]
+      const route = routeOf(ingress, rollout)
+      const before = rollout.formerOwnerOf(ingress.key)?.version ?? fallback
       if (route === undefined || before === undefined) return []
       const { group, behind, instance } = rollout.snapshot.routeStatus(route)
       const open = next?.members.reduce((sum, one) => sum + instance(instanceName(one)).open, 0)

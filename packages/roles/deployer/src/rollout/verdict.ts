@@ -37,7 +37,8 @@ const answersOf = ({ requests, errors }: GroupFigures): number => requests - err
 
 /** @param open - requests of the new revision that have not ended, and so are in no figure yet */
 export function judge(now: GroupFigures, before: GroupFigures, open = 0): Verdict {
-  const [share, usual] = [shareOf(now), shareOf(before)]
+  const share = shareOf(now)
+  const usual = shareOf(before)
   // The old error rate is itself only a sample, so two standard errors are added.
   const allowed = usual + NOISE + 2 * Math.sqrt((usual * (1 - usual)) / Math.max(1, before.requests))
   const isWorse = now.errors >= ERRORS_MIN && share >= usual + WORSE && share > allowed
@@ -45,7 +46,8 @@ export function judge(now: GroupFigures, before: GroupFigures, open = 0): Verdic
     const earlier = before.requests === 0 ? '' : `, and ${before.errors} of ${before.requests} before`
     return { is: 'failing', reason: `${now.errors} of ${now.requests} requests have failed${earlier}` }
   }
-  const [ms, usualMs] = [now.medianMs ?? 0, before.medianMs ?? Number.POSITIVE_INFINITY]
+  const ms = now.medianMs ?? 0
+  const usualMs = before.medianMs ?? Number.POSITIVE_INFINITY
   const isSlower = answersOf(before) >= ANSWERS_MIN && ms > SLOWER.factor * usualMs && ms > usualMs + SLOWER.ms
   if (isSlower && answersOf(now) >= ANSWERS_MIN)
     return { is: 'slow', reason: `the median request takes ${Math.round(ms)} ms, and ${Math.round(usualMs)} ms before` }

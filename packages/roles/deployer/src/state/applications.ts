@@ -56,7 +56,8 @@ export function readApplications(rows: readonly ResourceRow[]): ReadonlyMap<stri
     })
   )
   for (const row of rows) {
-    const [release, revision] = [readRow(RELEASE, row), readRow(REVISION, row)]
+    const release = readRow(RELEASE, row)
+    const revision = readRow(REVISION, row)
     const application = found.get((release ?? revision)?.app ?? '')
     if (application === undefined) continue
     if (release !== undefined && lists(application.app, release)) application.releases.set(release.number, release)
@@ -161,7 +162,8 @@ export function protectionOf(
   volume: string,
   { backups = {}, standbys = {} }: Pick<Release, 'backups' | 'standbys'> = {}
 ): Protection {
-  const [backup, standbySeconds] = [ownValue(backups, volume), ownValue(standbys, volume)]
+  const backup = ownValue(backups, volume)
+  const standbySeconds = ownValue(standbys, volume)
   return { ...(backup !== undefined && { backup }), ...(standbySeconds !== undefined && { standbySeconds }) }
 }
 

@@ -43,7 +43,8 @@ export function presentServices(application: Application | undefined): ServiceVe
 /** The field `past` once another release is ordered. A release that has never served pushes out none that has. */
 export function pastAfter(app: App): PastRelease[] {
   const { wanted: release, serving, past, rollout } = app
-  const [state, { failure, shadow }] = [releaseState(app, release), rollout?.release === release ? rollout : {}]
+  const state = releaseState(app, release)
+  const { failure, shadow } = rollout?.release === release ? rollout : {}
   const reason = (failure ?? shadow)?.reason.slice(0, PAST_REASON_MAX).toWellFormed()
   const last: PastRelease = {
     release,
@@ -107,7 +108,8 @@ export function historyOf(application: Application): ReleaseStatus[] {
 function changedIn({ number, services }: Release, before: Release | undefined): string[] {
   const earlier = before?.services ?? {}
   const differs = (name: string): boolean => {
-    const [now, then] = [ownValue(services, name), ownValue(earlier, name)]
+    const now = ownValue(services, name)
+    const then = ownValue(earlier, name)
     return before === undefined
       ? now?.revision === number
       : now?.revision !== then?.revision || now?.replicas !== then?.replicas

@@ -95,7 +95,9 @@ export class Usage {
   }
 
   get amounts(): Budget {
-    const [revisions, secrets, images] = [this.#revisions.size, this.#secrets.size, this.#images.size]
+    const revisions = this.#revisions.size
+    const secrets = this.#secrets.size
+    const images = this.#images.size
     return { revisions, secrets, secretBytes: this.#secretBytes, images }
   }
 

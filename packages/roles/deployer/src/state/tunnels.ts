@@ -22,7 +22,8 @@ export class Tunnels {
 
   /** Why two nodes have no tunnel. One that is still being tried counts as working. */
   lastingObstacle(one: string, other: string, isEncrypted: boolean): string | null {
-    const [first, second] = [this.#ends.get(one), this.#ends.get(other)]
+    const first = this.#ends.get(one)
+    const second = this.#ends.get(other)
     if (first === undefined || second === undefined) return null
     const tunnels = { working: [other], failing: first.tunnels?.failing ?? [] }
     return tunnelObstacle({ ...first, tunnels }, second, isEncrypted)
@@ -30,7 +31,8 @@ export class Tunnels {
 
   /** Whether its own place in the network keeps a balancer from the replicas on a node. A public one has no excuse. */
   isExcused(balancer: string, node: string, isEncrypted: boolean): boolean {
-    const [from, to] = [this.#ends.get(balancer), this.#ends.get(node)]
+    const from = this.#ends.get(balancer)
+    const to = this.#ends.get(node)
     if (from === undefined || to === undefined) return false
     return mayLackTunnels(from) && tunnelObstacle(from, to, isEncrypted) !== null
   }

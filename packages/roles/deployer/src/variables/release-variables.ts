@@ -124,7 +124,8 @@ export class ReleaseVariables {
 
   /** @param parts - those of the serving release */
   refusals(parts: PrivateParts, isAdminOnly: boolean): string[] {
-    const [{ app, origin, templating }, { variables, onTrial }] = [this.#request, this.#present]
+    const { app, origin, templating } = this.#request
+    const { variables, onTrial } = this.#present
     if (origin === 'apply' && onTrial !== undefined)
       return [`release ${onTrial.release} changes stored variables: wait for it, or run hivemind app rollback ${app}`]
     if (templating === undefined) return this.#stored.size === 0 ? [] : this.#untemplatedRefusals(parts)
@@ -173,7 +174,9 @@ export class ReleaseVariables {
   }
 
   get warnings(): string[] {
-    const [{ origin, change }, { onTrial }, { used, unset }] = [this.#request, this.#present, this.#filler]
+    const { origin, change } = this.#request
+    const { onTrial } = this.#present
+    const { used, unset } = this.#filler
     if (origin === 'apply') return [] // The command line has noted what is not set, with its line.
     return [
       ...(onTrial === undefined ? [] : [`this ends release ${onTrial.release}, so its change of variables is undone`]),
@@ -221,7 +224,8 @@ export class ReleaseVariables {
 
   /** The stored variables stand in for a missing `.env` only if they have all that the serving release got from it. */
   #dotEnvRefusals(parts: PrivateParts): string[] {
-    const [{ app, templating }, { serving }] = [this.#request, this.#present]
+    const { app, templating } = this.#request
+    const { serving } = this.#present
     const lost = this.services
       .filter(({ name }) => templating?.lackingDotEnv?.includes(name))
       .flatMap(({ name }) => {

@@ -116,7 +116,8 @@ t.test("a path below somebody else's route gets its rules, whatever the file say
 })
 
 t.test('the users of another application never take the place of those that a file names', async t => {
-  const [model, foreign] = [new Model(), usersSecretName('blog', 'staff')]
+  const model = new Model()
+  const foreign = usersSecretName('blog', 'staff')
   model.log.create('route', 'a.test', { host: 'a.test', to: ['service:x'], auth: foreign })
   const passwords = () => ['a.test_x', 'a.test_y'].map(name => routeOf(model, name)?.['auth'])
   await apply(t, model, site(at('a.test/x', { auth: 'staff' }), at('a.test/y', { auth: '' })))
@@ -144,7 +145,8 @@ for (const [app, auth, expected] of [
   ['shop', '']
 ] as const) {
   t.test(`a route with the deleted users of ${app} returns closed, until its file has auth "${auth}"`, async t => {
-    const [model, ended] = [new Model(), usersSecretName(app, 'staff')]
+    const model = new Model()
+    const ended = usersSecretName(app, 'staff')
     model.log.create('hivemind-route-access', 'a.test', { app, auth: ended, allow: [], directives: [] })
     const passwords = writtenPasswords(model)
     t.match((await apply(t, model, site(at('a.test')))).losses, [/^admits nobody to these routes .*: a.test\/$/])

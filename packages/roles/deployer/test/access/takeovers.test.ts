@@ -122,7 +122,8 @@ const token = (...apps: string[]) =>
   }) as const
 
 t.test('an order must name the owner, and have the rights to both applications', async t => {
-  const [open, closed] = [await withOld(), await withOld({ rights: { privileged: true } })]
+  const open = await withOld()
+  const closed = await withOld({ rights: { privileged: true } })
   await t.rejects(open.apply(SITE), /belongs to the application old; apply --take-from old moves it/)
   await t.rejects(open.apply(SITE, { noStart: true }), /with --no-start, leave it out until shop runs/)
   await t.rejects(open.apply(SITE, { takeFrom: 'other' }), /there is no other application other/)

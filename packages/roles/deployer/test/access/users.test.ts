@@ -33,7 +33,8 @@ t.test('auth is refused before the upgrade is finished, and with a password in p
 })
 
 t.test('the copy follows the users of the release, also after a failed one or its own removal', async t => {
-  const [users, written] = [new UserSecrets(), [] as unknown[]]
+  const users = new UserSecrets()
+  const written = [] as unknown[]
   const copy = defineAsk(z.object({}), async (_, context: OrderContext) => {
     await users.write({
       ...context,

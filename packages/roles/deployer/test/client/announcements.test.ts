@@ -14,7 +14,8 @@ const LOSS: Consequence = { kind: 'deletes', field: 'losses', text: 'the uploads
 async function announced(verb: string, consequences: Consequence[], isTTY: boolean, yes = false): Promise<string[]> {
   const lines: string[] = []
   const print = (line: string): number => lines.push(line.trim())
-  const [stdin, stderr] = [Object.assign(new PassThrough(), { isTTY }), Object.assign(new PassThrough(), { isTTY })]
+  const stdin = Object.assign(new PassThrough(), { isTTY })
+  const stderr = Object.assign(new PassThrough(), { isTTY })
   stdin.write('n\n')
   const context = {
     io: { stdin, stderr },

@@ -45,7 +45,8 @@ function unpack(files: PackedFiles): string {
 }
 
 t.test('two checkouts give the same bytes, whatever their times and umasks', async t => {
-  const [one, other] = [folderWith({ a: '1', 'b/c': '2' }), folderWith({ 'b/c': '2', a: '1' })]
+  const one = folderWith({ a: '1', 'b/c': '2' })
+  const other = folderWith({ 'b/c': '2', a: '1' })
   utimesSync(join(other, 'a'), 5, 5)
   chmodSync(join(other, 'b/c'), 0o600)
   t.equal(pack(one).sha256, pack(other).sha256)
@@ -53,7 +54,8 @@ t.test('two checkouts give the same bytes, whatever their times and umasks', asy
 })
 
 t.test('another content of the same size has another hash and another time', async t => {
-  const [one, other] = [pack(folderWith({ a: '1' })), pack(folderWith({ a: '2' }))]
+  const one = pack(folderWith({ a: '1' }))
+  const other = pack(folderWith({ a: '2' }))
   t.not(one.sha256, other.sha256)
   t.not(statSync(join(unpack(one), 'a')).mtimeMs, statSync(join(unpack(other), 'a')).mtimeMs)
 })

@@ -247,7 +247,8 @@ t.test('unset leaves the default of the file, and is refused if the file require
 })
 
 t.test('stored variables stand in for a missing .env only if they have all its values', async t => {
-  const [shop, file] = [start(), web('env_file: .env')]
+  const shop = start()
+  const file = web('env_file: .env')
   await shop.ship({ 'compose.yaml': file, '.env': 'A=1\nB=2' })
   await t.rejects(shop.ship(file), /there is no file \.env.*app env set/)
   await shop.set({ A: '1' })
@@ -257,7 +258,8 @@ t.test('stored variables stand in for a missing .env only if they have all its v
 })
 
 t.test('a release without templates needs one apply, and older clients are refused', async t => {
-  const [shop, file] = [new Shop(), web('environment: [KEY]')]
+  const shop = new Shop()
+  const file = web('environment: [KEY]')
   const older = { web: { ...read(file).services[0]?.spec, runtime: {}, environment: { KEY: 'old' } } }
   shop.role.apply({ capabilities: [RUNTIME_OPTIONS] })
   await shop.deploy(older)
@@ -272,7 +274,8 @@ t.test('a release without templates needs one apply, and older clients are refus
 
 t.test('a change needs the rights of apply, even if it replaces nothing', async t => {
   const scope = { apps: ['shop'], hosts: [], grants: [], memoryMiB: 1_024, diskMiB: 65_536 }
-  const [shop, token] = [start(), { asker: { permission: 'deployer', scope }, author: 'token:ci@a' } as const]
+  const shop = start()
+  const token = { asker: { permission: 'deployer', scope }, author: 'token:ci@a' } as const
   await shop.ship(FILE)
   t.strictSame(changesIn(shop.pass(await shop.set({ KEY: 'a' }, token))), ['web change: environment (KEY)', 'db keep'])
   await shop.ship(web('ports: ["8081:81"]'))
@@ -307,7 +310,8 @@ t.test('variables outlive their application until they are unset', async t => {
 
 t.test('a set that has passed stays after a removal but ends with a preview, whenever the holder dies', async t => {
   for (let seed = 1; seed <= 10; seed++) {
-    const [model, isPreview] = [new Model(seed), seed % 2 === 0]
+    const model = new Model(seed)
+    const isPreview = seed % 2 === 0
     const { client, log } = model
     model.fault = () => (['holder', 'leader'] as const)[Math.floor(8 * model.random())] ?? null
     log.create(VARIABLE_SET.name, 'shop.1', {

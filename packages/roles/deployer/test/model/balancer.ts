@@ -70,7 +70,8 @@ export class ModelBalancer {
 
   #count(key: string, one: Container, now: number, isUnlucky: boolean): void {
     const { requests = 0, errors = 0 } = this.#figures.get(key) ?? {}
-    const [medianMs, isError] = [one.behaviour.endsWith('slow') ? 400 : 20, one.behaviour === 'errors' && isUnlucky]
+    const medianMs = one.behaviour.endsWith('slow') ? 400 : 20
+    const isError = one.behaviour === 'errors' && isUnlucky
     this.#figures.set(key, { requests: requests + 1, errors: errors + Number(isError), medianMs, p90Ms: medianMs })
     this.served.set(one.revision, (this.served.get(one.revision) ?? 0) + 1)
     this.#busyUntil.set(one, now + this.requestMs)

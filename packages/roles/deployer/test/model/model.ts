@@ -268,7 +268,8 @@ export class Model {
   }
 
   async #step(): Promise<void> {
-    const [view, fence] = [this.view, this.#fence]
+    const view = this.view
+    const fence = this.#fence
     const seen = JSON.stringify([this.log.index, view.members, view.feeds])
     if (this.now < this.#absentUntil || (seen === this.#seen && this.now < this.#stepAt)) return
     ;[this.#seen, this.#stepAt] = [seen, Number.POSITIVE_INFINITY]

@@ -37,7 +37,8 @@ t.test('--expires is refused for an existing application, and before the upgrade
 })
 
 t.test('an operator cannot change the time of an admin-only preview', async t => {
-  const [deployer, file] = [new Deployer().finishUpgrade(), { web: { rights: { privileged: true } } }]
+  const deployer = new Deployer().finishUpgrade()
+  const file = { web: { rights: { privileged: true } } }
   await deployer.apply(file, HOUR, ADMIN)
   await t.rejects(deployer.apply(file, { expiresSeconds: 1 }), /only an admin/)
 })

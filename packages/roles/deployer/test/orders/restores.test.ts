@@ -111,7 +111,8 @@ t.test('a restore takes the newest backup up to its time, and bad input changes 
 })
 
 t.test('only an admin restores a removed application, or a volume that has left the file', async t => {
-  const [removed, changed] = [new Deployer().finishUpgrade(), await deployed({ db: {} })]
+  const removed = new Deployer().finishUpgrade()
+  const changed = await deployed({ db: {} })
   await t.rejects(removed.order('restore'), /there is no application/)
   record(removed, 'new', 1)
   await t.rejects(removed.order('restore', { as: 'copy' }, ADMIN), /a copy needs one/)
@@ -218,7 +219,8 @@ t.test('a copy has no routes, schedules or way out until a file is applied to it
 })
 
 t.test('a restore keeps data admin-only if its application is so, or was at the time of the backup', async t => {
-  const [now, then] = [await deployed(shop('hourly', { runtime: { unconfined: true } })), await deployed()]
+  const now = await deployed(shop('hourly', { runtime: { unconfined: true } }))
+  const then = await deployed()
   record(then, 'new', 1, true)
   for (const deployer of [now, then]) {
     for (const input of [{}, { as: 'copy' }]) await t.rejects(deployer.order('restore', input), /only an admin/)
@@ -229,7 +231,8 @@ t.test('a restore keeps data admin-only if its application is so, or was at the 
 })
 
 t.test('the volumes that come from an admin-only backup are marked from their creation', async t => {
-  const [removed, open] = [new Deployer().finishUpgrade(), await deployed()]
+  const removed = new Deployer().finishUpgrade()
+  const open = await deployed()
   for (const [deployer, input] of [
     [removed, {}],
     [open, { as: 'copy' }]
@@ -251,7 +254,9 @@ t.test('an admin-only backup closes the unmarked volumes that an application has
 
 t.test('no token covers the copy of backup verify without its source, however long that name is', async t => {
   const head = 'customer-portal-backend-eu'
-  const [own, wide, whole] = [[head, `${head}-*`], ['customer-*'], [`${head}*`]]
+  const own = [head, `${head}-*`]
+  const wide = ['customer-*']
+  const whole = [`${head}*`]
   const readersOf = (source: string): string[][] =>
     [own, wide, whole, ['*-verify-*']].filter(apps => coversApp({ apps }, temporaryNameOf(source)))
   t.strictSame(readersOf(head), [own, wide, whole])

@@ -12,7 +12,8 @@ t.test('each right over a node needs an admin, and the plan says so', async t =>
     [{ devices: [{ source: '/dev/fuse', path: '/dev/fuse' }] }, 'web has devices (/dev/fuse)'],
     [{ hostPaths: [{ source: '/srv', path: '/srv', readOnly: true }] }, 'web has paths of its node (/srv)']
   ] as const) {
-    const [deployer, services] = [new Deployer(), { web: { rights } }]
+    const deployer = new Deployer()
+    const services = { web: { rights } }
     t.match(await deployer.plan(services), { needsAdmin: [reason], refusals: [/^only an admin/] })
     await t.rejects(deployer.apply(services), /only an admin/)
     t.same(deployer.role.written, [])

@@ -5,7 +5,8 @@ import t from 'tap'
 import { TAGS } from '../../src/state/names.ts'
 import { ADMIN, Deployer, imageOf, OPERATOR, type Services } from '../deployer.ts'
 
-const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000]
+const MINUTE_MS = 60_000
+const DAY_MS = 86_400_000
 const OWNED = { [TAGS.app]: 'shop' }
 
 const shop = ({ db, web, ...more }: Services = {}): Services => ({

@@ -10,10 +10,8 @@ import { rollOut } from '../model/shop.ts'
 type Wish = Draft & { readonly allowed?: string[]; readonly isOptional?: boolean }
 
 const MOUNTS = { volumes: [{ name: 'data', path: '/data' }] }
-const [ARM, MIXED] = [
-  ['arm64', 'arm64', 'arm64'],
-  ['amd64', 'arm64', 'arm64']
-]
+const ARM = ['arm64', 'arm64', 'arm64']
+const MIXED = ['amd64', 'arm64', 'arm64']
 
 function cluster(architectures: readonly string[]): Model {
   const model = new Model()

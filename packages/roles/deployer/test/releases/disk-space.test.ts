@@ -66,7 +66,8 @@ const SIZES: ReadonlyArray<readonly [string, Deployer, Services, gib: number]> =
 for (const [title, deployer, services, gib] of SIZES)
   t.test(title, async t => t.equal((await deployer.plan(services)).diskMiB, gib * GIB))
 
-const [FULL, HALF] = [{ freeGiB: 4 }, { freeGiB: 10 }]
+const FULL = { freeGiB: 4 }
+const HALF = { freeGiB: 10 }
 const FITS: ReadonlyArray<readonly [string, readonly Node[], Services, RegExp]> = [
   ['a new application leaves the floor', [FULL], SITE, /^it needs 1.5 GiB .* but a has 4.0 GiB free and keeps 3.7 GiB/],
   ['one node with room is enough', [FULL, HALF], SITE, /^$/],

@@ -51,7 +51,8 @@ t.test('a new volume replaces a used one only if the order names it, also in a r
     ['db', 'mysql'],
     ['maria', 'shop_mysql']
   ] as const) {
-    const [deployer, file] = [await serving({ db: mounting('dbdata') }), { [service]: mounting('mysql') }]
+    const deployer = await serving({ db: mounting('dbdata') })
+    const file = { [service]: mounting('mysql') }
     await t.rejects(deployer.apply(file), REPLACES)
     await t.rejects(deployer.apply(file, { safeguards: { empty: ['dbdata'] } }), REPLACES)
     t.equal((await deployer.apply(file, { safeguards: { empty: [name] } })).changed, true)
@@ -106,10 +107,8 @@ t.test('a volume that moves, or is partly covered by a new one, gets a warning',
 })
 
 const withUrl = (URL: string, fields = {}) => ({ web: { environment: { URL }, ...fields } })
-const [FILLED, BLANK] = [
-  { filled: ['KEY'], blank: [] },
-  { filled: [], blank: ['KEY'] }
-]
+const FILLED = { filled: ['KEY'], blank: [] }
+const BLANK = { filled: [], blank: ['KEY'] }
 const UNSET = { variables: BLANK, unset: [{ name: 'KEY', service: 'web', field: ['private', 'environment', 'URL'] }] }
 const LOSES = /these variables are not set: KEY\./
 

@@ -122,7 +122,8 @@ t.test('the quota counts standbys, and the volumes of removed applications', asy
 })
 
 t.test('a file without limits gets defaults, and changes nothing when an operator applies it again', async t => {
-  const [deployer, file] = [start(), web({ volumes: [MOUNT] })]
+  const deployer = start()
+  const file = web({ volumes: [MOUNT] })
   t.match(
     (await deployer.apply(file, {}, CI)).notes.join(),
     'memory of web 512.0 MiB, volume data 2.0 GiB, disk of web'
@@ -136,7 +137,9 @@ t.test('a file without limits gets defaults, and changes nothing when an operato
 })
 
 t.test('only the new services of a preview share a disk, and only if their file names no size', async t => {
-  const [deployer, ci, usual] = [start(), token({ memoryMiB: 4_096 }), { runtime: {} }]
+  const deployer = start()
+  const ci = token({ memoryMiB: 4_096 })
+  const usual = { runtime: {} }
   await deployer.apply({ old: usual }, { expiresSeconds: 600 }, ci)
   deployer.end('succeeded')
   deployer.role.apply({ capabilities: [RUNTIME_OPTIONS, SHARED_DISKS] })
@@ -151,7 +154,8 @@ t.test('only the new services of a preview share a disk, and only if their file 
 })
 
 t.test('what runs without a limit gets no default, and the token is refused until the file has one', async t => {
-  const [deployer, file] = [start(), web({ volumes: [{ ...MOUNT, readOnly: true }] })]
+  const deployer = start()
+  const file = web({ volumes: [{ ...MOUNT, readOnly: true }] })
   await deployer.deploy(file)
   deployer.put('vm', 'volume.shop_data', { ...volume(2_048), grows: true }, { 'hivemind-app': 'shop' })
   await t.rejects(deployer.apply(file, {}, CI), /none today: memory of web, volume data/)

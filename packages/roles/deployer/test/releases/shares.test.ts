@@ -10,7 +10,8 @@ function token(name: string) {
   const scope = { apps: [`${name}*`], hosts: [], grants: [], memoryMiB: 1e9, diskMiB: 1e9 }
   return { asker: { permission: 'deployer', scope }, author: `token:${name}@a` } as const
 }
-const [SHOP, BLOG] = [token('shop'), token('blog')]
+const SHOP = token('shop')
+const BLOG = token('blog')
 
 const times = <Item>(length: number, item: (at: number) => Item): Item[] => Array.from({ length }, (_, at) => item(at))
 const services = (count: number, fields: (at: number) => object = () => ({})): Services =>
@@ -69,7 +70,8 @@ t.test('the variables that a token stores without an application do not count fo
 })
 
 t.test('only the previews of one token share a disk', async t => {
-  const [deployer, model] = [new Deployer(), new Model()]
+  const deployer = new Deployer()
+  const model = new Model()
   model.snapshots.capabilities = [RUNTIME_OPTIONS, SHARED_DISKS]
   deployer.role.apply({ capabilities: [RUNTIME_OPTIONS, SHARED_DISKS] })
   const previews = { 'shop-1': SHOP, 'shop-2': SHOP, 'blog-1': BLOG }
@@ -103,7 +105,8 @@ t.test('the work of filling in stored variables has a limit, and does not grow w
 
 t.test('the orders and plans of a token take turns with those of others', async t => {
   for (const dryRun of [false, true]) {
-    const [queue, ran] = [new OrderQueue(() => 0), [] as string[]]
+    const queue = new OrderQueue(() => 0)
+    const ran = [] as string[]
     await Promise.all(
       [SHOP, SHOP, SHOP, BLOG].map(
         async ({ author }) =>

@@ -35,7 +35,8 @@ const service = (name: string, more: object = {}) => ({
 })
 const on = (node: string) => ({ container: { nodeTags: `rack=${node}` } })
 
-const [SPLIT, JOINED] = [cluster({ working: [], failing: ['c'] }), cluster({ working: ['c'], failing: [] })]
+const SPLIT = cluster({ working: [], failing: ['c'] })
+const JOINED = cluster({ working: ['c'], failing: [] })
 const IPV6 = cluster(undefined, { addresses: ['[2001:db8::3]:7400'], observedAddress: undefined })
 
 t.test('a plan names the nodes without a tunnel', async t => {

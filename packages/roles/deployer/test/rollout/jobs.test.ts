@@ -161,7 +161,8 @@ t.test('each scheduled time runs exactly once while holders and leaders are kill
 })
 
 t.test('times that a clock far ahead has left do not stop a schedule', async t => {
-  const [now, wrong] = [Date.UTC(2030, 0), Date.UTC(2031, 0)]
+  const now = Date.UTC(2030, 0)
+  const wrong = Date.UTC(2031, 0)
   const found = [[0, now + 5], [0, now - 5, wrong], [wrong]].map(times => coveredUntil(times, now) - now)
   t.same(found, [5, -5, -60_000])
 })

@@ -20,10 +20,8 @@ t.test('after the upgrade, new replicas share a disk unless they have a size or 
   const web = { runtime: {} }
   const model = await serving({ old: web }, 0)
   model.snapshots.capabilities = [SHARED_DISKS]
-  const [sized, db] = [
-    { ...web, container: { diskMiB: 1_024 } },
-    { ...web, volumes: [{ name: 'data', path: '/data' }] }
-  ]
+  const sized = { ...web, container: { diskMiB: 1_024 } }
+  const db = { ...web, volumes: [{ name: 'data', path: '/data' }] }
   await rollOut(model, { old: web, web, sized, db })
   const groups = ['old.1', 'web.2', 'sized.2', 'db.2'].map(
     name => replicaFields.parse(model.log.find('vm', `shop.${name}.1`)?.definition['replica']).diskGroup

@@ -79,7 +79,8 @@ t.test('an early start on backed-up data needs --force once for each release', a
     members: [{ id: 'a', name: 'a', addresses: [], reachable: true }],
     feeds: [{ topic: GUEST_TOPICS.guests, origin: 'a', boot: 1, seq: 1, at: 0, facts }]
   })
-  const [db, refusal] = [{ services: ['db'] }, /shop_data before the snapshot of release/]
+  const db = { services: ['db'] }
+  const refusal = /shop_data before the snapshot of release/
   await t.rejects(deployer.order('start', db), refusal)
   t.strictSame((await deployer.order('start', {}, { ...ADMIN, dryRun: true })).refusals, [])
   await deployer.order('start', { services: ['other'] })

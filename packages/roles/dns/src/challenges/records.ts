@@ -87,7 +87,8 @@ export class ChallengeRecords {
   }
 
   #refusalOf({ name }: RecordSet): string | null {
-    const [key, text] = [keyOf(name), nameText(name)]
+    const key = keyOf(name)
+    const text = nameText(name)
     const zone = closestZone(this.#builder.zones, key)?.zone
     if (zone === undefined) return `${text} is not in any of the zones`
     if (lookUp(zone, name, key, TYPE.TXT).type === 'referral') return `${text} is delegated to other name servers`

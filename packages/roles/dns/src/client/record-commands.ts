@@ -162,7 +162,8 @@ async function writeSets(
 ): Promise<readonly ResourceOutcome[]> {
   const client: Client = await context.client()
   const outcomes: ResourceOutcome[] = []
-  let [next, done] = [0, 0]
+  let next = 0
+  let done = 0
   const work = async (): Promise<void> => {
     while (next < sets.length && !context.io.stop.aborted) {
       const from = next

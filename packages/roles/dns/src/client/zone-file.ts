@@ -105,7 +105,9 @@ export function ttlOf(text: string, line: number): number {
 }
 
 function* entriesIn(text: string): Generator<Entry> {
-  let [line, depth, isStart] = [1, 0, true]
+  let line = 1
+  let depth = 0
+  let isStart = true
   let entry: { line: number; hasOwner: boolean; tokens: Token[] } | null = null
   TOKEN.lastIndex = 0
   while (TOKEN.lastIndex < text.length) {

@@ -31,7 +31,8 @@ export async function exchange(
   const socket = connect({ host, port, signal })
   socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy(new Error(`${server} does not answer`)))
   socket.write(Buffer.concat([Buffer.from([signed.length >> 8, signed.length & 0xff]), signed]))
-  let [rest, total] = [Buffer.alloc(0), 0]
+  let rest = Buffer.alloc(0)
+  let total = 0
   try {
     for await (const chunk of socket as AsyncIterable<Buffer>) {
       total += chunk.length

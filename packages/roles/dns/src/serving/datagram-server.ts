@@ -102,9 +102,11 @@ export class DatagramServer {
  * @returns what is wrong, or null
  */
 export function selfTest(libc: Libc): string | null {
-  const [one, other] = [libc.open('127.0.0.1', 0, false), libc.open('127.0.0.1', 0, false)]
+  const one = libc.open('127.0.0.1', 0, false)
+  const other = libc.open('127.0.0.1', 0, false)
   try {
-    const [from, to] = [new DatagramBatch(libc), new DatagramBatch(libc)]
+    const from = new DatagramBatch(libc)
+    const to = new DatagramBatch(libc)
     const texts = ['a', 'bcd', 'x'.repeat(1_232)]
     from.setDestination(libc.portOf(other))
     for (const [nth, text] of texts.entries()) {

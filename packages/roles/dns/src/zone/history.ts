@@ -62,7 +62,8 @@ export class ZoneHistory {
 
 /** The last differences that together have no more record sets than the zone: else a whole transfer is shorter. */
 function newest(differences: readonly Difference[], setsMax: number): readonly Difference[] {
-  let [sets, first] = [0, differences.length]
+  let sets = 0
+  let first = differences.length
   for (const { removed, added } of differences.toReversed()) {
     sets += removed.length + added.length
     if (sets > setsMax) break
@@ -108,7 +109,8 @@ export function diffNodes(
 ): MutableChanges {
   const changes: MutableChanges = { removed: [], added: [] }
   for (const key of keys) {
-    const [old, present] = [before.get(key), after.get(key)]
+    const old = before.get(key)
+    const present = after.get(key)
     if (old === present) continue
     const types = new Set([...(old?.sets ?? []), ...(present?.sets ?? [])].map(({ type }) => type))
     types.delete(TYPE.SOA)

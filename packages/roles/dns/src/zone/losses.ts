@@ -28,7 +28,9 @@ const copyOf = ({ driver, zone }: Config): string | null =>
   driver.kind === 'update' ? `${plain(driver.zone ?? zone)} on ${driver.server}` : null
 
 function* lostNames(before: Config, after: Config): Generator<string> {
-  const [main, kept, copy] = [plain(before.zone), zonesOf(after), copyOf(after)]
+  const main = plain(before.zone)
+  const kept = zonesOf(after)
+  const copy = copyOf(after)
   if (main !== plain(after.zone)) yield `ends the names of nodes and services under ${main} at once`
   for (const zone of zonesOf(before))
     if (!kept.has(zone)) yield `stops serving the zone ${zone} and its records; the setting "zones" can keep it`

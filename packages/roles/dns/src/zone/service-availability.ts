@@ -59,7 +59,8 @@ export class ServiceAvailability {
     if (offers.length === 0) this.#offers.delete(id)
     else this.#offers.set(id, offers)
     for (const [name, formerBest] of before) {
-      const [ranks, best] = [this.#services.get(name), this.bestRankOf(name)]
+      const ranks = this.#services.get(name)
+      const best = this.bestRankOf(name)
       // Only hosts with the worse of the two ranks are affected, because the better rank has no other host than this
       // one.
       if (best !== formerBest) for (const host of ranks?.get(Math.max(best, formerBest)) ?? []) this.#affected.add(host)

@@ -15,7 +15,8 @@ t.test('unbound resolves names of our zone', skip === null ? {} : { skip }, asyn
   const directory = mkdtempSync(join(tmpdir(), 'hm-dns-'))
   const home = process.cwd()
   process.chdir(directory)
-  const [ours, theirs] = [await freePort(), await freePort()]
+  const ours = await freePort()
+  const theirs = await freePort()
   const self = { id: '12D3KooWa', name: 'a' }
   const cluster = harness(role, { config: { zone: 'hive.example', listen: `127.0.0.1:${ours}` }, self })
     .apply({

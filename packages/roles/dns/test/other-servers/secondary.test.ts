@@ -114,7 +114,8 @@ t.test('knot gives the same answers as we do, after AXFR and after IXFR', skip =
   const home = process.cwd()
   process.chdir(directory)
   writeFileSync('copy.key', `key "copy" {\n\talgorithm hmac-sha256;\n\tsecret "${SECRET}";\n};\n`)
-  const [ours, theirs] = [await freePort(), await freePort()]
+  const ours = await freePort()
+  const theirs = await freePort()
   const config = {
     zone: 'hive.test',
     zones: ['shop.test'],

@@ -45,7 +45,8 @@ t.test('addresses from the kernel are grouped by the same networks', async t => 
 
 t.test('limiters that share their counts have one limit together', async t => {
   const counts = createRateCounts()
-  const [one, other] = [new ResponseRateLimiter(3, counts, 5), new ResponseRateLimiter(3, counts, 5)]
+  const one = new ResponseRateLimiter(3, counts, 5)
+  const other = new ResponseRateLimiter(3, counts, 5)
   const judged = [one, other, one, other].map(limiter => limiter.check(1, 2, 9_000))
   t.same(judged, ['send', 'send', 'send', 'cut'])
 })

@@ -150,7 +150,8 @@ t.test('NOTIFY includes the new SOA', async t => {
 })
 
 t.test('the answer to a signed request is not believed without a signature', async t => {
-  const [signer, request] = [new Signer(KEY, null), encodeQuery('hive.test SOA')]
+  const signer = new Signer(KEY, null)
+  const request = encodeQuery('hive.test SOA')
   signer.sign(request, 0)
   t.equal(new ResponseVerifier(KEY, signer.mac as Buffer).verify(request, null, 0), 'the answer is not signed')
 })

@@ -104,7 +104,10 @@ t.test('records that would change other answers are refused', async t => {
 })
 
 t.test('a secondary that answers is waited for, one that is down is not', { skip }, async t => {
-  const [port, stale, down, primary] = [await freePort(), await freePort(), await freePort(), await freePort()]
+  const port = await freePort()
+  const stale = await freePort()
+  const down = await freePort()
+  const primary = await freePort()
   const notify = [port, stale, down].map(one => `127.0.0.1:${one}`)
   const settings = { listen: `127.0.0.1:${primary}`, transfer: { allow: ['127.0.0.1'], notify } }
   const own = record(NAME, 'TXT', 'own')
@@ -123,7 +126,8 @@ t.test('a secondary that answers is waited for, one that is down is not', { skip
 
 t.test('the server that gets dynamic updates is waited for, also while it is down', { skip }, async t => {
   writeFileSync('key.conf', `key "copy" { algorithm hmac-sha256; secret "${SECRET}"; };\n`)
-  const [port, down] = [await freePort(), await freePort()]
+  const port = await freePort()
+  const down = await freePort()
   const driver = { kind: 'update', server: `127.0.0.1:${port}`, keyFile: resolve('key.conf') }
   const cluster = await start(t, [certificate()], { driver, transfer: { notify: [`127.0.0.1:${down}`] } })
   await until(() => reportOf(cluster)?.reason === `they have not reached ${driver.server}`)

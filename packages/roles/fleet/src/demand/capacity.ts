@@ -77,7 +77,8 @@ export function learnSlow(learned: LearnedCapacity, perSecond: number, mix: Mix,
 
 /** Learn from a minute in which the service was not slow. The limit is at least the `work` that each machine did. */
 export function learnFast(learned: LearnedCapacity, work: number, now: number): LearnedCapacity {
-  const [recent, day] = [recentOf(learned, now), dayOf(now)]
+  const recent = recentOf(learned, now)
+  const day = dayOf(now)
   const today = { day, work: Math.max(work, recent.find(one => one.day === day)?.work ?? 0) }
   const limit = learned.limit && { ...learned.limit, work: Math.max(work, learned.limit.work) }
   return { ...learned, limit, carried: [...recent.filter(one => one.day !== day), today] }

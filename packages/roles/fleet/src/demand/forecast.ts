@@ -108,7 +108,8 @@ export class Forecaster {
   #seasonal(method: keyof typeof DAYS_BACK, load: number, minutes: number): number | null {
     const changes = DAYS_BACK[method].flatMap(days => {
       const then = this.#minute * MINUTE_MS - days * DAY_MS
-      const [from, to] = [this.#history.loadAt(then), this.#history.loadAt(then + minutes * MINUTE_MS)]
+      const from = this.#history.loadAt(then)
+      const to = this.#history.loadAt(then + minutes * MINUTE_MS)
       return from === null || to === null ? [] : [to - from]
     })
     return changes.length === 0 ? null : load + medianOf(changes)

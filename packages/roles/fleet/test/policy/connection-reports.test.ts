@@ -2,7 +2,8 @@
 import t from 'tap'
 import { ReportLog } from '../../src/reports/connection-reports.ts'
 
-const [PERIOD_MS, DAY_MS] = [5_000, 86_400_000]
+const PERIOD_MS = 5_000
+const DAY_MS = 86_400_000
 
 t.test('after a step of the clock, a node is silent only when it has missed three more reports', async t => {
   const log = new ReportLog(PERIOD_MS)

@@ -149,7 +149,8 @@ t.test('a pool without spares or a refresh follows only its load, so old decisio
   fc.assert(
     fc.property(machines, fc.nat(4), fc.nat(2), (rows, maximum, affordable) => {
       const pool = poolOf(rows.map(row => row.join('')).join(', '), { maximum, affordable })
-      const [whole, byLoad] = [decidePool(pool), decide(pool.policy, pool.statistics, pool.machines, pool.now)]
+      const whole = decidePool(pool)
+      const byLoad = decide(pool.policy, pool.statistics, pool.machines, pool.now)
       return JSON.stringify([whole.change, whole.reasons]) === JSON.stringify([byLoad.change, byLoad.reasons])
     }),
     { seed: 1, numRuns: 500 }

@@ -284,7 +284,8 @@ class NetworkTracker {
 
   apply({ members, feeds }: StateChanges): void {
     const isOurs = ({ topic }: Pick<FeedRow, 'topic'>): boolean => topic === SERVICES || topic === GUEST_NETWORKS.name
-    const [put, drop] = [feeds.put.filter(isOurs), feeds.drop.filter(isOurs)]
+    const put = feeds.put.filter(isOurs)
+    const drop = feeds.drop.filter(isOurs)
     if (members.put.length + members.drop.length + put.length + drop.length > 0) this.#view = null
     for (const { topic, origin } of [...drop, ...put])
       (topic === SERVICES ? this.#services : this.#reports).delete(origin)

@@ -104,7 +104,8 @@ class PlacementTracker implements StateTracker<PlacementView> {
     if (topic === GUESTS) this.#guests.set(origin, { guests: readGuests(facts, this.#lineage), facts })
     const offer = topic === HYPERVISORS ? hypervisorFact.safeParse(facts['node']).data : undefined
     if (offer === undefined) return
-    const [routes, tunnels] = [nodeRoutes.parse(facts['routes']), nodeTunnels.parse(facts['tunnels'])]
+    const routes = nodeRoutes.parse(facts['routes'])
+    const tunnels = nodeTunnels.parse(facts['tunnels'])
     this.#offers.set(origin, { offer, routes, tunnels })
   }
 

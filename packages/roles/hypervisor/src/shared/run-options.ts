@@ -7,7 +7,8 @@ import * as z from 'zod'
 export const RUN_OPTIONS = 'run-options'
 
 /** Real-time signals as the C library of GNU counts them, which is what images mean. */
-const [SIGRTMIN, SIGRTMAX] = [34, 64]
+const SIGRTMIN = 34
+const SIGRTMAX = 64
 
 /** @param text - such as `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. @returns null if it is no signal */
 export function signalNumber(text: string): number | null {

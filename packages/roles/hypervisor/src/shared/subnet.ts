@@ -29,7 +29,8 @@ export const addressOf = (number: number): string =>
 /** Parse `10.20.0.0/16`. @returns null when it is no network, or too small or large for guests */
 export function parseSubnet(text: string): Subnet | null {
   const [, address = '', length = ''] = /^([\d.]+)\/(\d{1,2})$/.exec(text) ?? []
-  const [first, prefix] = [numberOf(address), Number(length)]
+  const first = numberOf(address)
+  const prefix = Number(length)
   if (first === null || prefix < 8 || prefix > 30 || first % 2 ** (32 - prefix) !== 0) return null
   return { first, last: first + 2 ** (32 - prefix) - 1, prefix }
 }

@@ -8,9 +8,11 @@ import { type Context, usageError } from '@hivemind/command'
 import t from 'tap'
 import { importByUpload } from '../../src/client/image.ts'
 
-const [NODE, LAPTOP] = ['unix:/agent.sock', 'https://node']
+const NODE = 'unix:/agent.sock'
+const LAPTOP = 'https://node'
 const directory = t.testdir({})
-const [file, cut] = [join(directory, 'app.tar'), join(directory, 'cut.tar.gz')]
+const file = join(directory, 'app.tar')
+const cut = join(directory, 'cut.tar.gz')
 const archive = Buffer.alloc(1_000_000)
 archive.write('ustar', 257)
 writeFileSync(file, archive)

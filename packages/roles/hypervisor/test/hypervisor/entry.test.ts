@@ -16,8 +16,11 @@ const replica = (name: string, fields = {}, networks = ['lan']) =>
   })
 const network = (app: string, tags = {}) => row('network', 'lan', {}, { [APPLICATION_TAG]: app, ...tags })
 
-const [WEB, LAN, MARK] = [replica('web'), network('shop'), { [ADMIN_ONLY_TAG]: 'true' }]
-const [FOREIGN, CLOSED] = [/only for the applications shop/, /only an admin may do this in shop/]
+const WEB = replica('web')
+const LAN = network('shop')
+const MARK = { [ADMIN_ONLY_TAG]: 'true' }
+const FOREIGN = /only for the applications shop/
+const CLOSED = /only an admin may do this in shop/
 const SHARED = /an application outside those of this token shares a network with shop/
 
 const CASES: ReadonlyArray<readonly [title: string, resources: ResourceRow[], refusal?: RegExp]> = [
@@ -37,7 +40,8 @@ const CASES: ReadonlyArray<readonly [title: string, resources: ResourceRow[], re
 
 for (const [title, put, refusal] of CASES) {
   t.test(`a deployer ${refusal ? 'does not enter' : 'enters'} ${title}`, async t => {
-    const [tracker, none] = [trackView(), { put: [], drop: [] }]
+    const tracker = trackView()
+    const none = { put: [], drop: [] }
     tracker.apply({ members: none, feeds: none, resources: { put, drop: [] } })
     const view = tracker.view({ self: { id: 'a' } } as never)
     const enter = (): void => requireEntry('web', { caller: { scope }, view })

@@ -26,7 +26,8 @@ t.test('a revision names the order or drain that has caused it, and no cause for
   await cluster.role.settled()
 
   const before = cluster.role.written.length
-  const [one, two] = [cluster.vm('one'), cluster.vm('two')]
+  const one = cluster.vm('one')
+  const two = cluster.vm('two')
   Object.assign(cluster.nodes.find(({ id }) => id === one.parent) ?? {}, { isDraining: true, drainedIndex: 77 })
   cluster.more[two.parent] = { rtwo: { state: 'stopped', install: 1, origin: 0, run: 1, ended: 1 } }
   cluster.update()

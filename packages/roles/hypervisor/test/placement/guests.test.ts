@@ -159,7 +159,8 @@ t.test('several people use the console of a guest, and each gets what belongs to
   ordered({ run: 5 })
   await reports(({ state, run }) => state === 'running' && run === 5)
   const watch = async () => (await node.ask('console', { vm: 'V1' })) as AsyncGenerator<unknown, void, void>
-  const [first, second] = [await watch(), await watch()]
+  const first = await watch()
+  const second = await watch()
   const [one, other] = [await first.next(), await second.next()].map(({ value }) => value as { readonly id: string })
   t.match(one, { title: 'web' })
   await node.ask('console-input', { id: one?.id, text: 'gr\u00fcn' })

@@ -44,7 +44,8 @@ t.test('a move that has failed is forgotten on request', async t => {
 t.test('a move that has failed is forgotten after ten minutes', async t => {
   let nowMs = 1_000
   for (const clock of [Date, performance]) t.capture(clock, 'now', () => nowMs)
-  const [moves, wakes] = [new FailedMoves(), [] as number[]]
+  const moves = new FailedMoves()
+  const wakes = [] as number[]
   const revise = (move: number) =>
     moves.allow(storedVm(newVm('web'), { move, problem: 'it did not move: no space' }), null, at => wakes.push(at))
   t.equal(revise(1), null)

@@ -355,7 +355,8 @@ t.test('the volume of an application stays its own while it has no replica', asy
   const cluster = new Replicas()
   await cluster.add('volume.data', volumeDefinition(16))
   await cluster.run('define', { name: 'volume.data', tags: [`${APPLICATION_TAG}=shop`] })
-  const [operator, message] = [{ asker: { permission: 'operator' } }, /belongs to the application shop/]
+  const operator = { asker: { permission: 'operator' } }
+  const message = /belongs to the application shop/
   await t.rejects(cluster.run('define', { name: 'own', driver: 'container', volume: ['data:/d'] }, operator), message)
   const untag = { name: 'volume.data', tags: ['free=yes'] }
   await t.rejects(cluster.run('define', untag, operator), message)

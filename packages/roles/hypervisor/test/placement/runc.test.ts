@@ -50,7 +50,9 @@ t.test('a vulnerable runc is a problem while somebody who is no admin may choose
 })
 
 t.test('a runc that does not tell its version is a warning', async t => {
-  const [directory, before, path] = [t.testdir({ runc: '#!/bin/sh\nexit 1\n' }), process.cwd(), process.env['PATH']]
+  const directory = t.testdir({ runc: '#!/bin/sh\nexit 1\n' })
+  const before = process.cwd()
+  const path = process.env['PATH']
   const program = new RuncProgram()
   process.chdir(directory)
   process.env['PATH'] = `${directory}:${path}`

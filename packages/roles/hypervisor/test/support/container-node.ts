@@ -25,7 +25,8 @@ export class ContainerNode {
   }
 
   #guestOf(id: string, definition: Record<string, unknown>): Guest {
-    const [disks, directory] = [join(this.#directory, 'disks', id), join(this.#directory, 'guests', id)]
+    const disks = join(this.#directory, 'disks', id)
+    const directory = join(this.#directory, 'guests', id)
     for (const path of [disks, directory]) mkdirSync(path, { recursive: true })
     const { signal } = new AbortController()
     return {

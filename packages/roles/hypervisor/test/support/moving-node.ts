@@ -38,7 +38,8 @@ export class MovingNode {
   /** One without disks, in a directory of its own. */
   guest(definition: Readonly<Record<string, unknown>>, more: Partial<Guest> = {}): Guest {
     const node = mkdtempSync(join(this.#directory, 'node-'))
-    const [disks, directory] = [join(node, 'disks'), join(node, 'guests', 'V')]
+    const disks = join(node, 'disks')
+    const directory = join(node, 'guests', 'V')
     for (const path of [disks, directory]) mkdirSync(path, { recursive: true })
     const { signal } = new AbortController()
     return {

@@ -24,7 +24,8 @@ const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
 
 /** The lines, without their ends. @throws when the file cannot be read or unpacked */
 export async function* linesOf(source: AsyncIterable<string | Uint8Array>): AsyncGenerator<string> {
-  let [rest, endedWithReturn] = ['', false]
+  let rest = ''
+  let endedWithReturn = false
   for await (const chunk of asUtf8(unpacked(source))) {
     if (chunk.length === 0) continue
     const text = chunk.toString('latin1')

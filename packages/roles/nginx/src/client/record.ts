@@ -6,7 +6,8 @@ import { type Context, defineCommand, usageError } from '@hivemind/command'
 import { errorFromProblem, STDOUT, showFileResult, standardOutput, type WriteContent } from '@hivemind/command/output'
 import type { RecordingValue } from '@hivemind/contracts'
 
-const [ROLE, ASK] = ['nginx', 'route-record']
+const ROLE = 'nginx'
+const ASK = 'route-record'
 const LONGEST_MS = 7 * 86_400_000
 
 interface Recording {

@@ -95,7 +95,8 @@ interface Part {
 }
 
 async function* partsOf(all: AsyncIterable<RecordedRequest>, endMs: number): AsyncGenerator<Part, undefined> {
-  let [requests, characters] = [[] as RecordedRequest[], 0]
+  let requests = [] as RecordedRequest[]
+  let characters = 0
   for await (const request of all) {
     if (request.at >= endMs) break
     requests.push(request)

@@ -47,8 +47,10 @@ export class RequestFiles {
   async *read(path: string): AsyncGenerator<RecordedRequest> {
     const name = path === '-' ? 'stdin' : path
     const sorter = new TimeSorter()
-    const [problems, others] = [[] as string[], new Set<string>()]
-    let [number, taken] = [0, 0]
+    const problems = [] as string[]
+    const others = new Set<string>()
+    let number = 0
+    let taken = 0
     const skip = (reason: string, problem?: string): void => {
       this.skipped[reason] = (this.skipped[reason] ?? 0) + 1
       if (problem === undefined || problems.length === EXAMPLES_MAX) return

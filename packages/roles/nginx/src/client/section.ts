@@ -77,7 +77,8 @@ async function send(change: Change, session: Session): Promise<Outcome> {
   const isChosen = adminTargets.some(text => !(state['adminTargets'] as string[] | undefined)?.includes(text))
   const match = parseMatch(key)
   const definition = { ...state, ...(isChosen && { adminTargets }), ...match, ...pickFields(fields, FIELDS, DEFAULTS) }
-  const [name, keys] = [routeName(match, sha256), [routeKey(match, sha256)]]
+  const name = routeName(match, sha256)
+  const keys = [routeKey(match, sha256)]
   return await writeResource(change, { kind: ROUTE.name, name, definition, keys }, session)
 }
 
@@ -90,7 +91,8 @@ async function dryRunCommand(
   fields: Spec,
   session: Session
 ): Promise<{ readonly adminTargets?: string[] }> {
-  const [dryRun, options] = [{ ...session, isDryRun: true }, optionsOf(fields)]
+  const dryRun = { ...session, isDryRun: true }
+  const options = optionsOf(fields)
   return present?.row === undefined
     ? await ask(dryRun, ROLE, 'route-add', { match: key, ...options })
     : await ask(dryRun, ROLE, 'route-change', { route: present.row.name, ...options })

@@ -91,7 +91,8 @@ export async function* overlay(tracks: readonly Track[], speed: number): AsyncGe
 }
 
 async function* fromStart({ requests, startMs }: Track, speed: number): AsyncGenerator<RecordedRequest, undefined> {
-  let [firstAt, latestAt] = [Number.NaN, 0]
+  let firstAt = Number.NaN
+  let latestAt = 0
   for await (const request of requests) {
     if (Number.isNaN(firstAt)) firstAt = request.at
     // A second with very many lines is passed on in pieces, which overlap.

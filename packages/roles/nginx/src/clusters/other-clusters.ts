@@ -70,7 +70,8 @@ export class OtherClusters {
   async check(all: readonly Route[], readPools: () => Pools, own: string): Promise<void> {
     const keys = this.#keys
     if (keys === null || (keys.length === 0 && this.#isClear)) return
-    const [[key], pools] = [keys, readPools()]
+    const [key] = keys
+    const pools = readPools()
     const probes = new Map<string, readonly Probe[]>()
     const probe = async (route: Route, cluster: Cluster, instance: Instance) => {
       const name = `${route.id} ${route.host} ${route.path} ${cluster.id} ${instance.id}`

@@ -29,7 +29,8 @@ export interface Peer extends Instance {
  * @param own - the ID of this cluster, which may be in the list, so that all clusters can have the same route
  */
 export function peerOf(instance: Instance, probes: readonly Probe[], own: string): Peer {
-  const [last, said] = [probes.at(-1), probes.findLast(one => !('failure' in one && one.isSilent))]
+  const last = probes.at(-1)
+  const said = probes.findLast(one => !('failure' in one && one.isSilent))
   const peer = { ...instance, wayMs: 0, ms: 0, failure: last !== undefined && 'failure' in last ? last.failure : '' }
   if (said === undefined) return { ...peer, state: probes.length < PROBES_KEPT ? 'unknown' : 'unusable' }
   if ('failure' in said) return { ...peer, state: 'unusable' }

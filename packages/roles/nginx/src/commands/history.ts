@@ -11,7 +11,8 @@ const HOUR_MS = 3_600_000
 export const lastHours = z.int().min(1).max(24)
 
 export async function updateHistory(proxy: WebProxy, { view }: ProxyContext): Promise<void> {
-  const [routes, candidates] = [new Map(view.routes.map(route => [route.name, route])), proxy.candidatesOf(view)]
+  const routes = new Map(view.routes.map(route => [route.name, route]))
+  const candidates = proxy.candidatesOf(view)
   await proxy.history.update(name => {
     const route = routes.get(name)
     const ms = route === undefined ? null : proxy.tests.baselineOf(route, candidates)

@@ -59,7 +59,8 @@ export function pathsOverlap(one: string, other: string): boolean {
 }
 
 /** Topics of the question whether a balancer has a purge, and of the answer. */
-const [ASKED, ANSWERED] = ['route-purge', 'route-purged']
+const ASKED = 'route-purge'
+const ANSWERED = 'route-purged'
 export const purgeTopics = [ASKED, ANSWERED]
 
 /** Time in which balancers answer. */

@@ -73,7 +73,8 @@ export class Listeners {
     const { config, self } = context
     const address = addressOf(config, self.name)
     const isFloating = this.#floating.isFloating(address, portOf(config), view.floating)
-    const [ports, udp] = [new Ports(address, isFloating), new Ports(address, isFloating, 'udp')]
+    const ports = new Ports(address, isFloating)
+    const udp = new Ports(address, isFloating, 'udp')
     const http = await this.#require(ports, portOf(config), true)
     const grpc = config.grpcPort === undefined ? NONE : await this.#require(ports, config.grpcPort)
     this.failure = ''
@@ -121,7 +122,8 @@ export class Listeners {
     const servers: TcpServer[] = []
     for (const [index, route] of routes.entries()) {
       const protocol = isUdp(route) ? 'udp' : 'tcp'
-      const [port, ports] = [streamPortOf(route) ?? 0, all[protocol]]
+      const port = streamPortOf(route) ?? 0
+      const ports = all[protocol]
       const node = { ...place, targets: targets[protocol] ?? [] }
       const reason =
         permissionProblem(route, config, planned[index]?.map(endpointOf)) ?? localProblem(route, config, node)

@@ -19,7 +19,8 @@ const STEADY_REPORT_MS = 10_000
 /** How often nginx is asked while it has no requests, and nothing happens at its routes. */
 const IDLE_MS = 3_000
 /** Each KiB of a topic allows 1,024 bytes and 8 facts. Using only 800 and 7 leaves room for what the agent adds. */
-const [BYTES_MAX, FACTS_MAX] = [ROUTE_GROUPS.kiB * 800, ROUTE_GROUPS.kiB * 7]
+const BYTES_MAX = ROUTE_GROUPS.kiB * 800
+const FACTS_MAX = ROUTE_GROUPS.kiB * 7
 const TEXT_MAX = 300
 
 interface GroupCounts {

@@ -32,8 +32,10 @@ export function instanceStates(
 ): readonly InstanceState[] {
   const pool = targetPool(route)
   const keysOf = (instances: readonly Instance[] = []): ReadonlySet<string> => new Set(instances.map(instanceKey))
-  const [serving, passed] = [keysOf(balancing.serving(route)), keysOf(balancing.passed[pool])]
-  const [healthy, draining] = [keysOf(view.services[pool]), keysOf(view.draining[pool])]
+  const serving = keysOf(balancing.serving(route))
+  const passed = keysOf(balancing.passed[pool])
+  const healthy = keysOf(view.services[pool])
+  const draining = keysOf(view.draining[pool])
   const stateOf = (instance: Instance): Omit<InstanceState, 'instance'> => {
     const key = instanceKey(instance)
     if (serving.has(key)) return { state: 'serving', problem: '' }

@@ -141,7 +141,8 @@ export class ErrorWindow {
   /** @returns null when the route had no requests in the window */
   of(route: string): Errors | null {
     const readings = this.#readings.get(route) ?? []
-    const [first, last] = [outageStart(readings) ?? readings[0], readings.at(-1)]
+    const first = outageStart(readings) ?? readings[0]
+    const last = readings.at(-1)
     if (first === undefined || last === undefined || first === last) return null
     const parts = PARTS.map(part => [part, (last[part] ?? 0) - (first[part] ?? 0)] as const)
     return {

@@ -74,7 +74,8 @@ export function serviceReports(
       // `clusters.lua` and `proxy.lua` count forwarded and failed requests under the key ROUTE#OUTCOME.
       const rateOf = (outcome: string): number =>
         routes.reduce((sum, { name }) => sum + sumOf(answers.countsOf(`${name}#${outcome}`)), 0) / WINDOW_SECONDS
-      const [away, failed] = [rateOf('away'), rateOf('failed')]
+      const away = rateOf('away')
+      const failed = rateOf('failed')
       const reports = counts
         .map(
           ({ name, baselineMs, counts }): RouteReport => ({

@@ -199,7 +199,8 @@ const STREAMING: readonly Directive[] = [
 
 /** The lines for a bucket. Only reads are allowed, and the credentials of clients are never passed on. */
 function bucket({ path }: Route, target: BucketTarget): readonly Line[] {
-  const [from, to] = [prefixPattern(path), target.base.replace(/\/$/, '')]
+  const from = prefixPattern(path)
+  const to = target.base.replace(/\/$/, '')
   return [
     'if ($request_method !~ "^(GET|HEAD)$") { return 405; }',
     ['rewrite', `^${from}/?$`, `${to}/index.html`, 'break'],

@@ -28,7 +28,8 @@ const SET_TARGET = 'set $hive_prefix ""; set_by_lua_block $hive_target'
 
 /** The path of the route itself becomes the base without a further slash. Directives find the new path in `$uri`. */
 export function prefixLines(route: Route): readonly Line[] {
-  const [base, pattern] = [baseOf(route), prefixPattern(route.path)]
+  const base = baseOf(route)
+  const pattern = prefixPattern(route.path)
   return base === null
     ? []
     : [

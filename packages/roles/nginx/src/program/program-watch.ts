@@ -95,7 +95,10 @@ export class ProgramWatch {
 
   /** @param place - `owner` is the account of the workers, unless it is that of the agent */
   problems(place: Relief & { readonly node: string; readonly owner: string | null }): readonly Problem[] {
-    const [crashes, exhaustion, write, master] = [this.#crashes.found, this.#exhaustion, this.#write, this.#master]
+    const crashes = this.#crashes.found
+    const exhaustion = this.#exhaustion
+    const write = this.#write
+    const master = this.#master
     return [
       crashes && problem('workers-crash', 'role/nginx', { ...place, ...crashes }),
       exhaustion && master !== null ? problem('workers-full', 'role/nginx', { ...place, ...exhaustion, master }) : null,

@@ -15,7 +15,8 @@ const LONGER_MAX = 6
 const SETTLING_PART = 1 / 3
 const BASELINE_REQUESTS_MAX = 300
 /** Up to `OPEN_MIN` open requests never count as piling up. `OPEN_MAX` is the limit of the sender. */
-const [OPEN_MIN, OPEN_MAX] = [20, 5_000]
+const OPEN_MIN = 20
+const OPEN_MAX = 5_000
 const BURST = 20
 
 export interface Baseline {
@@ -55,7 +56,9 @@ export class LoadSteps {
    */
   async baseline(): Promise<Baseline> {
     const { stepMs, maxRate, signal, isExpected } = this.#settings
-    const [tally, times, startMs] = [new LoadTally(), [] as number[], performance.now()]
+    const tally = new LoadTally()
+    const times = [] as number[]
+    const startMs = performance.now()
     const isOver = (sent: number, ms: number): boolean =>
       sent >= BASELINE_REQUESTS_MAX || ms > stepMs * (sent < REQUESTS_MIN ? LONGER_MAX : 1)
     let sent = 0
@@ -84,9 +87,14 @@ export class LoadSteps {
     const usual = (rate * stepMs) / 1_000
     const count = Math.max(5, Math.round(Math.min(Math.max(usual, REQUESTS_MIN), usual * LONGER_MAX)))
     const pile = OPEN_MIN + (4 * rate * slowMeanMs) / 1_000
-    const [tally, lateness] = [new LoadTally(), new LoadTally()]
-    const [startMs, before] = [performance.now(), performance.eventLoopUtilization()]
-    let [sent, failed, hasPiledUp, isFull] = [0, 0, false, false]
+    const tally = new LoadTally()
+    const lateness = new LoadTally()
+    const startMs = performance.now()
+    const before = performance.eventLoopUtilization()
+    let sent = 0
+    let failed = 0
+    let hasPiledUp = false
+    let isFull = false
     for (const dueMs of randomTimes(count, rate)) {
       const earlyMs = startMs + dueMs - performance.now()
       if (earlyMs >= 1) await delay(earlyMs, undefined, { signal })
@@ -105,7 +113,8 @@ export class LoadSteps {
     const { utilization: busy } = performance.eventLoopUtilization(before)
     while (sender.open > 0) await delay(10, undefined, { signal })
     const isExhausted = isFull || OWN_CAUSES.some(cause => cause in tally.statuses)
-    const [medianMs, lateMs] = [tally.quantile(0.5), lateness.quantile(0.5) ?? 0]
+    const medianMs = tally.quantile(0.5)
+    const lateMs = lateness.quantile(0.5) ?? 0
     return { sent, failed, medianMs, hasPiledUp, lateMs, busy, isExhausted }
   }
 }

@@ -131,7 +131,8 @@ export class Replay {
   }
 
   #progress(wantsPart: boolean, isDone: boolean): ReplayProgress {
-    const [tally, tenths] = [this.#tally, (value: number): number => Math.round(value * 10) / 10]
+    const tally = this.#tally
+    const tenths = (value: number): number => Math.round(value * 10) / 10
     const seconds = (this.#lastDueMs - (this.#firstDueMs ?? 0) + this.#behindMs) / 1_000
     const summary = {
       route: this.#options.route,

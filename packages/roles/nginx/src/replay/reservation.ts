@@ -17,7 +17,8 @@ import type { Route } from '../routes/route.ts'
 import type { ProxyContext, View } from '../view.ts'
 import { type Reading, UserWatch } from './user-watch.ts'
 
-const [ASKED, ANSWERED] = ['route-reserve', 'route-reserved']
+const ASKED = 'route-reserve'
+const ANSWERED = 'route-reserved'
 export const reservationTopics = [ASKED, ANSWERED]
 
 const RENEW_MS = 500
@@ -99,7 +100,8 @@ export class Reservations {
    */
   reserve(instance: string, context: ProxyContext, stop: AbortController) {
     const own = { id: randomUUID(), reports: new Map<string, Report>() }
-    const [startMs, { signal }] = [performance.now(), stop]
+    const startMs = performance.now()
+    const { signal } = stop
     const busy = (): readonly string[] =>
       context.view.balancers.map(({ name }) => name).filter(name => (own.reports.get(name)?.quiet ?? 0) < QUIET_REPORTS)
     const renew = async (): Promise<void> => {

@@ -40,7 +40,8 @@ export class UserWatch {
   }
 
   #harmTo(route: string, counts: RequestCounts): string {
-    const [usual, from] = [this.#usual.get(route), this.#from.get(route)]
+    const usual = this.#usual.get(route)
+    const from = this.#from.get(route)
     if (usual === undefined || usual.requests < WINDOW) this.#usual.set(route, counts)
     const latest = countsSince(from ?? counts, counts)
     if (from === undefined || latest.requests >= WINDOW) this.#from.set(route, counts)
@@ -49,7 +50,8 @@ export class UserWatch {
     const usualErrors = isKnown ? usual.errors / usual.requests : 0
     if (latest.errors >= ERRORS_MIN + latest.requests * (usualErrors + ERRORS_PART))
       return `${latest.errors} of the last ${latest.requests} requests to route ${route} have failed`
-    const [before, now] = [quantileOfTimes(usual.times, 0.5) ?? 0, quantileOfTimes(latest.times, 0.5) ?? 0]
+    const before = quantileOfTimes(usual.times, 0.5) ?? 0
+    const now = quantileOfTimes(latest.times, 0.5) ?? 0
     const isSlow = isKnown && latest.requests >= WINDOW && now > SLOWER_MAX * Math.max(BASELINE_MIN_MS, before)
     return isSlow ? `users of route ${route} wait ${now} ms instead of ${before} ms` : ''
   }

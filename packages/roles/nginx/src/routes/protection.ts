@@ -125,7 +125,8 @@ export const withOperatorRules = (definition: Definition, changed: readonly stri
 
 /** Whether a route keeps clients from a path of a more general one, with access rules of its own or with `return`. */
 export function shields(route: Route, general: Route): boolean {
-  const [own, other] = [entryOf(route), entryOf(general)]
+  const own = entryOf(route)
+  const other = entryOf(general)
   const hasOwnRules = isRestricted(own.access) && !isSameAccess(own.access, other.access)
   return fallsBackTo(own, other) && (hasOwnRules || answersItself(route))
 }
@@ -205,7 +206,8 @@ export function routeLosses(
   if ((before ?? after)?.kind !== ROUTE.name) return []
   const others = view.routes.filter(({ id }) => id !== before?.id).map(entryOf)
   const entriesOf = (row: ResourceRow | null): RouteEntry[] => (row === null ? [] : [routeEntryOf(row.definition)])
-  const [old, next] = [entriesOf(before), entriesOf(after)]
+  const old = entriesOf(before)
+  const next = entriesOf(after)
   const openings = openingsOf(routeTableOf([...old, ...others]), routeTableOf([...next, ...others]), [...old, ...next])
   if (after === null && before?.tags[APPLICATION_TAG] !== undefined) return [...openings, returningLine(before)]
   if (openings.length > 0 || (before !== null && after !== null)) return openings

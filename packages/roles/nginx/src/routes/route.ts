@@ -169,7 +169,8 @@ export function validRoute(row: Parameters<typeof readRoute>[0]): Route | undefi
  */
 export function placeholderForInvalid(id: string, name: string, definition: Definition): readonly Route[] {
   if (!isProtected(definition)) return []
-  const [host, path] = [String(definition['host']), String(definition['path'] ?? '/')]
+  const host = String(definition['host'])
+  const path = String(definition['path'] ?? '/')
   const route = readRoute({ id, name, definition: { host, path, to: ['service:none'], maintenance: PLACEHOLDER_TEXT } })
   return typeof route === 'string' || isStream(route) ? [] : [route]
 }

@@ -123,7 +123,8 @@ const TUNING_FIELDS: ReadonlySet<string> = new Set([
 /** The changed fields that need an admin if a target is closed. A new field needs one until it is listed above. */
 export function guardedChanges(after: Targets, before: Targets | undefined): readonly string[] {
   const fieldsOf = (one: object = {}): ReadonlyMap<string, unknown> => new Map(Object.entries(one))
-  const [next, present] = [fieldsOf(after), fieldsOf(before)]
+  const next = fieldsOf(after)
+  const present = fieldsOf(before)
   return [...new Set([...next.keys(), ...present.keys()])]
     .filter(name => name !== 'targets' && !TUNING_FIELDS.has(name)) // `targets` only repeats `to`.
     .filter(name => !isDeepStrictEqual(next.get(name), present.get(name)))

@@ -78,7 +78,8 @@ const ENDING_SHARE = 1 / 6
 const ENDING_MS_MAX = 14 * 86_400_000
 
 function datesOf({ issuedAt, expiresAt }: Certificate): Readonly<Record<'start' | 'ending' | 'end', number>> {
-  const [start, end] = [Date.parse(issuedAt) || 0, Date.parse(expiresAt) || 0]
+  const start = Date.parse(issuedAt) || 0
+  const end = Date.parse(expiresAt) || 0
   return { start, ending: end - Math.min(ENDING_MS_MAX, Math.round((end - start) * ENDING_SHARE)), end }
 }
 

@@ -88,7 +88,8 @@ export function selectOffers(
           if (host === undefined) return []
           const isOwn = service.address === null || ownsAddress(service, node.addresses, member.id === self.id, rule)
           const refusal = isOwn ? null : closedProblem({ host, port }, rule)
-          const [round, nat] = [rounds.get(name), natOf(service, member, balancer)]
+          const round = rounds.get(name)
+          const nat = natOf(service, member, balancer)
           return [{ ...offer, name, tags, host, port, state, refusal, ...(round && { round }), ...(nat && { nat }) }]
         })
     })

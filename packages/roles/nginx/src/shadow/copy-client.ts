@@ -7,7 +7,8 @@ import { type Answer, BODY_BYTES_MAX, readAnswer, TOO_LARGE } from './comparison
 import type { Copy } from './copy.ts'
 
 /** The idle time of connections and the limit for headers are those of nginx. */
-const [IDLE_MS, HEAD_BYTES_MAX] = [1_000, 32 * 1_024]
+const IDLE_MS = 1_000
+const HEAD_BYTES_MAX = 32 * 1_024
 
 export interface Delivery {
   readonly instance: Instance
@@ -30,7 +31,8 @@ export interface TimedAnswer extends Answer {
  * sockets between any two ticks of a timer, so an answer that is read now was not there at the last tick but one.
  */
 async function withReadDelay<Result>(pending: Promise<Result>): Promise<readonly [Result, delayMs: number]> {
-  let [earlierMs, lastMs] = [performance.now(), performance.now()]
+  let earlierMs = performance.now()
+  let lastMs = performance.now()
   const timer = setInterval(() => {
     ;[earlierMs, lastMs] = [lastMs, performance.now()]
   }, 1)

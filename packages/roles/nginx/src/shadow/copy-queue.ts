@@ -13,12 +13,14 @@ import type { Tally } from './tally.ts'
 
 const READS_AT_ONCE = 8
 /** A read is dropped when so much waits, and a write when four times as much does. */
-const [WAITING_MAX, WAITING_BYTES_MAX] = [1_000, 8 * 1_024 * 1_024]
+const WAITING_MAX = 1_000
+const WAITING_BYTES_MAX = 8 * 1_024 * 1_024
 const WRITES_FACTOR = 4
 /**
  * How often a suspect is repeated. A field that has one of two values at random is confirmed wrongly once in 64 times.
  */
-const [REPEATS, REPEAT_MS] = [6, 200]
+const REPEATS = 6
+const REPEAT_MS = 200
 const SUSPECTS_MAX = 50
 
 interface Suspect {

@@ -37,7 +37,8 @@ const TOKEN_REFUSALS = [400, 403, 419, 422]
 /**
  * The budget of extra requests to the old instances: it begins at `EXTRA_AT_FIRST`, and grows with each copied read.
  */
-const [EXTRA_PER_READ, EXTRA_AT_FIRST] = [1.1, 10]
+const EXTRA_PER_READ = 1.1
+const EXTRA_AT_FIRST = 10
 const FIELDS_MAX = 2_000
 /** At most this many pairs of IDs are learned from one answer. */
 const PAIRS_MAX = 200
@@ -140,7 +141,8 @@ export class Examiner {
     this.#lagSeconds = Math.max(this.#lagSeconds, (Date.now() - request.startMs) / 1_000)
     const original = answerOf(request, comparedHeaders(definition))
     if (original === null) return null
-    const [plain, isIgnored] = [findingOf(request, this.#sides.route()), isIgnoredPath(request, definition)]
+    const plain = findingOf(request, this.#sides.route())
+    const isIgnored = isIgnoredPath(request, definition)
     if (typeof candidate === 'string')
       return isIgnored ? null : { ...plain, odd: noAnswer(original, candidate), confirmed: [NO_ANSWER_FIELD] }
     this.#learn(original, candidate, true)
@@ -187,7 +189,8 @@ export class Examiner {
   /** @param isNew - whether these old answers are weighed for the first time */
   #weigh(request: TappedRequest, { before, candidate, after }: Answers, isNew = false): Weighed {
     const from = (old: Answer): Differences => this.#differences(request, old, candidate)
-    const [between, fromBefore] = [this.#compare(before, after, 'old'), from(before)]
+    const between = this.#compare(before, after, 'old')
+    const fromBefore = from(before)
     if (isNew) this.#constants.observe(between, fromBefore)
     const weighed = weigh(between, fromBefore, from(after), Date.now())
     return { ...weighed, odd: this.#withoutIgnored(new Map([...weighed.odd, ...this.#constants.among(fromBefore)])) }
@@ -277,7 +280,8 @@ export class Examiner {
   ): Differences {
     const definition = this.#sides.definition()
     const hasOwnIds = definition.isolated && kind !== 'old'
-    const [tolerance, nowMs] = [CLOCK_SECONDS + (hasOwnIds ? this.#lagSeconds : 0), Date.now()]
+    const tolerance = CLOCK_SECONDS + (hasOwnIds ? this.#lagSeconds : 0)
+    const nowMs = Date.now()
     const found = compareAnswers(old, other, comparedHeaders(definition), (one, own) => {
       if (areCloseTimes(one, own, tolerance, nowMs) || (hasOwnIds && this.#ids.isPair(one, own))) return true
       // Random IDs are also ignored between old answers. Otherwise their fields would become noise, and hide real

@@ -24,7 +24,8 @@ import { isHealthCheck, isIgnoredPath, templateOf } from './finding.ts'
 import { Tally } from './tally.ts'
 
 /** A copy may take `TIMEOUT_MS`, plus a multiple of the time that the original request took. */
-const [TIMEOUT_MS, TIMEOUT_FACTOR] = [10_000, 3]
+const TIMEOUT_MS = 10_000
+const TIMEOUT_FACTOR = 3
 const PROBLEM_MAX = 300
 
 export interface ShadowPlan {

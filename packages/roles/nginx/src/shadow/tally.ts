@@ -19,9 +19,11 @@ import {
 } from '@hivemind/contracts'
 import type { Finding } from './finding.ts'
 
-const [ROWS_MAX, EXAMPLES_MAX] = [2_000, 100]
+const ROWS_MAX = 2_000
+const EXAMPLES_MAX = 100
 /** Noise has a lower limit than differences, so that it cannot fill the table and hide them. */
-const [NOISY_ROWS_MAX, ODD_ROWS_MAX] = [2 * ROWS_MAX, 3 * ROWS_MAX]
+const NOISY_ROWS_MAX = 2 * ROWS_MAX
+const ODD_ROWS_MAX = 3 * ROWS_MAX
 /** A fact has at most 8 KiB. */
 const FACT_BYTES_MAX = 8_000
 

@@ -16,7 +16,8 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
     route('sticky', '/', 'service:sticky', { sticky: 'cookie' }),
     route('hanging', '/', 'service:hanging', { timeoutSeconds: 1 })
   ])
-  const [one, two] = [await nginx.serve('one'), await nginx.serve('two')]
+  const one = await nginx.serve('one')
+  const two = await nginx.serve('two')
   const ejected = async (name: string): Promise<readonly string[]> => {
     const body = JSON.stringify({ [`${name}-`]: `service:${name}` })
     const { text } = await nginx.ask('', '/ejections', { socket: FILES.control, method: 'PUT', body })
@@ -30,7 +31,8 @@ t.test('bad instances get few requests, and retries have a limit', { skip }, asy
     ['missing', 404]
   ] as const) {
     await t.test(`one of three that answers ${status} at once is ejected, and returns when it works`, async t => {
-      let [isBroken, answered] = [true, 0]
+      let isBroken = true
+      let answered = 0
       const broken = await nginx.serve('broken', (_, answer) => {
         if (!isBroken) answered++
         answer.writeHead(isBroken ? status : 200).end()

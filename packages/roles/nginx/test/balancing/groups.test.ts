@@ -63,10 +63,12 @@ async function take(ids: readonly string[] = []) {
 
 /** Workers write their counts a moment later when they are busy. */
 async function figuresOf(host: Host, attempts: number): Promise<readonly [GroupFigures, GroupFigures]> {
-  const [windows, { name }] = [new GroupWindows(), routeOf(host)]
+  const windows = new GroupWindows()
+  const { name } = routeOf(host)
   for (;;) {
     windows.add([`${name}|old`, `${name}|new`], (await take()).counts, 0)
-    const [old, next] = [windows.figuresOf(name, 'old'), windows.figuresOf(name, 'new')]
+    const old = windows.figuresOf(name, 'old')
+    const next = windows.figuresOf(name, 'new')
     if (old.requests + next.requests >= attempts) return [old, next]
   }
 }
@@ -164,7 +166,8 @@ await t.test('a withdrawn instance finishes its open request, and can then stop'
 })
 
 await t.test('reports are skipped only for a while, if nginx is idle and their inputs stay the same', async t => {
-  const [reporter, context] = [new GroupReporter(), { publish() {} }]
+  const reporter = new GroupReporter()
+  const context = { publish() {} }
   let nowMs = performance.now()
   t.capture(performance, 'now', () => nowMs)
   t.notOk(reporter.maySkip(['view']))

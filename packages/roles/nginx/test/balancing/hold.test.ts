@@ -59,7 +59,8 @@ t.test('a request waits for the next instance, but not beyond the timeout of its
 t.test('an upload that began before the hold waits, too', async t => {
   const headers = { host: 'shop', expect: '100-continue' }
   const upload = request({ socketPath: join(nginx.directory, 'web.sock'), method: 'POST', headers, agent: false })
-  const [answered, body] = [once(upload, 'response'), 'x'.repeat(100_000)]
+  const answered = once(upload, 'response')
+  const body = 'x'.repeat(100_000)
   await once(upload, 'continue')
   await change([], true)
   upload.end(body)

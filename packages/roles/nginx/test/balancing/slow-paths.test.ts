@@ -165,7 +165,8 @@ t.test('slow paths are found and kept apart', { skip }, async t => {
   })
 
   await t.test('websockets also go to the instances for slow paths', async t => {
-    const [side, opened] = [await slowSideOf(routes.queue), [] as Websocket[]]
+    const side = await slowSideOf(routes.queue)
+    const opened = [] as Websocket[]
     while (opened.length < 10) opened.push(await openWebsocket(routes.queue, '/items/1'))
     for (const { socket } of opened) socket.destroy()
     t.ok(opened.some(({ name }) => side.includes(name)))

@@ -71,7 +71,8 @@ t.test('cached answers expire and are renewed', { skip }, async t => {
   await delay(3_100) // nginx has its own clock, and counts whole seconds.
 
   await t.test('Age is the time in the cache, added to that of the instance', async t => {
-    const [plain, aged] = [await ageOf('/young'), await ageOf('/young?age=100')]
+    const plain = await ageOf('/young')
+    const aged = await ageOf('/young?age=100')
     t.ok(plain >= 3 && plain < 100, `${plain}`)
     t.ok(aged >= 103 && aged < 200, `${aged}`)
     t.equal((await nginx.ask('x.test', '/new')).headers.age, undefined)

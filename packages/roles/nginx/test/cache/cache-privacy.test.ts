@@ -81,9 +81,11 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
     answer.writeHead(200, headers).end(body)
     await text(await head)
   }
-  const [ann, forKey] = [{ 'x-key': 'ann' }, { 'cache-control': 'max-age=1', vary: ['X-Key', 'Origin'] }]
+  const ann = { 'x-key': 'ann' }
+  const forKey = { 'cache-control': 'max-age=1', vary: ['X-Key', 'Origin'] }
   for (const body of ['ann', 'ann']) await finish(await hold('/held/renewed', ann), body, forKey)
-  const [strict, allowed] = ['/?cache-control=s-maxage=1', { 'x-forwarded-for': '192.0.2.1' }]
+  const strict = '/?cache-control=s-maxage=1'
+  const allowed = { 'x-forwarded-for': '192.0.2.1' }
   await ask('office.test', strict, allowed)
   const isStale = delay(2_100)
 
@@ -154,7 +156,8 @@ t.test('the cache never gives a personal answer to another client', { skip }, as
   })
 
   await t.test('an answer that varies by a key is kept for that key, if it names a time', async t => {
-    const [keys, varied] = [['ann', 'bob', 'ann', 'bob'], 'cache-control=max-age=600&vary=X-Key,Cookie']
+    const keys = ['ann', 'bob', 'ann', 'bob']
+    const varied = 'cache-control=max-age=600&vary=X-Key,Cookie'
     t.same(await askAs(keys, `/x-key?${varied}`), ['ann', 'bob', 'kept ann', 'kept bob'])
     t.equal(await ask('x.test', `/x-key?${varied}`), 'nobody')
     for (const path of ['/x-key?vary=X-Key', `/x_key?${varied}`, `/cookie?${varied}`])

@@ -40,7 +40,8 @@ t.test('a name that leads to a public address gets nothing without encryption', 
 })
 
 t.test('the secret has long lines, and its errors show none', async t => {
-  const [one, other] = ['a'.repeat(32), 'b'.repeat(64)]
+  const one = 'a'.repeat(32)
+  const other = 'b'.repeat(64)
   t.same(await readKeys({ secret: async () => `${one}\r\n\n${other}\n` }), [one, other])
   for (const value of ['', 'hunter2', `${one} x`, `${one}\n`.repeat(5)])
     await t.rejects(readKeys({ secret: async () => value }), { message: /^secret nginx.clusters: expected 1 to 4/ })
@@ -48,10 +49,8 @@ t.test('the secret has long lines, and its errors show none', async t => {
 
 t.test('a silent peer is a last resort for five probes, and a refusing peer is never used', async t => {
   const ready: Probe = { cluster: 'us', instances: 1, ms: 20, isOverloaded: false, wayMs: 30 }
-  const [silent, refusal] = [
-    { failure: 'x', isSilent: true },
-    { failure: 'x', isSilent: false }
-  ]
+  const silent = { failure: 'x', isSilent: true }
+  const refusal = { failure: 'x', isSilent: false }
   const cases: ReadonlyArray<readonly [readonly Probe[], string]> = [
     [[ready], 'ready'],
     [[{ ...ready, isOverloaded: true }], 'overloaded'],

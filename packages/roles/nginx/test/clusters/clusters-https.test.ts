@@ -11,7 +11,8 @@ import { route, skip } from '../nginx.ts'
 
 t.test('another cluster gets requests only if it has a certificate for its name', { skip }, async t => {
   const directory = mkdtempSync(join(tmpdir(), 'hm-ca-'))
-  const [key, certificate] = [join(directory, 'key'), join(directory, 'certificate')]
+  const key = join(directory, 'key')
+  const certificate = join(directory, 'certificate')
   execFileSync(
     'openssl',
     [

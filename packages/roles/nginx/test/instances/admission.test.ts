@@ -75,7 +75,8 @@ t.test('a test that expects the redirect of plain HTTP passes, and an error with
 
 t.test('an instance is admitted when it passes the test now, and nginx sends requests to it', { skip }, async t => {
   let status = 200
-  const [a, b] = [await nginx.serve('a', (_, answer) => answer.writeHead(status).end()), await nginx.serve('b')]
+  const a = await nginx.serve('a', (_, answer) => answer.writeHead(status).end())
+  const b = await nginx.serve('b')
   const view = { services: { [POOL]: [a, b] }, draining: {} }
   const input = { service: 'shop', node: 'a', port: a.port, waitedMs: 0 }
   const state = async (more = {}, routes = [shop], seen = view): Promise<string> =>

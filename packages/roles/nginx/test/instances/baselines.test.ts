@@ -65,7 +65,8 @@ const guest = (name: string, port = 80): Pools[string][number] => ({ ...instance
 
 t.test('a guest with the address of a removed one has to pass the test itself', async t => {
   const tests = new InstanceTests(async () => 1)
-  const [before, after] = [{ [POOL]: [guest('removed')] }, { [POOL]: [guest('new')] }]
+  const before = { [POOL]: [guest('removed')] }
+  const after = { [POOL]: [guest('new')] }
   await new Promise<void>(resolve => tests.run([named], before, true, resolve))
   t.same(tests.admit([named], before, {}), before)
   t.same(tests.admit([named], after, before), { [POOL]: [] })

@@ -19,8 +19,10 @@ const member = (name: string, observedAddress?: string): MemberRow => ({
   reachable: true,
   ...(observedAddress !== undefined && { isBehindNat: true, observedAddress })
 })
-const [CLOUD, HOME] = [member('cloud'), member('home', '198.18.0.1')]
-const [NEIGHBOUR, OFFICE] = [member('neighbour', '198.18.0.1'), member('office', '198.18.0.2')]
+const CLOUD = member('cloud')
+const HOME = member('home', '198.18.0.1')
+const NEIGHBOUR = member('neighbour', '198.18.0.1')
+const OFFICE = member('office', '198.18.0.2')
 const WIKI: PublishedService = {
   name: 'wiki',
   port: 80,
@@ -86,7 +88,8 @@ t.test('an instance behind NAT gets traffic only if it answers, and is a problem
   )
 })
 
-const [ADVERTISED, PRIVATE] = ['198.18.0.1', '10.0.0.5']
+const ADVERTISED = '198.18.0.1'
+const PRIVATE = '10.0.0.5'
 /** Each case has the addresses of the devices, and where the service listens at each update. */
 const OWN: ReadonlyArray<readonly [string, readonly string[], readonly string[][], string]> = [
   ['an address that a device has stays', [PRIVATE, ADVERTISED], [['0.0.0.0']], ADVERTISED],

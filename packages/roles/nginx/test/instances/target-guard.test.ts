@@ -3,7 +3,8 @@ import t from 'tap'
 import { TargetGuard } from '../../src/instances/target-guard.ts'
 import { route } from '../nginx.ts'
 
-const [FIRST, SECOND] = ['http://127.0.0.1:3000', 'http://127.0.0.2:2375']
+const FIRST = 'http://127.0.0.1:3000'
+const SECOND = 'http://127.0.0.2:2375'
 const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
   'open.test': ['192.0.2.1'],
   'twice.test': ['127.0.0.1', '127.0.0.2']

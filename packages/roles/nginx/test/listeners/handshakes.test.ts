@@ -27,7 +27,8 @@ for (const proxyProtocol of [false, true]) {
     const { port } = await nginx.serve('holds the port on another address')
     const tls = { listen: [`127.0.0.2:${port}`], port: 443 }
     await nginx.start([route('*', '/', 'service:api')], '', tls)
-    const [sender, handshakes] = [new CertificateSender(), new Handshakes()]
+    const sender = new CertificateSender()
+    const handshakes = new Handshakes()
     let version = 0
 
     async function problemsWith(name: string, chain: string): Promise<string> {
@@ -53,7 +54,8 @@ for (const proxyProtocol of [false, true]) {
     }
 
     const root = issue('root', CURVE)
-    const [middle, leaf] = [issue('middle', signedBy('root')), issue('leaf', signedBy('middle'))]
+    const middle = issue('middle', signedBy('root'))
+    const leaf = issue('leaf', signedBy('middle'))
     t.match(await problemsWith('leaf', leaf), /^certificate-rejected: .* its chain is missing$/)
     t.equal(await problemsWith('leaf', leaf + middle), '', 'the same certificate is imported with its chain')
     t.equal(await problemsWith('root', root), '', 'a self-signed certificate needs no chain')

@@ -82,7 +82,8 @@ t.test('a resource has a closed address only with a permit, or by the choice of 
 })
 
 t.test('a route is left out when the name of its server leads to loopback', async t => {
-  const [listeners, named] = [new Listeners(), route(`tcp:${tcpPort}`, '/', 'tcp://db.test:5432')]
+  const listeners = new Listeners()
+  const named = route(`tcp:${tcpPort}`, '/', 'tcp://db.test:5432')
   t.same((await plan(listeners, { routes: [named] }, '127.0.0.1', [instanceAt('127.0.0.1', 5_432, 'db.test')])).tcp, [])
   t.match(listeners.refusal(named), 'add tcp://127.0.0.1:5432 to')
 })

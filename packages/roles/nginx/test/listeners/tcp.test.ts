@@ -118,7 +118,8 @@ t.test('nginx passes connections on as their route says', { skip }, async t => {
     await once(server, 'listening')
     return `${host}:${(server.address() as AddressInfo).port}`
   }
-  const [one, two] = [await serve('one'), await serve('two')]
+  const one = await serve('one')
+  const two = await serve('two')
   const cases = [
     [{}, [one, two]],
     [{}, [`${host}:1`, one]],

@@ -26,7 +26,8 @@ t.teardown(async () => {
 })
 
 t.test('instances get encrypted requests, and their certificate is checked by name', { skip }, async t => {
-  const [key, cert] = [join(nginx.directory, 'x.key'), join(nginx.directory, 'x.crt')]
+  const key = join(nginx.directory, 'x.key')
+  const cert = join(nginx.directory, 'x.crt')
   const words = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=api.test', '-keyout', key, '-out', cert]
   execFileSync('openssl', words, { stdio: 'ignore' })
   server.setSecureContext({ key: readFileSync(key), cert: readFileSync(cert) })
@@ -157,7 +158,8 @@ t.test('of several certificates for a name, a valid imported one counts, then th
     const keys = new Map(all.map(({ secret, fingerprint }) => [secret, { fingerprint, pem: '' }]))
     return chooseCertificates(all, keys, now).names['x.test']?.[0]
   }
-  const [short, long] = [certificate('short', '2030-02-01'), certificate('long', '2030-03-01')]
+  const short = certificate('short', '2030-02-01')
+  const long = certificate('long', '2030-03-01')
   t.equal(chosen(long, short), 'long')
   t.equal(chosen(certificate('own', '2030-01-20', true), long), 'own')
   t.equal(chosen(certificate('own', '2029-12-31', true), short), 'short')

@@ -68,7 +68,8 @@ t.test('a low UDP port needs a permit, and the ports of guest networks are never
 })
 
 t.test('a UDP route conflicts only with other uses of its port for UDP', { skip }, async t => {
-  const [other, listeners] = [await bound(host, 7_101), new Listeners()]
+  const other = await bound(host, 7_101)
+  const listeners = new Listeners()
   const view = viewOf(
     [7_000, 7_101, 7_102, 7_103].map(port => ({ host: `udp:${port}` })),
     { one: { port: 7_102 }, two: { port: 7_103, protocol: 'tcp' } }
@@ -119,7 +120,8 @@ t.test('nginx passes datagrams to the admitted and healthy instances for UDP', {
     client.unref()
     return String(answer)
   }
-  const [client, stranger] = [await bound('127.46.0.1'), await bound('127.46.0.2')]
+  const client = await bound('127.46.0.1')
+  const stranger = await bound('127.46.0.2')
   stranger.send('stranger', 7_001, host)
   const answers = new Set<string>()
   for (let round = 0; round < 20; round++) answers.add(await ask(client))

@@ -84,7 +84,8 @@ t.test('balancers add their rates, and the median is that of all requests', asyn
 
 t.test('requests count once, whether the role or nginx starts again', { skip }, async t => {
   const moved = route('shop.test', '/', 'redirect:https://example.com')
-  const [first, second] = [new Nginx(), new Nginx()]
+  const first = new Nginx()
+  const second = new Nginx()
   t.teardown(async () => await Promise.all([first.stop(), second.stop()]))
   const requestsIn = ({ slots }: RouteHistory): number => slots.sums(0, Date.now())[0]?.requests ?? 0
   const send = async (nginx: Nginx, history: RouteHistory, count: number): Promise<number> => {

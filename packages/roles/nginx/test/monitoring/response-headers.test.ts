@@ -22,12 +22,10 @@ const ANSWERS: Readonly<Record<string, string>> = {
 }
 
 const shop = (name: string, settings: object = {}): Route => route(`${name}.test`, '/', 'service:shop', settings)
-const [plain, cached, small, own] = [
-  shop('plain'),
-  shop('cached', { cache: '1m' }),
-  shop('small', { directives: ['proxy_buffers 4 4k'] }),
-  shop('own', { directives: ['expires 1h', 'proxy_buffer_size 8k', 'proxy_busy_buffers_size 16k'] })
-]
+const plain = shop('plain')
+const cached = shop('cached', { cache: '1m' })
+const small = shop('small', { directives: ['proxy_buffers 4 4k'] })
+const own = shop('own', { directives: ['expires 1h', 'proxy_buffer_size 8k', 'proxy_busy_buffers_size 16k'] })
 
 t.test('nginx tells large headers from invalid ones, and the advice lets them pass', { skip }, async t => {
   const nginx = new Nginx()

@@ -15,7 +15,9 @@ t.test('requests reach files and instances as their route says', { skip }, async
   mkdirSync(join(files, '.git'), { recursive: true })
   for (const name of ['index.html', '.git/config']) writeFileSync(join(files, name), name)
   const bucket = route('x.test', '/assets', 'bucket:http://store.test/shop')
-  const [one, two, store] = [await nginx.serve('one'), await nginx.serve('two'), await nginx.serve('store')]
+  const one = await nginx.serve('one')
+  const two = await nginx.serve('two')
+  const store = await nginx.serve('store')
   // As a role has written it before the machine restarted.
   const saved = JSON.stringify({ writer: 1e12, index: 1e6, pools: { 'service:api': [two] } })
   writeFileSync(join(nginx.directory, FILES.instances), saved)

@@ -59,7 +59,9 @@ t.teardown(async () => {
 })
 const app = await nginx.serve('app', application)
 await nginx.putInstances({ 'service:app': [app] })
-const [direct, first, second] = [http1({ port: app.port }), http1({ socketPath }), http2(session)]
+const direct = http1({ port: app.port })
+const first = http1({ socketPath })
+const second = http2(session)
 const CLIENTS = Object.entries({ 'HTTP/1.1': first, 'HTTP/2': second })
 const INTERIM = { 'x-interim': 'yes' }
 
@@ -102,7 +104,8 @@ await t.test('the first interim answer of a route has a read repeated, and later
   const asked = { path: '//a%2Fb?c', headers: { ...INTERIM, 'x-answer': 0 } }
   const write = { ...asked, method: 'POST', body: Buffer.alloc(200_000, 'ab') }
   for (const name of Object.keys(HINTING)) {
-    const [host, send] = [`${name}.test`, name === 'first' ? first : second]
+    const host = `${name}.test`
+    const send = name === 'first' ? first : second
     t.match(await send(host, asked), { status: 307, headers: { location: `//${host}//a%2Fb?c` } }, name)
     for (const one of [asked, write]) t.has(comparable(await send(host, one)), comparable(await direct(host, one)))
   }

@@ -7,7 +7,8 @@ import { Nginx, route, skip } from '../nginx.ts'
 
 /** No other test takes ports of this address. */
 const ADDRESS = `127.47.${(process.pid >> 8) & 255}.${process.pid & 255}`
-const [PROXY, STRANGER] = ['127.46.0.1', '127.46.0.2']
+const PROXY = '127.46.0.1'
+const STRANGER = '127.46.0.2'
 
 /** @returns a function that sends a request from an address, and returns the status and what the instance has seen */
 async function start(t: Test, proxyProtocol: boolean) {
@@ -55,7 +56,8 @@ t.test('a trusted proxy names the client and the scheme in headers, and nobody e
 
 t.test('with the PROXY protocol, the header names no client', { skip }, async t => {
   const ask = await start(t, true)
-  const [line, forged] = ['PROXY TCP4 192.0.2.1 192.0.2.80 4000 80\r\n', ['X-Forwarded-For: 203.0.113.9']]
+  const line = 'PROXY TCP4 192.0.2.1 192.0.2.80 4000 80\r\n'
+  const forged = ['X-Forwarded-For: 203.0.113.9']
   t.equal(await ask(PROXY, 'app.test', forged, line), '192.0.2.1 192.0.2.1 http')
   t.equal(await ask(STRANGER, 'app.test', forged, line), `${STRANGER} ${STRANGER} http`)
 })

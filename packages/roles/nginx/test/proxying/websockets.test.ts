@@ -50,7 +50,8 @@ t.test('websockets are balanced, and survive reloads', { skip }, async t => {
         .once('close', () => resolve('closed'))
         .write('ping')
     })
-  const [one, two] = [await echoServer('one'), await echoServer('two')]
+  const one = await echoServer('one')
+  const two = await echoServer('two')
   await nginx.putInstances({ 'service:chat': [one] })
 
   await t.test('a websocket survives 20 changes of routes, and the timeout of its route', async t => {

@@ -157,7 +157,8 @@ t.test('users are harmed when they reach the instance, wait twice as long, or ge
 
 t.test('a reserved instance gets only the requests that no other can take', { skip }, async t => {
   const shop = route('shop.test', '/', 'service:shop')
-  const [a, b] = [await nginx.serve('a'), await nginx.serve('b')]
+  const a = await nginx.serve('a')
+  const b = await nginx.serve('b')
   await nginx.start([shop])
   await nginx.putInstances({ 'service:shop': [a, b] })
   const reserve = async (seconds: number): Promise<Reading> => {

@@ -155,7 +155,8 @@ t.test('no request is sent early, and the summary tells how each has ended', asy
 })
 
 t.test('HTTPS follows the header of the PROXY protocol', async t => {
-  const [key, cert] = [`${nginx.directory}/key.pem`, `${nginx.directory}/cert.pem`]
+  const key = `${nginx.directory}/key.pem`
+  const cert = `${nginx.directory}/cert.pem`
   const words = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=shop.test'.split(' ')
   execFileSync('openssl', [...words, '-keyout', key, '-out', cert], { stdio: 'ignore' })
   const secure = createServer({ key: readFileSync(key), cert: readFileSync(cert) }, (_, answer) => answer.end())

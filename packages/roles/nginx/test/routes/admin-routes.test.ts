@@ -142,7 +142,8 @@ function isRefusedAmong(resources: readonly ResourceRow[], row: ResourceRow, wri
 }
 
 t.test('a protecting route stays while a twin serves in its place, or in that of the closed route', async t => {
-  const [site, shield] = [rowOf('site', SITE), rowOf('shield', SHIELD)]
+  const site = rowOf('site', SITE)
+  const shield = rowOf('shield', SHIELD)
   for (const [what, rows] of Object.entries({
     'a twin of it': [site, { ...shield, keys: [] }, rowOf('a', TWIN)],
     'a twin of the closed route': [{ ...site, keys: [] }, shield, rowOf('a', { ...TWIN, path: '/' })],

@@ -24,7 +24,8 @@ import { type Route, readRoute } from '../../src/routes/route.ts'
 type Fields = Readonly<Record<string, unknown>>
 type Site = Readonly<Record<string, Fields>>
 
-const [auth, allow] = ['nginx.staff', ['10.0.0.0/8']]
+const auth = 'nginx.staff'
+const allow = ['10.0.0.0/8']
 const OTHER = { to: ['service:other'] }
 
 const rowOf = (match: string, fields: Fields = {}) => ({

@@ -181,14 +181,16 @@ t.test('only the unix sockets of the settings get requests', async t => {
 })
 
 t.test('instances of nodes that are not known yet stay as they were', async t => {
-  const [one, two] = [instanceAt('10.0.0.1', 80, 'a'), instanceAt('10.0.0.2', 80, 'b')]
+  const one = instanceAt('10.0.0.1', 80, 'a')
+  const two = instanceAt('10.0.0.2', 80, 'b')
   const old = instanceAt('10.0.0.9', 80, 'a')
   t.same(keepUnknown({ api: [one], none: [] }, { api: [old, two], gone: [two] }, ['b']), { api: [one, two], none: [] })
   t.same(keepUnknown({ api: [] }, { api: [two] }, []), { api: [] })
 })
 
 t.test('instances that no route needs stay until nginx has loaded the changed routes', async t => {
-  const [old, changed] = [{ old: [instanceAt('10.0.0.1', 80, 'a')] }, { changed: [instanceAt('10.0.0.2', 80, 'b')] }]
+  const old = { old: [instanceAt('10.0.0.1', 80, 'a')] }
+  const changed = { changed: [instanceAt('10.0.0.2', 80, 'b')] }
   const both = { ...old, ...changed }
   const unused = new UnusedPools()
   t.same(unused.keep(changed, old, 0), both)

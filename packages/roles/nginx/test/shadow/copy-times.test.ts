@@ -11,7 +11,8 @@ import { Tally } from '../../src/shadow/tally.ts'
 import type { TappedRequest } from '../../src/taps/tap-queue.ts'
 import { route } from '../nginx.ts'
 
-const [ORIGINAL_MS, BUSY_MS] = [100, 300]
+const ORIGINAL_MS = 100
+const BUSY_MS = 300
 const server = new Worker(
   `process.getBuiltinModule('node:http')
   .createServer((request, response) => setTimeout(() => response.end(), Number(request.url.slice(1))))

@@ -87,7 +87,8 @@ const redirect = (old: string, own: string): Step => [
   { status: 302, location: own }
 ]
 const JUMP = create({ id: 5 }, { id: 35 })
-const [UUID, OWN_UUID] = ['7c9863c9-1696-4fca-bc90-06a05e5ca93e', 'e3b8a08b-126d-42e4-bbfb-26965d00da39']
+const UUID = '7c9863c9-1696-4fca-bc90-06a05e5ca93e'
+const OWN_UUID = 'e3b8a08b-126d-42e4-bbfb-26965d00da39'
 
 t.test('the ids of new rows are paired with those of the clone', async t => {
   const both = (id: number): Reply => ({ status: 201, location: `/orders/${id}`, body: { id } })

@@ -39,10 +39,8 @@ const fieldsOf = (old: Answer, candidate: Answer): readonly string[] => [
 const between = (old: unknown, candidate: unknown): readonly string[] => fieldsOf(answer(old), answer(candidate))
 
 t.test('differences of JSON are named by their paths', async t => {
-  const [a, b] = [
-    { id: 1, price: 5 },
-    { id: 2, price: 6 }
-  ]
+  const a = { id: 1, price: 5 }
+  const b = { id: 2, price: 6 }
   const cases: ReadonlyArray<readonly [unknown, unknown, ...string[]]> = [
     [
       { a: 1, b: 2 },
@@ -190,7 +188,8 @@ t.test('noise hides no difference that begins at it, or shares its field', async
   }
   const compare = (old: Answer, other: Answer) => compareAnswers(old, other, ['location'], () => false)
   for (const [title, make] of Object.entries(cases)) {
-    const [before, after] = [make('x1', false), make('x2', false)]
+    const before = make('x1', false)
+    const after = make('x2', false)
     const oddOf = (own: Answer) =>
       weigh(compare(before, after), compare(before, own), compare(after, own), NOW_MS).odd.size
     t.strictSame([oddOf(make('x3', false)), oddOf(make('x3', true))], [0, 1], title)

@@ -81,7 +81,8 @@ const compared = async (shadowed: Route, count: number) => await rig.until(shado
 const shop =
   (price: number, isPacked: boolean): Handler =>
   ({ url }, answer) => {
-    const [at, id] = [new Date().toISOString(), randomUUID()]
+    const at = new Date().toISOString()
+    const id = randomUUID()
     const text = url === '/page' ? `<p>At ${at}, request ${id}: <b>${price}</b></p>` : JSON.stringify({ at, id, price })
     answer.writeHead(200, isPacked ? { 'content-encoding': 'gzip' } : {}).end(isPacked ? gzipSync(text) : text)
   }
@@ -246,7 +247,8 @@ const afternoon = (): Date => new Date(Date.UTC(2027, 0, 5, 12) + performance.no
 
 /** An application that makes its own sessions and IDs. It writes orders slowly, so that a read could overtake them. */
 function orders(): Handler {
-  const [sessions, stored] = [new Set<string>(), new Map<string, object>()]
+  const sessions = new Set<string>()
+  const stored = new Map<string, object>()
   return ({ method, url = '', headers }, answer, body) => {
     const id = randomUUID()
     if (url === '/login') {

@@ -41,7 +41,8 @@ export async function checkReported(context: AccountsContext): Promise<void> {
   const now = steadyNow()
   const clocks = usage.clocks(now)
   for (const user of users) {
-    const [quota, version] = [quotaOf(user.quota), rows.get(user.id)?.version]
+    const quota = quotaOf(user.quota)
+    const version = rows.get(user.id)?.version
     if (quota === null || quota === 'invalid' || version === undefined) continue
     const days = usage.usageOf(user)
     const left = quota.bytes - Math.max(...clocks.map(time => bytesIn(quota.period, days, time)))

@@ -63,7 +63,8 @@ export const section: RoleSection = {
 }
 
 function* batchesOf(changes: readonly Change[]): Generator<readonly Change[]> {
-  let [from, bytes] = [0, 0]
+  let from = 0
+  let bytes = 0
   for (const [at, { wanted }] of changes.entries()) {
     bytes += Buffer.byteLength(JSON.stringify(wanted?.spec ?? {}))
     if (bytes < BATCH_BYTES && at + 1 - from < USER_BATCH_MAX && at + 1 < changes.length) continue

@@ -91,7 +91,8 @@ export function countUsage(ledger: Ledger, measurements: readonly Measurement[],
       })
     return [id, Math.max(bytes, earlier ?? 0)]
   })
-  const [month, day] = [firstKeptMonth(users.values(), now), oldestSingleDay(now)]
+  const month = firstKeptMonth(users.values(), now)
+  const day = oldestSingleDay(now)
   return {
     users: Object.fromEntries([...users].map(([user, usage]) => [user, withOldDaysSummed(usage, month, day)])),
     counted: Object.fromEntries(counted)
@@ -101,7 +102,8 @@ export function countUsage(ledger: Ledger, measurements: readonly Measurement[],
 function firstKeptMonth(users: Iterable<UserUsage>, now: number): string {
   const months = new Set<string>()
   for (const { days } of users) for (const day of Object.keys(days)) months.add(day.slice(0, 7))
-  const [oldest, present] = [oldestKeptMonth(now), monthOf(now)]
+  const oldest = oldestKeptMonth(now)
+  const present = monthOf(now)
   return (
     [...months]
       .filter(month => month >= oldest && month <= present)
@@ -174,7 +176,8 @@ export function sumsSince(
   now: number,
   lastMonth?: string
 ): (days: DailyBytes, own?: Period) => DailyBytes {
-  const [usualStarts, month] = [periodStarts(now), monthOf(now)]
+  const usualStarts = periodStarts(now)
+  const month = monthOf(now)
   return (days, own) => {
     const starts = own === undefined ? usualStarts : periodStarts(now, own)
     const periodStartOf = (day: string): string | undefined =>

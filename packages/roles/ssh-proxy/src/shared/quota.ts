@@ -54,7 +54,9 @@ export function quotaText(quota: Quota | null): string {
 /** The period that contains a time: its first day, and the first one after it. In milliseconds. */
 export function periodAt(period: Period, now: number): { readonly start: number; readonly end: number } {
   const date = new Date(now)
-  const [year, month, day] = [date.getUTCFullYear(), date.getUTCMonth(), date.getUTCDate()]
+  const year = date.getUTCFullYear()
+  const month = date.getUTCMonth()
+  const day = date.getUTCDate()
   if (period.startsWith('month')) {
     // In a month that is too short, it begins on the last day.
     const startIn = (month: number): number =>
@@ -76,7 +78,8 @@ export type DailyBytes = Readonly<Record<string, number>>
 /** The bytes of the days in the present period. */
 export function bytesIn(period: Period, days: DailyBytes, now: number): number {
   const { start, end } = periodAt(period, now)
-  const [first, next] = [dayText(start), dayText(end)]
+  const first = dayText(start)
+  const next = dayText(end)
   let bytes = 0
   for (const [day, moved] of Object.entries(days)) if (day >= first && day < next) bytes += moved
   return bytes

@@ -212,7 +212,8 @@ export class SshProxy {
    * access here.
    */
   async #applyWithdrawals(lines: readonly string[], context: ProxyContext): Promise<void> {
-    const [present, settings] = [readIfAny(FILES.authorizedKeys), readIfAny(FILES.settings)]
+    const present = readIfAny(FILES.authorizedKeys)
+    const settings = readIfAny(FILES.settings)
     if (present === null || settings === null) return
     const left = linesOfPresentKeys(lines, present === this.#written.text ? this.#written.lines : splitLines(present))
     if (this.#textOf(left) === present || (await context.process(PROGRAM).status()).pid === null) return

@@ -179,7 +179,8 @@ export class Statistics {
 
   /** The recent megabits a second, in both directions together. The total can drop when users are removed. */
   #megabits(): number {
-    const [first, last] = [this.#totals[0], this.#totals.at(-1)]
+    const first = this.#totals[0]
+    const last = this.#totals.at(-1)
     if (first === undefined || last === undefined || first === last) return 0
     return (Math.max(0, last.bytes - first.bytes) * 8) / 1_000 / (last.ms - first.ms)
   }

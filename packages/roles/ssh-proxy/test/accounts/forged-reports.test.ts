@@ -12,7 +12,8 @@ import { IS_FINAL, USAGE } from '../../src/shared/accounting.ts'
 import type { DailyBytes } from '../../src/shared/quota.ts'
 import { NEW_USER } from '../../src/shared/user.ts'
 
-const [NOW, TODAY] = [Date.parse('2030-01-16T12:00Z'), '2030-01-16']
+const NOW = Date.parse('2030-01-16T12:00Z')
+const TODAY = '2030-01-16'
 const resource = (kind: string, name: string, definition: ResourceRow['definition']): ResourceRow => ({
   id: `R${name}`,
   kind,

@@ -44,7 +44,8 @@ t.test('usage that is summed by period gives the same totals as daily usage, als
 })
 
 t.test('the usage of a removed node outlives the calendar month, with the sum of the period', async t => {
-  const [now, periods] = [Date.UTC(2030, 1, 14), new Map([['ada', 'month from 15' as const]])]
+  const now = Date.UTC(2030, 1, 14)
+  const periods = new Map([['ada', 'month from 15' as const]])
   const usage = new Map([['ada', { bytes: 7, days: { '2030-01-14': 1, '2030-01-15': 2, '2030-01-20': 4 } }]])
   const saved = unsavedParts({ node: 'b' }, usage, [], now).flatMap(
     ({ write }) => readUsage(write(now, periods).body as ResourceRow) ?? []
@@ -61,7 +62,8 @@ t.test('a quota with a first day is refused until the upgrade is finished', asyn
   const cluster = harness(role)
   t.teardown(() => cluster.stop())
   await cluster.apply({ capabilities: [] }).grant().settled()
-  const [name, quota] = ['ada', '5GB/month from 15']
+  const name = 'ada'
+  const quota = '5GB/month from 15'
   await cluster.ask('user-add', { name })
   for (const [ask, input] of Object.entries({
     'user-add': { name: 'bob', quota },

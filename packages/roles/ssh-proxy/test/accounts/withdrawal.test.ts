@@ -135,7 +135,8 @@ t.test('a proxy lags until it has published the index of the change, whether it 
 
 t.test('a quota below the present use suspends with the same write, and its dry run says so', async t => {
   const holder = await start(t, { feeds: [report(NOW, { [dayOf(NOW)]: 2_000 })] })
-  const [input, access] = [{ name: 'ada', quota: '1KB/day' }, /^quota of 1KB\/day used up: 2KB, reported by a/]
+  const input = { name: 'ada', quota: '1KB/day' }
+  const access = /^quota of 1KB\/day used up: 2KB, reported by a/
   t.match(await holder.ask('user-quota', input, { dryRun: true }), { access })
   t.match(await holder.ask('user-quota', input), { access })
   await holder.settled()

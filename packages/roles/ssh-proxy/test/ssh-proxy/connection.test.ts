@@ -72,7 +72,8 @@ t.test('without a name, the customer gets the proxy that DNS would prefer', asyn
 })
 
 t.test('the name is given only if it leads to a proxy, and all keys behind it are known', async t => {
-  const [a, old] = [proxy('a', { host: '192.0.2.1' }), { ...proxy('b'), endpoint: null }]
+  const a = proxy('a', { host: '192.0.2.1' })
+  const old = { ...proxy('b'), endpoint: null }
   const hostFor = (proxies: readonly RunningProxy[], address: string): unknown =>
     told(proxies, { name: 'name', addresses: [address] }).connection?.host
   t.strictSame(

@@ -93,7 +93,8 @@ for (const limit of ['sessionsPerUser', 'sessionsPerSource']) {
     const gate = makeGate()
     writeFileSync(FILES.sshd, FORWARDING_SSHD)
     applyKeys(gate, 'db:1', { [limit]: 1, canGuard: true })
-    const [first, second] = [await visit(t, gate), await visit(t, gate)]
+    const first = await visit(t, gate)
+    const second = await visit(t, gate)
     t.match(await first.claim('ada'), /accepted .*ada/)
     t.match(await second.claim('ada'), /refused .*may have 1 session on/)
     second.client.write(`${(target.address() as AddressInfo).port}\n`)

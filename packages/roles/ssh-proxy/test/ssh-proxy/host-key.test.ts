@@ -15,7 +15,9 @@ const skip = !existsSync('/usr/sbin/sshd') && 'needs sshd'
 t.test('a file that is no host key never replaces one', { skip }, async t => {
   t.chdir(t.testdir())
   makeRuntimeDirectory()
-  const [good, locked, hostKey] = [makeKey('good'), makeKey('locked', 'a passphrase'), new HostKey()]
+  const good = makeKey('good')
+  const locked = makeKey('locked', 'a passphrase')
+  const hostKey = new HostKey()
   const give = async (text: string): Promise<string> => {
     await hostKey.write({ secret: async () => text })
     return readFileSync(FILES.hostKey, 'utf8')

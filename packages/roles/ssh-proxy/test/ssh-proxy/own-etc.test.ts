@@ -93,7 +93,9 @@ if (directory === undefined) {
     work('gate')
     writePamService()
     const gate = makeGate()
-    const [ada, forger, bob] = [await visit(t, gate), await visit(t, gate), await visit(t, gate)]
+    const ada = await visit(t, gate)
+    const forger = await visit(t, gate)
+    const bob = await visit(t, gate)
     await gate.login(ada.pid)
     t.match(await ada.claim('ada'), /accepted .*ada/)
     t.match(await forger.claim('ada'), /refused .*PAM has not seen/)

@@ -125,7 +125,8 @@ function sizesOf({ pricing: { server_types: types, primary_ips: ips } }: z.outpu
     name,
     regions: prices.map(({ location }) => location),
     priceIn(region) {
-      const [server, address] = [monthlyIn(prices, region), monthlyIn(ipv4, region)]
+      const server = monthlyIn(prices, region)
+      const address = monthlyIn(ipv4, region)
       return server === null ? null : centsOf(server + (address ?? 0))
     }
   }))

@@ -60,7 +60,8 @@ export function parsePairs(what: string, words: readonly string[]): Record<strin
   for (const word of words) {
     const at = word.indexOf('=')
     if (at < 1) throw usageError(`${what} must be KEY=VALUE; found "${word}"`)
-    const [key, value] = [word.slice(0, at), word.slice(at + 1)]
+    const key = word.slice(0, at)
+    const value = word.slice(at + 1)
     if ((read.get(key) ?? value) !== value)
       throw usageError(`${what} ${key} has two values: "${read.get(key)}" and "${value}"`)
     read.set(key, value)

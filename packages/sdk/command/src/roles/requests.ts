@@ -81,7 +81,8 @@ export async function openCommandTunnel(
 
 /** Send an ask that offers a tunnel. By default Ctrl-C closes it. @throws {HivemindError} the error of the ask */
 export async function openTunnel(context: Context, given: TunnelRequest): Promise<Tunnel> {
-  const [client, { Tunnel }] = [await context.client(), await import('@hivemind/system/tunnel')]
+  const client = await context.client()
+  const { Tunnel } = await import('@hivemind/system/tunnel')
   const request = { ...given, signal: given.signal ?? context.io.stop }
   const { connection, node } = await whenStarted(context, request, async () => await client.openTunnel(request))
   return new Tunnel(connection, node)

@@ -166,7 +166,9 @@ const capabilitiesOf = (list: Value): readonly string[] => [
 
 /** The privileges, capabilities and devices of a service. `mounts.ts` adds the paths of the node. */
 export function compileRights(service: Value): Record<string, unknown> {
-  const [privileged, added, devices] = [service.get('privileged'), service.get('cap_add'), service.get('devices')]
+  const privileged = service.get('privileged')
+  const added = service.get('cap_add')
+  const devices = service.get('devices')
   const rights = present({
     privileged: privileged.flag() || undefined,
     capAdd: added.checked(serviceRights.shape.capAdd, capabilitiesOf(added)),

@@ -77,14 +77,16 @@ export const sha256 = (text: string): string => createHash('sha256').update(text
 
 /** A long name keeps its beginning, and a digest tells it from others that begin alike. */
 export function shortLabelOf(name: string): string {
-  const [label, { nameLengthMax }] = [labelOf(name), APPLICATION_LIMITS]
+  const label = labelOf(name)
+  const { nameLengthMax } = APPLICATION_LIMITS
   if (label.length <= nameLengthMax || !/^[a-z0-9-]+$/.test(label)) return label
   return `${labelOf(label.slice(0, nameLengthMax - 7))}-${sha256(label).slice(0, 6)}`
 }
 
 /** Gives each name its label, and rejects two names with the same one. */
 export function labelsOf(entries: Iterable<readonly [string, Value]>): ReadonlyMap<string, string> {
-  const [labels, names] = [new Map<string, string>(), new Map<string, string>()]
+  const labels = new Map<string, string>()
+  const names = new Map<string, string>()
   for (const [name, value] of entries) {
     const label = shortLabelOf(name)
     const other = names.get(label)

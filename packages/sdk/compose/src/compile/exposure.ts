@@ -11,7 +11,9 @@ import {
 import { type Port, pairPorts, parsePorts } from '../syntax/short-forms.ts'
 import type { Value } from './value.ts'
 
-const [HTTP_PORT, HTTPS_PORT, FIRST_UNPRIVILEGED_PORT] = [80, 443, 1_024]
+const HTTP_PORT = 80
+const HTTPS_PORT = 443
+const FIRST_UNPRIVILEGED_PORT = 1_024
 
 type Exposure = Pick<ServiceDraft, 'ports' | 'routes' | 'pool'>
 interface Listed extends Port {
@@ -24,7 +26,10 @@ type UsersReader = (auth: Value) => string | undefined
 
 export function compileExposure(service: Value, hasHostNetwork: boolean, usersOf: UsersReader): Exposure {
   const own = service.get('x-hivemind')
-  const [route, port, test, isPublic] = [own.get('route'), own.get('port'), own.get('test'), own.get('public').flag()]
+  const route = own.get('route')
+  const port = own.get('port')
+  const test = own.get('test')
+  const isPublic = own.get('public').flag()
   const listed = service
     .get('ports')
     .items()
@@ -70,7 +75,9 @@ const exposedPorts = (text: string): readonly Port[] => (/^\d+-\d+(\/\w+)?$/.tes
 function portsOf(item: Value): readonly Port[] {
   if (item.kind !== 'mapping') return item.parsed(parsePorts) ?? []
   const text = (key: string): string => item.get(key).text() ?? ''
-  const [address, published, target] = [text('host_ip'), text('published'), text('target')]
+  const address = text('host_ip')
+  const published = text('published')
+  const target = text('target')
   const protocol = text('protocol') || 'tcp'
   return item.attempt(() => pairPorts({ address, published, target, protocol })) ?? []
 }
@@ -130,7 +137,8 @@ const redirects = (item: Value): boolean => item.kind === 'mapping' && item.get(
 
 /** A redirect reaches no replica, so of the settings of its service only `https` applies to it. */
 function redirectOf(item: Value, served: { port: number } | undefined, defaults: RouteDefaults): Exposure['routes'] {
-  const [name, target] = [item.get('route'), item.get('redirect')]
+  const name = item.get('route')
+  const target = item.get('redirect')
   const match = name.isGiven ? name.parsed(parseMatch) : item.reject('expected a host name under "route"')
   const redirect = target.checked(redirectUrl, target.text())
   for (const key of ['port', 'test', 'public', 'auth', ...SETTING_KEYS])

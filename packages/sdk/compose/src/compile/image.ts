@@ -18,8 +18,10 @@ const SERVICE = 'service:'
 const BASES_MAX = 16
 
 export function compileImage(service: Value, project: ProjectContext): Build | Pull | undefined {
-  const [image, build] = [service.get('image'), service.get('build')]
-  const [policy, platform] = [service.get('pull_policy'), service.get('platform')]
+  const image = service.get('image')
+  const build = service.get('build')
+  const policy = service.get('pull_policy')
+  const platform = service.get('platform')
   const reference = image.text() || undefined
   if (reference !== undefined && (reference.length > REFERENCE_MAX || !REFERENCE.test(reference)))
     image.reject(`"${reference.slice(0, 80)}" is no name of an image, such as nginx:1.27 or example.org/team/app`)
@@ -35,7 +37,8 @@ export function compileImage(service: Value, project: ProjectContext): Build | P
 
 /** As under Docker, `platform` chooses one of `build.platforms`. @returns undefined if the file leaves it open */
 function platformsOf(platform: Value, build: Value): readonly Platform[] | undefined {
-  const [chosen, listed] = [platform.text(), build.get('platforms').texts()]
+  const chosen = platform.text()
+  const listed = build.get('platforms').texts()
   const [texts, value] = chosen ? [[chosen], platform] : [listed, build.get('platforms')]
   if (texts.length === 0 || texts.includes('linux')) return undefined
   const platforms = texts.flatMap(text => parsePlatform(text) ?? [])
@@ -55,7 +58,8 @@ function parsePlatform(text: string): Platform | undefined {
 function buildOf(build: Value, tag: string | undefined, project: ProjectContext, count = { bases: 0 }): Build {
   const given = build.get('context').text() ?? '.'
   const context = isRemote(given) ? given : resolve(project.directory, given)
-  const [name, dockerfileText] = [build.get('dockerfile').text(), build.get('dockerfile_inline').text()]
+  const name = build.get('dockerfile').text()
+  const dockerfileText = build.get('dockerfile_inline').text()
   if (name !== undefined && dockerfileText !== undefined)
     build.get('dockerfile').reject('expected it or dockerfile_inline')
   const isFolder = !isRemote(given) && existsSync(context) && !isFile(context)
@@ -151,7 +155,8 @@ function secretOf(item: Value, { secrets, directory, sources, lookup }: ProjectC
   const name = (isLong ? item.get('source') : item).text() ?? ''
   const id = (isLong ? item.get('target').text() : undefined) ?? name
   const definition = secrets.use(name, item)
-  const [file, variable] = [definition?.get('file').text(), definition?.get('environment').text()]
+  const file = definition?.get('file').text()
+  const variable = definition?.get('environment').text()
   if (id.includes(',')) return item.reject('expected a name without a comma')
   if (variable !== undefined) {
     const value = lookup(variable)

@@ -240,7 +240,8 @@ function standbySecondsOf(standby: Value): number | undefined {
 }
 
 function volumeSettingsOf(extension: Value): VolumeSettings {
-  const [size, backup] = [extension.get('size'), extension.get('backup')]
+  const size = extension.get('size')
+  const backup = extension.get('backup')
   const schema = VOLUME.pick({ sizeMiB: true })
   const { sizeMiB } = size.checked(schema, { sizeMiB: size.mebibytes() }) ?? {}
   const standbySeconds = standbySecondsOf(extension.get('standby'))

@@ -108,8 +108,10 @@ const SUGGESTIONS_MAX = 100
 export function remarkOnUnread(root: Value): void {
   let suggestions = 0
   for (const { value, name, path, known } of root.unread()) {
-    const [notes, refusals] = [messagesBelow(NOTED, path), messagesBelow(REFUSED, path)]
-    const [note, refusal] = [notes.get(name), refusals.get(name)]
+    const notes = messagesBelow(NOTED, path)
+    const refusals = messagesBelow(REFUSED, path)
+    const note = notes.get(name)
+    const refusal = refusals.get(name)
     const suggest = (): string =>
       suggestions++ < SUGGESTIONS_MAX ? didYouMean(name, [...known, ...notes.keys(), ...refusals.keys()]) : ''
     if (name === 'x-hivemind') value.reject('expected it in a service or a volume')

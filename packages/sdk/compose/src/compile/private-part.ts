@@ -61,7 +61,8 @@ export interface Environment {
 export function compileEnvironment(service: Value, project: ProjectContext): Environment {
   const { sources, directory, lookup } = project
   const own = new Map(service.get('environment').entries())
-  const [values, gaps] = [new Map<string, string>(), new Map<string, Gaps>()]
+  const values = new Map<string, string>()
+  const gaps = new Map<string, Gaps>()
   const ownText = (name: string): string | undefined => {
     const { text, template } = own.get(name)?.scalar() ?? {}
     if (text !== undefined) sources.variables.define(name, text, [], template ?? [text])
@@ -146,7 +147,8 @@ function grantsOf(service: Value, project: ProjectContext): ReadonlyMap<string, 
       const source = item.get('source').text() ?? item.reject('expected a name under "source"')
       const definition = source === undefined ? undefined : project[section].use(source, item)
       const path = posix.resolve(folder, item.get('target').text() ?? source ?? '')
-      const [uid, gid] = [item.get('uid').number(), item.get('gid').number()]
+      const uid = item.get('uid').number()
+      const gid = item.get('gid').number()
       const access = present({ mode: modeOf(item.get('mode')), uid, gid })
       if (definition === undefined) continue
       for (const key of ['file', 'environment', 'content']) grants.get(path)?.definition.get(key)

@@ -18,7 +18,8 @@ export type NetworkOptions = Pick<RuntimeOptions, 'hostNetwork' | 'networkOf' | 
 export function compileRuntime(service: Value, network: NetworkOptions): RuntimeOptions {
   const limits = service.get('deploy').get('resources').get('limits')
   const flag = (key: string): true | undefined => service.get(key).flag() || undefined
-  const [dns, groups] = [service.get('dns'), service.get('group_add')]
+  const dns = service.get('dns')
+  const groups = service.get('group_add')
   const options: RuntimeOptions = present({
     tty: flag('tty'),
     stdinOpen: flag('stdin_open'),

@@ -196,7 +196,9 @@ const knownTimeZone = z.string().max(64).refine(isTimeZone, 'expected a time zon
 /** @param isJob - whether its other keys make the service a job. A schedule does that too */
 function compileJob(service: Value, isJob: boolean): Pick<ServiceDraft, 'job' | 'schedule' | 'timeoutSeconds'> {
   const keys = service.get('x-hivemind')
-  const [times, zone, timeout] = [keys.get('schedule'), keys.get('time_zone'), keys.get('timeout')]
+  const times = keys.get('schedule')
+  const zone = keys.get('time_zone')
+  const timeout = keys.get('timeout')
   const job = isJob || times.isGiven
   if (times.isGiven && keys.get('job').flag() === false) keys.get('job').reject('a service with a schedule is a job')
   if (zone.isGiven && !times.isGiven) zone.reject('expected it beside "schedule"')

@@ -22,7 +22,8 @@ export function unsetVariableOf({ name, path: [section, owner = '', key = '', en
   if (section === 'secrets') return { name, field: ['private', 'secrets', owner] }
   if (section === 'configs') return { name, field: ['private', 'secrets', `config.${owner}`] }
   if (section !== 'services') return { name }
-  const [service, field] = [shortLabelOf(owner), FIELDS.get(key)]
+  const service = shortLabelOf(owner)
+  const field = FIELDS.get(key)
   if (key === 'environment') return { name, service, field: ['private', 'environment', entry] }
   return field === undefined ? { name } : { name, service, field: ['spec', ...field] }
 }

@@ -110,7 +110,8 @@ export class Sources {
 
   envFile(path: string, lookup: Lookup, from?: Place, isRaw = false): EnvFile {
     this.privateFiles.add(path)
-    const [gaps, templates] = [new Map<string, Gaps>(), new Map<string, Template>()]
+    const gaps = new Map<string, Gaps>()
+    const templates = new Map<string, Template>()
     let ofEntry: Gaps = []
     const values = (isRaw ? parseRawEnvFile : parseEnvFile)(this.text(path, from), {
       file: this.shown(path),

@@ -59,7 +59,8 @@ export class VariableUses {
 
   /** Record that a variable was looked up. @returns the gaps in its value */
   read(name: string, value: string | undefined): Gaps {
-    const [names, defined] = [value ? this.#filled : this.#blank, this.#defined.get(name)]
+    const names = value ? this.#filled : this.#blank
+    const defined = this.#defined.get(name)
     names.add(name)
     return defined !== undefined && defined.value === value ? defined.gaps : []
   }

@@ -59,7 +59,8 @@ export function pairPorts(texts: Readonly<Record<keyof Port, string>>): readonly
 
 function parseRange(text: string): { readonly first: number; readonly length: number } {
   const [, from, to = from] = /^(\d{1,5})(?:-(\d{1,5}))?$/.exec(text) ?? []
-  const [first, last] = [Number(from), Number(to)]
+  const first = Number(from)
+  const last = Number(to)
   if (first >= 1 && first <= last && last <= 65_535) return { first, length: last - first + 1 }
   throw new SyntaxError(
     `"${text.slice(0, 40)}" is no port; expected a number from 1 to 65535, or a range such as 80-89`

@@ -26,7 +26,8 @@ function tokensOf(text: string, level: number): Array<string | Token> {
   if (level > NESTING_MAX) throw new SyntaxError(`variables are nested more than ${NESTING_MAX} levels deep`)
   const references = new RegExp(REFERENCE)
   const tokens: Array<string | Token> = []
-  let [plain, done] = ['', 0]
+  let plain = ''
+  let done = 0
   for (let found = references.exec(text); found !== null; found = references.exec(text)) {
     const [, dollar = '', bare, braced, operator = '}'] = found
     const name = bare ?? braced

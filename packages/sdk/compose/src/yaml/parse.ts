@@ -119,7 +119,8 @@ class TreeBuilder {
     const place = this.#placeAt(node.range[0])
     if (isAlias(node)) return this.#repeat(node.source, place, level)
     if (isScalar(node) && node.type === 'PLAIN' && NO_BREAK_IN_TEXT.test(node.source)) refuse(place, NO_BREAK)
-    const [values, characters] = [this.#values, this.#characters]
+    const values = this.#values
+    const characters = this.#characters
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, null)
     let depth = 0
     const child = (inner: ParsedNode | null): Tree => {
@@ -167,7 +168,8 @@ function mappingOf(node: YAMLMap.Parsed, place: Place, child: (node: ParsedNode 
   const entries = new Map<string, Tree>()
   const merged: Tree[] = []
   for (const pair of node.items) {
-    const [key, value] = [child(pair.key), child(pair.value)]
+    const key = child(pair.key)
+    const value = child(pair.value)
     if (key.kind !== 'scalar') refuse(key, 'a key is a list or a mapping; put text such as {{ name }} in quotes')
     const first = entries.get(key.text)
     if (first !== undefined) refuse(key, `the key "${key.text.slice(0, 80)}" is also in line ${first.line}`)

@@ -43,21 +43,24 @@ export function restoreCommand(
   volumes: readonly VolumeIdentifier[],
   empty: readonly VolumeIdentifier[] = []
 ): CommandWords {
-  const [app, keys] = [volumes[0]?.app, volumes.map(keyOf)]
+  const app = volumes[0]?.app
+  const keys = volumes.map(keyOf)
   return app === undefined
     ? hivemind`volume restore ${keys} --empty ${empty.map(keyOf)}`
     : hivemind`app restore ${app} --volume ${keys.join()} --empty ${empty.map(keyOf)}`
 }
 
 export function cancelRestoreCommand(volumes: readonly VolumeIdentifier[]): CommandWords {
-  const [app, keys] = [volumes[0]?.app, volumes.map(keyOf)]
+  const app = volumes[0]?.app
+  const keys = volumes.map(keyOf)
   return app === undefined
     ? hivemind`volume restore ${keys} --cancel`
     : hivemind`app restore ${app} --volume ${keys.join()} --cancel`
 }
 
 function undoRestoreCommand(volumes: readonly VolumeIdentifier[]): CommandWords {
-  const [app, keys] = [volumes[0]?.app, volumes.map(keyOf)]
+  const app = volumes[0]?.app
+  const keys = volumes.map(keyOf)
   return app === undefined
     ? hivemind`volume restore ${keys} --undo`
     : hivemind`app restore ${app} --volume ${keys.join()} --undo`
@@ -170,7 +173,8 @@ function commandKeyOf(way: Way): string {
 }
 
 function stepsOf(ways: readonly [Way, ...Way[]], afterForce: readonly Step[] | undefined): readonly Step[] {
-  const [[first], volumes] = [ways, ways.map(({ volume }) => volume)]
+  const [first] = ways
+  const volumes = ways.map(({ volume }) => volume)
   switch (first.by) {
     case 'adopt':
       return adoptionSteps(

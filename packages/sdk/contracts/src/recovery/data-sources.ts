@@ -161,7 +161,8 @@ function standbyOf(resource: string, row: GuestRow | undefined, cluster: Cluster
     ({ kind, name }) => kind === GUEST_KINDS.guest && isStandbyName(name, resource)
   )
   const copies = named.flatMap((standby): StandbyCopy[] => {
-    const [record, node] = [lifeOf(standby), nodeOf(standby, cluster)]
+    const record = lifeOf(standby)
+    const node = nodeOf(standby, cluster)
     const link = linkOf(record)
     if (link === undefined || node === undefined || !hasDisks(record) || !wasCompleted(record)) return []
     const follows = row === undefined || (link.id === row.id && matchesInstallation(lifeOf(row), link))

@@ -32,7 +32,8 @@ export const hasLateWrites = (replaced: Replaced | undefined, id: string, writte
  * @returns undefined unless a refresh of that volume may delete the disk
  */
 export function disposableDisk(row: GuestRow, report: unknown): DisposableDisk | undefined {
-  const [replaced, disk] = [replacedIn(row), idleDisk.safeParse(report).data]
+  const replaced = replacedIn(row)
+  const disk = idleDisk.safeParse(report).data
   // A disk that was adopted under another name has had a life of its own since.
   if (disk === undefined || disk.name !== row.name || replaced?.disposable?.includes(disk.id) !== true) return undefined
   return hasLateWrites(replaced, disk.id, disk.writtenAt) ? undefined : disk

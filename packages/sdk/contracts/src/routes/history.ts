@@ -41,7 +41,8 @@ export function quantileOfTimes(times: Times, part: number): number | null {
   let left = sumOf(Object.values(times)) * part
   // JavaScript lists integer keys in ascending order.
   for (const [number, count] of Object.entries(times)) {
-    const [low, high] = [classEndMs(Number(number) - 1), classEndMs(Number(number))]
+    const low = classEndMs(Number(number) - 1)
+    const high = classEndMs(Number(number))
     if (count > 0 && left <= count) return tenths(low + ((high - low) * left) / count)
     left -= count
   }
@@ -54,7 +55,8 @@ export function mergeRouteHistories(rows: readonly RouteHistoryRow[]): readonly 
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([, same]) => {
       const total = (of: (row: RouteHistoryRow) => number): number => sumOf(same.map(of))
-      const [requests, times] = [total(row => row.requests), addTimes(same.map(row => row.times))]
+      const requests = total(row => row.requests)
+      const times = addTimes(same.map(row => row.times))
       const baselines = same.flatMap(({ baselineMs }) => baselineMs ?? [])
       return {
         route: same[0]?.route ?? '',

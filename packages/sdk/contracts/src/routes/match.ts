@@ -77,7 +77,8 @@ export const matchText = ({ host, path }: Match): string => (isStream({ host }) 
  * segment.
  */
 export function bySpecificity({ path: one }: Pick<Match, 'path'>, { path: other }: Pick<Match, 'path'>): number {
-  const [ones, others] = [one.split('/').slice(1), other.split('/').slice(1)]
+  const ones = one.split('/').slice(1)
+  const others = other.split('/').slice(1)
   const rank = (segment = ''): number => (segment === '' ? 2 : segment === '*' ? 1 : 0)
   const index = ones.findIndex((segment, position) => segment !== others[position])
   if (index < 0) return ones.length - others.length === 0 ? 0 : 1

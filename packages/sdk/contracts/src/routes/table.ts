@@ -36,7 +36,8 @@ const segmentsOf = (path: string): string[] => (path === '/' ? [] : path.split('
 
 /** The path of the requests that match both patterns; undefined if there are none. */
 function commonPath(one: string, other: string): string | undefined {
-  const [ones, others] = [segmentsOf(one), segmentsOf(other)]
+  const ones = segmentsOf(one)
+  const others = segmentsOf(other)
   const segments = Array.from({ length: Math.max(ones.length, others.length) }, (_, index) => {
     const [first = '*', second = '*'] = [ones[index], others[index]]
     return first === '*' ? second : second === '*' || second === first ? first : undefined
@@ -139,7 +140,8 @@ export function openingsOf(before: RouteTable, after: RouteTable, changed: reado
     }
   }
   return [...places].flatMap(([text, place]) => {
-    const [old, next] = [servingRoute(before, place), servingRoute(after, place)]
+    const old = servingRoute(before, place)
+    const next = servingRoute(after, place)
     if (old === undefined || next === undefined || areUnrelated(old, next)) return []
     const lines = lostRuleLines(old.access, next.access, text)
     // `widerListLines` speaks for a new route.

@@ -35,8 +35,10 @@ export interface ReportedShadow {
   readonly definition: Pick<ShadowDefinition, 'answers' | 'report'>
 }
 
-const [NOISE_WEIGHT, CONFIRMED_WEIGHT] = [3, 3]
-const [DOUBTFUL, DIFFERENT] = [3, 10]
+const NOISE_WEIGHT = 3
+const CONFIRMED_WEIGHT = 3
+const DOUBTFUL = 3
+const DIFFERENT = 10
 /** With this many confirmed differences a field differs on one path, even if it is noise on other paths. */
 const DIFFERENT_ON_PATH = 3
 /** A report must fit into its resource. */
@@ -68,7 +70,8 @@ export function shadowReport(
     tallies.flatMap(({ fields }) => fields),
     ({ path }) => path
   )
-  const [old, candidate] = [timesOf(tallies, 'oldTimes'), timesOf(tallies, 'candidateTimes')]
+  const old = timesOf(tallies, 'oldTimes')
+  const candidate = timesOf(tallies, 'candidateTimes')
   const paths = fittingPaths(tallies.flatMap(tally => tally.paths))
   const found = {
     ...counts,
@@ -108,7 +111,8 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) =>
 export function mergeFieldTallies(rows: readonly FieldTally[], pathOf: (row: FieldTally) => string): FieldTally[] {
   const merged = new Map<string, FieldTally>()
   for (const row of rows) {
-    const [path, { field }] = [pathOf(row), row]
+    const path = pathOf(row)
+    const { field } = row
     const { differing = 0, confirmed = 0, noise = 0, unjudged = 0 } = merged.get(`${path}\n${field}`) ?? {}
     merged.set(`${path}\n${field}`, {
       path,
@@ -229,9 +233,11 @@ function verdictOf(report: Findings): readonly [ShadowVerdict, string] {
 /** A path is covered once this many of its answers were compared, or those to half of its requests. */
 const ANSWERS_OF_PATH = 5
 /** For "same", the covered paths must carry these shares of the requests that can be copied, and of all requests. */
-const [OF_COPIED, OF_ALL] = [0.9, 0.5]
+const OF_COPIED = 0.9
+const OF_ALL = 0.5
 /** A path is clearly slower if this share of its answers is slower, and it has at least this many answers. */
-const [SLOWER_SHARE, SLOWER_ANSWERS] = [0.75, 10]
+const SLOWER_SHARE = 0.75
+const SLOWER_ANSWERS = 10
 const PATHS_BYTES_MAX = 2_500
 
 export const jsonBytesOf = (value: unknown): number => new TextEncoder().encode(JSON.stringify(value)).length

@@ -76,7 +76,8 @@ const lastLineOf = (text: string): string =>
  * @param answer - what the account has written to stdout instead of running the script, as a forced command does
  */
 export function explainExit(code: number | null, lines: readonly string[], answer = ''): string {
-  const [all, last] = [lines.join('\n'), lines.at(-1) ?? `exit code ${code}`]
+  const all = lines.join('\n')
+  const last = lines.at(-1) ?? `exit code ${code}`
   if (all.includes('REMOTE HOST IDENTIFICATION HAS CHANGED') && code === EXIT_OF_SSH)
     return 'its host key differs from the one in your known hosts; find out why before you remove that with ssh-keygen -R'
   if (all.includes('Host key verification failed')) return 'its host key is unknown; log in once with ssh to check it'

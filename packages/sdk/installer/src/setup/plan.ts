@@ -93,7 +93,8 @@ export function planSetup<One extends Surveyed>(inventory: Inventory<One>): Setu
   const seats = newcomers.length === 0 ? 0 : openSeats(members, newcomers.length)
   const names = new Set(members.map(({ name }) => name))
   const nodes = named.map((machine, index): NodePlan<One> => {
-    const [member, { survey }] = [memberOn(machine, inventory), machine]
+    const member = memberOn(machine, inventory)
+    const { survey } = machine
     const name = member?.name ?? freeName(survey.hostName, names)
     names.add(name)
     const source = sourceFor(machine, sources)

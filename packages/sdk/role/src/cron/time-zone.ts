@@ -46,7 +46,8 @@ export class TimeZone {
   nextChange(from: number, through: number): number | null {
     const offset = this.#offsetAt(from)
     if (this.#offsetAt(through) === offset) return null
-    let [same, other] = [from, through]
+    let same = from
+    let other = through
     while (other - same > 1) {
       const middle = Math.floor((same + other) / 2)
       if (this.#offsetAt(middle) === offset) same = middle

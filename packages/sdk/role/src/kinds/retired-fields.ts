@@ -33,7 +33,8 @@ export function retiredFieldsSet(part: Part): readonly string[] {
 
 /** An unchanged item may have moved. Any other is compared with the one that had its place. */
 function setInItems(part: Part, items: readonly unknown[]): readonly string[] {
-  const [enabled, declared] = [fieldOf(part.enabled, 'items'), fieldOf(part.declared, 'items')]
+  const enabled = fieldOf(part.enabled, 'items')
+  const declared = fieldOf(part.declared, 'items')
   const earlier: readonly unknown[] = Array.isArray(part.before) ? part.before : []
   const unchanged = new Set(earlier.map(item => canonical(item)))
   return items.flatMap((written, at) =>

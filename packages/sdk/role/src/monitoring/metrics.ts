@@ -97,7 +97,8 @@ export function readMetrics(given: unknown): RoleMetrics {
   const { data, error } = metrics.safeParse(given)
   if (error !== undefined) throw new Error(`metrics: ${describeIssue(error)}`)
   const all = data as readonly Metric[]
-  let [room, dropped] = [SAMPLES_MAX, 0]
+  let room = SAMPLES_MAX
+  let dropped = 0
   const kept = new Map(
     all
       .toSorted((one, other) => one.samples.length - other.samples.length)

@@ -30,7 +30,8 @@ type AskMessage = FromAgent & { readonly type: 'ask' }
 type Answered = FromRole & { readonly type: 'answered' }
 
 /** Characters of an answer in one line, and of a list that a holder sends in pages. The agent joins those again. */
-const [ANSWER_MAX, LIST_MAX] = [ROLE_LINE_MAX / 2, 8_000_000]
+const ANSWER_MAX = ROLE_LINE_MAX / 2
+const LIST_MAX = 8_000_000
 
 export class AskServer {
   readonly #runner: Runner

@@ -464,7 +464,8 @@ export class Runner {
 
   /** @returns null while it has work in progress, or if it never sleeps */
   async consentToSleep(): Promise<SleepConsent | null> {
-    const [problems, metrics] = [await this.problems(), await this.metrics()]
+    const problems = await this.problems()
+    const metrics = await this.metrics()
     const { sleep } = this.#role
     const isSettled = this.#reconciling === null && this.#timer === null && this.#reconciled === this.#view
     if (sleep === undefined || this.#input === null || !isSettled || this.#timetable.isRunning) return null
@@ -494,7 +495,8 @@ export class Runner {
   #timedContexts(first: RunnerInput, signal: AbortSignal): () => Context<unknown> {
     let last: { input: RunnerInput; view: View | null; context: Context<unknown> } | undefined
     return () => {
-      const [input, view] = [this.#input ?? first, this.#view]
+      const input = this.#input ?? first
+      const view = this.#view
       if (last?.input !== input || last.view !== view) last = { input, view, context: this.#context(input, signal) }
       return last.context
     }

@@ -39,7 +39,8 @@ export function holder(t: Test, store: Store, fence: number, over: Partial<Apply
 
 /** @param store - it is empty, books each number, and fails at a negative one */
 export async function checkProtocol(t: Test, store: Store, booked: () => Promise<string> | string): Promise<void> {
-  const [first, second] = [holder(t, store, 9), holder(t, store, 10)]
+  const first = holder(t, store, 9)
+  const second = holder(t, store, 10)
   t.equal(await first.resume(), null)
   await first.apply(null, 1, 2)
   await t.rejects(first.apply('2', 3, -4), /constraint/)

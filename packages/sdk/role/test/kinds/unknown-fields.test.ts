@@ -4,7 +4,8 @@ import t from 'tap'
 import { keepUnknown } from '../../src/kinds/unknown-fields.ts'
 
 t.test('an object keeps its unknown fields, unless the write removes that object', async t => {
-  const [stored, read] = [{ tls: { on: true, old: 1 }, old: 2 }, { tls: { on: true } }]
+  const stored = { tls: { on: true, old: 1 }, old: 2 }
+  const read = { tls: { on: true } }
   t.strictSame(keepUnknown(stored, read, { tls: { on: false } }), { tls: { on: false, old: 1 }, old: 2 })
   t.strictSame(keepUnknown(stored, read, { tls: undefined }), { old: 2 })
 })

@@ -56,7 +56,8 @@ t.test('a role without a check and without retired fields need not be asked agai
 })
 
 t.test('a role without a view refuses a resource that it could not read', async t => {
-  const [standby, holder] = [runnerOf(t, typed), runnerOf(t, typed)]
+  const standby = runnerOf(t, typed)
+  const holder = runnerOf(t, typed)
   const none = { put: [], drop: [] }
   for (const runner of [standby, holder])
     runner.apply({ members: none, feeds: none, resources: { put: [row('job', 'bad', {})], drop: [] } } as never)

@@ -9,7 +9,8 @@ import { Runner } from '../../src/runner/runner.ts'
 for (const slow of ['an interval', 'reconcile']) {
   t.test(`release waits for ${slow}, and runs once`, async t => {
     const steps: string[] = []
-    const [begun, end] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    const begun = Promise.withResolvers<void>()
+    const end = Promise.withResolvers<void>()
     const work = (name: string) => async (): Promise<void> => {
       if (name !== slow) return
       begun.resolve()

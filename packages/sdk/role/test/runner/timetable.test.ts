@@ -70,7 +70,8 @@ function calls(): { readonly run: () => void; readonly reached: (count: number) 
 }
 
 t.test('an interval never overlaps itself, and ends with the role', async t => {
-  let [running, most] = [0, 0]
+  let running = 0
+  let most = 0
   const { run, reached } = calls()
   const { stop } = start(
     t,

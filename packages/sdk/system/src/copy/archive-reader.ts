@@ -42,7 +42,8 @@ export function staysInside(path: string, destination: string): boolean {
 
 /** @throws unless the name of an entry is the root, or below it */
 export function pathBelow(root: string, name: string): string {
-  const [names, above] = [namesIn(name), namesIn(root)]
+  const names = namesIn(name)
+  const above = namesIn(root)
   if (name.startsWith('/') || names.includes('..') || above.some((one, at) => names[at] !== one))
     throw new Error(`the archive has ${JSON.stringify(name)}, which was not asked for`)
   return names.slice(above.length).join('/')
@@ -57,7 +58,8 @@ export async function readArchive(
   root: string,
   take: (path: string, entry: ReadEntry, isMisread: boolean) => void
 ): Promise<void> {
-  let [extendedHeader, isComplete] = ['', false]
+  let extendedHeader = ''
+  let isComplete = false
   const check = (entry: ReadEntry): void => {
     // `tar` drops a name that it cannot decode, and uses the shortened one of the plain header instead.
     const isMisread = (['path', 'linkpath'] as const).some(

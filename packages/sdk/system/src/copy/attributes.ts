@@ -31,9 +31,11 @@ export type AttributeReader = (path: string | Buffer) => Attributes
  */
 export function modeWithoutAcl(mode: number, acl: Buffer): number {
   const mask = (mode >> 3) & 7
-  let [group, others] = [mask, mode & 7]
+  let group = mask
+  let others = mode & 7
   for (let at = ACL.headerBytes; at + ACL.entryBytes <= acl.length; at += ACL.entryBytes) {
-    const [tag, rights] = [acl.readUInt16LE(at), acl.readUInt16LE(at + 2) & mask]
+    const tag = acl.readUInt16LE(at)
+    const rights = acl.readUInt16LE(at + 2) & mask
     if (tag === ACL.owningGroup || tag === ACL.namedUser) group &= rights
     if (tag === ACL.namedGroup || tag === ACL.namedUser) others &= rights
   }

@@ -238,7 +238,8 @@ class Receiver {
   #duplicate(first: string, path: string, file: NewFile): void {
     const source = atPath(this.#tree, first, place => openSync(place, 'r'))
     try {
-      const [writer, buffer] = [this.#partial.createFile(path, file), Buffer.alloc(CHUNK_BYTES)]
+      const writer = this.#partial.createFile(path, file)
+      const buffer = Buffer.alloc(CHUNK_BYTES)
       for (let bytes = readSync(source, buffer); bytes > 0; bytes = readSync(source, buffer))
         writer.write(buffer.subarray(0, bytes))
       writer.end()

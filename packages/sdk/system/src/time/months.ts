@@ -17,7 +17,8 @@ export const oldestKeptMonth = (now: number): string => addMonths(monthOf(now), 
 
 /** The months from `first` on that have ended and are still kept, in order. */
 export function pastMonths(first: string, now: number): readonly string[] {
-  const [months, oldest] = [[] as string[], oldestKeptMonth(now)]
+  const months = [] as string[]
+  const oldest = oldestKeptMonth(now)
   for (let month = previousMonth(now); month >= first && month >= oldest; month = addMonths(month, -1))
     months.unshift(month)
   return months

@@ -38,7 +38,8 @@ export class FrameReader {
       at += copied
       this.#filled += copied
       if (this.#filled < this.#part.length) return frames
-      const [header, part] = [this.#header, this.#part]
+      const header = this.#header
+      const part = this.#part
       if (header !== null) frames.push({ type: header.readUInt8(0), lane: header.readUInt8(1), body: part })
       this.#header = header === null ? part : null
       this.#part = Buffer.allocUnsafeSlow(header === null ? checked(part.readUIntBE(2, 3)) : HEADER_BYTES)

@@ -182,7 +182,9 @@ async function startDemoCluster(
 /** A key for the clients, and one host key for all machines, which the clients know. */
 function createKeys(dir: string): { readonly user: string; readonly host: string; readonly knownHosts: string } {
   mkdirSync(dir, { mode: 0o700 })
-  const [user, host, knownHosts] = [join(dir, 'user'), join(dir, 'host'), join(dir, 'known_hosts')]
+  const user = join(dir, 'user')
+  const host = join(dir, 'host')
+  const knownHosts = join(dir, 'known_hosts')
   for (const path of [user, host]) runSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'lab', '-f', path])
   writeFileSync(knownHosts, `* ${readFileSync(`${host}.pub`, 'utf8')}`)
   return { user, host, knownHosts }

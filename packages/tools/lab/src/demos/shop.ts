@@ -35,7 +35,8 @@ export function writeVersion(project: string, page: string | null): void {
 
 /** Write the image as an OCI layout. */
 export async function writeImage(project: string): Promise<string> {
-  const [root, layout] = [join(project, 'root'), join(project, 'image')]
+  const root = join(project, 'root')
+  const layout = join(project, 'image')
   // A static program has no libraries, and ldd fails.
   const { stdout } = await run('ldd', [BUSYBOX]).catch(() => ({ stdout: '' }))
   for (const path of [BUSYBOX, ...(stdout.match(/(?<=\s)\/\S+/g) ?? [])]) {

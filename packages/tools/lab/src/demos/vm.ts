@@ -163,7 +163,8 @@ class VmDemo {
       address,
       answers: this.#clients.get(name)?.answered ?? 0
     }))
-    const [moves, why] = [this.#moves, await explainCreated(this.#client)]
+    const moves = this.#moves
+    const why = await explainCreated(this.#client)
     this.#context.output.show({
       kind: 'VmDemo',
       item: { bootSeconds, guests, moves, why },

@@ -156,7 +156,8 @@ async function endGuests(dir: string, networks: ReadonlySet<string>): Promise<vo
   if (networks.size === 0) return
   for (const pid of processIds()) {
     const [program = '', ...words] = commandLineOf(pid)
-    const [bundle, pidFile] = [optionIn(words, '--bundle'), optionIn(words, '--pid-file')]
+    const bundle = optionIn(words, '--bundle')
+    const pidFile = optionIn(words, '--pid-file')
     const isResolver = basename(program) === 'dnsmasq' && pidFile.startsWith(RESOLVERS)
     if (basename(program) === 'conmon' && bundle.startsWith(`${dir}/`)) {
       await run('runc', ['--root', join(bundle, 'runc'), 'delete', '--force', optionIn(words, '--cid')]).catch(() => {})

@@ -14,7 +14,8 @@ export async function explainCreated(client: Client): Promise<readonly Explanati
     .flatMap(({ type, payload }) => resourceIn(type, payload) ?? [])
     .filter(({ kind }) => kind === 'machine' || kind === 'vm')
     .slice(-OBJECTS_MAX)
-  const [found, zone] = [[] as Explanation[], localZone()]
+  const found = [] as Explanation[]
+  const zone = localZone()
   for (const { id: object } of objects)
     found.push(...(await client.call('why', { query: { object, zone } }).catch(nothing)).items)
   return found

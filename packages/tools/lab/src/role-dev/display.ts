@@ -88,7 +88,8 @@ export class Display {
 
   refused(error: ErrorDetails): void {
     const { progress } = this.#context
-    const [message, hint] = [this.#forThisCluster(error.message), this.#forThisCluster(this.#hintOf(error))]
+    const message = this.#forThisCluster(error.message)
+    const hint = this.#forThisCluster(this.#hintOf(error))
     progress.error({ ...error, message, hint })
     progress.hint(`waiting for the next save${this.#loaded === null ? '' : '; the last code goes on'}`)
   }

@@ -71,7 +71,8 @@ export function shutOutGetsNothing(): Checker {
       if (seen.type === 'shut-out') limits.set(seen.member, seen.through)
       if (seen.type === 'readmitted') limits.delete(seen.member)
       if (seen.type !== 'applied' && seen.type !== 'installed') return null
-      const [got, limit] = [seen.type === 'applied' ? seen.mark.index : seen.index, limits.get(seen.node)]
+      const got = seen.type === 'applied' ? seen.mark.index : seen.index
+      const limit = limits.get(seen.node)
       if (limit === undefined || got <= limit) return null
       return `a member that is shut out gets no log; ${seen.node} is shut out after entry ${limit}, and has ${got}`
     }

@@ -62,7 +62,8 @@ function updateLink(sim: KernelSimulation, link: Link, low: KernelNode, high: Ke
   const [one, another] = link.ends
   const admission = admissionOf(low, high)
   const admitted = admission === 'both'
-  const [there, back] = [isCut(sim.net, low.id, high.id), isCut(sim.net, high.id, low.id)]
+  const there = isCut(sim.net, low.id, high.id)
+  const back = isCut(sim.net, high.id, low.id)
   const isDialable = !sim.dialOnly.has(low.id) || !sim.dialOnly.has(high.id)
   const reach = there || back || !isDialable ? 'none' : admission
   if (visits(sim, link, one, low, reach) || visits(sim, link, another, high, reach)) return
@@ -170,7 +171,8 @@ function closeEnd(sim: KernelSimulation, link: Link, end: End, node: KernelNode,
 /** Whether both nodes are up and accept each other, or which one wants a connection that the other does not accept. */
 function admissionOf(low: KernelNode, high: KernelNode): NodeId | 'both' | 'none' {
   if (low.kernel === null || high.kernel === null) return 'none'
-  const [to, back] = [admits(low, high), admits(high, low)]
+  const to = admits(low, high)
+  const back = admits(high, low)
   if (to !== undefined && back !== undefined) return to.keep || back.keep ? 'both' : 'none'
   if (to?.keep === true) return low.id
   return back?.keep === true ? high.id : 'none'

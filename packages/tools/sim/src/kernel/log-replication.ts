@@ -75,7 +75,8 @@ function routeOf(sim: KernelSimulation, path: readonly NodeId[], signers: readon
 
 const isRouteOpen = (sim: KernelSimulation, node: KernelNode, { route }: Pull): boolean =>
   route.every(({ id, boot }, at) => {
-    const [before, hop] = [route[at - 1]?.id ?? node.id, sim.nodes.get(id)]
+    const before = route[at - 1]?.id ?? node.id
+    const hop = sim.nodes.get(id)
     return (
       hop?.kernel != null &&
       hop.boot === boot &&

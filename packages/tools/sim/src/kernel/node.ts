@@ -126,7 +126,8 @@ export const trueTime = (tick: number): number => 10_000_000_000 + tick * 20
 
 /** The node's present time, as the runtime reads it. Clocks disagree, and correctness must not depend on them. */
 export const timeOf = ({ tick }: KernelSimulation, node: KernelNode): WallMs => {
-  const [wall, monotonic] = [trueTime(tick) + node.clockMs + node.wrongMs, tick * 20]
+  const wall = trueTime(tick) + node.clockMs + node.wrongMs
+  const monotonic = tick * 20
   node.clock ??= startClock(wall, monotonic)
   return readClock(node.clock, wall, monotonic)
 }

@@ -38,7 +38,9 @@ function checkPartialPartition(sim: RaftSimulation): void {
   cut(sim, sim.net, links)
   const { electionTicksMin } = sim.workload.times
   const before = committed(sim)
-  let [leader, changes, got] = [leaderText(sim), 0, false]
+  let leader = leaderText(sim)
+  let changes = 0
+  let got = false
   for (let tick = 1; tick <= WATCHED_ELECTIONS * electionTicksMin && !hasFailed(sim); tick++) {
     if (tick % 5 === 0) for (const node of runningNodes(sim)) command(sim, node)
     runTick(sim)

@@ -38,7 +38,8 @@ const FROZEN_EACH = 20
 function foundingLog(ids: readonly NodeId[]): Entry[] {
   const claimOf = (id: NodeId) => ({ id, name: id, addresses: [addressOf(id)], version: RELEASE })
   const [founder = nodeId('a'), ...others] = ids
-  const [tools, at] = [toolsOf(founder), wallMs(1)]
+  const tools = toolsOf(founder)
+  const at = wallMs(1)
   const log = [
     ...bootstrapEntries(tools, { prng: prng(1) }, clusterId('c-sim'), 'sim', claimOf(founder), at, 'account:root@a')
   ]
@@ -126,7 +127,8 @@ const STEPS: readonly Step[] = [
     'ten idle seconds add no entry: no election, no failure',
     10_000,
     cluster => {
-      const [end, index] = [cluster.tick + 10_000 / TICK_MS, leaderOf(cluster)?.kernel?.control.appliedIndex]
+      const end = cluster.tick + 10_000 / TICK_MS
+      const index = leaderOf(cluster)?.kernel?.control.appliedIndex
       return () => cluster.tick >= end && all(cluster, ({ control }) => control.appliedIndex === index)
     }
   ],

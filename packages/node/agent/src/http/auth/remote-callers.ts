@@ -31,7 +31,8 @@ export const hasLostRights = (before: Caller, { permission, scope }: Caller): bo
 /** Add the hooks. They must run after authentication and before authorisation. */
 export function guardRemoteCallers(app: FastifyInstance, { https, transportOf, callerOf }: RemoteCallerOptions): void {
   app.addHook('onRequest', async ({ raw, caller }, reply) => {
-    const [transport, { permission: had, isLocal }] = [transportOf(raw), caller]
+    const transport = transportOf(raw)
+    const { permission: had, isLocal } = caller
     if (transport === 'https' && had === null) reply.header('connection', 'close')
     if (transport === 'unix' || had === null || isLocal === true) return
     if (transport === 'https') https.recognise(raw.socket)

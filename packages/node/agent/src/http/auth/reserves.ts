@@ -27,7 +27,8 @@ function demandsOf(control: Applied, { type, body }: Draft): Demand[] {
     case 'resource-changed': {
       const { id, definition, keys } = body as EntryBodies[typeof type]
       const before = control.resources.get(id)
-      const [count, bytes] = [before === undefined ? 1 : 0, sizeOf(definition) - sizeOf(before?.definition)]
+      const count = before === undefined ? 1 : 0
+      const bytes = sizeOf(definition) - sizeOf(before?.definition)
       const code = 'HIVE_RESOURCE_LIMIT'
       return [
         ...more(count, control.resources.size, LIMITS.resourcesMax, 'resources', code),

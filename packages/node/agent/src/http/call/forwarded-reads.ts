@@ -59,7 +59,8 @@ export class ForwardedReads {
     route: Name,
     { caller, params, query, deadlineMs }: Read
   ): Promise<Reply<Name> | null> {
-    const [control, { self }] = [this.#node.control(), this.#node.view()]
+    const control = this.#node.control()
+    const { self } = this.#node.view()
     if (id === self || caller === MEMBER || this.#calls === undefined || !answersForwardedReads(control, id))
       return null
     requireRight(control, route, self)

@@ -19,7 +19,8 @@ export async function admitWrite<Entry extends ResourceDraft>(
   entry: Entry
 ): Promise<Entry> {
   const body: EntryBodies['resource-created' | 'resource-changed'] = entry.body
-  const [control, terms] = [call.node.control(), termsOf(call, kind)]
+  const control = call.node.control()
+  const terms = termsOf(call, kind)
   if (terms.guard !== undefined) {
     // The role may put back fields that the caller has left out. `propose` judges those, in the final entry.
     const kept = 'from' in body ? control.resources.get(body.id)?.definition : {}

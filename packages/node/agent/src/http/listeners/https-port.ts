@@ -194,7 +194,8 @@ export class HttpsPort {
    * that case the present server stops listening first, and listens again if the new address still fails.
    */
   async #bind(server: Server, listen: string): Promise<void> {
-    const [wanted, before] = [parseHostPort(listen), this.#opened]
+    const wanted = parseHostPort(listen)
+    const before = this.#opened
     try {
       return await listenHttps(server, wanted)
     } catch (error) {

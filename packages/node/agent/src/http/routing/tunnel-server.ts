@@ -92,7 +92,9 @@ export class TunnelConnection {
     const { socket } = this.#request
     const { tokens, tickMs, stopping } = this.#options.service
     let before = this.#holder()
-    let [bytesRead, silentMs, ageMs] = [0, 0, 0]
+    let bytesRead = 0
+    let silentMs = 0
+    let ageMs = 0
     const timer = setInterval(() => {
       silentMs = socket.bytesRead === bytesRead ? silentMs + RECHECK_MS : 0
       bytesRead = socket.bytesRead
@@ -181,7 +183,9 @@ export class TunnelConnection {
       audit,
       service: { log }
     } = this.#options
-    const [details, request, address] = [detailsOf(error), this.#id, this.#request.socket.remoteAddress]
+    const details = detailsOf(error)
+    const request = this.#id
+    const address = this.#request.socket.remoteAddress
     if (details.code === 'HIVE_API_INTERNAL') log.error({ req: request, err: error }, 'api call failed')
     auditError(audit, details, { caller: this.#caller, request, route: ROUTE, params, address })
     this.#log(details.status)
@@ -189,7 +193,8 @@ export class TunnelConnection {
   }
 
   #log(status: number): void {
-    const [ms, who] = [Math.round(performance.now() - this.#beganMs), this.#caller.name]
+    const ms = Math.round(performance.now() - this.#beganMs)
+    const who = this.#caller.name
     logCall(this.#options.service.log, { req: this.#id, method: 'GET', route: ROUTE, status, ms, who }, true)
   }
 }

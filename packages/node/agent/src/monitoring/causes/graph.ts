@@ -241,7 +241,8 @@ export class DependencyGraph {
     const { resources, members, kinds, roles } = this.#control
     const resource = this.#resources.get(object)
     if (resource === undefined) return []
-    const [parent, node] = [resources.get(resource.parent), members.get(resource.parent as Member['id'])]
+    const parent = resources.get(resource.parent)
+    const node = members.get(resource.parent as Member['id'])
     const role = kinds.get(resource.kind)?.role ?? ''
     return [
       ...(parent === undefined ? [] : [objectOf(parent)]),

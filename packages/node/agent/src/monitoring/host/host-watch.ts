@@ -37,7 +37,9 @@ export class HostWatch {
     const { kernel, runtime, dataDirectory, https, history, boundAddresses, restoreSockets, log } = options
     const directory = new DataDirectoryCheck(dataDirectory)
     const route = new DefaultRouteCheck()
-    const [clock, tokens, programs] = [new ClockCheck(options), new TokenCheck(), new ProgramCheck(dataDirectory)]
+    const clock = new ClockCheck(options)
+    const tokens = new TokenCheck()
+    const programs = new ProgramCheck(dataDirectory)
     this.#readings = new Readings(
       {
         'the data directory': async () => await directory.findings(kernel.name),

@@ -98,8 +98,10 @@ async function readAccounts(dataDirectory: string): Promise<ReadonlyMap<string, 
 
 export async function findOutdated(dataDirectory: string, names: Names): Promise<Array<Outdated & ProcessIdentity>> {
   const roots = [dataDirectory, await realpath(dataDirectory).catch(() => dataDirectory)]
-  const [namespace, accounts] = [await linkOf(process.pid, 'ns/pid'), await readAccounts(dataDirectory)]
-  const [agentUid, uids] = [process.getuid?.(), new Set(accounts.values())]
+  const namespace = await linkOf(process.pid, 'ns/pid')
+  const accounts = await readAccounts(dataDirectory)
+  const agentUid = process.getuid?.()
+  const uids = new Set(accounts.values())
   const found: Array<Outdated & ProcessIdentity> = []
   for (const pid of processIds()) {
     const uid = await uidOf(pid)
@@ -107,7 +109,8 @@ export async function findOutdated(dataDirectory: string, names: Names): Promise
     if ((await linkOf(pid, 'ns/pid')) !== namespace) continue // A container runs the files of its image.
     const owner = await ownerOf(pid, roots, names, id => uid === agentUid || uid === accounts.get(id))
     if (owner === null) continue
-    const [identity, files] = [identityOf(pid), await updatedFilesOf(pid)]
+    const identity = identityOf(pid)
+    const files = await updatedFilesOf(pid)
     if (identity !== null && files.length > 0) found.push({ ...owner, ...identity, files })
   }
   return found

@@ -88,7 +88,8 @@ const counted = (kind: Supply['kind'], name: string, used: number, total: number
 /** @param read - returns the text of a file, which is empty if the file is missing */
 export function kernelSupplies(read: (path: string) => string): readonly Supply[] {
   const sysctl = (name: string): number => numberIn(read(`/proc/sys/${name.replaceAll('.', '/')}`))
-  const [meminfo, groups] = [read('/proc/meminfo'), read('/proc/self/cgroup')]
+  const meminfo = read('/proc/meminfo')
+  const groups = read('/proc/self/cgroup')
   const bytes = (field: string): number => 1024 * numberIn(meminfo, new RegExp(`^${field}: +(\\d+)`, 'm'))
   const threads = numberIn(read('/proc/loadavg'), /\/(\d+)/)
   const [, controller, path] = /^\d+:(pids):(.*)$/m.exec(groups) ?? /^0:():(.*)$/m.exec(groups) ?? []

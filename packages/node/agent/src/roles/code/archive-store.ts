@@ -119,7 +119,8 @@ export class ArchiveStore {
 
   async #unpack(sha256: string): Promise<string | null> {
     const { fingerprintOf, unpack } = await import('./unpack.ts')
-    const [archive, path] = [this.#archive(sha256), this.codeOf(sha256)]
+    const archive = this.#archive(sha256)
+    const path = this.codeOf(sha256)
     const record = `${path}.fingerprint`
     const isSame = async (): Promise<boolean> => readFileSync(record, 'utf8') === (await fingerprintOf(path))
     if (await isSame().catch(() => false)) return path

@@ -84,7 +84,8 @@ export class CodeTransfer {
   async #fetchFrom(member: NodeId, sha256: string): Promise<void> {
     const signal = AbortSignal.any([this.#stopped, AbortSignal.timeout(TRANSFER_MS)])
     const from = this.#store.received(sha256)
-    let [offset, total] = [from, 0]
+    let offset = from
+    let total = 0
     for await (const value of this.#node.calls.stream(member, 'role-code-read', { sha256, from }, signal)) {
       const { bytes = 0, data = '' } = value
       if (total === 0) total = bytes

@@ -17,7 +17,8 @@ import { stripTypes } from './strip-types.ts'
  * @throws when the archive is damaged or too large, or when an entry would be outside of the directory
  */
 export async function unpack(file: string, directory: string): Promise<void> {
-  let [bytes, files] = [0, 0]
+  let bytes = 0
+  let files = 0
   const isWithinLimits = (size: number): boolean => {
     bytes += size
     return ++files <= LIMITS.codeFilesMax && bytes <= LIMITS.codeBytesMax

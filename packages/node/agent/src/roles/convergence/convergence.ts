@@ -34,7 +34,8 @@ interface Outcome {
   readonly progress: NodeProgress | null
 }
 
-const [POLL_MS, POLL_MS_MAX] = [20, 200]
+const POLL_MS = 20
+const POLL_MS_MAX = 200
 /** Most nodes have followed after so many questions. Only then is it worth asking for the problems. */
 const PATIENT_TRIES = 3
 const ANSWER_MS = 3_000

@@ -23,7 +23,8 @@ const OWNERS: ReadonlyMap<string, string> = new Map(
 
 /** The shipped role that owns a kind in this cluster. It keeps the kinds that it has defined while it is disabled. */
 export function shippedOwnerOf({ roles, kinds }: Pick<Control, 'roles' | 'kinds'>, kind: string): string | undefined {
-  const [owner, definer] = [OWNERS.get(kind), kinds.get(kind)?.role]
+  const owner = OWNERS.get(kind)
+  const definer = kinds.get(kind)?.role
   if (owner === undefined || (definer ?? owner) !== owner) return undefined
   const enabled = roles.get(owner)
   return enabled === undefined ? definer : shippedRoleOf(owner, enabled.source)?.name

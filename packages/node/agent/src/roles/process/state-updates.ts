@@ -112,7 +112,8 @@ export class StateUpdates {
         (_, at) => publishers[at]?.some(role => fenceOf(control, role, member.id) !== null) === true
       )
       const isOccupied = hasData(control, member.id)
-      const [observedAddress, ofName] = [behindNat.get(member.id), resolved?.get(member.id)]
+      const observedAddress = behindNat.get(member.id)
+      const ofName = resolved?.get(member.id)
       const isSame = before?.member === member && before.failure === failure && before.isOccupied === isOccupied
       const hasSameAddresses = before?.observedAddress === observedAddress && before?.ofName === ofName
       if (isSame && hasSameAddresses && before.publishes.join() === publishes.join()) continue

@@ -63,7 +63,8 @@ function limitedAskHandler(options: RoleReachOptions): Handlers['role-ask'] {
   const streams = new SharedLimit(ROLE_SHARES.streams)
   return async function* (given, from, signal) {
     const request = readAsk(given)
-    const [claimant, place] = [claimantIn(request), `role ${request.role}`]
+    const claimant = claimantIn(request)
+    const place = `role ${request.role}`
     const endRequest = requests.take(claimant, place)
     let endStream: (() => void) | undefined
     const end = (): void => {

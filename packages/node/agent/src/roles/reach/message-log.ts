@@ -61,7 +61,8 @@ export class MessageLog {
       .flatMap(parseLine)
       .filter(({ at }) => Date.parse(at) >= sinceMs)
     if (subjects === undefined) return lines.slice(-count)
-    const [wanted, latest] = [new Set(subjects), new Map(lines.map(line => [line.subject ?? '', line]))]
+    const wanted = new Set(subjects)
+    const latest = new Map(lines.map(line => [line.subject ?? '', line]))
     return [...latest].flatMap(([subject, line]) => (wanted.has(subject) ? line : []))
   }
 

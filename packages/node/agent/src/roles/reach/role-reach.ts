@@ -121,7 +121,8 @@ export class RoleReach {
   ): AsyncGenerator<FromNode<AnswerPart>, void, void> {
     const { self, control } = this.#options
     const { role, ask, input } = request
-    const [answered, needless] = [new AbortController(), new AbortController()]
+    const answered = new AbortController()
+    const needless = new AbortController()
     const endMs = performance.now() + deadlineMs
     let dueMs = endMs - deadlineMs / 2
     const missed = (): void => {

@@ -42,7 +42,9 @@ export class FailedRoles {
     const { control, publishFacts, log } = this.#node
     const { roles } = control()
     for (const name of new Set([...roles.keys(), ...this.#failures.keys()])) {
-      const [role, before, reason] = [roles.get(name), this.#failures.get(name), failureOf(name)]
+      const role = roles.get(name)
+      const before = this.#failures.get(name)
+      const reason = failureOf(name)
       const after = role && this.#next(role, before, reason !== '', nowMs)
       if (after === undefined) this.#failures.delete(name)
       else this.#failures.set(name, after)

@@ -94,7 +94,8 @@ export class RoleSleep {
   #hasNews({ topic, origin, boot, facts }: Rows['feeds']['put'][number]): boolean {
     const ignored = this.#declaration?.ignores[topic]
     if (!Array.isArray(ignored)) return true
-    const [key, text] = [`${topic} ${origin}`, JSON.stringify([boot, withoutFields(facts, ignored)])]
+    const key = `${topic} ${origin}`
+    const text = JSON.stringify([boot, withoutFields(facts, ignored)])
     const isNews = this.#facts.get(key) !== text
     this.#facts.set(key, text)
     return isNews

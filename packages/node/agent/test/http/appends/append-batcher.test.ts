@@ -106,7 +106,8 @@ t.test('requests on different connections are combined, and each learns the inde
   // A server accepts one connection in each turn, so they are opened beforehand.
   await Promise.all([0, ...payloads].map(append))
   await nextTurn()
-  const [arrived, leader] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const arrived = Promise.withResolvers<void>()
+  const leader = Promise.withResolvers<void>()
   node.before = async () => {
     node.before = async () => {}
     arrived.resolve()

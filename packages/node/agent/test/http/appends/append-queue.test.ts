@@ -30,7 +30,8 @@ t.test('events wait at the agent without being written, while other writes pass 
       body: JSON.stringify({ events: Array.from({ length: count }, () => ({ type: 'tick', payload: 1 })) }),
       headers: { 'hivemind-deadline-ms': String(deadlineMs) }
     })
-  const [arrived, leader] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const arrived = Promise.withResolvers<void>()
+  const leader = Promise.withResolvers<void>()
   node.before = async request => {
     if (request.type !== 'propose' || request.drafts.length < FULL.events) return
     arrived.resolve()

@@ -71,7 +71,8 @@ async function append(node: FakeNode, type: string, payload: unknown = 0): Promi
 
 /** Hold back the reads of the log. @returns a function that lets them continue */
 async function appendDuringRead(node: FakeNode): Promise<() => void> {
-  const [begun, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const begun = Promise.withResolvers<void>()
+  const released = Promise.withResolvers<void>()
   const readLog = node.readLog.bind(node)
   node.readLog = async (...given) => {
     begun.resolve()
@@ -95,7 +96,8 @@ t.test('live followers of every form get the entries that a later reader gets', 
   const entriesOf = ({ events }: Reader) => events.filter(({ type }) => type === 'entry')
   for (const [at, form] of forms.entries()) {
     const last = node.end - (form.includes('type=a') ? 2 : form.includes('type=b') ? 1 : 0)
-    const [early, late] = [live[at]!, await follow(socketPath, `?from=3${form}`)]
+    const early = live[at]!
+    const late = await follow(socketPath, `?from=3${form}`)
     await Promise.all([early.reach(last), late.reach(last)])
     t.strictSame(entriesOf(early), entriesOf(late), `form "${form}"`)
   }
@@ -104,7 +106,8 @@ t.test('live followers of every form get the entries that a later reader gets', 
 
 t.test('a follower that does not read delays no other, and misses nothing', async t => {
   const { node, socketPath } = await startServer(t)
-  const [slow, fast] = [await follow(socketPath), await follow(socketPath)]
+  const slow = await follow(socketPath)
+  const fast = await follow(socketPath)
   slow.stream.pause()
   while (node.end < 200) await append(node, 'tick', 'x'.repeat(10_000))
   await fast.reach(200)
@@ -141,7 +144,8 @@ t.test('live followers that stall on large entries are closed beyond 32 MiB', as
 
 t.test('followers that come and go during a read do not disturb the others', async t => {
   const { node, socketPath } = await startServer(t)
-  const [leaving, staying] = [await follow(socketPath), await follow(socketPath)]
+  const leaving = await follow(socketPath)
+  const staying = await follow(socketPath)
   const release = await appendDuringRead(node)
   leaving.stream.destroy()
   await until(() => node.followers === 2)
@@ -215,7 +219,8 @@ t.test('a stopping server ends live streams properly, and HTTP/1.0 gets no chunk
   const { node, server, socketPath } = await startServer(t)
   const socket = dial(socketPath)
   socket.write(`GET ${PATH} HTTP/1.0\r\n\r\n`)
-  const [old, current] = [new Reader(socket), await follow(socketPath)]
+  const old = new Reader(socket)
+  const current = await follow(socketPath)
   await until(() => old.text.includes('event: start'))
   while (node.end < 5) await append(node, 'tick')
   await Promise.all([old.reach(5), current.reach(5)])

@@ -5,7 +5,8 @@ import t from 'tap'
 import { eventWarnings, type NextRole, replayError } from '../../../src/roles/code/event-changes.ts'
 import { applied, MANIFEST } from '../../http/fixtures/applied.ts'
 
-const [VOTER, PLAIN] = [nodeId('12D3KooWa'), nodeId('12D3KooWb')]
+const VOTER = nodeId('12D3KooWa')
+const PLAIN = nodeId('12D3KooWb')
 const schema = { type: 'object' } as const
 
 const version = (parts: Partial<NextRole> = {}): NextRole => ({ ...MANIFEST, role: 'shop', members: [], ...parts })

@@ -45,7 +45,8 @@ async function install(t: Test, files: Parameters<Test['testdir']>[0]): Promise<
   const root = t.testdir({ 'package.json': '{}', source: files ?? {} })
   const source = join(root, 'source')
   const archive = await create({ cwd: source, gzip: true }, readdirSync(source)).concat()
-  const [store, sha256] = [new ArchiveStore(join(root, 'code')), hash('sha256', archive)]
+  const store = new ArchiveStore(join(root, 'code'))
+  const sha256 = hash('sha256', archive)
   store.append(sha256, 0, archive)
   await store.complete(sha256)
   return { source, store, sha256, path: (await store.unpacked(sha256)) as string }
@@ -53,7 +54,8 @@ async function install(t: Test, files: Parameters<Test['testdir']>[0]): Promise<
 
 /** The message with which a role process refuses the code, without the name of its directory. */
 async function reportOf(path: string): Promise<string> {
-  const [answer, exit] = [Promise.withResolvers<unknown>(), Promise.withResolvers<string>()]
+  const answer = Promise.withResolvers<unknown>()
+  const exit = Promise.withResolvers<string>()
   const role = new RoleProcess({
     role: 'typed',
     main: MAIN,

@@ -168,7 +168,8 @@ t.test('a crash blames the event, and another exit does not', async t => {
 
 t.test('each batch names the last applied event, and one call runs at a time', async t => {
   const { log, calls, answer, sell, got } = await makeHolder()
-  const [first, second] = [await sell(), await sell()]
+  const first = await sell()
+  const second = await sell()
   t.strictSame(got(), [[first]])
   await answer()
   t.strictSame(got(), [[first], [second]])

@@ -71,7 +71,8 @@ function randomEntries(seed: number): Written[] {
       ? scalar()
       : pick([[value(depth - 1), scalar()], { [pick(['actor', 'payload', '__proto__'])]: value(depth - 1) }])
   return Array.from({ length: 1_000 }, () => {
-    const [event, payload] = [pick(['sold', 'sold', 'other']), value(draw(random, 6))]
+    const event = pick(['sold', 'sold', 'other'])
+    const payload = value(draw(random, 6))
     const bytes = pick([
       entryOf({ event, payload }),
       entryOf({ event, payload }, { actor: pick(['a"b\\\n', 'jörg', '']) }),

@@ -48,7 +48,8 @@ t.test('a role lags until it has reconciled the view that had the change', async
 })
 
 t.test('callers share the next question, and never one that has begun', async t => {
-  const [begun, answered] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const begun = Promise.withResolvers<void>()
+  const answered = Promise.withResolvers<void>()
   let asked = 0
   const question = sharedQuestion(async () => {
     const nth = ++asked
@@ -64,7 +65,8 @@ t.test('callers share the next question, and never one that has begun', async t 
 })
 
 t.test('a role that is reported as failing is not awaited on its next holder, until it has worked there', async t => {
-  const [self, control] = [nodeId('a'), start()]
+  const self = nodeId('a')
+  const control = start()
   control.members.set(self, { id: self, name: 'a', version: VERSION } as never)
   control.roles.set('job', { id: 'job', holders: 1, members: [] } as never)
   const problems = async () => ({ problems: [{ role: '', type: 'role-failing', object: 'role/job' }] }) as never

@@ -24,7 +24,8 @@ t.test('a role survives a step of the clock, and a pause of the agent', async t 
       exited.resolve()
     }
   })
-  const [wallNow, now] = [Date.now.bind(Date), performance.now.bind(performance)]
+  const wallNow = Date.now.bind(Date)
+  const now = performance.now.bind(performance)
   t.intercept(Date, 'now', { value: () => wallNow() + 62_000 })
   t.intercept(performance, 'now', { value: () => now() + 62_000 })
   await Promise.race([exited.promise, new Promise(resolve => setTimeout(resolve, 2.5 * ROLE_TIMES.pingMs))])

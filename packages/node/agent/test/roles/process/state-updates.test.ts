@@ -44,7 +44,8 @@ function receive(updates: StateUpdates, control: Control, rows: Map<string, Reso
 t.test('a write of something else does not look at the watched resources', async t => {
   const control = start()
   for (let at = 0; at < 1_000; at++) put(control, resource(`R${at}`, 'site'))
-  const [updates, rows] = [new StateUpdates(), new Map<string, ResourceRow>()]
+  const updates = new StateUpdates()
+  const rows = new Map<string, ResourceRow>()
   t.equal(receive(updates, control, rows), 1_000)
   let looked = 0
   const { get } = control.resources
@@ -67,7 +68,8 @@ t.test('after any writes, and after a snapshot, the role has exactly the watched
   fc.assert(
     fc.property(fc.array(fc.array(write)), batches => {
       let control = start()
-      const [updates, rows] = [new StateUpdates(), new Map<string, ResourceRow>()]
+      const updates = new StateUpdates()
+      const rows = new Map<string, ResourceRow>()
       return batches.every(batch => {
         for (const one of batch) {
           if (one === 'snapshot') control = { ...start(), resources: new Map(control.resources) }
@@ -84,7 +86,8 @@ t.test('after any writes, and after a snapshot, the role has exactly the watched
 })
 
 t.test('a recovery begins another log, and a new epoch does not', async t => {
-  const [control, updates] = [start(), new StateUpdates()]
+  const control = start()
+  const updates = new StateUpdates()
   const next = (change: Partial<Control>) => updates.next({ ...control, ...change }, () => new Map(), WATCHES)
   t.equal(next({})?.lineage, '0')
   t.equal(next({ epoch: epoch(7) }), null)
@@ -92,12 +95,14 @@ t.test('a recovery begins another log, and a new epoch does not', async t => {
 })
 
 t.test('a role learns of a capability once, when the update that brings it is complete', async t => {
-  const [control, updates] = [start(), new StateUpdates()]
+  const control = start()
+  const updates = new StateUpdates()
   const next = (role: object): unknown => {
     control.roles.set('shop', role as Role)
     return updates.next(control, () => new Map(), WATCHES)?.capabilities
   }
-  const [old, updated] = [{ performs: ['shop/1'] }, { performs: ['shop/1', 'shop/2'] }]
+  const old = { performs: ['shop/1'] }
+  const updated = { performs: ['shop/1', 'shop/2'] }
   t.same(next(old), old.performs)
   t.equal(next({ ...old, update: { to: updated } }), undefined)
   t.same(next(updated), updated.performs)
@@ -105,7 +110,9 @@ t.test('a role learns of a capability once, when the update that brings it is co
 })
 
 t.test('a role learns of each failure of a member, also if it has missed the return between two', async t => {
-  const [control, updates, id] = [start(), new StateUpdates(), nodeId('12D3KooWb')]
+  const control = start()
+  const updates = new StateUpdates()
+  const id = nodeId('12D3KooWb')
   control.members.set(id, { id, name: 'b', addresses: [] } as never)
   const rowAfter = (failure: object): unknown => {
     control.failures.set(id, { id, returned: null, ...failure } as never)
@@ -117,7 +124,9 @@ t.test('a role learns of each failure of a member, also if it has missed the ret
 })
 
 t.test('a role learns that a member is behind NAT, and each new address of its router', async t => {
-  const [control, updates, id] = [start(), new StateUpdates(), nodeId('12D3KooWb')]
+  const control = start()
+  const updates = new StateUpdates()
+  const id = nodeId('12D3KooWb')
   control.members.set(id, { id, name: 'b', addresses: [] } as never)
   const rowsAfter = (...routers: string[]): unknown =>
     updates

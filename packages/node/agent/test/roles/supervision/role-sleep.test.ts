@@ -146,7 +146,8 @@ t.test('a change to a fact wakes the role, unless it ignores that field of that 
 })
 
 t.test("a role wakes when the system clock is set back, and when the agent's clock follows a step", async t => {
-  const [trueNow, offsetsMs] = [Date.now, { system: 0, agent: 0 }]
+  const trueNow = Date.now
+  const offsetsMs = { system: 0, agent: 0 }
   t.intercept(Date, 'now', { value: () => trueNow() + offsetsMs.system })
   const { roles, grant, enable, lines } = makeNode({ quietMs: 50, now: () => wallMs(trueNow() + offsetsMs.agent) })
   t.teardown(async () => await roles.stop())

@@ -167,13 +167,11 @@ class Keeper implements SetupKeeper {
   }
 
   context(saved: Parameters<SetupKeeper['context']>[0], gateway: string): void {
-    const [
-      {
-        io: { env },
-        progress
-      },
-      { name }
-    ] = [this.#context, this.#target]
+    const {
+      io: { env },
+      progress
+    } = this.#context
+    const { name } = this.#target
     changeRecord(env, name, { addr: saved.addr, gateway })
     // A context that is moved keeps the addresses at which this computer reaches the voters.
     const before = this.#target.known === null ? undefined : readContexts(env).contexts[name]
@@ -184,13 +182,11 @@ class Keeper implements SetupKeeper {
   }
 
   token(token: string): void {
-    const [
-      {
-        io: { env },
-        progress
-      },
-      { name }
-    ] = [this.#context, this.#target]
+    const {
+      io: { env },
+      progress
+    } = this.#context
+    const { name } = this.#target
     keepToken(locateContext(env, name), token, env)
     progress.done(`renewed the token of the context ${name}`)
   }

@@ -153,7 +153,8 @@ export const upgradeRun = defineCommand({
         release,
         release: { version }
       } = upgrade
-      const [nodes, dryRun] = [plan.nodes.map(({ member }) => member.name), options['dry-run']]
+      const nodes = plan.nodes.map(({ member }) => member.name)
+      const dryRun = options['dry-run']
       if (nodes.length > 0 && (await confirmPlan(context, upgradePlanText(plan, release, upgrade.warnings), options)))
         await performUpgrade(upgrade, tools)
       const done = dryRun ? 'dry run: nothing was changed' : `upgraded ${nodes.join(', ')} to ${version}`

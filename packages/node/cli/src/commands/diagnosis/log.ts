@@ -206,7 +206,8 @@ export const logSearch = defineCommand({
   },
   async run({ options: { since, until, actor = '', object = '', number } }, context) {
     const client = await context.client()
-    const [from, to] = [timeIn('--since', since), until === undefined ? Date.now() : timeIn('--until', until)]
+    const from = timeIn('--since', since)
+    const to = until === undefined ? Date.now() : timeIn('--until', until)
     const range = {
       from: await indexAt(client, from - CLOCKS_MS, 'low'),
       through: await indexAt(client, to + CLOCKS_MS, 'high')
@@ -253,7 +254,8 @@ async function indexAt(client: Client, time: number, side: 'low' | 'high'): Prom
   const {
     page: { first, end }
   } = await client.call('log-read', { query: { tail: 1, consistency: 'stale' } })
-  let [low, high] = [first, Math.max(first, end)]
+  let low = first
+  let high = Math.max(first, end)
   while (high - low > PAGE) {
     const middle = Math.floor((low + high) / 2)
     const at = (await readPage(client, middle, 10)).items.find(row => row.at !== null)?.at

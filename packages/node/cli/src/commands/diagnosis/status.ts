@@ -167,7 +167,8 @@ async function showAsTheyCome(
 
 /** A cluster is asked again when it has answered, so one that hangs keeps its last line until its timeout. */
 async function watchClusters(clusters: readonly Cluster[], width: number, context: Context): Promise<ExitCode> {
-  const [rows, open] = [new Map<Cluster, ClusterRow>(), new Set<Cluster>()]
+  const rows = new Map<Cluster, ClusterRow>()
+  const open = new Set<Cluster>()
   return await showOrWatch(context, async () => {
     await waitBriefly(
       clusters

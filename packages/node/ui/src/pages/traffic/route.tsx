@@ -46,7 +46,8 @@ export function TrafficStats({
   readonly rows: readonly RouteHistoryRow[] | undefined
   readonly route?: string
 }): JSX.Element {
-  const [total, times] = [totalOf(rows), addTimes(rows.map(row => row.times))]
+  const total = totalOf(rows)
+  const times = addTimes(rows.map(row => row.times))
   const share = useErrorsNow(route)
   return (
     <Stats>

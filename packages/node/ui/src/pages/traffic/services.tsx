@@ -25,7 +25,8 @@ const distinct = (texts: readonly string[]): string => [...new Set(texts)].sort(
 const keyOf = (instance: ServiceInstance): string => `${instance.node} ${endpointOf(instance)}`
 
 function Passing(service: Service): JSX.Element {
-  const [passing, all] = [passingOf(service), service.instances.length]
+  const passing = passingOf(service)
+  const all = service.instances.length
   const text = `${passing} of ${all} passing`
   if (passing === 0) return <State state={text} tone='bad' />
   return <Meter share={passing / all} tone={passing < all ? 'warning' : 'good'} text={text} />

@@ -162,7 +162,8 @@ export async function replicaSources(context: Context, query: Query): Promise<re
 }
 
 async function* readReplica(context: Context, placed: PlacedReplica, query: Query, signal: AbortSignal): Rows {
-  const [{ name: replica, service, on, vm, state }, { since = '', until, tail, follow }] = [placed, query]
+  const { name: replica, service, on, vm, state } = placed
+  const { since = '', until, tail, follow } = query
   const input = { vm, follow, tail: until === undefined ? tail : undefined }
   // The lines are collected first, because a node has too few streams to keep one open for each replica.
   const lines: LogLine[] = []

@@ -101,12 +101,14 @@ async function chooseRoles(
   missing: readonly NeededRole[],
   consent: Consent
 ): Promise<readonly NeededRole[]> {
-  const [required, https] = [missing.filter(role => !isForHttps(role)), missing.find(isForHttps)]
+  const required = missing.filter(role => !isForHttps(role))
+  const https = missing.find(isForHttps)
   const {
     item: { decision }
   } = await (await context.client()).call('access-show', { query: { route: 'role-enable' } })
   const isAdmin = decision?.allowed === true
-  const [names, lines] = [required.map(({ name }) => name).join(', '), required.map(enableLine)]
+  const names = required.map(({ name }) => name).join(', ')
+  const lines = required.map(enableLine)
   const question = `The application needs these roles:\n  ${lines.join('\n  ')}\nEnable them?`
   if (required.length > 0 && !(isAdmin && (consent.yes || (await agrees(context, question))))) {
     const hint = `${isAdmin ? 'Add --yes to enable them, or type' : 'Ask an admin to type'}: ${lines.join(' && ')}`

@@ -81,7 +81,8 @@ export const appCopy = defineCommand({
     'follow-link': { kind: 'flag', short: 'L', about: 'If the source is a link, copy what it points to.' }
   },
   async run({ operands: [name = '', source = '', destination = ''], options }, context) {
-    const [paths, user] = [parsePaths(source, destination), parseUser(options.user)]
+    const paths = parsePaths(source, destination)
+    const user = parseUser(options.user)
     const { direction } = paths
     const archive = options.archive || undefined
     if (archive && user) throw usageError('--archive keeps the owners, so it cannot be used with --user')
@@ -183,7 +184,8 @@ function parsePaths(from: string, to: string): Paths {
       'exactly one of the two paths must be SERVICE:PATH',
       'Begin a local path that has a colon with "./".'
     )
-  const [source, destination] = [first?.[2] ?? from, second?.[2] ?? to]
+  const source = first?.[2] ?? from
+  const destination = second?.[2] ?? to
   if (source === '' || destination === '') throw usageError('a path is empty', 'For example: web:/app/report.csv .')
   if (from === '-' || to === '-')
     throw usageError('"app cp" neither reads stdin nor writes to stdout', 'Name a file, or use "hivemind app exec".')

@@ -93,7 +93,8 @@ async function set(
   names: readonly string[],
   given: Values<typeof options>
 ): Promise<ExitCode> {
-  const [{ file, yes }, [name = '']] = [given, names]
+  const { file, yes } = given
+  const [name = ''] = names
   if (names.length !== (file === undefined ? 1 : 0))
     throw usageError('expected either the name of one variable, or --file with an env file', VALUE_HINT)
   const variables =

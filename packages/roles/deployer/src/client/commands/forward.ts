@@ -59,7 +59,8 @@ export const appForward = defineCommand({
 
 function parsePorts(text: string): { readonly local: number; readonly port: number } {
   const [, first, second] = /^(?:(\d+):)?(\d+)$/.exec(text) ?? []
-  const [local, port] = [Number(first ?? second), Number(second)]
+  const local = Number(first ?? second)
+  const port = Number(second)
   if (port >= 1 && port <= PORT_MAX && local <= PORT_MAX) return { local, port }
   throw usageError(
     `"${text}": expected PORT or LOCAL:PORT, with ports from 1 to ${PORT_MAX}`,

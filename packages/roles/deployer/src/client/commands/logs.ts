@@ -46,7 +46,8 @@ export const appLogs = defineCommand({
         throw usageError('--health can be combined only with --replica')
       return await showHealthOutput(context, app, services, replica)
     }
-    const [since, until] = [parseLogTime('--since', options.since), parseLogTime('--until', options.until)]
+    const since = parseLogTime('--since', options.since)
+    const until = parseLogTime('--until', options.until)
     if (follow && until !== undefined) throw usageError('-f shows new lines, so it cannot be used with --until')
     if (since !== undefined && until !== undefined && since > until)
       throw usageError('--since must be earlier than --until', 'For example: --since 2h --until 1h.')
@@ -218,7 +219,8 @@ class Cursor {
   }
 
   async *#resume(): Rows {
-    const [{ query, signal }, since] = [this.#session, this.#time]
+    const { query, signal } = this.#session
+    const since = this.#time
     // While the stream was broken, replicas may have come and gone.
     const rest = { ...query, since, ...(this.#hasCaughtUp && { tail: undefined, former: true }) }
     let repeated = this.#count

@@ -60,7 +60,8 @@ export class Details {
 }
 
 export const diagnose: Extensions['problems'] = async (context, problems) => {
-  const [suspects, details] = [chooseSuspects(problems), new Details(context)]
+  const suspects = chooseSuspects(problems)
+  const details = new Details(context)
   return await Promise.all(
     problems.map(async problem => {
       const suspect = suspects.get(problem)

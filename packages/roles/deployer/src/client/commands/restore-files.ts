@@ -119,7 +119,8 @@ async function readHead(messages: Messages) {
 const PROGRESS_MS = 1_000
 
 async function* readData(messages: Messages, { progress }: Context): AsyncGenerator<Buffer> {
-  let [bytes, shownMs] = [0, performance.now()]
+  let bytes = 0
+  let shownMs = performance.now()
   for await (const message of messages) {
     if (message.type !== 'data') continue
     const chunk = Buffer.from(message.base64, 'base64')

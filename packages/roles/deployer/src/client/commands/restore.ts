@@ -305,7 +305,8 @@ async function followRestore(
 ): Promise<RestoreResult> {
   const hint = `The cluster goes on with the restore: ${followCommand(plan)}.`
   const beganMs = performance.now()
-  const [isStalled, staysDown] = [stallWatch(), stallWatch(START_MS)]
+  const isStalled = stallWatch()
+  const staysDown = stallWatch(START_MS)
   const isLate = stallWatch()
   let isAdvised = false
   const failingSinceMs = new Map<string, number>()

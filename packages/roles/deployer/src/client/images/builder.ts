@@ -83,7 +83,8 @@ export function argumentsOf(builder: Builder, job: BuildJob, env: Environment): 
     build: { context, target, args, options, caches = [], bases = [] },
     tag
   } = job
-  const [dockerfile, platform] = [dockerfileOf(builder, job), platformOf(job)]
+  const dockerfile = dockerfileOf(builder, job)
+  const platform = platformOf(job)
   return [
     'build',
     `--tag=${tag}`,

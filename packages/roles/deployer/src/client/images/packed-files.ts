@@ -123,7 +123,8 @@ export function writeLayout({ entries }: PackedFiles, directory: string): void {
 }
 
 function writeLayer(entries: readonly Entry[], path: string): { readonly sha256: string; readonly size: number } {
-  const [hash, file] = [createHash('sha256'), openSync(path, 'w')]
+  const hash = createHash('sha256')
+  const file = openSync(path, 'w')
   let size = 0
   const write = (bytes: Buffer): void => {
     writeFileSync(file, bytes)

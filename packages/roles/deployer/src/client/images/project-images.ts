@@ -197,7 +197,8 @@ export class ProjectImages {
     const { name: app, directory, services } = this.#project
     const tags = services.flatMap(({ name, image }) => (image.kind === 'build' ? [tagOf(app, name, image)] : []))
     this.#builder ??= await chooseBuilder(wanted, tags, env)
-    const [builder, architecture] = [this.#builder, this.#architectures.get(service)]
+    const builder = this.#builder
+    const architecture = this.#architectures.get(service)
     return await inWorkDirectory(directory, async work => {
       progress.step(`building ${service} with ${builder}`)
       const job = { app, build, tag: tagOf(app, service, build), work, architecture }

@@ -91,7 +91,8 @@ function splitOf(demands: readonly Demand[], network: string, snapshot: Snapshot
     snapshot.tunnels.lastingObstacle(one.id, other.id, snapshot.isEncrypted(network))
   for (const { service, nodes } of demands.filter(({ service }) => service.keeps === undefined)) {
     for (const other of demands) {
-      const [[from], [to]] = [nodes, other.nodes]
+      const [from] = nodes
+      const [to] = other.nodes
       if (from && to && nodes.every(one => other.nodes.every(node => obstacleOf(one, node) !== null)))
         return (
           `service ${service.name} on ${from.name} would not reach ${other.service.name} on ${to.name}: ` +

@@ -89,7 +89,8 @@ export function quotaRefusals(scope: TokenScope, app: string, releases: Releases
   const others = snapshot.names.filter(name => name !== app && coversApp(scope, name))
   return (Object.keys(RESOURCES) as Resource[]).flatMap(resource => {
     const presentOf = (name: string): number => usageOf(resource, name, runningReleases(name, snapshot), snapshot)
-    const [needed, used] = [usageOf(resource, app, releases, snapshot), sum(others.map(presentOf))]
+    const needed = usageOf(resource, app, releases, snapshot)
+    const used = sum(others.map(presentOf))
     if (used + needed <= scope[resource] || needed <= presentOf(app)) return []
     return [
       `${app} needs ${sizeText(needed)} of ${RESOURCES[resource]}, and this token has a quota of ` +

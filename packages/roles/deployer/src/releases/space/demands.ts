@@ -96,7 +96,8 @@ function sharedDemand(group: string, services: readonly GrowingService[], snapsh
 
 /** @param members - services that have to be on one node, or a single service whose replicas may be on several */
 function ownDemands(app: string, members: readonly GrowingService[], snapshot: Snapshot): readonly Demand[] {
-  const [services, nodes] = [namesOf(members), nodesOf(members, snapshot)]
+  const services = namesOf(members)
+  const nodes = nodesOf(members, snapshot)
   const disks = members.map(({ spec, added }) => ({
     services,
     nodes,

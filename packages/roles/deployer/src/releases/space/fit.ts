@@ -161,7 +161,8 @@ function shortages(demands: readonly Demand[], rules: Rules, snapshot: Snapshot)
   )
   return [...sets.values()].flatMap(set => {
     const isConfined = ({ nodes }: Demand): boolean => nodes.length > 0 && nodes.every(node => set.has(node))
-    const [confined, promisedMiB] = [bound.filter(isConfined), totalMiB(rules.promised.filter(isConfined))]
+    const confined = bound.filter(isConfined)
+    const promisedMiB = totalMiB(rules.promised.filter(isConfined))
     const spaces = [...set].map(spaceOf)
     const refusal = (lacking: readonly Demand[], need: string): string =>
       `it needs ${need} for ${someOf([...new Set(lacking.flatMap(({ services }) => services))])}, but ` +

@@ -68,7 +68,8 @@ export function memoryRefusals(
     if (!fitsOn(service, nodes.map(roomMiBOf))) return refusal(needOf(service), nodes)
   }
   const lasting = stated.filter(({ spec }) => !spec.job)
-  const [totalMiB, nodes] = [sum(lasting.map(one => limitMiBOf(one) * countOf(one))), nodesOf(lasting, snapshot)]
+  const totalMiB = sum(lasting.map(one => limitMiBOf(one) * countOf(one)))
+  const nodes = nodesOf(lasting, snapshot)
   const fits = !lasting.some(one => grown.includes(one)) || totalMiB <= sum(nodes.map(roomMiBOf))
   return fits ? [] : refusal(`its services need ${sizeText(totalMiB)} of memory`, nodes)
 }

@@ -38,7 +38,8 @@ export function asPeer({ service, next, passed }: ServicePlan, isTested: boolean
   const { name, target, replicas } = service
   if (target === undefined) return combinePeers([])
   const { members = [], wanted = target.replicas } = next ?? {}
-  const [live, staying] = [replicas.filter(({ isLive }) => isLive), new Set(members)]
+  const live = replicas.filter(({ isLive }) => isLive)
+  const staying = new Set(members)
   const isComplete = members.filter(({ isLive }) => isLive).length === wanted
   const isChanged = rollout.isChanged(target)
   // A lost replica may never get a successor, and the dependents must then make do with the others.

@@ -48,7 +48,8 @@ export const tag = ({ row }: Replica, tags: Readonly<Record<string, string>>, re
   change(row, { tags: { ...row.tags, ...tags } }, reason)
 
 export function planRetest(replica: Replica, version: ServiceVersion, peers: Peers, rollout: RolloutState): Retest {
-  const [{ row, phase }, { conditions }] = [replica, peers]
+  const { row, phase } = replica
+  const { conditions } = peers
   const isChanging = conditions.has('incomplete') || conditions.has('leaving') || conditions.has('changed')
   if (!hasRetestMark(replica))
     return isChanging ? mark(replica, testsOf(replica, version, rollout), peers) : result('idle')
@@ -74,7 +75,8 @@ interface Test {
 }
 
 export function testsOf(replica: Replica, version: ServiceVersion, rollout: RolloutState): readonly Test[] {
-  const [{ health, lastCheck }, instance] = [replica, instanceName(replica)]
+  const { health, lastCheck } = replica
+  const instance = instanceName(replica)
   const ofRoutes = ingressesOf(rollout.name, version)
     .filter(({ test }) => test !== '')
     .flatMap(ingress => {
@@ -140,7 +142,8 @@ function afterFailure(
   peers: Peers,
   rollout: RolloutState
 ): Retest {
-  const [{ row, phase }, limits] = [replica, LIMITS_MS.retest]
+  const { row, phase } = replica
+  const limits = LIMITS_MS.retest
   if (row.tags[MARKS.failed] === round) return result('failed', problem)
   const isStopped = peers.conditions.has('stopped')
   const hasMoved = row.tags[MARKS.addresses] !== peers.addresses

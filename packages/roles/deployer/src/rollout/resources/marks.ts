@@ -84,7 +84,8 @@ function open(
   volumes: readonly ResourceRow[],
   { name, snapshot }: RolloutState
 ): Operation[] {
-  const [serving, wanted] = [partsIn(name, ['serving'], snapshot), partsIn(name, ['wanted'], snapshot)]
+  const serving = partsIn(name, ['serving'], snapshot)
+  const wanted = partsIn(name, ['wanted'], snapshot)
   return [
     ...networks.flatMap(row => untag(row, [ADMIN_ONLY_TAG])),
     ...volumes.flatMap(row => {

@@ -129,7 +129,8 @@ export class ReleaseAccess {
 
   /** Whether a route has led to the release that serves. One that it takes over begins only after it has passed. */
   #hasServed({ key, route }: Ingress): boolean {
-    const [before, application] = [this.#former.get(key), this.#snapshot.applications.get(this.#app)]
+    const before = this.#former.get(key)
+    const application = this.#snapshot.applications.get(this.#app)
     const taken = application?.releases.get(application.app.serving)?.takes?.routes ?? []
     return before !== undefined && before.redirect === undefined && !taken.includes(route)
   }
@@ -175,7 +176,8 @@ export class ReleaseAccess {
    * @param ingress - of the revision that has the route now
    */
   #passwordOf(ingress: Ingress, present: string): string {
-    const [{ key, auth }, filed] = [ingress, this.filedUsers(ingress)]
+    const { key, auth } = ingress
+    const filed = this.filedUsers(ingress)
     if (this.#isForeign(present) && !(auth === '' && this.#isLeftOver(present))) return filed || present
     if (present !== '' && !present.startsWith(APPLICATION_USERS_PREFIX)) return present
     const before = this.#former.get(key)

@@ -96,7 +96,8 @@ const specificFirst = (one: Match, other: Match): number =>
   Number(one.host.startsWith('*')) - Number(other.host.startsWith('*')) || bySpecificity(one, other)
 
 function accessOf({ name, application, release, target, fallback, isTrial, snapshot }: RolloutState): ReleaseAccess {
-  const [former, next] = [[...(isTrial ? fallback : target).values()], [...target.values()]]
+  const former = [...(isTrial ? fallback : target).values()]
+  const next = [...target.values()]
   const origin = isTrial ? application?.releases.get(release)?.origin : undefined
   return new ReleaseAccess(name, { former, next, origin }, snapshot)
 }

@@ -65,7 +65,8 @@ export function planProbe(ingress: Ingress, wanted: Definition, rollout: Rollout
   const { match, route, key } = probeOf(ingress)
   const fields = picked(wanted, name => PROBE_FIELDS.includes(name))
   const definition = { ...fields, ...match, maintenance: 'This address only tests a new release.' }
-  const [row, reason] = [ownRoute({ key }, rollout), `it tests the replicas that take over ${ingress.route}`]
+  const row = ownRoute({ key }, rollout)
+  const reason = `it tests the replicas that take over ${ingress.route}`
   if (row === undefined)
     return [create(ROUTE.name, route, { definition, keys: [key], tags: { [TAGS.app]: rollout.name } }, reason)]
   return isDeepStrictEqual({ ...row.definition, ...definition }, row.definition) ? [] : [patch(row, definition, reason)]

@@ -105,7 +105,8 @@ export function planHostNames(replicas: readonly Replica[], rollout: RolloutStat
       return volumes.map(volume => ({ volume, entry: { service: replica.service, name: hostNameOf(replica) } }))
     })
   const operations = [...Map.groupBy(uses, ({ volume }) => volume)].flatMap(([volume, writers]) => {
-    const [recorded, running] = [hostNamesIn(volume.definition) ?? [], writers.map(({ entry }) => entry)]
+    const recorded = hostNamesIn(volume.definition) ?? []
+    const running = writers.map(({ entry }) => entry)
     // Several applications may write to an external volume. They only append, or they would undo each other's order.
     const hostNames = volume.tags[TAGS.app] === rollout.name ? merged(running, recorded) : merged(recorded, running)
     const isDue = !rollout.snapshot.isSwitching(volume.name) && !areEquivalent(hostNames, recorded)

@@ -120,7 +120,8 @@ function withAliasResources(app: string, { spec }: ServiceVersion): ServiceVersi
  */
 function awaitedBy({ spec }: ServiceVersion, rollout: RolloutState): NonNullable<ReplicaFields['after']> {
   const awaited = new Map<string, boolean>()
-  const [links, jobs] = [[...spec.dependsOn], new Set<string>()]
+  const links = [...spec.dependsOn]
+  const jobs = new Set<string>()
   for (const { service, condition } of links) {
     const other = rollout.target.get(service)?.spec
     if (other?.job === false) awaited.set(service, awaited.get(service) === true || condition === 'healthy')

@@ -59,17 +59,20 @@ export function planReplicaSet(
   ]
 
   const blockedBy = vacancies.length === 0 ? '' : missingPrerequisite(version, rollout)
-  const [names, replaced] = [freeNames(version, own), [...unfit]]
+  const names = freeNames(version, own)
+  const replaced = [...unfit]
   const hostNames = freeHostNames(version, all, members, rollout)
   const incurable = [...unfit.keys()].filter(replica => isIncurable(replica, version, rollout))
   const operations = (blockedBy === '' ? vacancies : []).map((machine, index) => {
     const hint = hintFor(replaced[index]?.[0], incurable, version, fit, rollout)
     const grounds = creationReason(rollout, machine, replaced[index])
-    const [name, hostname] = [names.next().value, hostNames.next().value]
+    const name = names.next().value
+    const hostname = hostNames.next().value
     return createReplica(version, { name, hostname, isStarted, machine, hint, ...grounds }, rollout)
   })
 
-  const [wanted, kept] = [machines.length + rest, new Set(members)]
+  const wanted = machines.length + rest
+  const kept = new Set(members)
   const leaving = bestFirst(
     own.filter(replica => replica.isLive && !kept.has(replica) && replica.phase !== 'lost')
   ).slice(0, wanted - members.filter(({ isLive }) => isLive).length)

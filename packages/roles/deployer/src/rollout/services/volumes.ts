@@ -45,7 +45,8 @@ export const stopsToUpdate = (before: ServiceSpec, after: ServiceSpec): boolean 
 
 /** Whether the release on trial updates a service with `stop-first`. A rollback to a file without that key does too. */
 export function isStopFirstUpdate(name: string, { target, fallback }: RolloutState): boolean {
-  const [after, before] = [target.get(name), fallback.get(name)]
+  const after = target.get(name)
+  const before = fallback.get(name)
   return (
     after !== undefined &&
     before !== undefined &&
@@ -162,7 +163,8 @@ export const isPrepared = ({ members, wanted }: ReplicaSet): boolean =>
 
 /** Whether the balancers send a replica no more HTTP requests, and it has had time to answer the open ones. */
 function hasFinishedRequests(replica: Replica, rollout: RolloutState): boolean {
-  const [version, instance] = [rollout.versionOf(replica.revision), instanceName(replica)]
+  const version = rollout.versionOf(replica.revision)
+  const instance = instanceName(replica)
   if (version === undefined || replica.phase !== 'running') return true
   const routes = ingressesOf(rollout.name, version).flatMap(one => (one.isHttp ? (routeOf(one, rollout) ?? []) : []))
   const isListed = routes

@@ -61,7 +61,8 @@ export function cloneOf(real: Application): Clone | undefined {
     app: { wanted },
     releases
   } = real
-  const [name, release] = [cloneName(row.name, wanted), releases.get(wanted)]
+  const name = cloneName(row.name, wanted)
+  const release = releases.get(wanted)
   const services = servicesOf({ ...real, app: { ...real.app, scale: promotedScale(real.app) } }, wanted)
   if (release === undefined || services.length !== Object.keys(release.services).length) return undefined
   const jobs = neededJobs(services, real)

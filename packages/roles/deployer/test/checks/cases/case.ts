@@ -23,9 +23,7 @@ export const CALLER = { front: { dependsOn: [{ service: 'web', condition: 'start
 export const TAKEOVER = { apply: { takeFrom: 'blog' } }
 
 export function token(memoryMiB = 8_192): Terms {
-  const [apps, grants] = [
-    ['shop', 'staging', 'origin'],
-    ['restores', 'run', 'exec']
-  ]
+  const apps = ['shop', 'staging', 'origin']
+  const grants = ['restores', 'run', 'exec']
   return { asker: { permission: 'deployer', scope: { apps, hosts: [], grants, memoryMiB, diskMiB: 100_000 } } }
 }

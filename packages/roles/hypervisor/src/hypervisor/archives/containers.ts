@@ -48,7 +48,8 @@ export async function copyContainer(
   try {
     const root = await captureRoot(guest, running.includes(guest), join(directory, ARCHIVE_FILES.root))
     for (const name of volumes) {
-      const [point, path] = [await mountVolume(guest, name), join(directory, volumeEntry(name))]
+      const point = await mountVolume(guest, name)
+      const path = join(directory, volumeEntry(name))
       const format = formatOf(findVolume(guest, name).file)
       if (format.snapshots !== null) {
         const snapshot = await format.snapshots.open(() => findVolume(guest, name), 'export')

@@ -36,7 +36,8 @@ export async function copyMachine(
     const from = snapshotPath(place, SNAPSHOT)
     const disks = filesIn(from).map(name => basename(name, SUFFIX))
     for (const disk of disks) {
-      const [source, target] = [diskPath(from, disk), join(directory, diskEntry(disk))]
+      const source = diskPath(from, disk)
+      const target = join(directory, diskEntry(disk))
       const isFromImage = originOf(place)?.disk === disk
       if (isFromImage) await attachImage(source, image, signal)
       await checkSpace(target, bytesOf([source, ...(isFromImage && image !== null ? [image.path] : [])]))
@@ -84,7 +85,8 @@ export async function restoreMachine({ vm, disks }: Guest, directory: string): P
   const present = new Set(readdirSync(directory))
   for (const name of [...vm.disks.map(disk => disk.name), VARIABLES]) {
     if (!present.has(diskEntry(name))) continue
-    const [source, target] = [join(directory, diskEntry(name)), diskPath(disks, name)]
+    const source = join(directory, diskEntry(name))
+    const target = diskPath(disks, name)
     await checkSpace(target, bytesOf([source]))
     await copyFile(source, target, constants.COPYFILE_FICLONE)
     await syncFile(target)

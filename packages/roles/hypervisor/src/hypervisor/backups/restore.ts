@@ -54,11 +54,13 @@ export async function restoreGuest(
   signal: AbortSignal,
   say: ReportProgress
 ): Promise<UnreadableFact | undefined> {
-  const [{ vm }, { snapshot, salvage = false }] = [place, from]
+  const { vm } = place
+  const { snapshot, salvage = false } = from
   if (!isVolume(vm) && !isQemuMachine(vm)) throw new Error(`guests of the driver ${vm.driver} have no backups`)
   const { secret } = vm
   if (secret === undefined) throw new Error('it names no secret that opens its backup')
-  const [end, cacheDir] = [new AbortController(), join(place.directory, 'restic')]
+  const end = new AbortController()
+  const cacheDir = join(place.directory, 'restic')
   let downloaded = 0
   const repository = new Repository(await node.secret(secret), {
     onDamage: () => node.reportDamage(secret),

@@ -28,7 +28,9 @@ function find(target: string, path: string): Stats | undefined {
  * @returns the paths in the snapshot that are lost. That of a folder, which stays empty, ends with a slash
  */
 export async function removeDamaged(target: string, damaged: readonly Readings[]): Promise<ReadonlySet<string>> {
-  const [lost, halves, linked] = [new Set<string>(), new Set<string>(), new Set<number>()]
+  const lost = new Set<string>()
+  const halves = new Set<string>()
+  const linked = new Set<number>()
   for (const readings of damaged) {
     const found = readings.map(path => ({ path, stats: find(target, path) }))
     if (found.every(({ stats }) => stats === undefined)) lost.add(readings[0])
@@ -61,7 +63,8 @@ function lineOf(path: string): string {
 
 /** Write the list into the directory of the volume on its node. @param paths - in `NAME_ENCODING` */
 export function recordUnreadable(paths: readonly string[], directory: string): UnreadableFact {
-  const [lines, file] = [paths.map(lineOf), resolve(directory, LIST)]
+  const lines = paths.map(lineOf)
+  const file = resolve(directory, LIST)
   replaceFileSync(file, lines.map(line => `${line}\n`).join(''))
   const first = lines.slice(0, UNREADABLE_SHOWN.paths)
   while (Buffer.byteLength(JSON.stringify(first)) > UNREADABLE_SHOWN.bytes) first.pop()

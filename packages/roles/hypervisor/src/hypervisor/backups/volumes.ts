@@ -98,7 +98,8 @@ export async function restoreVolume(
   place: GuestPlace,
   sizeMiB = sizeOf(place.vm)
 ): Promise<readonly string[]> {
-  const [file, point] = [volumeFile(place), pointOf(place)]
+  const file = volumeFile(place)
+  const point = pointOf(place)
   let unreadable: readonly string[] = []
   let largerMiB: number | undefined
   try {

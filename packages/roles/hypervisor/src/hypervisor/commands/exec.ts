@@ -119,7 +119,8 @@ class Programs {
   /** The program runs only as fast as its output is read, and is ended when `signal` is aborted. */
   async *run(start: () => Program, signal: AbortSignal): AsyncGenerator<object, void, void> {
     if (signal.aborted) return
-    const [id, program] = [randomUUID(), start()]
+    const id = randomUUID()
+    const program = start()
     const values = outputOf(program, signal)
     this.#running.set(id, program)
     signal.addEventListener('abort', program.kill)

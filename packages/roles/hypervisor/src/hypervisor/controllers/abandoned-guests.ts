@@ -6,7 +6,8 @@ const NAMES_SHOWN = 5
 
 export function abandonedGuests(change: ProposedChange, { vms, net }: Pick<View, 'vms' | 'net'>): readonly string[] {
   if (change.type !== 'disabled') return []
-  const [byNode, leaving] = [Map.groupBy(vms.values(), ({ parent }) => parent), new Set(change.nodes)]
+  const byNode = Map.groupBy(vms.values(), ({ parent }) => parent)
+  const leaving = new Set(change.nodes)
   return net.members
     .filter(({ name, reachable }) => reachable && leaving.has(name))
     .flatMap(({ id, name }) => {

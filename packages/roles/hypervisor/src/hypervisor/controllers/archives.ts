@@ -116,7 +116,8 @@ export class Archives {
 
   /** @throws unless the guest's disks are complete on this node, and are not about to move */
   #find(id: string): { readonly vm: Vm; readonly worker: GuestWorker } {
-    const [vm, worker] = [this.#node.lookup.find(id), this.#node.worker(id)]
+    const vm = this.#node.lookup.find(id)
+    const worker = this.#node.worker(id)
     const node = this.#node.services()
     if (vm === null || worker === undefined || vm.parent !== node.self || !node.isCurrent(vm))
       throw new Error(`${vm?.name ?? id} is not on this node; hivemind vm list shows where it is`)
@@ -200,7 +201,8 @@ export class Archives {
       const definition = definedFields({ ...vm, disks: [...disks] })
       const guest = { name: about.name, tags, volumes, instance, definition }
       if (config === undefined && parameters === undefined) return { id, guest }
-      const [kernel, initrd] = [join(directory, ARCHIVE_FILES.kernel), join(directory, ARCHIVE_FILES.initrd)]
+      const kernel = join(directory, ARCHIVE_FILES.kernel)
+      const initrd = join(directory, ARCHIVE_FILES.initrd)
       const files =
         config === undefined
           ? { source: kernel, initrd }

@@ -35,7 +35,8 @@ export class ContainerWatch {
   problems(running: readonly Vm[], here: readonly Vm[], guests: string, node: string): readonly Problem[] {
     const containers = running.filter(isContainer)
     if (containers.length === 0 || performance.now() < this.#validUntilMs) return []
-    const [mounted, real] = [Map.groupBy(mounts(), ({ point }) => dirname(point)), realpathSync(guests)]
+    const mounted = Map.groupBy(mounts(), ({ point }) => dirname(point))
+    const real = realpathSync(guests)
     const found = containers.flatMap(vm => {
       const disks = (mounted.get(mountsOf({ directory: join(real, vm.id) })) ?? []).filter(({ device }) =>
         device.startsWith('/dev/loop')

@@ -127,7 +127,8 @@ export function reportOf({ usedMiB, earlierMiB, startedAt, settledMiB }: MemoryU
   }
 }
 
-const [readUse, readPeaks] = [jsonReader(memoryUse), jsonReader(STORED_PEAKS.schema)]
+const readUse = jsonReader(memoryUse)
+const readPeaks = jsonReader(STORED_PEAKS.schema)
 
 export interface MeasuredReplica {
   readonly vm: Replica

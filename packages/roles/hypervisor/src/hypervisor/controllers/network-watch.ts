@@ -255,7 +255,8 @@ export class NetworkWatch {
     const networks = new Map(this.#node.local.map(one => [one.network.id, one]))
     const paths = new Map<string, Path>()
     for (const { node, network, address } of networkNodes) {
-      const [peer, local] = [peers.get(node), networks.get(network)]
+      const peer = peers.get(node)
+      const local = networks.get(network)
       const echo = this.#echoes.get(local?.address ?? '')
       if (local === undefined || echo?.state !== 'listening' || peer?.answering?.includes(address) !== true) continue
       // Through NAT, only a tunnel that has come about is probed for the size of its packets.
@@ -283,7 +284,8 @@ export class NetworkWatch {
   }
 
   async #react(): Promise<void> {
-    const [signal, { log }] = [this.#signal, this.#sources.context()]
+    const signal = this.#signal
+    const { log } = this.#sources.context()
     this.#isReacting = true
     try {
       while (this.#hasEvents) {

@@ -166,7 +166,8 @@ export class SharedMemory {
   }
 
   async #adjust(): Promise<void> {
-    const [group, vms] = [sharedCgroupOf(this.#node.directory()), this.#node.vms()]
+    const group = sharedCgroupOf(this.#node.directory())
+    const vms = this.#node.vms()
     if (!vms.some(sharesMemory)) {
       this.#capMiB = 0
       return removeGroup(group)

@@ -124,14 +124,16 @@ export class GuestWorker {
   }
 
   async #sleep(ms: number, generation: number): Promise<void> {
-    const [rest, sleep] = [this.#rest, this.#waker.sleep(ms, this.#signal)]
+    const rest = this.#rest
+    const sleep = this.#waker.sleep(ms, this.#signal)
     this.#rest = null
     await (rest === null ? sleep : this.#rounds.watch({ ...rest, generation, wake: () => this.#waker.wake() }, sleep))
   }
 
   /** A problem may end by itself, so a guest that has one does not rest. */
   #planRest(place: GuestPlace, driver: Driver, status: Process): void {
-    const [{ vm }, { volumes }] = [place, this.#node]
+    const { vm } = place
+    const { volumes } = this.#node
     if (this.#failures > 0 || this.fact?.problem !== '' || isStandby(vm) || volumes.needsTending(vm.id)) return
     const hasNewStatus = driver.watchStatus?.(place, status)
     if (hasNewStatus == null) return

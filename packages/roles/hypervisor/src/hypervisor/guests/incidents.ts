@@ -68,7 +68,8 @@ export const recordedSuspect = (directory: string): Suspect | undefined => read(
 export function noticeIncidents(place: Place): Pick<GuestFact, 'allRestarts' | 'memoryKills'> {
   const { vm, directory } = place
   if (!isReplica(vm)) return {}
-  const [known, groupKills] = [read(directory), countKills(cgroupOf(place))]
+  const known = read(directory)
+  const groupKills = countKills(cgroupOf(place))
   const group = groupKills === 0 ? '' : String(identityOf(cgroupOf(place)))
   const added = Math.max(0, groupKills - (group === known.group ? known.groupKills : 0))
   const kills = known.kills + added

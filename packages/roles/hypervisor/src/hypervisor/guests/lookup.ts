@@ -71,7 +71,8 @@ export class GuestLookup {
   /** The guests that have run on this node in the last hour, and are still here. */
   listMeasured(): readonly MeasuredGuest[] {
     return [...this.#node.context().view.here].flatMap(([id, row]) => {
-      const [vm, points] = [readVm(row), this.#node.guests()?.history.get(id) ?? []]
+      const vm = readVm(row)
+      const points = this.#node.guests()?.history.get(id) ?? []
       if (typeof vm === 'string' || isVolume(vm) || points.length === 0) return []
       const isRunning = this.workerOf(id)?.fact?.state === 'running'
       return [{ name: vm.name, reservedMiB: vm.memoryMiB, points, isRunning, locate: () => this.#running(id) }]

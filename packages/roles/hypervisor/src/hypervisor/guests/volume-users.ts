@@ -23,7 +23,8 @@ export function usersOf(
   workerOf: (id: string) => GuestWorker | undefined
 ): readonly VolumeUser[] {
   return [...here.values()].flatMap(row => {
-    const [vm, worker] = [readVm(row), workerOf(row.id)]
+    const vm = readVm(row)
+    const worker = workerOf(row.id)
     if (typeof vm === 'string' || worker === undefined || !isContainer(vm)) return []
     // A replica keeps its volumes for life, so its record, which may be unreadable, is not needed.
     const started = vm.replica !== undefined && !worker.isRecordReadable ? vm : withDefinition(vm, worker.startedWith)

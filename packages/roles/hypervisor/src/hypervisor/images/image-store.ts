@@ -178,7 +178,8 @@ export class ImageStore {
     say: (progress: string) => void,
     caller: Caller = { author: '', isAdmin: true }
   ): Promise<ImageFacts> {
-    const [{ scope }, { actor, isAdmin }] = [caller, claimantOfAsk(caller)]
+    const { scope } = caller
+    const { actor, isAdmin } = claimantOfAsk(caller)
     const owned = scope === undefined ? [] : await this.#filesOf(scope)
     const findLayer = async (sha256: string): Promise<Layer | null> =>
       scope === undefined || (await this.#coversLayer(scope, sha256)) ? await this.#findLayer(sha256, signal) : null
@@ -202,7 +203,8 @@ export class ImageStore {
   /** Fetch the images that too few nodes have, and delete those that are no longer needed. */
   async tend(signal: AbortSignal): Promise<void> {
     const { disks } = this.#node
-    const [directory, here] = [this.#directory, this.#survey()]
+    const directory = this.#directory
+    const here = this.#survey()
     const unused = unusedImages(here)
     const used = unused.length === 0 ? new Set() : usedImages(disks(), unused)
     for (const sha256 of unused) {

@@ -82,7 +82,8 @@ export class LayerStore {
 
   /** The layers in the form that drivers get. */
   layersOf({ layers }: Manifest): readonly ImageLayer[] {
-    const [directory, chain] = [this.#directory, chainOf(layers)]
+    const directory = this.#directory
+    const chain = chainOf(layers)
     return layers.map(({ sha256 }, index) => ({
       path: join(directory, sha256),
       unpacked: join(directory, `${chain[index]}.files`)
@@ -97,7 +98,8 @@ export class LayerStore {
     const unused = readdirSync(directory)
       .filter(name => !used.has(name.replace(/\..*/, '')))
       .flatMap(name => {
-        const [path, to] = [join(directory, name), join(directory, `unused-${randomUUID()}`)]
+        const path = join(directory, name)
+        const to = join(directory, `unused-${randomUUID()}`)
         const found = statSync(path, { throwIfNoEntry: false })
         if (found === undefined || (found.isFile() && earliestNow() - found.mtimeMs < UNUSED_MS)) return []
         renameSync(path, to)

@@ -84,7 +84,8 @@ export class SpaceShares {
 
 function checkShare(actor: string, { files, meteredBytes }: Account, directory: string): void {
   const { blocks, bavail, bsize } = statfsSync(directory)
-  const [share, free] = [blocks * bsize * STORED_SHARE, bavail * bsize]
+  const share = blocks * bsize * STORED_SHARE
+  const free = bavail * bsize
   if (free < RESERVED_BYTES)
     throw new Error(`the disk for images on this node has only ${formatSize(free)} free, which is kept for admins`)
   if (free >= share) return

@@ -93,7 +93,8 @@ export class NodeLogs {
   }
 
   async #load(id: string, known: Log | undefined): Promise<Log> {
-    const [isFormer, segments] = [!this.#hasGuest(id), listSegments(this.#pathOf(id))]
+    const isFormer = !this.#hasGuest(id)
+    const segments = listSegments(this.#pathOf(id))
     const owner = known?.owner ?? this.ownerOf(id)
     return { id, isFormer, segments, owner, from: known?.from || (await firstTimeOf(segments)) }
   }

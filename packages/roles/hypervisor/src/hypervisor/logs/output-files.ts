@@ -11,7 +11,8 @@ const POLL_MS = 200
 /** Text is split into lines in pieces of this size, because a file can have millions of lines. */
 const PIECE_BYTES = 16_384
 
-const [ESCAPE, BELL] = ['\u001b', '\u0007']
+const ESCAPE = '\u001b'
+const BELL = '\u0007'
 /**
  * The escape sequences of terminals: titles and links, colors and cursor moves, and all others. No search goes past the
  * next escape character: Node's `stripVTControlCharacters` takes minutes for a log of titles without an end.

@@ -25,7 +25,8 @@ interface Range {
 async function readRange(segments: readonly Segment[], { start, end }: Range): Promise<string> {
   const buffer = Buffer.alloc(end - start, '\n')
   for (const { path, offset, bytes } of segments) {
-    const [from, to] = [Math.max(start, offset), Math.min(end, offset + bytes)]
+    const from = Math.max(start, offset)
+    const to = Math.min(end, offset + bytes)
     if (from >= to) continue
     const file = await open(path).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error
@@ -64,7 +65,9 @@ async function seekTime(segments: readonly Segment[], range: Range, moment: stri
 
 /** The offset at which the last lines of a range begin. */
 async function seekTail(segments: readonly Segment[], range: Range, count: number): Promise<number> {
-  let [end, lines, lineBytes] = [range.end, 0, Infinity]
+  let end = range.end
+  let lines = 0
+  let lineBytes = Infinity
   while (end > range.start) {
     const start = Math.max(range.start, end - CHUNK_BYTES)
     const records = await recordsIn(segments, { start, end })

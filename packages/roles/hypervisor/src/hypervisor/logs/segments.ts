@@ -76,7 +76,8 @@ export function addSegment(directory: string, file: string, { name, tags, replic
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     replaceFileSync(join(directory, OWNER_FILE), JSON.stringify(owner.parse(fields)))
   }
-  const [segments, { ino }] = [listSegments(directory), statSync(file)]
+  const segments = listSegments(directory)
+  const { ino } = statSync(file)
   if (segments.some(({ inode }) => inode === ino)) return
   for (const { path } of beyondReplicaLimit(segments)) rmSync(path)
   // The gap of one byte reads as a line break. It ends a record that a full disk has cut short.

@@ -63,7 +63,8 @@ export interface CardDevices {
 }
 
 export function cardDevices(node: string, vm: string, card: number): CardDevices {
-  const [prefix, suffix] = [nodePrefix(node), `${guestHash(vm)}${card}`]
+  const prefix = nodePrefix(node)
+  const suffix = `${guestHash(vm)}${card}`
   return { port: `${prefix}p${suffix}`, end: `${prefix}e${suffix}` }
 }
 
@@ -77,7 +78,8 @@ export function portsOf(devices: Iterable<string>, node: string, vm: string): re
 
 /** The ports of all guests of this node but these. */
 export function otherPorts(devices: Iterable<string>, node: string, vms: Iterable<string>): readonly string[] {
-  const [prefix, known] = [`${nodePrefix(node)}p`, new Set([...vms].map(guestHash))]
+  const prefix = `${nodePrefix(node)}p`
+  const known = new Set([...vms].map(guestHash))
   return [...devices].filter(name => name.startsWith(prefix) && !known.has(guestPart(name)))
 }
 

@@ -131,7 +131,9 @@ export class NodeTunnel {
 
   #peersOf(own: TunnelNode, links: Links): readonly TunnelPeer[] {
     const { hostsOf } = underlayOf(own, links)
-    const [nowMs, before, known] = [performance.now(), this.#hostsSinceMs, new Map<string, number>()]
+    const nowMs = performance.now()
+    const before = this.#hostsSinceMs
+    const known = new Map<string, number>()
     this.#hostsSinceMs = known
     return this.#others.flatMap(peer => {
       const { node, publicKey, observedAddress: router = '', observedPort = WIREGUARD_PORT } = peer

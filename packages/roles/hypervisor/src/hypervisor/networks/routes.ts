@@ -24,7 +24,9 @@ export function routesOf(pid: number): readonly Route[] | null {
 
 function parseRoute(line: string): Route {
   const [device = '', destination = '', gateway = '', , , , , mask = ''] = line.split('\t')
-  const [first, via, prefix] = [numberIn(destination), numberIn(gateway), Math.clz32(~numberIn(mask))]
+  const first = numberIn(destination)
+  const via = numberIn(gateway)
+  const prefix = Math.clz32(~numberIn(mask))
   const way = `${via === 0 ? '' : ` via ${addressOf(via)}`}${device === '*' ? '' : ` dev ${device}`}`
   return { device, first, prefix, last: first + 2 ** (32 - prefix) - 1, text: `${addressOf(first)}/${prefix}${way}` }
 }

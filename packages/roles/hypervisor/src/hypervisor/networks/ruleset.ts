@@ -43,7 +43,8 @@ export class Ruleset {
   }
 
   async apply(script: readonly string[]): Promise<void> {
-    const [repaired, text] = [this.#repaired, script.join('\n')]
+    const repaired = this.#repaired
+    const text = script.join('\n')
     if (repaired === null) return await applyNftScript(script)
     if (repaired.length === 0) {
       const expected = this.#generation

@@ -33,7 +33,8 @@ export function memoryLimitOf(group: string): number {
  * @returns false if the kernel has refused for that reason
  */
 export async function limitMemory(group: string, bytes: number): Promise<boolean> {
-  const [directory, file] = [directoryOf(group), limitFile()]
+  const directory = directoryOf(group)
+  const file = limitFile()
   const present = read(group, file)
   if (present === `${bytes}\n`) return true
   if (present === '') createGroup(directory)
@@ -147,7 +148,8 @@ export interface Paging {
 }
 
 export function pagingOf(group: string): Paging {
-  const [stat, prefix] = [read(group, 'memory.stat'), isVersion2() ? '' : 'total_']
+  const stat = read(group, 'memory.stat')
+  const prefix = isVersion2() ? '' : 'total_'
   const counter = (name: string): number => Number(new RegExp(`^${prefix}${name} (\\d+)`, 'm').exec(stat)?.[1])
   return { refaults: counter('workingset_refault_file'), majorFaults: counter('pgmajfault') }
 }

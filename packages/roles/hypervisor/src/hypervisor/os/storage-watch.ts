@@ -14,7 +14,8 @@ const FRESH_MS = 10
 /** A thread starts within milliseconds, unless the node is overloaded. */
 const START_MS = 10_000
 
-const [IDLE, BUSY] = [0, 1]
+const IDLE = 0
+const BUSY = 1
 
 /** Clients of NFS answer other calls from their cache, but not `statfs`. An error is an answer, too. */
 const PROBE = `

@@ -26,7 +26,8 @@ export const floorMiB = (diskMiB: number): number =>
 /** @throws when a copy does not fit into the storage that has this directory */
 export function checkRoomForCopy(directory: string, storage: string, bytes: number, isKept: boolean): void {
   const { bavail, bsize } = statfsSync(directory)
-  const [free, spare] = [bavail * bsize, isKept ? SPARE_BYTES : 0]
+  const free = bavail * bsize
+  const spare = isKept ? SPARE_BYTES : 0
   if (bytes + spare <= free) return
   throw new Error(
     `the copy of its disks takes ${formatSize(bytes)}, and the storage ${storage} has ${formatSize(free)} ` +

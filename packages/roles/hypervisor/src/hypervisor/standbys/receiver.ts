@@ -116,7 +116,8 @@ export class Receiver {
   async #follow(group: Group): Promise<void> {
     const signal = AbortSignal.any([this.#signal, group.end.signal])
     for (let failures = 0; !signal.aborted; ) {
-      const [beganMs, handovers] = [performance.now(), handoversOf(group)]
+      const beganMs = performance.now()
+      const handovers = handoversOf(group)
       failures = (await this.#attempt(group, signal)) ? 0 : failures + 1
       const retryAtMs =
         performance.now() + backoffMs(failures, RETRY_MS.first, Math.min(RETRY_MS.most, intervalMsOf(group)))

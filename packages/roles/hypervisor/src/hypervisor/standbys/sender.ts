@@ -98,7 +98,8 @@ export class Sender {
   /** @throws unless the log has this standby on the node that asks, and its volume is ready on this one */
   #sourceOf(asked: Asked, ticket: string): Source {
     const { self, find, guests, others } = this.#node
-    const [standby, volume] = [find(asked.id), this.#volumeOf(asked.id)]
+    const standby = find(asked.id)
+    const volume = this.#volumeOf(asked.id)
     const isItsNode = others()
       .find(({ id }) => id === standby?.parent)
       ?.tickets.includes(ticketHash(ticket, self))
@@ -154,7 +155,8 @@ export class Sender {
     await using top = await this.#mount(source, request)
     const pathOf = (transfer: string): string => join(top.path, parentName(id, transfer))
     if (!existsSync(pathOf(request.transfer))) throw new Error(`its snapshot was given up, because ${SPACE_NEEDED}`)
-    const [end, givenUp] = [new AbortController(), watchParents(source, id).signal]
+    const end = new AbortController()
+    const givenUp = watchParents(source, id).signal
     const signal = AbortSignal.any([closed, end.signal, givenUp])
     const options = existsSync(pathOf(parent)) ? ['-p', pathOf(parent)] : []
     async function* stream(): AsyncGenerator<Buffer, void, void> {

@@ -75,7 +75,8 @@ export class StandbyFile implements AsyncDisposable {
 
   /** Make a new copy beside the valid one. @returns the renames that make it the valid one */
   async receive(open: () => Promise<Readable>, received: Received, signal: AbortSignal): Promise<Renames> {
-    const [place, transfer] = [this.#place, this.#transfer]
+    const place = this.#place
+    const transfer = this.#transfer
     await using incoming = await holdMount({ file: this.#file, directory: place.directory }, INCOMING)
     await receiveWithinLimits(await open(), incoming.path, STREAM_FILES_MAX * statSync(this.#file).size, signal)
     const snapshot = join(this.#top.path, INCOMING, parentName(place.vm.id, transfer))
@@ -167,7 +168,8 @@ export async function promote(place: DiskPlace, warn: (error: Error) => void): P
   if (record === undefined) return
   await removeStaged(place)
   await using top = await holdMount(volumePlaceOf(place))
-  const [copy, root] = [copyName(record.transfer), join(top.path, SUBVOLUME)]
+  const copy = copyName(record.transfer)
+  const root = join(top.path, SUBVOLUME)
   await deleteSubvolumes(top.path, [copy, SUBVOLUME]).catch(warn)
   if (!existsSync(root)) renameSync(join(top.path, copy), root)
   await btrfs('filesystem', 'sync', top.path)

@@ -64,7 +64,8 @@ export class Transfer {
   }
 
   async #prepare(place: DiskPlace, cleanup: AsyncDisposableStack): Promise<void> {
-    const [{ id }, link] = [place.vm, linkOf(place.vm)]
+    const { id } = place.vm
+    const link = linkOf(place.vm)
     const record = readStandby(place)
     const isNew = this.#order.needsNewFiles || record === undefined || !existsSync(volumeFile(place))
     const file = cleanup.use(await StandbyFile.open(place, this.#id, isNew))

@@ -103,7 +103,8 @@ interface Superblock extends BtrfsUsage {
 
 /** `usedBytes` lags behind while the file is mounted. @returns null if the file has another file system */
 export function readBtrfs(file: string): Superblock | null {
-  const [magic, block] = [Buffer.alloc(2), Buffer.alloc(SUPERBLOCK.end)]
+  const magic = Buffer.alloc(2)
+  const block = Buffer.alloc(SUPERBLOCK.end)
   const opened = openSync(file, 'r')
   try {
     // Check for ext4 first: a container could put a file where btrfs has its superblock.

@@ -35,7 +35,8 @@ export async function tryDirectIo(device: string, file: string): Promise<void> {
 async function needsStablePages(file: string): Promise<boolean> {
   if (!Object.values(WITHOUT_CHECKSUMS).includes((await statfs(file)).type)) return true
   const { dev } = await stat(file)
-  const [major, minor] = [(dev >>> 8) & 0xfff, (dev & 0xff) | ((dev >>> 12) & 0xf_ff00)]
+  const major = (dev >>> 8) & 0xfff
+  const minor = (dev & 0xff) | ((dev >>> 12) & 0xf_ff00)
   // A partition has the queue of its parent.
   return ['queue', '../queue'].some(queue => isSet(`/sys/dev/block/${major}:${minor}/${queue}/stable_writes`))
 }

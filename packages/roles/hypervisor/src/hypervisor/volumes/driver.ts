@@ -158,7 +158,8 @@ class VolumeDriver implements Driver {
     // none, all devices must be read, so that waits for the next measurement.
     const device = isProtected === true ? deviceOf(file) : null
     if (measured === undefined || !existsSync(file)) return null
-    const [{ size }, hasOtherMounts] = [statSync(file), watchPath(place.directory)]
+    const { size } = statSync(file)
+    const hasOtherMounts = watchPath(place.directory)
     return () =>
       performance.now() - measured.atMs >= MEASURE_MS ||
       statSync(file).size !== size ||
@@ -169,7 +170,8 @@ class VolumeDriver implements Driver {
 
   /** Measure how full the volume is. A volume is never started, so this is also where a mounted one is enlarged. */
   async #measure({ vm, disks }: DiskPlace): Promise<Measured> {
-    const [file, wantedMiB] = [volumeFile({ disks }), sizeOf(vm)]
+    const file = volumeFile({ disks })
+    const wantedMiB = sizeOf(vm)
     const last = this.#measured.get(file)
     const isSameSize = last?.wantedMiB === wantedMiB && last.found.sizeMiB === sizeMiBOf(file)
     // Do not measure while there is a snapshot, whose blocks would count as used.

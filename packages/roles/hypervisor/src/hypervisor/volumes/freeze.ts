@@ -79,7 +79,8 @@ export async function whileFrozen(
 function mountsInUse(files: readonly string[]): ReadonlyMap<string, Mount> {
   return new Map(
     files.flatMap(file => {
-      const [device, point] = [deviceOf(file), mountPointOf(file)]
+      const device = deviceOf(file)
+      const point = mountPointOf(file)
       if (device === null) return []
       if (point === undefined) throw new Error('a container has just stopped, and its volume is still in use')
       return [[file, { point, device: statSync(device).rdev }]]

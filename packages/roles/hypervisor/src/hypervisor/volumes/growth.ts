@@ -40,7 +40,8 @@ const takesSmallSteps = ({ sizeMiB, growsInUse = false }: Fill): boolean =>
 
 /** What stays free in a file system, so that a fast writer does not reach the end before the next step. */
 function headroomMiB(fill: Fill): number {
-  const [{ sizeMiB }, { small, large }] = [fill, GROWTH_MARGINS]
+  const { sizeMiB } = fill
+  const { small, large } = GROWTH_MARGINS
   if (growsEarly(sizeMiB)) return (sizeMiB * 3) / 4
   const margins = takesSmallSteps(fill) ? [small, large] : [large]
   return Math.min(sizeMiB / 2, ...margins.map(({ mib, share }) => Math.max(mib, sizeMiB * share)))

@@ -69,12 +69,15 @@ export function adminOnlyProblem(row: ResourceRow, view: View): string | null {
  * that gets a marked volume or network is marked too. New tags drop no mark that is still needed.
  */
 export function tagsByAdmin(row: ResourceRow, hasNewTags: boolean, view: View): ResourceRow['tags'] {
-  const [vm, before, app] = [readVm(row), view.rows.get(row.id), row.tags[APPLICATION_TAG]]
+  const vm = readVm(row)
+  const before = view.rows.get(row.id)
+  const app = row.tags[APPLICATION_TAG]
   if (typeof vm !== 'string' && isVolume(vm)) {
     if (!hasNewTags || app === undefined) return row.tags
     return { ...(app === before?.tags[APPLICATION_TAG] && markOf(before)), ...row.tags, ...handedTo(app) }
   }
-  const [parts, earlier] = [closedPartsOf(row, view), closedPartsOf(before, view)]
+  const parts = closedPartsOf(row, view)
+  const earlier = closedPartsOf(before, view)
   if (parts.some(part => !earlier.includes(part))) return { ...row.tags, ...ADMIN_ONLY_MARK }
   return { ...(parts.length > 0 && markOf(before)), ...row.tags }
 }

@@ -25,7 +25,8 @@ export function directWriteProblem(
 /** Guests name their images, networks and volumes, so whatever took the name of a removed one would become theirs. */
 function inUseProblem({ id, kind, name }: ResourceRow, view: PlacementView): string | null {
   if (kind === IMAGE_KIND) return imageRemovalProblem(name, view)
-  const [network, vm] = [view.networks.find(one => one.id === id), view.vms.get(id)]
+  const network = view.networks.find(one => one.id === id)
+  const vm = view.vms.get(id)
   const [user] = [
     ...(network === undefined ? [] : guestsIn(network, view)),
     ...(vm !== undefined && isVolume(vm) ? containersOf(vm, view) : [])

@@ -37,7 +37,8 @@ export function machineRecovery({ name, parent }: Vm, view: PlacementView, now: 
 
 /** Without a container, nothing tells which volumes of an application run together, so all unmounted ones count. */
 function partnersOf(volume: Volume, view: PlacementView): readonly Volume[] {
-  const [group, app] = [groupOf(volume, view), applicationOfVolume(volume)]
+  const group = groupOf(volume, view)
+  const app = applicationOfVolume(volume)
   if (group.length > 0) return group.filter(isVolume)
   if (app === undefined) return [volume]
   return [...view.vms.values()]

@@ -33,7 +33,8 @@ function findGroups(vms: readonly Vm[]): ReadonlyMap<string, Group> {
   const groups = new Map<string, Vm[]>()
   const connect = (vm: Vm, partner: Vm | undefined): void => {
     if (partner === undefined || partner === vm) return
-    const [one, other] = [groups.get(vm.id) ?? [vm], groups.get(partner.id) ?? [partner]]
+    const one = groups.get(vm.id) ?? [vm]
+    const other = groups.get(partner.id) ?? [partner]
     if (one === other) return
     const [larger, smaller] = one.length > other.length ? [one, other] : [other, one]
     larger.push(...smaller)

@@ -134,7 +134,8 @@ function isLeftOver(kept: KeptDisks, view: View): boolean {
 }
 
 export function whyKept(kept: KeptDisks, view: View): string {
-  const [at, period] = [lastReplacedAt(kept, view), lateWrites(kept, view)]
+  const at = lastReplacedAt(kept, view)
+  const period = lateWrites(kept, view)
   const why = at === undefined ? kept.why : `${kept.why} at ${timeText(at)}, and --undo returns to them`
   return period === null ? why : `${why}; they were written after their replacement, ${period}`
 }

@@ -54,7 +54,8 @@ export const queryAsks: Asks = {
     }),
     ({ name, state, node, tags }, context) => {
       const { view } = context
-      const [isNamed, selector] = [matcherOf(name), parseSelector(tags)]
+      const isNamed = matcherOf(name)
+      const selector = parseSelector(tags)
       const isOn = ({ parent }: Vm): boolean =>
         node === undefined || parent === node || view.members.get(parent)?.name === node
       const invalid = view.invalid

@@ -45,7 +45,8 @@ interface Dependents {
 }
 
 function dependentsIn({ vms, hosts }: PlacementView, { promote, command, providers }: FenceSettings): Dependents {
-  const [restarts, promotes] = [new Set<string>(), new Set<string>()]
+  const restarts = new Set<string>()
+  const promotes = new Set<string>()
   const canFence = command.length > 0 || providers !== undefined
   for (const vm of vms.values()) {
     const isShared = hosts.get(vm.parent)?.offer?.storages[vm.storage]?.shared === true

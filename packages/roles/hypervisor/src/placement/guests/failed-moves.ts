@@ -34,7 +34,8 @@ export class FailedMoves {
   }
 
   #forget(vm: Vm, again: (atMs: number) => void): Revision | null {
-    const [{ id }, move] = [vm, moveLabelOf(vm)]
+    const { id } = vm
+    const move = moveLabelOf(vm)
     if (isMoving(vm) || storedReason(vm).code !== 'move-failed') {
       this.#failed.delete(id)
       return null

@@ -215,7 +215,8 @@ const withoutNumbers = (text: string): string => text.replace(/; largest: [^)]*|
 
 /** Compare two reasons without their numbers. Free space changes all the time, and must not cause a write each time. */
 export function isSameRefusal(one: string, other: string): boolean {
-  const [first, second] = [withoutNumbers(one), withoutNumbers(other)]
+  const first = withoutNumbers(one)
+  const second = withoutNumbers(other)
   // Where a long reason was cut off depends on its numbers too.
   const areCut = Math.min(one.length, other.length) >= REFUSAL_LENGTH_MAX
   return areCut ? first.startsWith(second) || second.startsWith(first) : first === second

@@ -37,7 +37,9 @@ export function forecastDrain(node: string, present: PlacementView, score: Score
   const leaders = here
     .filter(vm => !isMoving(vm) && needsNode(vm) && leads(vm, view))
     .sort((one, other) => Number(other.wanted === 'running') - Number(one.wanted === 'running'))
-  const [stranded, delayed, staying] = [strandedStandbys(node, view), keptDisks(node, view), new Set<Vm>()]
+  const stranded = strandedStandbys(node, view)
+  const delayed = keptDisks(node, view)
+  const staying = new Set<Vm>()
   const undrained = new Map<string, string>()
   for (const vm of leaders) {
     const standby = standbyNodeOf(vm, view)

@@ -50,7 +50,8 @@ export class DrainPauses {
     if (this.isEmpty && ![...view.hosts.values()].some(({ isDraining }) => isDraining)) return
     const stopping = [...view.vms.values()].filter(stopsToMove)
     for (const vm of stopping.filter(one => isLeaving(one, view))) {
-      const [title, node] = [serviceTitle(vm), view.hosts.get(vm.parent)?.name ?? '']
+      const title = serviceTitle(vm)
+      const node = view.hosts.get(vm.parent)?.name ?? ''
       const known = this.#pauses.get(title)
       const { since = now, guests = stopping.filter(one => serviceTitle(one) === title).length } = known ?? {}
       this.#pauses.set(title, { vm, node, guests, since, leavingAt: now, downAt: now })

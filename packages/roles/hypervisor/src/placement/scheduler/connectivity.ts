@@ -24,7 +24,8 @@ const endOf = ({ id, name, addresses = [], observedAddress, tunnels }: Host): Tu
 
 /** Why two hypervisors have no tunnel; null if nothing is known against it. */
 export function obstacleBetween(one: string, other: string, { hosts }: View, isEncrypted = true): string | null {
-  const [first, second] = [hosts.get(one), hosts.get(other)]
+  const first = hosts.get(one)
+  const second = hosts.get(other)
   return first && second ? tunnelObstacle(endOf(first), endOf(second), isEncrypted) : null
 }
 

@@ -70,7 +70,8 @@ export function refusalsOf(vm: Declared, memory: Memory, capacity: NodeCapacity)
       problem === undefined ? `it has no storage ${vm.storage}` : `storage ${vm.storage}: ${problem}`
     ]
   }
-  const [free, needed] = [freeDisk(vm, capacity), diskMiB(vm)]
+  const free = freeDisk(vm, capacity)
+  const needed = diskMiB(vm)
   if (free < needed)
     refusals.push(`${sizeText(Math.max(0, free))} are free in the storage ${vm.storage}, ${sizeText(needed)} needed`)
   return refusals

@@ -118,7 +118,8 @@ function sharedMiB(vm: Vm, { joining, openPlaces }: Allocation): number {
 function openDisks({ hosts, vms }: View): readonly SharedDisk[] {
   const disks = new Map<string, SharedDisk>()
   for (const vm of vms.values()) {
-    const [node, group] = [vm.parent, vm.replica?.diskGroup]
+    const node = vm.parent
+    const group = vm.replica?.diskGroup
     if (group === undefined) continue
     const fact = hosts.get(node)?.guests.get(factName(vm.id))
     if (fact?.sharedDisk === undefined || !matchesInstallation(vm, fact)) continue

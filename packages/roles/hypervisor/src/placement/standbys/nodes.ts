@@ -64,7 +64,8 @@ export function candidatesFor(group: StandbyGroup, view: PlacementView): Candida
     const disks = volumes.filter(({ storage }) => storage === vm.storage).flatMap(one => one.disks)
     return rankAlone(withChange(vm, { disks, cpus: 0, memoryMiB: 0 }), view)
   })
-  const [refusals, unfitness] = [refusalsIn(ranks), unfitnessFor(group, view)]
+  const refusals = refusalsIn(ranks)
+  const unfitness = unfitnessFor(group, view)
   const refusalOf = (host: Host): string | undefined =>
     volumes.some(({ storage }) => host.offer?.storages[storage]?.shared)
       ? 'its storage is shared'

@@ -131,7 +131,8 @@ function obstacles(volume: string, group: StandbyGroup, view: PlacementView): re
   const site = siteOf(group)
   if (site?.host.reachable !== true || group.followed.length === 0) return []
   const { host, standbys } = site
-  const [object, standby] = [objectOf(volume), { volume, node: host.name }]
+  const object = objectOf(volume)
+  const standby = { volume, node: host.name }
   if (isDeparting(host)) {
     const { hosts, refusal } = candidatesFor(group, view)
     const stuck = { ...standby, reason: 'cannot-leave', refusal } as const

@@ -197,7 +197,8 @@ class UpkeepStep {
    * @returns whether it was up to date already
    */
   #provide(volume: Volume, target: Site, group: StandbyGroup): boolean {
-    const [{ id, storage }, { install }] = [volume, diskLabelOf(volume)]
+    const { id, storage } = volume
+    const { install } = diskLabelOf(volume)
     const present = standbyAt(target, volume)
     const rivals = group.sites.filter(site => site !== target).map(site => generationOf(standbyAt(site, volume)))
     const generation = Math.max(generationOf(present), 1 + Math.max(0, ...rivals))

@@ -91,7 +91,8 @@ t.test(
   'the disks of a machine need no image afterwards, and one that needs another file is refused',
   { skip },
   async t => {
-    const [directory, archive] = [fresh(), fresh()]
+    const directory = fresh()
+    const archive = fresh()
     const path = join(directory, 'image')
     writeFileSync(path, randomBytes(2 * 1_048_576))
     const image = { sha256: 'a'.repeat(64), format: 'raw', path, parameters: '' } as const

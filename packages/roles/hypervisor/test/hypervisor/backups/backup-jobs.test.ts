@@ -73,7 +73,9 @@ const image = store('images', writeManifest({ config: {}, layers: [layer] }))
 const silent = createServer(socket => socket.resume().on('error', () => {})).listen(0, '127.0.0.1')
 await once(silent, 'listening')
 const access = { repository: join(home, 'repository'), password: 'right', keys: {} }
-const [SECRET, WRONG, SILENT] = ['hivemind-backup.shop', 'hivemind-backup.wrong', 'hivemind-backup.silent']
+const SECRET = 'hivemind-backup.shop'
+const WRONG = 'hivemind-backup.wrong'
+const SILENT = 'hivemind-backup.silent'
 const secrets = {
   [SECRET]: JSON.stringify(access),
   [WRONG]: JSON.stringify({ ...access, password: 'wrong' }),

@@ -57,7 +57,8 @@ t.test('the profile is loaded once, and again when the kernel has lost it', asyn
     },
     proc: { 1: labelled('unconfined\n'), 2: labelled(`${PROFILE}//&runc (mixed)\n`) }
   })
-  const [node, profiles] = [new AppArmor(root), join(root, 'sys/kernel/security/apparmor/profiles')]
+  const node = new AppArmor(root)
+  const profiles = join(root, 'sys/kernel/security/apparmor/profiles')
   const install = (script: string): void => {
     writeFileSync(join(root, 'apparmor_parser'), `#!/bin/sh\n/bin/cat > /dev/null; ${script}`)
     chmodSync(join(root, 'apparmor_parser'), 0o755)

@@ -41,7 +41,8 @@ const unpack = async (archive: Buffer) => await images.get(imageFile(join(direct
 
 /** Unpack layers one by one, and read them through an overlay, as containers do. */
 async function withOverlay<Result>(archives: readonly Buffer[], look: (files: string) => Result): Promise<Result> {
-  const [place, files] = [join(directory, 'unpacked'), join(directory, 'unpacked/mounted')]
+  const place = join(directory, 'unpacked')
+  const files = join(directory, 'unpacked/mounted')
   for (const path of [files, join(place, 'empty')]) mkdirSync(path, { recursive: true })
   const layers = archives.map((archive, at) => ({ ...imageFile(join(place, `${at}.tar`), archive), bytes: 0 }))
   const chain = chainOf(layers)

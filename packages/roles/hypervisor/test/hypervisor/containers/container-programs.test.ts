@@ -100,7 +100,8 @@ t.test('a program gets its arguments and stdin as they are, and has two outputs 
   t.match(await shell(guest, 'touch /file && chown 5 /file', { user: { uid: 0, gid: 0 } }), { code: 0 })
   t.match(await shell(guest, 'kill -9 $$'), { code: 137 })
   t.match(await shell(guest, '', { command: ['missing'] }), { code: 255, stderr: /"missing".*not found/ })
-  const [bytes, cat] = [randomBytes(3_000_000), execute(guest, { command: [BUSYBOX, 'cat'] })]
+  const bytes = randomBytes(3_000_000)
+  const cat = execute(guest, { command: [BUSYBOX, 'cat'] })
   cat.stdin.end(bytes)
   t.ok(bytes.equals(await buffer(cat.stdout)))
 })

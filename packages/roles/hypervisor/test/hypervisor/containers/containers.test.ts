@@ -98,7 +98,8 @@ const NEW_RUN = {
 const busybox = (...command: readonly string[]) => ({ command: [BUSYBOX, ...command], run: 1 })
 
 t.test('containers answer each other on their network', async t => {
-  const [one, other] = [`hmc${process.pid}a`, `hmc${process.pid}b`]
+  const one = `hmc${process.pid}a`
+  const other = `hmc${process.pid}b`
   // It is gone with the containers, unless something fails.
   t.teardown(() => {
     if (existsSync(`/sys/class/net/${one}`)) execFileSync('ip', ['link', 'delete', one])

@@ -81,7 +81,8 @@ t.test('a folder that is swapped for a link all the time never leads to the node
   await inside(`mkdir -p /race/folder; printf own > /race/folder/secret; ln -s ${home}/outside /race/link`)
   const swapping = inside('cd /race; until test -e end; do mv folder x; mv x folder; mv link x; mv x link; done')
   const root = openSync(`/proc/${readRun(guest)?.pid}/root`, 'r')
-  const [files, seen] = [containerTree(root), new Set<string>()]
+  const files = containerTree(root)
+  const seen = new Set<string>()
   for (let [changes, last] = [0, '']; changes < 200; ) {
     try {
       last = files.pin('/race/x', folder => readFileSync(`${folder}/secret`, 'utf8'))

@@ -13,7 +13,8 @@ import { NodeLogs } from '../../../src/hypervisor/logs/node-logs.ts'
 import { ContainerNode, ended, shell, until } from '../../support/container-node.ts'
 import { dockerArchive } from '../../support/tar-archive.ts'
 
-const [BUSYBOX, JOURNALD] = ['/bin/busybox', '/lib/systemd/systemd-journald']
+const BUSYBOX = '/bin/busybox'
+const JOURNALD = '/lib/systemd/systemd-journald'
 const skip =
   (await container.problem()) ?? ([BUSYBOX, JOURNALD].every(existsSync) ? false : 'needs busybox and systemd')
 if (skip !== false) {

@@ -67,7 +67,8 @@ t.test('the default reserve grows with the node, up to 1 GiB', async t => {
   t.same([960, 1_920, 4_096, 65_536].map(fittingReserveMiB), [632, 752, 1_024, 1_024])
 })
 
-const [SECOND, HOUR] = [1_000, 3_600_000]
+const SECOND = 1_000
+const HOUR = 3_600_000
 const RUNNING = { state: 'running', since: 0 } as const
 const AGAIN = { allRestarts: 1 } as const
 type Reading = readonly [atMs: number, mib: number | null, fact?: Partial<GuestFact>]

@@ -144,7 +144,8 @@ const HISTORIES: ReadonlyArray<readonly [string, readonly Change[], grownMiB: nu
 for (const [title, changes, grownMiB] of HISTORIES) {
   t.test(title, async t => {
     const fact = { state: 'running', since: 0 } as const
-    let [use, now] = [nextUse(firstUse(fact), { fact, mib: 40, now: 20_000 }), 20_000]
+    let use = nextUse(firstUse(fact), { fact, mib: 40, now: 20_000 })
+    let now = 20_000
     for (const [seconds, mib, isNearlyFull = false] of changes) {
       const fromMiB = use.usedMiB
       for (let second = 5; second <= seconds; second += 5) {

@@ -75,7 +75,8 @@ const filesImage = addImage([
 ])
 
 const SECRET = 'hivemind-deployer.one'
-const [PASSWORD, KEY] = ['pass-3f9a1c', 'key-77e0b2']
+const PASSWORD = 'pass-3f9a1c'
+const KEY = 'key-77e0b2'
 const PRIVATE = JSON.stringify({ environment: { PASSWORD }, secrets: { key: btoa(KEY) } })
 const secrets = { [SECRET]: PRIVATE, 'hivemind-deployer.bad': `{"environment": ${PASSWORD}` }
 const node = harness(role, { config: { port: 0 }, self: { id: 'A', name: 'a' }, secrets })

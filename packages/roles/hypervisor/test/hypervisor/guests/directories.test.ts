@@ -7,7 +7,8 @@ import { Directories } from '../../../src/hypervisor/os/directories.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'hm-directories-'))
 t.teardown(() => rmSync(home, { recursive: true }))
-const [disk, other] = [join(home, 'disk'), join(home, 'other')]
+const disk = join(home, 'disk')
+const other = join(home, 'other')
 
 t.test('another directory is used when the present one has no guests', async t => {
   const directories = new Directories(home)

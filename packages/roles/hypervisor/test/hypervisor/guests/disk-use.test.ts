@@ -4,7 +4,8 @@ import { DiskUse } from '../../../src/hypervisor/guests/kept/disk-use.ts'
 import type { Driver, GuestPlace } from '../../../src/hypervisor/own-driver.ts'
 
 t.test('a kept disk is examined until it is unused, and again once the log has had its guest', async t => {
-  const [use, found] = [new DiskUse(), { process: 'running', run: 3, isMounted: false }]
+  const use = new DiskUse()
+  const found = { process: 'running', run: 3, isMounted: false }
   let looks = 0
   const status = async () => ({ ...found, looks: ++looks })
   const driver = { status, isInUse: () => found.isMounted } as unknown as Driver

@@ -63,7 +63,9 @@ t.test('a guest begins to move when its snapshot is complete', async t => {
   order({ disks: [{ name: 'root' }] })
   await until(() => fact()?.changed === true)
   const ask = async () => (await node.ask('snapshot', { vm: 'V1', snapshot: 'one' })) as AsyncGenerator<unknown, void>
-  const [first, second, late] = [await ask(), await ask(), await ask()]
+  const first = await ask()
+  const second = await ask()
+  const late = await ask()
   for (const one of [first, second, late]) await one.next()
   const taken = first.next()
   await until(() => begun.length > 0)
@@ -90,7 +92,8 @@ async function arrive(
   const step = (name: string) => async () => {
     steps.push(name)
   }
-  const [disks, run] = [mkdtempSync(join(directory, 'disks-')), mkdtempSync(join(directory, 'run-'))]
+  const disks = mkdtempSync(join(directory, 'disks-'))
+  const run = mkdtempSync(join(directory, 'run-'))
   const fact = { move: 1, source: 'running', started: { run: 1, definition: started } }
   const services = {
     self: 'B',

@@ -37,7 +37,8 @@ if (skip !== false) {
 }
 
 const directory = mkdtempSync(join(tmpdir(), 'hm-trouble-'))
-const [home, nfs] = [join(directory, 'home'), join(directory, 'nfs')]
+const home = join(directory, 'home')
+const nfs = join(directory, 'nfs')
 mkdirSync(home)
 execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=2g', 'tmpfs', home])
 process.chdir(home) // As the agent starts a role.

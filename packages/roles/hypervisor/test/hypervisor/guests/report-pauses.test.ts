@@ -3,7 +3,8 @@ import t from 'tap'
 import { afterReport } from '../../../src/hypervisor/controllers/fact-publisher.ts'
 
 t.test('a quiet node sends eight reports at once, and then one for each pause', async t => {
-  let [nowMs, untilMs] = [0, -Infinity]
+  let nowMs = 0
+  let untilMs = -Infinity
   const times = Array.from({ length: 10 }, () => {
     nowMs = Math.max(nowMs, untilMs)
     untilMs = afterReport(untilMs, 1_000, nowMs)

@@ -53,7 +53,8 @@ const replicaOf = (service: string, more = {}): Declared =>
     ready: true,
     replica: { application: 'shop', service, ...more }
   }) as Declared
-const [db, web] = [replicaOf('db'), replicaOf('web', { after: [{ service: 'db', mustBeHealthy: true }] })]
+const db = replicaOf('db')
+const web = replicaOf('web', { after: [{ service: 'db', mustBeHealthy: true }] })
 
 /** @param earlier - the guests from before the boot */
 const mayWebStart = (earlier: readonly string[], health: 'passing' | 'unknown'): boolean =>

@@ -23,7 +23,8 @@ t.test('others see all images of a node, however many there are', async t => {
 })
 
 t.test('volumes must arrive as files once the log has the manifest of this release', async t => {
-  const [tracker, none] = [trackView(), { put: [], drop: [] }]
+  const tracker = trackView()
+  const none = { put: [], drop: [] }
   const movesFiles = (capabilities?: readonly string[]): boolean => {
     tracker.apply({ members: none, resources: none, feeds: none, capabilities })
     return tracker.view({ self: { id: 'A', name: 'a' }, degraded: false }).movesFiles
@@ -34,7 +35,8 @@ t.test('volumes must arrive as files once the log has the manifest of this relea
 })
 
 t.test('a node that is shut out is in no network and has no ticket for standbys, until it is approved', async t => {
-  const [tracker, none] = [trackView(), { put: [], drop: [] }]
+  const tracker = trackView()
+  const none = { put: [], drop: [] }
   const address = {
     id: 'R1',
     kind: 'network-address',
@@ -58,7 +60,9 @@ t.test('a node that is shut out is in no network and has no ticket for standbys,
 })
 
 t.test('damage is published only once the manifest in the log has its topic', async t => {
-  const [tracker, none, sightings] = [trackView(), { put: [], drop: [] }, new DamageSightings()]
+  const tracker = trackView()
+  const none = { put: [], drop: [] }
+  const sightings = new DamageSightings()
   for (const [capabilities, expected] of [
     [[PROTECTED_VOLUMES], 0],
     [role.manifest.performs, 1]

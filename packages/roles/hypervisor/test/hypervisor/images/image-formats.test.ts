@@ -59,7 +59,8 @@ t.test('a reference is refused, or stays inside its repository and means the sam
         return /is no reference/.test(String(error))
       }
       accepted++
-      const [written, path] = [formatReference(reference), `/v2/${reference.repository}/manifests/${reference.tag}`]
+      const written = formatReference(reference)
+      const path = `/v2/${reference.repository}/manifests/${reference.tag}`
       return (
         new URL(`https://${reference.registry}${path}`).pathname === path &&
         formatReference(parseReference(written)) === written

@@ -37,7 +37,8 @@ const small = randomLayer('small', 1_000)
 const smallImage = layout.tag('small', layout.image([small], { Cmd: ['/small'] }))
 await push(`oci:${layout.path}:small`, open, 'team/app:small')
 
-const [key, certificate] = [join(directory, 'key.pem'), join(directory, 'certificate.pem')]
+const key = join(directory, 'key.pem')
+const certificate = join(directory, 'certificate.pem')
 await run('openssl', [
   'req',
   '-x509',
@@ -329,11 +330,14 @@ void t.test('a new version moves only its new layer, and layers stay as long as 
     layout.tag(tag, layout.image([base, randomLayer('app', MB)]))
     await push(`oci:${layout.path}:${tag}`, open, `large:${tag}`)
   }
-  const [first, second, third] = [newNode(), newNode(), newNode()]
+  const first = newNode()
+  const second = newNode()
+  const third = newNode()
   await first.transfer.serve('127.0.0.1', 0)
   t.teardown(() => first.transfer.close())
   for (const node of [second, third]) node.peers.push(first)
-  const [registry, link] = [new CountingProxy(() => open.port), new CountingProxy(() => first.transfer.port)]
+  const registry = new CountingProxy(() => open.port)
+  const link = new CountingProxy(() => first.transfer.port)
   await registry.listen()
   first.proxy = await link.listen()
   const moved: Record<string, number> = {}
@@ -353,7 +357,8 @@ void t.test('a new version moves only its new layer, and layers stay as long as 
       .every(bytes => bytes < 1.1 * MB)
   )
 
-  const [old, current] = [await second.store.get('large:v1', signal), await second.store.get('large:v2', signal)]
+  const old = await second.store.get('large:v1', signal)
+  const current = await second.store.get('large:v2', signal)
   const files = [old, current].map(({ layers = [] }) => layers.flatMap(({ path, unpacked }) => [path, unpacked]))
   for (const { unpacked } of [...(old.layers ?? []), ...(current.layers ?? [])])
     mkdirSync(unpacked, { recursive: true })

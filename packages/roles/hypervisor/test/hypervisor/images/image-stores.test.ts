@@ -24,7 +24,8 @@ const archive = Buffer.alloc(3_000_000, 'data')
 archive.write('ustar', 257)
 
 const nodeOf = (id: string): StoreNode => new StoreNode(id, directory, images)
-const [first, second] = [nodeOf('A'), nodeOf('B')]
+const first = nodeOf('A')
+const second = nodeOf('B')
 first.peers.push(second)
 second.peers.push(first)
 t.before(async () => await first.transfer.serve(HOST, 0))

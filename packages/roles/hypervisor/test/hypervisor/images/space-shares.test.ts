@@ -20,7 +20,9 @@ const token = (app: string): Caller => ({
   isAdmin: false,
   scope: { apps: [app], hosts: [], grants: [], memoryMiB: 1, diskMiB: 1 }
 })
-const [SHOP, BLOG, ADMIN] = [token('shop'), token('blog'), { author: 'person:ann@a', isAdmin: true }]
+const SHOP = token('shop')
+const BLOG = token('blog')
+const ADMIN = { author: 'person:ann@a', isAdmin: true }
 const { signal } = new AbortController()
 
 async function upload({ store }: StoreNode, caller: Caller, text: string) {
@@ -50,7 +52,8 @@ t.test('the uploads of a token do not push out the receipt of another one', asyn
 })
 
 t.test('a token with a quarter of the disk leaves another quarter, and everybody leaves space for admins', async t => {
-  const [directory, logged] = [t.testdir({}), [] as Image[]]
+  const directory = t.testdir({})
+  const logged = [] as Image[]
   const node = new StoreNode('N', directory, logged)
   const large = await upload(node, SHOP, 'large')
   const layers = join(directory, 'N/images/layers')

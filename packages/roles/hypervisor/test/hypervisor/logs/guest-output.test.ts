@@ -47,7 +47,8 @@ t.test('a line without an end does not fill the memory', async t => {
 })
 
 t.test('a line of 20 kB stays whole, and a longer one is cut between characters and marked', async t => {
-  const [long, start] = ['x'.repeat(20_000), 'x'.repeat(LINE_BYTES_MAX - 1)]
+  const long = 'x'.repeat(20_000)
+  const start = 'x'.repeat(LINE_BYTES_MAX - 1)
   const paths = [`${t.testdir({ 'console.log': `${long}\n${start}€ end\n` })}/console.log`]
   t.strictSame(await Readable.from(readOutput({ paths }, {})).toArray(), [
     { text: long },
@@ -89,7 +90,8 @@ t.test('a reader follows a machine through a restart, and when its file is empti
     'console.log.old': 'first\r\n',
     'console.log': '\u001b[32mgrün\u001b[0m\r\n1%\r2%\r\n'
   })
-  const [files, path] = [consoleFiles({ directory }), join(directory, 'console.log')]
+  const files = consoleFiles({ directory })
+  const path = join(directory, 'console.log')
   t.same(await Readable.from(readOutput(files, {})).toArray(), [{ text: 'first' }, { text: 'grün' }, { text: '2%' }])
   t.same(await Readable.from(readOutput(files, { tail: 0 })).toArray(), [])
   const lines = readOutput(files, { tail: 1, follow: new AbortController().signal })

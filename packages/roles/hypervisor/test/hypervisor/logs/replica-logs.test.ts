@@ -75,7 +75,9 @@ t.test('any window has the lines that a plain filter finds, wherever lines and f
       })
     })
     for (let round = 0; round < 5; round++) {
-      const [since, until, tail] = [below(2) * below(200), below(500), below(2) === 0 ? undefined : below(40)]
+      const since = below(2) * below(200)
+      const until = below(500)
+      const tail = below(2) === 0 ? undefined : below(40)
       const wanted = replicas
         .map(lines => lines.filter(({ second }) => second >= since && second < until))
         .flatMap(lines => lines.filter((_, at) => lines.length - at <= (tail ?? Infinity)))

@@ -12,7 +12,9 @@ import {
 import { NatProbes } from '../../../src/hypervisor/networks/watch/nat-probes.ts'
 import { type PathEnd, tunnelProblems } from '../../../src/hypervisor/networks/watch/problems.ts'
 
-const [ADVERTISED, OBSERVED, LEARNED] = ['192.168.1.2:7457', '192.0.2.1:7457', '192.0.2.1:40000']
+const ADVERTISED = '192.168.1.2:7457'
+const OBSERVED = '192.0.2.1:7457'
+const LEARNED = '192.0.2.1:40000'
 const PEER: TunnelPeer = { node: 'b', publicKey: 'KEY', host: '192.168.1.2', isHostNew: false }
 const PRESENT: DevicePeer = {
   publicKey: 'KEY',

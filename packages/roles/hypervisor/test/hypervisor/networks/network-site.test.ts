@@ -140,7 +140,8 @@ t.test('plain networks with a gateway reach each other, also across nodes', asyn
 })
 
 t.test('of the link-local addresses that its node reaches, a guest gets only the name server', async t => {
-  const [service, proxy] = ['169.254.7.7', '169.254.7.8']
+  const service = '169.254.7.7'
+  const proxy = '169.254.7.8'
   await outside.call('ip', `address add ${service}/32 dev br0`)
   await a.call('ip', `route add ${service} via ${OUTSIDE}\naddress add ${proxy}/32 dev lo`)
   const questions = await site.capture(outside, 'to-a', 'udp', async () => {
@@ -292,7 +293,8 @@ t.test('the largest packet of an encrypted network fits between the nodes', asyn
 })
 
 t.test('tunnel and resolvers go on while the role starts again, and another node keeps its key', async t => {
-  const [key, before] = [await a.call('publicKey'), a.processes]
+  const key = await a.call('publicKey')
+  const before = a.processes
   for (const pid of before) t.not(statOf(pid)?.group, statOf(a.pid)?.group, 'it does not end with the role')
   await site.exchangeKeys('a')
   await Promise.all([a.call('restart'), b.call('restart')])

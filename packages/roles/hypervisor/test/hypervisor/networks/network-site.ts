@@ -8,7 +8,9 @@ import { type PublishedVm, readVm } from '../../../src/shared/vm.ts'
 import { Host } from './hosts.ts'
 import type { HostState } from './network-host.ts'
 
-export const [A, B, OUTSIDE] = ['198.18.0.1', '198.18.0.2', '198.18.0.3']
+export const A = '198.18.0.1'
+export const B = '198.18.0.2'
+export const OUTSIDE = '198.18.0.3'
 
 const DEFINITIONS = {
   lan: { subnet: '10.21.0.0/24', gateway: '10.21.0.1' },

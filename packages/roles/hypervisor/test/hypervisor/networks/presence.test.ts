@@ -127,7 +127,8 @@ function names(
 }
 
 t.test('only guests that run have names, and only their own node can say so', async t => {
-  const [one, two] = [row(1, 'a'), row(2, 'b')]
+  const one = row(1, 'a')
+  const two = row(2, 'b')
   t.same(names([one, two], { a: [one, two], b: [] }), ['10.20.0.1 pool', '10.20.0.1 web-1'])
 })
 
@@ -213,7 +214,9 @@ t.test('the domains of networks of applications stay on the node, and no others'
 })
 
 t.test('a guest whose node is silent keeps its own name, and leaves a shared one to the others', async t => {
-  const [one, two, three] = [row(1, 'a'), row(2, 'b'), row(3, 'lost')]
+  const one = row(1, 'a')
+  const two = row(2, 'b')
+  const three = row(3, 'lost')
   t.same(names([one, two, three], { a: [one], lost: [three] }), [
     '10.20.0.1 pool',
     '10.20.0.1 web-1',

@@ -14,9 +14,12 @@ if (skip !== false) {
   process.exit()
 }
 
-const [TRANSFERS, MIGRATION, DATABASE] = [7_456, 49_215, 5_432]
+const TRANSFERS = 7_456
+const MIGRATION = 49_215
+const DATABASE = 5_432
 const VALID_KEY = Buffer.alloc(32, 1).toString('base64')
-const [ANSWER_MS, SILENCE_MS] = [30_000, 500]
+const ANSWER_MS = 30_000
+const SILENCE_MS = 500
 const [a, b] = await Promise.all([new Host().ready(), new Host().ready()])
 t.teardown(async () => await Promise.all([a.stop(), b.stop()]))
 
@@ -89,7 +92,8 @@ t.test('the filter follows the port of transfers', async t => {
 /** Let node b find all its programs but one. */
 async function hide(program: 'wg' | 'nft'): Promise<void> {
   await b.call('setPath', process.env['PATH'] ?? '')
-  const [directory, names] = [`/run/without-${program}`, 'ip nft wg wireguard-go setsid sh'.replace(program, '')]
+  const directory = `/run/without-${program}`
+  const names = 'ip nft wg wireguard-go setsid sh'.replace(program, '')
   await b.call('shell', `mkdir ${directory}; for name in ${names}; do ln -s $(command -v $name) ${directory}; done`)
   await b.call('setPath', directory)
 }

@@ -36,7 +36,8 @@ async function startGuest(t: Test, definition: object): Promise<[Guest, Guest]> 
     t.teardown(async () => await driver.stop(guest))
     return guest
   }
-  const [first, second] = [makeGuest(), makeGuest()]
+  const first = makeGuest()
+  const second = makeGuest()
   await driver.provision(first)
   await driver.define(first)
   await driver.start(first)

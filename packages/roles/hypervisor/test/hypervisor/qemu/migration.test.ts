@@ -22,7 +22,8 @@ const image = writingGuest(base)
 const vm = { ...restoreVm('V1', 'web', { memoryMiB: 32 }), install: 1, run: 4, move: 2 }
 
 function makeGuest(name: string): Guest {
-  const [disks, directory] = [join(base, name, 'disks'), join(base, name, 'run')]
+  const disks = join(base, name, 'disks')
+  const directory = join(base, name, 'run')
   for (const path of [disks, directory]) mkdirSync(path, { recursive: true })
   return {
     vm,

@@ -30,7 +30,8 @@ const skip = lacksForGuests() || (await driver.problem()) || false
 /** Its path is longer than that of a unix socket can be. */
 function makeGuest(t: Test, image: ImageFile, definition: Partial<PublishedVm> = {}): Guest {
   const base = mkdtempSync(join(tmpdir(), `hm-qemu-${'x'.repeat(100)}-`))
-  const [disks, directory] = [join(base, 'disks'), join(base, 'run')]
+  const disks = join(base, 'disks')
+  const directory = join(base, 'run')
   for (const path of [disks, directory]) mkdirSync(path)
   const guest: Guest = {
     vm: storedVm(restoreVm('V1', 'web, first', { memoryMiB: 128 }), { install: 1, run: 1, ...definition }),
@@ -188,7 +189,8 @@ const WITH_DATA = {
 
 t.test('a deleted disk is reported, is saved by a snapshot, and is not replaced by an empty one', { skip }, async t => {
   const guest = makeGuest(t, bootSector(t), { ...WITH_DATA, made: 1 })
-  const [disk, mark] = [join(guest.disks, 'data.qcow2'), join(guest.disks, 'disk-data.made')]
+  const disk = join(guest.disks, 'data.qcow2')
+  const mark = join(guest.disks, 'disk-data.made')
   const code = async (): Promise<string | undefined> => (await driver.status(guest)).problemCode
   await driver.provision(guest)
   execFileSync('qemu-io', ['-c', 'write -P 7 0 4k', disk])

@@ -36,7 +36,8 @@ const VOLUME = { ...volumeDefinition(16), standbySeconds: 60 }
 const neighbour = node.guest(VOLUME)
 await volume.provision(neighbour)
 const top = await holdMount(volumePlaceOf(neighbour))
-const [root, secret] = [join(top.path, 'volume'), join(top.path, 'volume/data/secret')]
+const root = join(top.path, 'volume')
+const secret = join(top.path, 'volume/data/secret')
 writeFileSync(secret, 'untouched')
 const describeNeighbour = (): string => shell(`find . -printf '%p %m %n %C@\\n'; cat ${secret}`, top.path)
 t.teardown(async () => {
@@ -198,7 +199,8 @@ for (const [what, refusal, forgery, signal] of FORGERIES) {
     const standby = node.guest(VOLUME)
     await transfer(standby, name => [begin(name), ROW, write('data/row', 'honest'), END])
     const describe = (): unknown => [describeNeighbour(), readStandby(standby), statSync(volumeFile(standby)).size]
-    const [before, neighbourBefore] = [describe(), describeNeighbour()]
+    const before = describe()
+    const neighbourBefore = describeNeighbour()
     await t.rejects(transfer(standby, forgery, signal), refusal)
     t.same(describe(), before)
     await promote(standby, () => {})

@@ -10,14 +10,16 @@ import { makeFileServer } from '../../../src/hypervisor/transfer/file-server.ts'
 import { deriveKey } from '../../../src/hypervisor/transfer/protocol.ts'
 import { requestPath } from '../../../src/hypervisor/transfer/standby-protocol.ts'
 
-const [HOST, KEY] = ['127.0.0.1', deriveKey(Buffer.from('secret'), 'files')]
+const HOST = '127.0.0.1'
+const KEY = deriveKey(Buffer.from('secret'), 'files')
 
 /** A stream whose first bytes are on their way. `sent` is what the sender learns. */
 async function begin(
   t: Test,
   idleConnections = 0
 ): Promise<{ content: PassThrough; received: Readable; sent: Promise<void> }> {
-  const [content, { promise: sent, resolve }] = [new PassThrough(), Promise.withResolvers<void>()]
+  const content = new PassThrough()
+  const { promise: sent, resolve } = Promise.withResolvers<void>()
   const server = makeFileServer(
     {
       imageFile: () => null,

@@ -161,7 +161,8 @@ t.test('a container with traps in its image, its changes and its volume stays in
     const chosen = round < 4 ? all.filter((_, at) => at % 2 === round >> 1) : traps.some(all)
     const inImage = chosen.filter(() => traps.pick([true, false]))
     const layer = [SHELL, ...inImage.map(name => traps.entry(name, traps.pick(TRAPS)))]
-    const [oldVolume, image] = [await newVolume(), imageFile(join(fresh(), 'image.tar'), tarArchive(layer))]
+    const oldVolume = await newVolume()
+    const image = imageFile(join(fresh(), 'image.tar'), tarArchive(layer))
     await inVolume(oldVolume, root => {
       if (round % 2 === 0) traps.plant(join(root, 'data/planted'), traps.pick(TRAPS)) // Or it is filled from the image.
     })

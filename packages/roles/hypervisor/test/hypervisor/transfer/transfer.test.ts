@@ -91,7 +91,8 @@ async function breaking(bytes: number, times: number): Promise<{ readonly port: 
 
 t.test('disks arrive complete over broken connections, with their holes and directories', async t => {
   const disk = openSync(join(present, 'root'), 'w')
-  const [first, last] = [randomBytes(6 * MIB), randomBytes(70_000)]
+  const first = randomBytes(6 * MIB)
+  const last = randomBytes(70_000)
   writeSync(disk, first, 0, first.length, 0)
   writeSync(disk, last, 0, last.length, 40 * 1_024 * MIB)
   closeSync(disk)

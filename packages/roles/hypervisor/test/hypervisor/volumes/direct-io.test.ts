@@ -25,8 +25,11 @@ const cachedBytes = (file: string): number => Number(output('fincore', '--bytes'
 /** A volume with `ROWS`, on a node's disk of its own. */
 async function createVolume(t: Test, { format = EXT4, type = 'ext4', sectorBytes = 512, stableWrites = 0 } = {}) {
   const directory = mkdtempSync('/var/tmp/hm-')
-  const [disk, node, point] = [join(directory, 'disk'), join(directory, 'node'), join(directory, 'guests/mount')]
-  const [file, table] = [join(node, 'volume'), join(point, 'table')]
+  const disk = join(directory, 'disk')
+  const node = join(directory, 'node')
+  const point = join(directory, 'guests/mount')
+  const file = join(node, 'volume')
+  const table = join(point, 'table')
   writeFileSync(disk, '')
   truncateSync(disk, 2_048 * MIB)
   output(`mkfs.${type}`, '-q', disk)

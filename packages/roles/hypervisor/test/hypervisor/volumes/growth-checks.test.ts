@@ -10,7 +10,8 @@ const GAPS_MS = { 256: 132, 640: 260, 1024: 356, 8192: 500 }
 
 t.test('each disk is checked in time for the fastest writer, and not as often as its smallest neighbour', async t => {
   const checks = new Map(Object.keys(GAPS_MS).map(id => [id, [] as number[]]))
-  let [nowMs, timer] = [1, { run() {}, ms: 0 }]
+  let nowMs = 1
+  let timer = { run() {}, ms: 0 }
   const fakes = [
     t.capture(performance, 'now', () => nowMs),
     t.capture(globalThis, 'setTimeout', (run: () => void, ms: number) => ({

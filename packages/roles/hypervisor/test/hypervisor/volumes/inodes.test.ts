@@ -45,7 +45,8 @@ async function mountWithoutInodes(t: Test, file: string, point: string): Promise
 for (const state of ['mounted', 'unmounted']) {
   t.test(`a volume without inodes says so while ${state}, and the advised size adds some`, { skip }, async t => {
     const guest = guestOf(t, 'volume.files', volumeDefinition(16, 'local'))
-    const [file, point] = [volumeFile(guest), rootOf(guest)]
+    const file = volumeFile(guest)
+    const point = rootOf(guest)
     await mountWithoutInodes(t, file, point)
     if (state === 'unmounted') await unmountAt(point)
     const { problem = '' } = await volume.status(guest)
@@ -58,7 +59,8 @@ for (const state of ['mounted', 'unmounted']) {
 
 t.test('a volume that grows by itself gets inodes, and names them at the floor', { skip }, async t => {
   const guest = guestOf(t, 'volume.files', volumeDefinition(16, 'local'))
-  const [file, point] = [volumeFile(guest), rootOf(guest)]
+  const file = volumeFile(guest)
+  const point = rootOf(guest)
   await mountWithoutInodes(t, file, point)
   await unmountAt(point)
   const fill = await measureFill(file)

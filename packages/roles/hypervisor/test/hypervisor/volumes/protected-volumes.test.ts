@@ -189,7 +189,8 @@ t.test('a volume grows for writes that still wait in memory', async t => {
 
 t.test('a small volume is enlarged for the files of an image, unless its size is stated', async t => {
   const guest = await made(32)
-  const [file, { directory }] = [volumeFile(guest), guest]
+  const file = volumeFile(guest)
+  const { directory } = guest
   const seed = async (grows: boolean): Promise<string> =>
     await mountVolume({ ...guest, volume: () => ({ file, directory, sizeMiB: 32, grows }) }, 'data', async point => {
       await run('sh', ['-c', 'fallocate -l 400M "$0" || ! rm "$0"', join(point, 'large')])

@@ -32,12 +32,14 @@ const skip = fileSystemProblem() ?? false
 async function createPair(t: Test, order: { diskGroup?: string } = { diskGroup: 'previews' }) {
   const home = mkdtempSync('/var/tmp/hm-')
   function guestOf(id: string, storage = 'disks'): Guest {
-    const [directory, disks] = [join(home, 'guests', id), join(home, storage, id)]
+    const directory = join(home, 'guests', id)
+    const disks = join(home, storage, id)
     for (const path of [directory, disks]) mkdirSync(path, { recursive: true })
     const vm = declared(restoreVm(id, id, replicaOf({ container: { diskMiB: 64 } }, order)))
     return { vm, directory, disks, image: null, links: [], signal: new AbortController().signal, log: () => {} }
   }
-  const [one, other] = [guestOf('one'), guestOf('other')]
+  const one = guestOf('one')
+  const other = guestOf('other')
   t.teardown(async () => {
     for (const guest of [one, other]) await unmount(guest)
     rmSync(home, { recursive: true })

@@ -27,7 +27,8 @@ const REMOVE_DEVICE = `open(C, "/dev/loop-control"); ioctl(C, 0x4C81, ${DEVICE_N
 
 async function createVolume(t: Test, format: Format) {
   const directory = mkdtempSync('/var/tmp/hm-')
-  const [file, point] = [join(directory, 'volume'), join(directory, 'mount')]
+  const file = join(directory, 'volume')
+  const point = join(directory, 'mount')
   await makeFileSystem(file, { sizeMiB: SIZE_MIB, format }, point, async () => {})
   execFileSync('losetup', [DEVICE, file])
   t.teardown(async () => {
@@ -55,7 +56,8 @@ for (const [name, format] of Object.entries({ ext4: EXT4, btrfs: BTRFS })) {
 
 t.test('a volume takes back the space that its growth has zeroed', { skip }, async t => {
   const directory = mkdtempSync('/var/tmp/hm-')
-  const [file, point] = [join(directory, 'volume'), join(directory, 'mount')]
+  const file = join(directory, 'volume')
+  const point = join(directory, 'mount')
   t.teardown(async () => {
     await unmountAt(point)
     rmSync(directory, { recursive: true })
@@ -76,7 +78,8 @@ t.test(
   { skip },
   async t => {
     const directory = mkdtempSync('/var/tmp/hm-')
-    const [file, point] = [join(directory, 'volume'), join(directory, 'mount')]
+    const file = join(directory, 'volume')
+    const point = join(directory, 'mount')
     t.teardown(() => rmSync(directory, { recursive: true }))
     await makeFileSystem(file, { sizeMiB: SIZE_MIB, format: EXT4 }, point)
     await mountFileSystem(file, point, SIZE_MIB)

@@ -144,7 +144,8 @@ function replaceByLink(path: string, target: string): void {
 
 for (const name of ['data', 'seed']) {
   t.test(`a volume with a link in place of ${name} is refused`, async t => {
-    const [forged, marked] = [await makeVolume(`forged-${name}`), markedDirectory()]
+    const forged = await makeVolume(`forged-${name}`)
+    const marked = markedDirectory()
     const point = join(forged.directory, 'forger')
     await mountAt(volumeFile(forged), point)
     replaceByLink(join(point, name), marked.path)
@@ -157,7 +158,8 @@ for (const name of ['data', 'seed']) {
 
 for (const name of ['upper', 'work', 'files']) {
   t.test(`a container's disk with a link in place of ${name} is refused`, async t => {
-    const [guest, marked] = [await makeContainer(`forged-${name}`), markedDirectory()]
+    const guest = await makeContainer(`forged-${name}`)
+    const marked = markedDirectory()
     replaceByLink(join(guest.disks, 'root', name), marked.path)
     await t.rejects(execute(guest, 'rm /marker'), /is a link.*somebody has changed this disk/)
     t.ok(marked.isUntouched())
@@ -185,7 +187,8 @@ for (const name of ['dev', 'proc', 'sys']) {
 
 t.test('two containers share a volume, which does not move while one of them runs', async t => {
   const shared = await makeVolume('shared')
-  const [waiter, writer] = [await makeContainer('waiter', 'shared:/in'), await makeContainer('writer', 'shared:/out')]
+  const waiter = await makeContainer('waiter', 'shared:/in')
+  const writer = await makeContainer('writer', 'shared:/out')
   await begin(waiter, 'until test -e /in/done; do sleep 0.02; done')
   const moving = changed(shared, { moveTo: 'b', move: 1 })
   await execute(writer, 'true')
@@ -250,7 +253,8 @@ t.test('a pause ends after its time, whatever this process does', async t => {
 t.test('a container runs on when runc gives up on its pause, and can no longer tell its state', async t => {
   const guest = await makeContainer('stalled')
   await begin(guest, 'sleep 600')
-  const [folder, path] = [t.testdir(), process.env['PATH']]
+  const folder = t.testdir()
+  const path = process.env['PATH']
   const stalled = `case "$*" in *pause*) PATH='${path}' runc "$@";; esac; echo timeout of 10s reached >&2; exit 1`
   writeFileSync(join(folder, 'runc'), `#!/bin/sh\n${stalled}\n`, { mode: 0o755 })
   process.env['PATH'] = `${folder}:${path}`

@@ -53,7 +53,8 @@ function cluster(resources: readonly ResourceRow[], said: Record<'A' | 'B', Fact
 
 t.test('among several kept disks of one name, the list marks those to which --undo returns', async t => {
   const replaced = { set: 'abcdef012345', at: 1_000, ids: ['V2', 'V1'], last: { id: 'V2', node: 'B', fields: {} } }
-  const [A, B] = [kept(db, { why: 'replaced' }), kept(row('V2', 'db', 'B'), { why: 'replaced' })]
+  const A = kept(db, { why: 'replaced' })
+  const B = kept(row('V2', 'db', 'B'), { why: 'replaced' })
   t.match(await cluster([row('V3', 'db', 'A', { replaced })], { A, B })('disks', {}), [
     { id: 'V1', why: /^replaced$/ },
     { id: 'V2', why: 'replaced at 1970-01-01T00:00:01.000Z, and --undo returns to them' }
@@ -76,7 +77,8 @@ t.test('the commands of volumes take their own names or ids, and never the disks
 
 t.test('shared disks are taken only when their last user is known not to write', async t => {
   const A = kept(db, { isShared: true, holder: 'B' })
-  const [all, one] = [{ names: ['*'] }, { guest: 'db', name: 'db' }]
+  const all = { names: ['*'] }
+  const one = { guest: 'db', name: 'db' }
   const away = cluster([], { A, B: null })
   await t.rejects(away('adopt', all), /b has used the shared disks of db last.*vm fence b/)
   await t.rejects(away('discard', one), /may still write/)

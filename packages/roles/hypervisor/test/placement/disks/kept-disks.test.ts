@@ -158,7 +158,8 @@ for (const [title, id] of [
 }
 
 t.test('disks expire after vm undefine, and not because their resource is gone', async t => {
-  const [db, shop] = [cluster.row('db'), cluster.row('shop')]
+  const db = cluster.row('db')
+  const shop = cluster.row('shop')
   await replaceLog(
     'third',
     cluster.log.resources.filter(one => one.id !== shop.id),
@@ -206,7 +207,8 @@ for (const [name, isRestored] of [
   ['restored', true]
 ] as const) {
   t.test(`shared guests of release 0.1.1 stay when their node has another id, and the log is ${name}`, async t => {
-    const [up, down] = [`${name}-up`, `${name}-down`]
+    const up = `${name}-up`
+    const down = `${name}-down`
     for (const guest of [up, down]) await cluster.install(guest, { storage: 'san' })
     await cluster.run('start', { names: [up] })
     const rows = [up, down].map(guest => ({ ...cluster.row(guest), parent: '' }))

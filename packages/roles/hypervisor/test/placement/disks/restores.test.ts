@@ -75,7 +75,8 @@ t.test('--backup takes a schedule or none, and is refused for a container', asyn
 
 t.test('a volume is restored on its node, and its container starts again', async t => {
   const cluster = await running(t)
-  const [old, db] = [cluster.vm('volume.data'), cluster.vm('db')]
+  const old = cluster.vm('volume.data')
+  const db = cluster.vm('db')
   await follow(cluster, 'volume-restore', { names: ['data'] })
   t.match(cluster.vm('volume.data'), { parent: 'b', backup: 'daily', secret: undefined, replaced: { ids: [old.id] } })
   t.match(cluster.vm('db'), { id: db.id, wanted: 'running', run: db.run + 1 })

@@ -34,7 +34,8 @@ for (const isSameHolder of [true, false]) {
     const first = new TransferSecret()
     for (const { title, members, hosts, shutOut, isReplaced } of STEPS) {
       const nodes = (ids: string) => new Map([...ids].map(id => [id, { isShutOut: id === shutOut }]))
-      const [before, holder] = [secrets.get(TRANSFER_SECRET), isSameHolder ? first : new TransferSecret()]
+      const before = secrets.get(TRANSFER_SECRET)
+      const holder = isSameHolder ? first : new TransferSecret()
       holder.ensure({ members: nodes(members), hosts: nodes(hosts) }, context)
       await settled()
       t.equal(secrets.get(TRANSFER_SECRET) !== before, isReplaced, title)
@@ -43,7 +44,8 @@ for (const isSameHolder of [true, false]) {
 }
 
 t.test('a key that cannot be written is a problem until a later attempt succeeds', async t => {
-  let [nowMs, isFull] = [0, true]
+  let nowMs = 0
+  let isFull = true
   t.capture(performance, 'now', () => nowMs)
   const holder = new TransferSecret()
   const attempt = async (): Promise<readonly string[]> => {

@@ -62,7 +62,8 @@ function refusals(vm: Vm, placed: readonly Vm[], changes: Changes = {}, encrypte
 }
 
 const failing = (node: string) => ({ tunnels: { working: [], failing: [node] } })
-const [WEB, DB_ON_B] = [replica('web'), [replica('db', 'b')]]
+const WEB = replica('web')
+const DB_ON_B = [replica('db', 'b')]
 
 t.test('two routers separate a network until their tunnel is proven', async t => {
   const refusal = 'c: it would not reach dbb on b: b and c are behind NAT, and no tunnel between them works'

@@ -13,7 +13,8 @@ import type { TappedRequest } from '../../taps/tap-queue.ts'
  */
 const WAIT_MS = 2_000
 /** Above these limits, all waiting requests are released. */
-const [WAITING_MAX, BODY_BYTES_MAX] = [5_000, 16 * 1_024 * 1_024]
+const WAITING_MAX = 5_000
+const BODY_BYTES_MAX = 16 * 1_024 * 1_024
 
 interface Waiting {
   readonly request: TappedRequest

@@ -14,7 +14,8 @@ const ID_MAX = 4_096
  * From `SURE_LENGTH` on, a word can be a generated ID. A shorter one may be a name or a price, so it counts only in the
  * answer to a write, and if the two words have little in common.
  */
-const [SURE_LENGTH, LIKELY_LENGTH] = [16, 6]
+const SURE_LENGTH = 16
+const LIKELY_LENGTH = 6
 /** The words of `comparison/text.ts`, as far as ids have them. */
 const WORDS = /[\w-]+(?:[.:+%~]+[\w-]+)*/g
 

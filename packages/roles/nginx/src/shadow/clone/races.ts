@@ -7,7 +7,9 @@ import type { TappedRequest } from '../../taps/tap-queue.ts'
 import { parseJson } from '../comparison/json.ts'
 import type { IdPair } from './serials.ts'
 
-const [WRITES_MAX, RACES_MAX, VALUES_MAX] = [16, 500, 16]
+const WRITES_MAX = 16
+const RACES_MAX = 500
+const VALUES_MAX = 16
 /** Matches a run of characters that no format escapes. Numbers and shorter words would be found on every page. */
 const PLAIN_TEXT = /[A-Za-z][A-Za-z0-9 ]{1,60}[A-Za-z0-9]/
 
@@ -80,7 +82,8 @@ export class Races {
   /** Whether two bodies show the writes of a race in different orders, or show different winners. */
   showIn(old: string, candidate: string): boolean {
     return this.#races.some(race => {
-      const [one, other] = [sequenceOf(old, race.old), sequenceOf(candidate, race.own)]
+      const one = sequenceOf(old, race.old)
+      const other = sequenceOf(candidate, race.own)
       return one !== other && one !== '' && other !== '' && new Set(one + other).size === 2
     })
   }

@@ -56,7 +56,9 @@ const idsIn = (text: string): readonly Id[] =>
 /** @returns the ids that differ in a place; none if anything else does */
 function pairsOf(field: string, values: Values, target: string): readonly IdPair[] {
   const { old, candidate } = values
-  const [entity, number, own] = [entityOfField(field, target), NUMBER.exec(old)?.[1], NUMBER.exec(candidate)?.[1]]
+  const entity = entityOfField(field, target)
+  const number = NUMBER.exec(old)?.[1]
+  const own = NUMBER.exec(candidate)?.[1]
   if (entity !== undefined && number !== undefined && own !== undefined)
     return [{ entity, number: Number(number), own: Number(own) }]
   if (!isWhole(values) || old.replace(NAMED_ID, '$1$2') !== candidate.replace(NAMED_ID, '$1$2')) return []

@@ -127,7 +127,8 @@ function compareNonces(old: Answer, candidate: Answer, found: Differences): void
   if (old.text === null || candidate.text === null) return
   const stateOf = (page: string, { headers }: Answer): string =>
     hasRefusedNonce(page, headers['content-security-policy']) ? 'refuses a nonce of the page' : 'fits the page'
-  const [one, other] = [stateOf(old.text, old), stateOf(candidate.text, candidate)]
+  const one = stateOf(old.text, old)
+  const other = stateOf(candidate.text, candidate)
   if (one !== other) note(found, '(header content-security-policy) (nonce)', one, other)
 }
 
@@ -142,7 +143,8 @@ export function compareAnswers(old: Answer, candidate: Answer, headers: readonly
   }
   for (const name of headers) {
     const [one = '(none)', other = '(none)'] = [old.headers[name], candidate.headers[name]]
-    const [[value, query], [otherValue, otherQuery]] = [partsOf(name, one), partsOf(name, other)]
+    const [value, query] = partsOf(name, one)
+    const [otherValue, otherQuery] = partsOf(name, other)
     if (!areTextsAlike(value, otherValue, alike)) note(found, `(header ${name})`, one, other)
     if (!areTextsAlike(query, otherQuery, alike)) note(found, `(header ${name}) (query)`, one, other)
   }
@@ -154,7 +156,8 @@ export function compareAnswers(old: Answer, candidate: Answer, headers: readonly
     compareTexts(old.text, candidate.text, alike, found)
     compareLines(old, candidate, found)
   } else {
-    const [size, otherSize] = [old.body.length, candidate.body.length]
+    const size = old.body.length
+    const otherSize = candidate.body.length
     const isResized = Math.abs(size - otherSize) > SIZE_VARIES_BY * size
     note(found, isResized ? '(body) (size)' : '(body)', `${size} bytes`, `${otherSize} other bytes`)
   }

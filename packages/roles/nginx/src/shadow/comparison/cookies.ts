@@ -61,7 +61,8 @@ export function compareCookies(
   alike: Alike,
   found: Differences
 ): void {
-  const [ofOld, ofCandidate] = [byField(old), byField(candidate)]
+  const ofOld = byField(old)
+  const ofCandidate = byField(candidate)
   for (const field of ofCandidate.keys()) if (!ofOld.has(field)) note(found, `${field} (added)`, '(none)', '(set)')
   for (const [field, one] of ofOld) {
     const other = ofCandidate.get(field)
@@ -72,7 +73,8 @@ export function compareCookies(
     const names = [...one.attributes.keys(), ...other.attributes.keys()]
     if (!names.every(name => isSameAttribute(name, one.attributes.get(name), other.attributes.get(name), alike)))
       note(found, `${field} (attributes)`, attributesText(one), attributesText(other))
-    const [value, own] = [one.value, other.value]
+    const value = one.value
+    const own = other.value
     if (Math.max(value.length, own.length) < SESSION_LENGTH) {
       if (value !== own) note(found, field, value, own)
     } else if (!haveSimilarLengths(value, own))

@@ -87,7 +87,9 @@ export function weigh(between: Differences, fromBefore: Differences, fromAfter: 
   const noise = [...between.keys()]
   let isUnsteady = noise.some(field => fromAfter.has(field) && !fromBefore.has(field))
   const weighPlaces = (name: string, select: (found: Differences) => readonly Values[]): void => {
-    const [noisy, first, second] = [select(between), select(fromBefore), select(fromAfter)]
+    const noisy = select(between)
+    const first = select(fromBefore)
+    const second = select(fromAfter)
     const fewest = Math.min(first.length, second.length)
     const known = new Set(noisy.map(place => place.old))
     const example = first.find(place => !known.has(place.old)) ?? first[0]

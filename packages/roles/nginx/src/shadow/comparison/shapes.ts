@@ -22,7 +22,8 @@ export function haveSameShape(one: string, other: string, nowMs: number): boolea
   if (ORIGIN.exec(one)?.[0] !== ORIGIN.exec(other)?.[0]) return false
   const isTime = (value: string): boolean => areCloseTimes(value, value, 0, nowMs)
   if (isTime(one) || isTime(other)) return areCloseTimes(one, other, NEAR_SECONDS, nowMs)
-  const [first, second] = [NUMBER.exec(one), NUMBER.exec(other)]
+  const first = NUMBER.exec(one)
+  const second = NUMBER.exec(other)
   if (first === null && second === null) return haveSimilarLengths(one, other)
   if (first === null || second === null) return one.length === other.length && one.length >= ID_LENGTH
   return first[1] === second[1] && haveSimilarLengths(first[2] ?? '', second[2] ?? '')
@@ -36,7 +37,8 @@ const TIMESTAMP_RANGE_SECONDS = 31 * DAY_SECONDS
 const UNITS = [1, 1e3, 1e6, 1e9]
 
 export function areCloseTimes(one: string, other: string, toleranceSeconds: number, nowMs: number): boolean {
-  const [first, second] = [CLOCK.exec(one), CLOCK.exec(other)]
+  const first = CLOCK.exec(one)
+  const second = CLOCK.exec(other)
   if (first === null || second === null) {
     const unit = UNITS.find(unit => Math.abs(Number(one) / unit - nowMs / 1_000) < TIMESTAMP_RANGE_SECONDS)
     return unit !== undefined && Math.abs(Number(one) - Number(other)) / unit <= toleranceSeconds

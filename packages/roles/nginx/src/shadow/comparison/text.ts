@@ -12,7 +12,8 @@ const TOKENS = new RegExp(String.raw`${WORD}|\S`, 'gu')
 /**
  * After a difference, up to `WINDOW` tokens are skipped to find `ANCHOR` common tokens, where the texts agree again.
  */
-const [WINDOW, ANCHOR] = [200, 3]
+const WINDOW = 200
+const ANCHOR = 3
 /** A word of this length counts as two tokens, since it is less likely than punctuation to match by chance. */
 const LONG_WORD = 4
 /** If both sides skip the same number of tokens, up to this one, a single common token is enough as an anchor. */
@@ -20,7 +21,8 @@ const REPLACED_MAX = 3
 /**
  * The budget of work for one text, and what naming a place costs. When it is used up, all the rest is one difference.
  */
-const [STEPS_MAX, STEPS_OF_PLACE] = [1_000_000, 500]
+const STEPS_MAX = 1_000_000
+const STEPS_OF_PLACE = 500
 const DISTANCE_MAX = 9
 const SHOWN_BEFORE = 4
 
@@ -53,9 +55,12 @@ function skipsToAgreement(old: Tokens, candidate: Tokens, from: number, to: numb
 }
 
 function* changesOf(old: Tokens, candidate: Tokens, alike: Alike): Generator<Change, void, void> {
-  let [from, to, steps] = [0, 0, 0]
+  let from = 0
+  let to = 0
+  let steps = 0
   while (from < old.length || to < candidate.length) {
-    const [one, other] = [old[from], candidate[to]]
+    const one = old[from]
+    const other = candidate[to]
     const isSame = one === other || (one !== undefined && other !== undefined && alike(one, other))
     const skips = isSame ? [1, 1] : steps < STEPS_MAX ? skipsToAgreement(old, candidate, from, to) : null
     const [length = old.length - from, added = candidate.length - to] = skips ?? []
@@ -88,7 +93,8 @@ function placeOf(old: Tokens, at: number, changed: ReadonlySet<number>): string 
 }
 
 /** An ID has at most `ID_TOKENS_MAX` tokens, and two IDs differ in length by at most `ID_VARIES_BY` tokens. */
-const [ID_VARIES_BY, ID_TOKENS_MAX] = [3, 12]
+const ID_VARIES_BY = 3
+const ID_TOKENS_MAX = 12
 
 /** Classify a change by its size. A long change that begins at an ID would otherwise pass for the noise of that ID. */
 function extentOf({ at, length, candidate }: Change, old: Tokens): string {

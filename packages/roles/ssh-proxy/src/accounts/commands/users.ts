@@ -51,7 +51,8 @@ function answerFor(user: User, context: AccountsContext) {
 }
 
 async function editUser(name: string, context: WriteContext, revise: (user: User) => Partial<UserDefinition>) {
-  let [removed, isWithdrawal] = [[] as readonly string[], false]
+  let removed = [] as readonly string[]
+  let isWithdrawal = false
   const row = await context.resources.change(await findUser(name, context), present => {
     const user = userOf(present)
     const fields = revise(user)

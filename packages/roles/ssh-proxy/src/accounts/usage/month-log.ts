@@ -17,7 +17,9 @@ import * as z from 'zod'
 import { removalOf, USAGE_KIND, writeOf } from './usage-log.ts'
 
 /** These limits keep a definition below 16 KiB. */
-const [USERS_MAX, AWAITED_MAX, LOST_MAX] = [100, 256, 8]
+const USERS_MAX = 100
+const AWAITED_MAX = 256
+const LOST_MAX = 8
 /** The previous month is kept too, but is still open. */
 const CLOSED_MAX = MONTHS_KEPT - 1
 /** The source of the parts that add up all nodes without parts of their own. */
@@ -74,7 +76,8 @@ export class MonthLog {
   apply({ put, drop }: StateChanges['resources']): void {
     for (const id of drop) for (const rows of [this.#headers, this.#parts, this.#losses]) rows.delete(id)
     for (const row of put.filter(({ kind, name }) => kind === USAGE_KIND && name.startsWith('month.'))) {
-      const [asHeader, asPart] = [header.safeParse(row.definition).data, part.safeParse(row.definition).data]
+      const asHeader = header.safeParse(row.definition).data
+      const asPart = part.safeParse(row.definition).data
       if (asHeader !== undefined) this.#headers.set(row.id, { ...asHeader, row })
       if (asPart !== undefined) this.#parts.set(row.id, { ...asPart, row })
       const asLosses = losses.safeParse(row.definition).data
@@ -153,7 +156,8 @@ export class MonthLog {
 
   #planLosses(now: number): readonly RoleFact[] {
     return [previousMonth(now), monthOf(now)].flatMap(month => {
-      const [before, proxies] = [this.#lossesOf(month), this.#lostDuring(month)]
+      const before = this.#lossesOf(month)
+      const proxies = this.#lostDuring(month)
       const isSaved = proxies.length <= (before?.proxies.length ?? 0)
       return isSaved ? [] : [writeOf(before?.row, `month.${month}.losses`, { month, proxies })]
     })
@@ -170,7 +174,8 @@ export class MonthLog {
 
   #planMonth(month: string, isClosed: boolean): readonly RoleFact[] {
     const before = this.#headerOf(month)
-    const [missing, lost] = [this.missing(month), this.lost(month)]
+    const missing = this.missing(month)
+    const lost = this.lost(month)
     const awaited = (before?.awaited ?? this.#recent.counters())
       .filter(node => missing.includes(node) || !(isClosed || this.#recent.isSaved(node, month)))
       .slice(0, AWAITED_MAX)

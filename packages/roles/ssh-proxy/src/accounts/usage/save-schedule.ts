@@ -71,10 +71,12 @@ export function scheduleSaves(
   now: number,
   periods?: OwnPeriods
 ): Schedule {
-  const [writes, waiting] = [[] as RoleFact[], new Set(candidates)]
+  const writes = [] as RoleFact[]
+  const waiting = new Set(candidates)
   for (const [reason, candidate] of inOrder(candidates, now)) {
     const fact = candidate.write(now, periods)
-    const [cost, marked] = [costOf(fact), budget.mark(fact)]
+    const cost = costOf(fact)
+    const marked = budget.mark(fact)
     // Only a forged report makes a write too large. It fails with an error, and must not hold up those behind it.
     const isRefused = isTooLarge(marked)
     if (!isRefused && reason !== 'gone' && budget.bytesLeft - cost < (reason === 'spare' ? SPARE_ABOVE_BYTES : 0)) break

@@ -92,7 +92,9 @@ export function unsavedParts(
   const taken = new Set(saved.map(({ row }) => row.name))
   return partsOf(recent, saved).flatMap(({ before, names }): UnsavedPart[] => {
     const users = names.map(name => [name, keepingMonth(month, recent.get(name), before?.users.get(name))] as const)
-    let [bytes, hasPreviousMonth, hasGrown] = [0, false, false]
+    let bytes = 0
+    let hasPreviousMonth = false
+    let hasGrown = false
     for (const [name, counted] of users) {
       const { previous, present, later } = growthOf(before?.users.get(name)?.days ?? {}, counted.days)
       bytes += Math.max(0, previous) + Math.max(0, present + later)
@@ -122,7 +124,9 @@ type Growth = Record<'previous' | 'present' | 'later', number>
  * @returns the function that does it for one user
  */
 function growthByMonth(now: number): (logged: DailyBytes, counted: DailyBytes) => Growth {
-  const [previous, present, next] = [previousMonth(now), monthOf(now), nextMonth(now)]
+  const previous = previousMonth(now)
+  const present = monthOf(now)
+  const next = nextMonth(now)
   return (logged, counted) => {
     const growth = { previous: 0, present: 0, later: 0 }
     for (const [days, sign] of [
@@ -206,7 +210,8 @@ const NOTHING: UserBytes = { bytes: 0, days: {} }
 
 /** The counts of a node only grow, except that it forgets a removed user after more than a month. */
 function newer(one: UserBytes = NOTHING, other: UserBytes = NOTHING): UserBytes {
-  const [month, otherMonth] = [lastMonthIn(one.days), lastMonthIn(other.days)]
+  const month = lastMonthIn(one.days)
+  const otherMonth = lastMonthIn(other.days)
   return (month === otherMonth ? one.bytes >= other.bytes : month > otherMonth) ? one : other
 }
 

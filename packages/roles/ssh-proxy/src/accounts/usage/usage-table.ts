@@ -125,7 +125,9 @@ export class UsageTable implements RecentUsage {
    * holder that has just started does not know yet who is out of reach, and a proxy may never have been saved.
    */
   readonly mayOweCounts = (id: string): boolean => {
-    const [member, last, entry] = [this.#members.get(id), this.#last.get(id), this.roster.get(id)]
+    const member = this.#members.get(id)
+    const last = this.#last.get(id)
+    const entry = this.roster.get(id)
     const isProxy = member !== undefined && isCounter(member)
     if (last === undefined) return entry === undefined ? isProxy : !entry.isFinal
     return isProxy && !member.reachable && !last.facts[IS_FINAL]
@@ -146,7 +148,8 @@ export class UsageTable implements RecentUsage {
     if (drop.length > 0)
       for (const { user, row } of this.#resets.values()) if (drop.includes(row.id)) this.#resets.delete(user)
     for (const row of put.filter(({ kind }) => kind === USAGE_KIND)) {
-      const [saved, reset] = [readUsage(row), readReset(row)]
+      const saved = readUsage(row)
+      const reset = readReset(row)
       if (reset !== null) this.#resets.set(reset.user, reset)
       if (saved === null) continue
       this.saved.put(saved)

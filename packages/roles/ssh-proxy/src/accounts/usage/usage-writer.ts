@@ -125,7 +125,8 @@ export class UsageWriter {
     const { history, reports, saved } = this.#usage
     if (history.isClosing(now)) return []
     return [...reports.values()].filter(report => {
-      const [state, parts] = [this.#stateOf(report, now), saved.ofNode(report.origin)]
+      const state = this.#stateOf(report, now)
+      const parts = saved.ofNode(report.origin)
       const intervalMs = state === 'staying' ? SAVE_MS : LEAVING_MS
       return (
         state === 'gone' ||
@@ -139,7 +140,8 @@ export class UsageWriter {
   }
 
   #candidates(report: FeedRow, now: number): readonly Candidate[] {
-    const [state, endsMonth] = [this.#stateOf(report, now), this.#endsMonth(report, now)]
+    const state = this.#stateOf(report, now)
+    const endsMonth = this.#endsMonth(report, now)
     const former = this.#formerUsersIn(report, now)
     return this.#unsavedParts(report, now).map(part => ({
       ...part,
@@ -177,7 +179,8 @@ export class UsageWriter {
 
   #unsavedParts(report: FeedRow, now: number): readonly UnsavedPart[] {
     const { origin: node } = report
-    const [saved, nodeName] = [this.#usage.saved.ofNode(node), this.#usage.nameOf(node)]
+    const saved = this.#usage.saved.ofNode(node)
+    const nodeName = this.#usage.nameOf(node)
     const inputs = [saved, nodeName, this.#usage.userNames, previousMonth(now)]
     const known = this.#comparisons.get(report)
     if (known?.inputs.every((input, index) => input === inputs[index])) return known.parts

@@ -365,7 +365,8 @@ export class Gate implements RequestHandlers {
     // sshd enforces the line that it has read, and there is no telling which version of the file that was.
     if (versions.some(lines => (lines.get(key) ?? line) !== line))
       return this.#dismiss(pending, aboutUser(line, 'the access of this key changed during the login'))
-    const [refusal, limit] = [this.#keyRefusal(pending, line), this.#limitRefusal(pending, line)]
+    const refusal = this.#keyRefusal(pending, line)
+    const limit = this.#limitRefusal(pending, line)
     if (refusal !== null) return this.#dismiss(pending, aboutUser(line, refusal))
     // While the proof is awaited, a session without a guard forwards. That is tolerated only where no guard works.
     if (limit !== null && this.#canGuard && !pending.isGuarded) return this.#dismiss(pending, aboutUser(line, limit))
@@ -449,6 +450,7 @@ async function coverNames(
   names: readonly Target[],
   networks: readonly AdminNetwork[]
 ): Promise<boolean> {
-  const [found, own] = [await Promise.all(names.map(resolved)), ownAddresses()]
+  const found = await Promise.all(names.map(resolved))
+  const own = ownAddresses()
   return found.every(addresses => addresses.length > 0 && addresses.every(to => permits(targets, to, own, networks)))
 }

@@ -58,7 +58,8 @@ export function permitOpenOf(text: string): string {
 
 /** Whether a target has a port, or all of a range. */
 export function hasPort(target: Target, port: string): boolean {
-  const [[first, last], [from, to]] = [portsOf(target.port), portsOf(port)]
+  const [first, last] = portsOf(target.port)
+  const [from, to] = portsOf(port)
   return target.port === '*' || (first <= from && to <= last)
 }
 

@@ -109,7 +109,8 @@ function reasonFor(name: string, refusal: string | null): string {
  * @returns `next` itself if no line is left out
  */
 export function linesOfPresentKeys(next: readonly string[], present: readonly string[]): readonly string[] {
-  const [before, after] = [new Set(present), new Set(next)]
+  const before = new Set(present)
+  const after = new Set(next)
   const replaced = new Set(
     present.filter(lines => !after.has(lines)).flatMap(lines => splitLines(lines).map(keyAndUser))
   )

@@ -123,7 +123,8 @@ function decideAsk(call: AccessCall, needs: 'operator' | 'admin' | 'root'): NonN
     node,
     query: { role = '', ownNode }
   } = call
-  const [control, { self, name }] = [node.control(), node.view()]
+  const control = node.control()
+  const { self, name } = node.view()
   const { permission, isVoter, isLocal: isRoot = false } = askerOf(call)
   if (permission === 'deployer') return decideScopedAsk(actor, role, needs)
   const isLocal = isRoot && fenceOf(control, role, self) !== null
@@ -158,7 +159,8 @@ function decideScopedAsk(actor: string, role: string, needs: string): NonNullabl
 /** @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN */
 function checkRoute(call: AccessCall, caller: Caller, route: RouteName): void {
   checkAccess(caller, route)
-  const [control, { kind }] = [call.node.control(), call.query]
+  const control = call.node.control()
+  const { kind } = call.query
   if (permissionOf(route) !== 'operator' || kind === undefined) return
   const part = adminsPartOf(control, trialCreation(call))
   if (part !== null) requirePermission(caller, 'admin', part)

@@ -140,7 +140,8 @@ async function voterWarnings(
 function quorumError(member: MemberView, { members, degraded }: NodeView): ErrorDetails | null {
   const others = members.filter(({ id, raft }) => raft === 'voter' && id !== member.id)
   const lost = others.filter(member => !isReached(member)).map(({ name }) => name)
-  const [needed, reachable] = [Math.floor(others.length / 2) + 1, others.length - lost.length]
+  const needed = Math.floor(others.length / 2) + 1
+  const reachable = others.length - lost.length
   if (degraded || member.raft !== 'voter' || lost.length === 0 || reachable >= needed) return null
   const left = `${reachable} of the ${others.length} other voters can be reached, ${needed} are needed`
   return {

@@ -37,7 +37,8 @@ export const handlers: HandlersOf<'log'> = {
     const consistency = await ensureConsistency(call, call.query.consistency ?? (isExport ? 'stale' : 'linearizable'))
     if (isExport) return exportRows(call, call.query.from)
     const { node, query } = call
-    const [first, end] = [node.firstIndex(), node.readableIndex()]
+    const first = node.firstIndex()
+    const end = node.readableIndex()
     const from = query.tail === undefined ? (query.from ?? first) : Math.max(first, end - query.tail + 1)
     checkKept(node, from)
     const limit = query.limit ?? query.tail ?? PAGE_ROWS
@@ -92,7 +93,8 @@ async function readRows(
   type: string | undefined
 ): Promise<{ rows: LogRow[]; next: number }> {
   const rows: LogRow[] = []
-  let [next, bytes] = [from, 0]
+  let next = from
+  let bytes = 0
   const reads = type === undefined ? 1 : READS_MAX
   for (let read = 0; read < reads && next <= end && rows.length < limit; read++) {
     const wanted = type === undefined ? limit : FILTER_READ_ROWS

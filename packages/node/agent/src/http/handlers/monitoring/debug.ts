@@ -22,7 +22,8 @@ export const handlers: HandlersOf<'debug'> = {
       node,
       deadlineMs
     } = call
-    const [id, { self }] = [idOf(call, name), node.view()]
+    const id = idOf(call, name)
+    const { self } = node.view()
     // Another agent accepts this only from a voter. If the caller has a token, the error delegates the call to one.
     const denied =
       id === self ? null : checkVoterOnly(node.control(), self, 'change the log level or trace of another node')

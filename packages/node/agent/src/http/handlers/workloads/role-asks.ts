@@ -38,7 +38,8 @@ export const handlers: HandlersOf<'role-asks'> = {
       node,
       params: { name: role }
     } = call
-    const [control, { self }] = [node.control(), node.view()]
+    const control = node.control()
+    const { self } = node.view()
     // A holder on another node refuses writes from a node that does not vote. This error delegates the call at once.
     const denied = token === '' || fenceOf(control, role, self) !== null ? null : checkAsker(control, self, role)
     if (denied !== null) throw new HivemindError(denied)
@@ -200,7 +201,8 @@ async function collect(
 ): Promise<{ readonly answers: ReadonlyArray<readonly [NodeId, unknown]>; readonly last: AnswerPart | undefined }> {
   const answers = new Map<NodeId, unknown>()
   const streams = new Map<NodeId, unknown[]>()
-  let [count, characters] = [0, 0]
+  let count = 0
+  let characters = 0
   let last: AnswerPart | undefined
   const take = ({ node, part, error }: NodePart): void => {
     last = part

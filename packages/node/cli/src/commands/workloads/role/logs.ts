@@ -29,7 +29,8 @@ export const roleLogs = defineCommand({
   },
   watches: true,
   async run({ operands: [name = ''], options }, context) {
-    const [params, { on }] = [{ name }, options]
+    const params = { name }
+    const { on } = options
     const since =
       options.since === undefined ? undefined : new Date(Math.max(0, timeIn('--since', options.since))).toISOString()
     const query = { on, since, messages: since === undefined ? MESSAGES.latest : MESSAGES.all }

@@ -70,7 +70,8 @@ export class Job {
 
   /** @throws unless the log has the guest on this node, and describes the disks that are here */
   #find(id: string): Vm {
-    const [vm, node] = [this.#node.lookup.find(id), this.#node.services()]
+    const vm = this.#node.lookup.find(id)
+    const node = this.#node.services()
     if (vm?.parent !== node.self) throw new Error(`${vm?.name ?? id} is not on this node`)
     // `#awaitReady` gives the other reasons time to pass.
     if (reasonsAgainst(vm, 'backup').includes('moving')) throw new Error(refusalText(vm, 'moving'))

@@ -134,7 +134,8 @@ const isFree = (path: string): boolean => lstatSync(path, { throwIfNoEntry: fals
 
 /** Programs look for `/.dockerenv` to learn that they are in a container, and older ones read `/etc/mtab`. */
 function addDockerFiles(root: string): void {
-  const [marker, etc] = [join(root, '.dockerenv'), directoryInside(root, '/etc')]
+  const marker = join(root, '.dockerenv')
+  const etc = directoryInside(root, '/etc')
   unlessFull(() => {
     if (etc !== null && isFree(join(etc, 'mtab'))) symlinkSync('/proc/mounts', join(etc, 'mtab'))
     if (!isFree(marker)) return

@@ -127,7 +127,8 @@ async function define(guest: Guest): Promise<void> {
 
 async function start(guest: Guest): Promise<void> {
   const { name, run } = guest.vm
-  const [last, exit] = [readRun(guest), readExit(guest)]
+  const last = readRun(guest)
+  const exit = readExit(guest)
   const { failures, atMs, problem } = planRestart(run, last, exit)
   if (mustWait(atMs, Date.now())) throw new Error(problem)
   if (problem !== '') guest.log('warn', `${name}: ${problem}`)

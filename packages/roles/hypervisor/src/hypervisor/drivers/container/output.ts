@@ -53,7 +53,8 @@ function keepLastFile(place: Place): void {
 }
 
 function keepInLog(place: GuestPlace): void {
-  const [[old, link, newest], log] = [pathsOf(place), logDirectoryOf(place.directory)]
+  const [old, link, newest] = pathsOf(place)
+  const log = logDirectoryOf(place.directory)
   migrateOutputFiles([old, link], path => addSegment(log, path, place.vm))
   if (statSync(newest, { throwIfNoEntry: false })?.nlink === 1) addSegment(log, newest, place.vm)
 }

@@ -8,7 +8,8 @@ const PAUSE_MS = { first: 1_000, most: 60_000 } as const
 const STABLE_MS = 600_000
 
 /** A whole system ends by a signal when it has shut itself down, or has to boot again: see reboot(2). */
-const [BOOT_AGAIN, SHUT_DOWN] = [129, 130]
+const BOOT_AGAIN = 129
+const SHUT_DOWN = 130
 const KILLED = 137
 
 export function exitFactOf({ run, isSystem, isAsked }: RunRecord, { code, isOutOfMemory }: Exit): ExitFact {

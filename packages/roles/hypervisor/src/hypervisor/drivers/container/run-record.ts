@@ -109,7 +109,8 @@ function mountNamespaceOf(pid: number): string | null {
 
 /** @returns a test of whether the process has ended, or its record may have changed */
 export function watchRun(place: Place, run: RunRecord): () => boolean {
-  const [namespace, hasNewRecord] = [mountNamespaceOf(run.pid), watchPath(pathOf(place))]
+  const namespace = mountNamespaceOf(run.pid)
+  const hasNewRecord = watchPath(pathOf(place))
   const isKnown = namespace !== null && isAlive(run)
   return () => hasNewRecord() || !((isKnown && mountNamespaceOf(run.pid) === namespace) || isAlive(run))
 }

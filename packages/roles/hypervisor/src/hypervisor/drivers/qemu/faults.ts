@@ -48,7 +48,8 @@ const loops = new WeakMap<QemuProcess, PanicLoop>()
 function loopOf(place: GuestPlace, qemu: QemuProcess): PanicLoop {
   const known = loops.get(qemu)
   if (known !== undefined) return known
-  const [loop, readNew] = [new PanicLoop(), newOutputReader(place)]
+  const loop = new PanicLoop()
+  const readNew = newOutputReader(place)
   qemu.qmp.listen(({ event }) => {
     if (event === 'RESET') loop.noteReset(readNew(), performance.now())
   })

@@ -80,7 +80,8 @@ export class Keeper {
 
   /** Whether the kept disks were admin-only when they were used last, or belong to something that is so now. */
   get isAdminOnly(): boolean {
-    const [vm, successor] = [this.#node.find(this.#id), this.#node.clusterLog.successorOf(this.#id)]
+    const vm = this.#node.find(this.#id)
+    const successor = this.#node.clusterLog.successorOf(this.#id)
     return (
       [this.saved?.row, vm].some(one => one != null && isMarked(one)) ||
       (successor !== undefined && hasAdminOnlyDisksOf(successor, this.#id))

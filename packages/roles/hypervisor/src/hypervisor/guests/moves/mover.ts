@@ -126,7 +126,8 @@ export class Mover {
   }
 
   async #getReady(place: GuestPlace, driver: Driver, { peer, signal, say }: Work): Promise<void> {
-    const [{ vm }, { fact }] = [place, peer]
+    const { vm } = place
+    const { fact } = peer
     const { bytes = 0, image } = fact.needs ?? {}
     if (!this.#isShared(vm) && !leavesFilesBehind(vm)) await this.#node.transfer.probe(peer, signal)
     if (image !== undefined) await this.#node.images.get(image, signal, say)

@@ -53,7 +53,8 @@ export const architectureIn = (config: unknown): string | undefined =>
  */
 export function checkPlatform(config: unknown, asked: string | undefined): void {
   const architecture = asked ?? process.arch
-  const [found, wanted] = [platformOf.safeParse(config).data, `linux/${goArchitecture(architecture)}`]
+  const found = platformOf.safeParse(config).data
+  const wanted = `linux/${goArchitecture(architecture)}`
   const platform = `${found?.os || 'linux'}/${found?.architecture || goArchitecture(architecture)}`
   if (platform === wanted) return
   if (asked !== undefined)

@@ -29,14 +29,16 @@ export const normalName = (name: string): string => posix.join('/', name).slice(
 
 /** @returns the files by `normalName`, including links to them; null for a plain root file system */
 export async function indexTar(read: ReadRange): Promise<ReadonlyMap<string, TarFile> | null> {
-  const [files, links] = [new Map<string, TarFile>(), new Map<string, string>()]
+  const files = new Map<string, TarFile>()
+  const links = new Map<string, string>()
   let extension: Partial<Header> = {}
   for (let [count, offset] = [0, 0]; ; count++) {
     const block = await read(offset, BLOCK)
     if (block.length < BLOCK || block.every(byte => byte === 0)) break
     const header = { ...readHeader(block), ...extension }
     const { type, link, bytes } = header
-    const [name, start] = [normalName(header.name), offset + BLOCK]
+    const name = normalName(header.name)
+    const start = offset + BLOCK
     if (!Number.isSafeInteger(start + bytes) || bytes < 0) throw new Error(`the archive is damaged at byte ${offset}`)
     if (count === HEADERS_MAX || SYSTEM.test(name)) return null
     extension = type === 'x' ? readPax(await read(start, Math.min(bytes, EXTENSION_BYTES_MAX))) : {}
@@ -66,7 +68,9 @@ function readHeader(block: Buffer): Header {
 
 function readPax(records: Buffer): Partial<Header> {
   const field = (key: string): string | undefined => new RegExp(`^\\d+ ${key}=(.*)$`, 'm').exec(records.toString())?.[1]
-  const [name, link, size] = [field('path'), field('linkpath'), field('size')]
+  const name = field('path')
+  const link = field('linkpath')
+  const size = field('size')
   return {
     ...(name !== undefined && { name }),
     ...(link !== undefined && { link }),

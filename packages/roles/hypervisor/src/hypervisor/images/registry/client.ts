@@ -241,7 +241,8 @@ class RegistryClient {
     } = response
     const said = errorAnswer.safeParse(await jsonIn(response)).data?.errors[0]?.message.slice(0, 200)
     const answer = `${this.#reference.registry} answers ${statusCode}${said === undefined ? '' : ` (${said})`}`
-    const [image, secret] = [formatReference(this.#reference), `the secret ${REGISTRY_SECRET}`]
+    const image = formatReference(this.#reference)
+    const secret = `the secret ${REGISTRY_SECRET}`
     if (statusCode === 404) return new Error(`there is no image ${image}: ${answer}; check its name and its tag`)
     if (statusCode === 429) {
       return incomplete(

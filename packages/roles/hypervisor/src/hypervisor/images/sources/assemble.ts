@@ -51,7 +51,8 @@ export async function assemble(parts: ImageParts, bytesMax: number, tools: Layer
     bytes += layer.bytes
     if (bytes > bytesMax) throw tooLarge()
   }
-  const [path, text] = [join(tools.work, 'manifest'), writeManifest({ config: { config }, layers })]
+  const path = join(tools.work, 'manifest')
+  const text = writeManifest({ config: { config }, layers })
   if (Buffer.byteLength(text) > JSON_BYTES_MAX) throw new Error('the configuration of the image has more than 4 MiB')
   await writeFile(path, text)
   // The manifest leaves it out, so that an image keeps the hash that earlier releases gave it.
@@ -91,7 +92,8 @@ async function readLayer(
   bytesMax: number,
   { work, signal, say, addLayer, meter }: LayerTools
 ): Promise<Layer> {
-  const [received, plain] = [join(work, 'received'), join(work, 'plain')]
+  const received = join(work, 'received')
+  const plain = join(work, 'plain')
   let layer = await copyToFile(meter(limitBytes(chunks, bytesMax, tooLarge)), received, counter('receiving', null, say))
   const by = await compressionOf(received)
   if (by !== null) {

@@ -93,7 +93,10 @@ export type ReportedWork<Result> = (say: (text: string) => void, send: (value: o
 
 export async function* withProgress<Result>(work: ReportedWork<Result>): AsyncGenerator<unknown, void, void> {
   const values: object[] = []
-  let [text, said, saidMs, isDone] = ['', '', Number.NEGATIVE_INFINITY, false]
+  let text = ''
+  let said = ''
+  let saidMs = Number.NEGATIVE_INFINITY
+  let isDone = false
   let wake = (): void => {}
   const result = work(
     now => {

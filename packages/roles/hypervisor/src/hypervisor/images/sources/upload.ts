@@ -11,7 +11,8 @@ import { chunksOf, MissingFileError, type ReadPart } from './client-files.ts'
 import { counter, type Imported, type ImportTools, importImage } from './import.ts'
 
 /** The names under which the client offers its files. Those of an OCI layout are below `file/`. */
-const [FILE, INITRD] = ['file', 'initrd']
+const FILE = 'file'
+const INITRD = 'initrd'
 
 export interface UploadRequest {
   /** `archive` is not compressed. `any` is what `image import` takes on a node. */
@@ -60,7 +61,8 @@ async function uploadAny(
     await copyToFile(chunksOf(read, name), path, counter('receiving', null, tools.say))
     return path
   }
-  const [source, initrd] = [await receive(FILE), hasInitrd ? await receive(INITRD) : '']
+  const source = await receive(FILE)
+  const initrd = hasInitrd ? await receive(INITRD) : ''
   return await importImage({ source, initrd, parameters, sha256: '' }, tools)
 }
 

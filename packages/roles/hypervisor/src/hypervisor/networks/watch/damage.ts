@@ -65,7 +65,8 @@ export function cardFailure(
   links: Links
 ): string | undefined {
   const { port, end } = cardDevices(...card)
-  const [link, subject] = [links.get(port), `its link ${port} to the network ${network.name}`]
+  const link = links.get(port)
+  const subject = `its link ${port} to the network ${network.name}`
   if (link === undefined) return `${subject} was deleted`
   if (links.has(end)) return undefined // It uses the network namespace of another container.
   if (link.linkinfo?.info_kind === 'veth' && link.flags.includes('NO-CARRIER'))

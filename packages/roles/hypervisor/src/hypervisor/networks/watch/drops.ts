@@ -30,7 +30,8 @@ export class Drops {
     this.#counters = counters
     const growthOf = (name: string): number => (counters.get(name) ?? 0) - (last.get(name) ?? 0)
     for (const flow of FLOWS) {
-      const [entered, passed] = [growthOf(counterName(flow, 'before')), growthOf(counterName(flow, 'after'))]
+      const entered = growthOf(counterName(flow, 'before'))
+      const passed = growthOf(counterName(flow, 'after'))
       const { count = 0, atMs = nowMs } = this.#runs.get(flow) ?? {}
       if (passed === 0 && entered > 0) this.#runs.set(flow, { count: count + entered, atMs: nowMs })
       else if (passed !== 0 || nowMs - atMs > REMEMBERED_MS) this.#runs.delete(flow)

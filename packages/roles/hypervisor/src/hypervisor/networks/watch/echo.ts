@@ -9,7 +9,8 @@ import { createSocket, type RemoteInfo } from 'node:dgram'
 import { connect } from 'node:net'
 import { PROBE_PORT } from '../resolver/scopes.ts'
 
-const [QUESTION, ANSWER] = [1, 2]
+const QUESTION = 1
+const ANSWER = 2
 const FIELD_BYTES = 7
 const IP_AND_UDP_BYTES = 28
 const ANSWER_MS = 1_000
@@ -60,7 +61,8 @@ export class Echo {
   /** @param bytes - the size of the IP packet. @returns the MTU of the peer; null if no answer came */
   async ask(address: string, bytes: number): Promise<number | null> {
     const { promise, resolve } = Promise.withResolvers<number | null>()
-    const [id, packet] = [randomInt(2 ** 32), Buffer.alloc(Math.max(FIELD_BYTES, bytes - IP_AND_UDP_BYTES))]
+    const id = randomInt(2 ** 32)
+    const packet = Buffer.alloc(Math.max(FIELD_BYTES, bytes - IP_AND_UDP_BYTES))
     // If this process was busy, the answer may be waiting in the socket, which is read before immediates run.
     const timer = setTimeout(() => setImmediate(resolve, null), ANSWER_MS)
     this.#waiting.set(id, resolve)

@@ -31,7 +31,8 @@ async function probe({ echo, address, mtu }: Path): Promise<number | null> {
   // Nodes may differ in their MTU, and TCP then uses the smaller one.
   const full = Math.min(mtu, peerMtu)
   if ((await echo.ask(address, full)) !== null) return null
-  let [passing, lost] = [SMALL_BYTES, full + 1]
+  let passing = SMALL_BYTES
+  let lost = full + 1
   for (const step of SEARCH_STEPS) {
     const sizes = Array.from({ length: Math.ceil((lost - passing) / step) - 1 }, (_, at) => passing + (at + 1) * step)
     const answers = await Promise.all(sizes.map(async bytes => await echo.ask(address, bytes)))

@@ -162,7 +162,9 @@ function withoutOriginals({ guest }: Input, view: PlacementView): PlacementView 
 /** Turn a new row into a replacement. A volume keeps its settings and its application, and a running guest restarts. */
 function draftOf(row: ResourceRow, { guest }: Input, view: PlacementView): ReplacementDraft {
   const { name, parent, definition } = row
-  const [vm, old, app] = [expectVm(row), rowNamed(name, view), guest.tags[APPLICATION_TAG]]
+  const vm = expectVm(row)
+  const old = rowNamed(name, view)
+  const app = guest.tags[APPLICATION_TAG]
   if (old !== undefined && expectVm(old).type !== vm.type) throw refusal(`${name} exists, and is no ${vm.type}`)
   const { wanted, run, backup } = old?.definition ?? definition
   if (vm.type !== 'volume') return { name, parent, tags: row.tags, definition: { ...definition, wanted, run, backup } }

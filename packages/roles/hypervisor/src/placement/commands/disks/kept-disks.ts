@@ -22,7 +22,8 @@ const COLUMNS = ['name', 'node', 'state', 'size', 'written', 'why', 'expiresAt',
 const node = z.string().min(1).max(128).optional().describe('The node that keeps them, if several do.')
 
 function describeKeptDisks(kept: KeptDisks, view: PlacementAskContext['view']) {
-  const [{ id, name, host, run, deleteAt, sizeMiB = null, writtenAt }, why] = [kept, whyKept(kept, view)]
+  const { id, name, host, run, deleteAt, sizeMiB = null, writtenAt } = kept
+  const why = whyKept(kept, view)
   const state = !host.reachable ? 'unknown' : run !== null ? 'running' : isInUse(kept) ? 'mounted' : 'stopped'
   const timeOf = (at = 0): string | null => (at === 0 ? null : new Date(at).toISOString())
   return {

@@ -205,7 +205,8 @@ const ISOLATED = Object.fromEntries(
 
 async function* restoreMachine(request: z.output<typeof machineRequest>, context: PlacementAskContext): Messages {
   await context.refresh()
-  const [{ name, at, as }, { view }] = [request, context]
+  const { name, at, as } = request
+  const { view } = context
   checkRestore(request, view.capabilities)
   checkTargets([name], context)
   if (request.cancel || request.undo) return yield* (request.undo ? undo : cancel)([name], context)

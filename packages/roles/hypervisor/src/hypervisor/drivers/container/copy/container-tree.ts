@@ -39,7 +39,8 @@ function expectPlain(descriptor: number, path: string): void {
 export function containerTree(root: number): FileTree {
   const pin: FileTree['pin'] = (path, use) => {
     if (path.length > PATH_LENGTH_MAX) throw new Error(`a path has more than ${PATH_LENGTH_MAX} characters`)
-    let [descriptor, passed] = [openSync(pathOf(root), O_PATH), '/']
+    let descriptor = openSync(pathOf(root), O_PATH)
+    let passed = '/'
     try {
       // `join` removes every `..`, which would not stop at the root of another process.
       for (const name of join('/', path)

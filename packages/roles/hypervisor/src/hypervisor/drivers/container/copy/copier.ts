@@ -11,7 +11,10 @@ import type { Ids } from '../spec/users.ts'
 import { containerTree } from './container-tree.ts'
 import { type Bounds, checkDeletion } from './deletion-bounds.ts'
 
-const [STDIN, STDOUT, ROOT, REPORTS] = [0, 1, 3, 4]
+const STDIN = 0
+const STDOUT = 1
+const ROOT = 3
+const REPORTS = 4
 const CHUNK_BYTES = 262_144
 
 export interface CopierOrder {
@@ -68,7 +71,8 @@ function adviceFor(code: string | undefined, { archive, key }: CopyRequest): str
 
 const order = JSON.parse(process.argv[2] ?? '') as CopierOrder
 try {
-  const [{ request, bounds }, tree] = [order, containerTree(ROOT)]
+  const { request, bounds } = order
+  const tree = containerTree(ROOT)
   const readAttributes = request.archive && request.direction === 'out' ? await loadAttributeReader() : undefined
   confine(order)
   if (request.direction === 'in') {

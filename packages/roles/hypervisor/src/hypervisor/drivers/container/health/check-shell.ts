@@ -54,7 +54,8 @@ export class CheckShell {
     const paths = [join(bundleOf(place), 'check-shell.in'), join(bundleOf(place), 'check-shell.out')] as const
     for (const path of paths) rmSync(path, { force: true })
     await run('mkfifo', ['--mode=600', ...paths])
-    const [input, output] = [openPipe(paths[0]), openPipe(paths[1])]
+    const input = openPipe(paths[0])
+    const output = openPipe(paths[1])
     const id = containerIdOf(place)
     const options = [
       '--api-version=1',

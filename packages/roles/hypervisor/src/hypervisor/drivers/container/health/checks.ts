@@ -144,13 +144,11 @@ export class HealthChecks {
     watched.wasHealthy ||= watched.health.state === 'healthy'
     watched.isChecking = false
     // Save the state, so that a healthy container is not `starting` again after a restart of the role.
-    const [
-      record,
-      {
-        health: { state },
-        wasHealthy
-      }
-    ] = [readRun(place), watched]
+    const record = readRun(place)
+    const {
+      health: { state },
+      wasHealthy
+    } = watched
     if (record?.startedAt !== watched.startedAt) return
     try {
       // A check that dies with its stopping container must not replace the output that says why it was stopped.

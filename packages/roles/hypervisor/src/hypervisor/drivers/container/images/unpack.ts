@@ -116,7 +116,8 @@ async function unpackArchive(archive: string, partial: string, signal: AbortSign
 }
 
 async function flatten(layers: readonly string[], partial: string, signal: AbortSignal): Promise<void> {
-  const [files, layer] = [join(partial, FILES), join(partial, 'layer')]
+  const files = join(partial, FILES)
+  const layer = join(partial, 'layer')
   mkdirSync(files)
   chmodSync(files, 0o755)
   for (const path of layers) {

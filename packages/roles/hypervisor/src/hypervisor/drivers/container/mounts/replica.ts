@@ -128,7 +128,8 @@ export async function cloneRights(guest: Guest, { changes }: ContainerFiles): Pr
 
 /** Overlay a directory of the node, or copy a file. @param own - where the changes go, on the replica's disk */
 async function viewOf(guest: Guest, source: string, own: string, name: string): Promise<string> {
-  const [upper, file] = [ownDirectory(own, 'upper'), join(own, 'file')]
+  const upper = ownDirectory(own, 'upper')
+  const file = join(own, 'file')
   const found = statSync(source, { throwIfNoEntry: false })
   if (found === undefined) return upper
   if (found.isDirectory()) {

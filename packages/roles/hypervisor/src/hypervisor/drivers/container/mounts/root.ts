@@ -86,7 +86,8 @@ export async function configOf(guest: Guest): Promise<ImageConfig> {
 }
 
 export async function mountFiles(guest: Guest): Promise<ContainerFiles> {
-  const [image, config] = [findOrigin(guest), await configOf(guest)]
+  const image = findOrigin(guest)
+  const config = await configOf(guest)
   await unmount(guest)
   const changes = await mountChanges(guest)
   const copy = join(changes, COPY)

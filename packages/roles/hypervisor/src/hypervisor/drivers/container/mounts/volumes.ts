@@ -105,7 +105,9 @@ async function awaitVolume(guest: Guest, name: string): Promise<VolumeFile> {
  * system of its own, into which earlier changes are moved.
  */
 export async function mountChanges(guest: Guest): Promise<string> {
-  const [disk, own, point] = [diskOf(guest), join(guest.disks, ROOT_FILE), rootOf(guest)]
+  const disk = diskOf(guest)
+  const own = join(guest.disks, ROOT_FILE)
+  const point = rootOf(guest)
   ownDirectory(guest.disks, basename(disk))
   const sizeMiB = sizeOf(guest.vm)
   if (sizeMiB === 0 && !existsSync(own)) return disk
@@ -131,7 +133,8 @@ export async function mountChanges(guest: Guest): Promise<string> {
  * @returns the file of its disk
  */
 async function provideDisk(guest: Guest, own: string, unlimited: readonly string[]): Promise<string> {
-  const [point, group] = [rootOf(guest), guest.vm.replica?.diskGroup]
+  const point = rootOf(guest)
+  const group = guest.vm.replica?.diskGroup
   const isNew = unlimited.every(path => basename(path) === 'work' || readdirSync(path).length === 0)
   if (isNew && group !== undefined) return await joinSharedDisk(guest, group)
   const copy = async (): Promise<void> => {
@@ -169,7 +172,9 @@ export async function releaseMounts(place: Place): Promise<void> {
  * @param root - the root directory of a stopped container
  */
 export async function seedVolume(point: string, root: string, path: string, signal: AbortSignal): Promise<void> {
-  const [content, seed, partial] = [contentOf(point), join(point, 'seed'), join(point, 'seed.new')]
+  const content = contentOf(point)
+  const seed = join(point, 'seed')
+  const partial = join(point, 'seed.new')
   if (!exists('directory', seed)) {
     const source = directoryInside(root, path)
     // A mount at the root will be refused, and must leave the volume empty.

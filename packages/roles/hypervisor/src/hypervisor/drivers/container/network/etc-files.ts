@@ -43,7 +43,8 @@ export function networkFiles(
   links: ReadonlyArray<Pick<GuestLink, 'address' | 'gateway' | 'nameServers' | 'searchDomain'>>,
   settings: Settings = {}
 ): EtcFiles {
-  const [{ runtime }, hostname] = [settings, hostNameOf(name, settings)]
+  const { runtime } = settings
+  const hostname = hostNameOf(name, settings)
   const extraHosts = addedHosts(settings, links.find(({ gateway }) => gateway !== '')?.gateway)
   const own = links.map(({ address }) => ({ address, name: hostname }))
   const { dns = [] } = runtime ?? {}
@@ -92,7 +93,8 @@ function writeFiles(directory: string, files: EtcFiles): void {
 export async function writeEtc(guest: Guest, namespace: Namespace): Promise<{ etc: string; hostname: string }> {
   const files = filesIn(namespace, guest)
   const hostname = files.hostname.trimEnd()
-  const [originals, copies] = [join(bundleOf(guest), 'etc'), join(mountsOf(guest), 'etc')]
+  const originals = join(bundleOf(guest), 'etc')
+  const copies = join(mountsOf(guest), 'etc')
   writeFiles(originals, files)
   if (guest.vm.replica?.runtime === undefined) return { etc: originals, hostname }
   mkdirSync(copies, { recursive: true, mode: 0o700 })

@@ -79,7 +79,8 @@ const BLOCKED_SOCKETS = [38, 40]
 const INT_BITS = 0xffff_ffff
 
 const NEW_USER_NAMESPACE = 0x1000_0000
-const [EPERM, ENOSYS] = [1, 38]
+const EPERM = 1
+const ENOSYS = 38
 
 const ARCHITECTURES: Readonly<Record<string, readonly string[]>> = {
   x64: ['SCMP_ARCH_X86_64', 'SCMP_ARCH_X86', 'SCMP_ARCH_X32'],

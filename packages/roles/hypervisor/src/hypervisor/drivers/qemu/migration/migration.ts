@@ -189,7 +189,8 @@ async function sendMemory(
       await mirrors.finish(wait, performance.now() + SWITCH_MS)
       await qmp.execute('migrate-continue', { state: 'pre-switchover' })
     } else {
-      const [rounds, slowedPercent] = [ram?.['dirty-sync-count'] ?? 0, state['cpu-throttle-percentage']]
+      const rounds = ram?.['dirty-sync-count'] ?? 0
+      const slowedPercent = state['cpu-throttle-percentage']
       if (progress.isHopeless({ rounds, slowedPercent }))
         throw new MoveRefusedError('it changes its memory faster than the network carries it')
       if (ram !== undefined) say(`copying its memory: ${formatSize(ram.remaining)} left in round ${rounds}`)
