@@ -341,21 +341,9 @@ export function defineRole<
   const givenConsumers = (consumes ?? {}) as GivenConsumers
   const consumers = withSchemas(givenConsumers)
   const eventTypes = typedEvents({ ...definition, consumes: givenConsumers })
-  const plain = withLastRuns({ ...rest, ...manifestKinds(rest) }, schedules)
-  const manifest = readManifest({
-    ...plain,
-    ...manifestEvents(eventTypes, events, plain.proposes),
-    ...topicsOf(publishes),
-    actions: [...actionsByName].map(manifestAction),
-    processes: templates,
-    ...manifestConsumers(consumers, rest),
-    ...((eventTypes.size > 0 || needsLaterSdk(definition, consumers)) && { sdk: '0.1.7' })
-  })
-  if ('code' in manifest) throw new HivemindError(manifest)
-  type Config = z.output<Schema>
-  type Given = Context<Config, NoInfer<View>>
+  const converted = { schedules, events, eventTypes, publishes, actionsByName, templates, consumers }
+  const manifest = manifestOf(rest, converted, eventTypes.size > 0 || needsLaterSdk(definition, consumers))
   const kinds = typedKinds(rest)
-  const readState = stateReader(kinds) as (state: RoleState) => never
   const checkByKinds = checkingKinds(kinds, checkResource as Role['checkResource'])
   const checks = checksOf({ checkConfig, checkResource: checkByKinds, initialConfig, losses })
   const ownAsks = lossesAsk(checks, schema, defaultsOf(manifest.kinds))
@@ -374,28 +362,76 @@ export function defineRole<
     typedEvents: eventTypes,
     commands: readCommands(commands, asks as Role['asks']),
     ...broadcastsOf(broadcasts, receives, { ...(asks as Role['asks']), ...ownAsks }),
-    readConfig(raw) {
-      const read = schema.safeParse(raw)
-      if (read.success) return { config: read.data }
-      return { refusal: errorOf('HIVE_ROLE_CONFIG', `${manifest.name}: ${describeIssue(read.error)}`) }
-    },
+    readConfig: configReader(manifest.name, schema),
     ...checks,
-    select: (state, config) => select?.(readState(state), config as Config) ?? null,
-    ...(track === undefined ? {} : { track: (config: unknown) => track(config as Config) }),
-    reconcile: async (view, context) => {
-      await reconcile?.(view as View, context as Given)
-    },
-    ready: async context => ready === undefined || (await ready(context as Given)),
+    ...reconcileLoopOf({ select, track, reconcile, ready, health }, stateReader(kinds)),
     ...(pending !== undefined && { pending }),
     ...(endsChildren === true && { endsChildren }),
     ...stallLimitOf(stallMs),
-    health: health === undefined ? null : async context => await health(context as Given),
     ...releaseOf(release, releaseMs),
     timedWork: timedWorkOf(every, schedules),
     limits: limitsOf({ memoryMiB, nice }),
     ...programs,
     ...sleepOf(sleep, { processes: programs.programs, receives, schedules, health, stores }),
     act: async (name, input, context) => await runAction(actionsByName.get(name), name, input, context)
+  }
+}
+
+/** The parts of a definition that have another form in its manifest. */
+interface ConvertedParts {
+  readonly schedules: Readonly<Record<string, { readonly catchUp?: boolean }>>
+  readonly events: readonly EventType[]
+  readonly eventTypes: ReadonlyMap<string, EventType>
+  readonly publishes: PublishedTopics | undefined
+  readonly actionsByName: ReadonlyMap<string, AnyAction>
+  readonly templates: ReadonlyArray<ProcessInput & { readonly name: string }>
+  readonly consumers: Consumers
+}
+
+/** @throws {HivemindError} HIVE_ROLE_MANIFEST */
+function manifestOf(
+  rest: PlainParts & KindParts,
+  { schedules, events, eventTypes, publishes, actionsByName, templates, consumers }: ConvertedParts,
+  hasLaterFeatures: boolean
+): Manifest {
+  const plain = withLastRuns({ ...rest, ...manifestKinds(rest) }, schedules)
+  const manifest = readManifest({
+    ...plain,
+    ...manifestEvents(eventTypes, events, plain.proposes),
+    ...topicsOf(publishes),
+    actions: [...actionsByName].map(manifestAction),
+    processes: templates,
+    ...manifestConsumers(consumers, rest),
+    ...(hasLaterFeatures && { sdk: '0.1.7' })
+  })
+  if ('code' in manifest) throw new HivemindError(manifest)
+  return manifest
+}
+
+function configReader(name: string, schema: z.ZodType<Readonly<Record<string, unknown>>>): Role['readConfig'] {
+  return raw => {
+    const read = schema.safeParse(raw)
+    if (read.success) return { config: read.data }
+    return { refusal: errorOf('HIVE_ROLE_CONFIG', `${name}: ${describeIssue(read.error)}`) }
+  }
+}
+
+type LoopHook = 'select' | 'track' | 'reconcile' | 'ready' | 'health'
+
+/** The hooks that lead from the state to a ready and healthy role, with defaults for those that the author left out. */
+function reconcileLoopOf(
+  hooks: Readonly<Record<LoopHook, unknown>>,
+  readState: (state: RoleState) => RoleState
+): Pick<Role, LoopHook> {
+  const { select, track, reconcile, ready, health } = hooks as { readonly [Name in LoopHook]?: NonNullable<Role[Name]> }
+  return {
+    select: (state, config) => select?.(readState(state), config) ?? null,
+    ...(track === undefined ? {} : { track: (config: unknown) => track(config) }),
+    reconcile: async (view, context) => {
+      await reconcile?.(view, context)
+    },
+    ready: async context => ready === undefined || (await ready(context)),
+    health: health === undefined ? null : async context => await health(context)
   }
 }
 
@@ -411,7 +447,7 @@ function needsLaterSdk({ config, select, track, reconcile, events }: Parts, cons
 /** Schedules that catch up write when they ran last, unless each node remembers it for itself. */
 function withLastRuns<Input extends Pick<ManifestInput, 'holders' | 'proposes'>>(
   input: Input,
-  schedules: Readonly<Record<string, { readonly catchUp?: boolean }>>
+  schedules: ConvertedParts['schedules']
 ): Input {
   const { holders, proposes = {} } = input
   if (holders === 'every' || !Object.values(schedules).some(({ catchUp }) => catchUp)) return input
