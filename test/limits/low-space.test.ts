@@ -1,15 +1,19 @@
 /**
- * Goal: events cannot use up the space that an admin needs to stop them.
+ * Goal: events, the code of roles and refused calls cannot use up the space that an admin needs to stop them.
  * Method: the voters have small disks, and a plain node appends large events until they are refused. Needs root.
  *
  * Roles: host.
  */
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { connect } from '@hivemind/api'
 import type { HivemindError } from '@hivemind/base'
 import t, { type Test } from 'tap'
 import { Image, imagesUnavailable } from '../faults/disk-image.ts'
 import { Cleanup } from '../support/cleanup.ts'
 import { type Agent, expectOk, Fleet, until } from '../support/fleet.ts'
+import { freePort } from '../support/ports.ts'
 
 const MIB = 1024 * 1024
 const skip = imagesUnavailable('ext4')
@@ -74,3 +78,37 @@ for (const voters of [1, 3]) {
     await until('an append', async () => (await type('p', 'log append --type flood 1')).code === 0)
   })
 }
+
+const ROLE = `import { defineRole } from '@hivemind/role'
+export const role = defineRole({ name: 'large', version: '1.0.0', holders: 'every', reconcile () {} })`
+
+t.test('archives and the records of refused calls leave the last space to the log', { skip }, async t => {
+  const { fleet, disks } = await startCluster(t, 1)
+  const type = (line: string) => fleet.run('a', [...line.split(' '), '--timeout', '60s'])
+  const { dataDir } = fleet.agent('a')
+  const folder = join(fleet.directory, 'large')
+  mkdirSync(folder)
+  writeFileSync(join(folder, 'index.ts'), ROLE)
+  const enableWith = async (bytes: number) => {
+    writeFileSync(join(folder, 'data'), randomBytes(bytes))
+    return await type(`role enable ${folder}`)
+  }
+  const token = expectOk(await type('access-token create reader --permission viewer')).stdout.trim()
+  expectOk(await type(`agent https on --listen 127.0.0.1:${await freePort()}`))
+  const { url, certificate } = JSON.parse((await type('agent https --json')).stdout).item
+  const reader = connect({ addr: url, certificate, token })
+  t.teardown(() => reader.close())
+
+  disks[0]!.fill(30 * MIB)
+  t.match((await enableWith(20 * MIB)).stderr, /HIVE_ROLE_CODE: there is no room .* on the disk of a; free some space/)
+  t.equal((await enableWith(1)).code, 0, 'a small role is enabled on a nearly full disk')
+
+  disks[0]!.fill(12 * MIB)
+  const log = join(dataDir, 'agent.log')
+  const refuse = async () => await reader.call('task-cancel', { params: { id: 'x' }, body: {} }).catch(() => {})
+  while (statSync(log).size < 2 * MIB && statSync(`${log}.1`, { throwIfNoEntry: false }) === undefined)
+    await Promise.all(Array.from({ length: 50 }, refuse))
+  t.ok(statSync(log).size < 2 * MIB, 'the log of the agent is rotated early')
+  t.notMatch(readFileSync(join(dataDir, 'audit.log'), 'utf8'), /call-refused/)
+  expectOk(await type('access-token revoke reader'))
+})

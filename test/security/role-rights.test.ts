@@ -168,6 +168,18 @@ t.test('a role of a team that declares nothing answers every node, and its autho
   t.match(await as('root', ['role', 'ask', 'bell', 'ring']), { code: 0, stdout: /ding/ })
 })
 
+t.test('a voter keeps the code of a role only for an admin, and any node may try it in a dry run', async t => {
+  const folder = join(directory, 'chime')
+  mkdirSync(folder)
+  writeFileSync(join(folder, 'index.ts'), SILENT.replace('bell', 'chime'))
+  const enable = ['role', 'enable', folder, '--on', 'a']
+  expectOk(await as('root', [...enable, '--dry-run']))
+  t.match(await as('root', enable), { code: 9, stderr: /HIVE_WRITE_DENIED: b does not vote/ })
+  t.match(await as('operator', enable), { code: 4, stderr: /needs admin/ })
+  t.notOk(existsSync(join(fleet.agent('a').dataDir, 'role-code')))
+  t.match(await as('admin', enable), { code: 0, stdout: /enabled chime/ })
+})
+
 t.test('an operator has no code loaded by adding its processes', async t => {
   const mark = join(directory, 'loaded')
   const at = written('other', `(await import('node:fs')).writeFileSync(${JSON.stringify(mark)}, '')`)

@@ -30,6 +30,12 @@ export const supportsInitialConfig = (control: Members): boolean => everyoneRuns
 export const answersForwardedReads = ({ members }: Members, id: NodeId): boolean =>
   !isOlder(members.get(id)?.version ?? '0.1.0', '0.1.4')
 
+/** A member of 0.1.7 or earlier sends no token when it asks the voters to keep the code of an admin's role. */
+export function sharesCodeWithoutToken({ members }: Members, id: NodeId): boolean {
+  const member = members.get(id)
+  return member !== undefined && isOlder(member.version, '0.1.8')
+}
+
 /**
  * The manifest with which a role is enabled or updated. Every node is sent the resources that this manifest watches,
  * and a shipped role may declare that its code of earlier releases fails on some of them. While a member runs such a

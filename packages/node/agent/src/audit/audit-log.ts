@@ -5,13 +5,17 @@
  * Each actor has two budgets, which limit how fast it can fill the disk. Beyond the one for refusals, these are only
  * counted. An act is always recorded, so beyond the other one, `admit` lets no further act begin.
  *
+ * Anybody can cause a refusal, so refusals go only to syslog while the log needs the rest of the disk.
+ *
  * The agent never waits for the audit log. When a record cannot be written, the agent warns once and goes on.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { appendFile, rename, rm, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { HivemindError, isTokenActor, RateLimit } from '@hivemind/base'
 import { errorFromCode } from '@hivemind/control'
+import { lacksLogSpaceAt } from '../os/log-space.ts'
 import type { Log } from '../os/logging.ts'
 import { isRootActor } from './actors.ts'
 
@@ -77,7 +81,7 @@ export class AuditLog {
   /** By the budget that was used up; null for that of all actors. */
   readonly #omitted = new Map<string | null, OmittedRecord>()
   #omittedTimer: NodeJS.Timeout | undefined
-  #lines: string[] = []
+  #lines: Array<{ readonly text: string; readonly isRefused: boolean }> = []
   #writing: Promise<void> | null = null
   #isBroken = false
 
@@ -130,7 +134,7 @@ export class AuditLog {
   /** @returns as how many records it counts */
   #append(record: AuditRecord): number {
     const text = JSON.stringify({ at: new Date().toISOString(), ...record })
-    this.#lines.push(`${text}\n`)
+    this.#lines.push({ text: `${text}\n`, isRefused: record.code !== undefined })
     this.#syslog.write(text)
     this.#writing ??= this.#write()
     return Math.ceil(Buffer.byteLength(text) / RECORD_BYTES)
@@ -139,10 +143,13 @@ export class AuditLog {
   async #write(): Promise<void> {
     await null // Records of one event loop turn are written together.
     while (this.#lines.length > 0) {
-      const text = this.#lines.splice(0).join('')
+      const lines = this.#lines.splice(0)
       try {
+        const isShort = await lacksLogSpaceAt(dirname(this.#path))
+        const kept = lines.filter(({ isRefused }) => !(isShort && isRefused))
         await this.#rotate()
-        await appendFile(this.#path, text, { mode: 0o600 })
+        await appendFile(this.#path, kept.map(({ text }) => text).join(''), { mode: 0o600 })
+        if (kept.length < lines.length) throw new Error('the disk is nearly full, so refusals go only to syslog')
         this.#isBroken = false
       } catch (error) {
         if (!this.#isBroken) this.#log.warn({ error: String(error) }, `records are missing in ${this.#path}`)

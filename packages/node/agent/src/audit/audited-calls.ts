@@ -39,8 +39,8 @@ export const debugChange: CallAudit = ({ change, actor }, node) => {
 export const secretUse =
   (verb: string): CallAudit =>
   ({ role, name = 'all secrets', actor = 'an admin' }, from) => {
-    const who = role === undefined ? String(actor).slice(0, 256) : `role:${role}`
-    const record = { actor: who, from, object: `${verb} ${name}` }
+    const who = role === undefined ? String(actor) : `role:${role}`
+    const record = { actor: who.slice(0, 256), from, object: `${verb} ${name}`.slice(0, 256) }
     return {
       refused: { event: 'secret-refused', ...record },
       done: { event: 'secret-used', ...record },

@@ -1,9 +1,10 @@
 /** The rules for who may send a call. Each entry of table.ts names one. Pure. */
-import { errorOf as apiErrorOf } from '@hivemind/api'
-import type { ErrorDetails, NodeId } from '@hivemind/base'
-import { type Control, checkVoterOnly, isShutOut } from '@hivemind/control'
+import { errorOf as apiErrorOf, readAccessToken } from '@hivemind/api'
+import { type ErrorDetails, type NodeId, parsePeerAddress } from '@hivemind/base'
+import { authorityOf, type Control, checkVoterOnly, isShutOut } from '@hivemind/control'
 import { netErrorOf } from '@hivemind/net'
 import { errorOf } from '../errors.ts'
+import { isWithin, networksOf } from '../os/networks.ts'
 
 /** @returns why a node is refused; null if it is not */
 export type Rule = (control: Control, node: NodeId) => ErrorDetails | null
@@ -40,3 +41,13 @@ export const isAdmitted = (control: Control, id: NodeId): boolean => control.mem
 /** Whether a node votes, or will do so when it has caught up. */
 export const mayHoldKeys = ({ voters, outgoing, members }: Control, id: NodeId): boolean =>
   voters.includes(id) || outgoing.includes(id) || members.get(id)?.wanted === 'voter'
+
+/** Whether a node has sent an admin's token that is valid now, and from the address of that node. */
+export function isAdminToken(control: Control, node: NodeId, shown: string, now: number): boolean {
+  const token = readAccessToken(shown)
+  const found = token === null ? '' : authorityOf(control, token.name, token.hash, now)
+  if (typeof found === 'string' || found.permission !== 'admin') return false
+  if (found.from === undefined) return true
+  const [address] = control.members.get(node)?.addresses ?? []
+  return address !== undefined && isWithin(networksOf(found.from), parsePeerAddress(address, 0).host)
+}

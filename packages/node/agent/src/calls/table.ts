@@ -265,9 +265,10 @@ export const CALLS = {
     output: record({ bytes: optional(count), data: optional(string) }),
     sizeMax: 2 * LIMITS.codeArchiveBytesMax
   },
+  /** The handler checks that a member which may not enable roles has an admin's `token`. */
   'role-code-keep': {
     from: anyMember,
-    input: record({ sha256, bytes: count }),
+    input: record({ sha256, bytes: count, token: optional(string) }),
     invalid: badCodeRequest,
     output: record({ received: count }),
     framing: 'stream'

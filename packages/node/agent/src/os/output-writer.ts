@@ -8,10 +8,13 @@ import { close, fstatSync, openSync, readlinkSync, statSync, write } from 'node:
 import { copyFile, rename, rm, truncate } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { lacksLogSpaceAt } from './log-space.ts'
 
 /** Lines that wait for a slow reader; more are lost. */
 const QUEUE_CHARACTERS_MAX = 1024 * 1024
 const RETRY_MS = 100
+/** The size limit on a nearly full disk. Refused calls are logged too, and must not take the last space. */
+const SHORT_FILE_BYTES = 1024 * 1024
 
 export interface Rotation {
   readonly bytesMax: number
@@ -88,9 +91,13 @@ export class OutputWriter {
       } catch {
         this.#lostLines += lines.length
       }
-      if (this.#rotation !== null && this.#size > this.#rotation.bytesMax) await this.#rotateFile(this.#rotation)
+      if (this.#rotation !== null && (await this.#isTooLarge(this.#rotation))) await this.#rotateFile(this.#rotation)
     }
     this.#writing = null
+  }
+
+  async #isTooLarge({ bytesMax }: Rotation): Promise<boolean> {
+    return this.#size > bytesMax || (this.#size > SHORT_FILE_BYTES && (await lacksLogSpaceAt(this.#path ?? '')))
   }
 
   async #writeText(text: string): Promise<void> {

@@ -3,6 +3,8 @@
  * roles spends no memory on that code.
  */
 
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { factsOf, type Publication } from '@hivemind/feed'
 import { type Answer, hasLostQuorum, isDegraded, isRoleBlocked, type Kernel, type Request } from '@hivemind/kernel'
 import type { ResourceRow } from '@hivemind/role/protocol'
@@ -10,6 +12,7 @@ import { bootId } from '@hivemind/system'
 import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { CallsNamed, Handlers } from '../calls/table.ts'
 import { SERVICES_TOPIC } from '../facts/topics.ts'
+import { CODE_DIRECTORY } from '../processes/account.ts'
 import type { AgentContext } from '../runtime/runtime.ts'
 import type { AskVoter } from '../secrets/service.ts'
 import { explainErrors } from './code/manifest-changes.ts'
@@ -39,6 +42,14 @@ const replacements = (keys: readonly string[], facts: Readonly<Record<string, un
   ...keys.filter(key => !Object.hasOwn(facts, key)).map(key => ({ key, value: null })),
   ...Object.entries(facts).map(([key, value]) => ({ key, value: new Uint8Array(Buffer.from(JSON.stringify(value))) }))
 ]
+
+function hasCode(dataDirectory: string): boolean {
+  try {
+    return readdirSync(join(dataDirectory, CODE_DIRECTORY)).length > 0
+  } catch {
+    return false
+  }
+}
 
 interface RoleLoaderOptions
   extends AgentContext,
@@ -70,7 +81,7 @@ export class RoleLoader {
   #convergence: Promise<Convergence> | null = null
   #loading: Promise<Roles> | null = null
   #loaded: Roles | null = null
-  /** Whether roles of an earlier agent process have left programs here, or must still clean up. */
+  /** Whether roles of an earlier agent process have left programs or code here, or must still clean up. */
   readonly #hasFootprint: boolean
   #hasAnnounced = false
   readonly #stopping = new AbortController()
@@ -137,7 +148,7 @@ export class RoleLoader {
         })
       }
     }
-    this.#hasFootprint = hasRecords(dataDirectory) || hasPrograms(dataDirectory)
+    this.#hasFootprint = hasRecords(dataDirectory) || hasPrograms(dataDirectory) || hasCode(dataDirectory)
     this.#ownFacts = topic => kernel.topics.get(topic)?.own ?? null
     this.#hasLostQuorum = () => hasLostQuorum(kernel)
     this.#subscribe = listener => {

@@ -233,6 +233,18 @@ t.test('the audit log has the changes, the uses of secrets, and their refusals',
   )
 })
 
+t.test('a refused call adds only a short record to the audit log', async t => {
+  const { send, records } = agent()
+  const long = 'x'.repeat(100_000)
+  const fields = { role: long, name: long, actor: long, author: long, reason: long }
+  for (const name of NAMES) await send(name, SHUT_OUT, fields)
+  t.equal(records.length, NAMES.filter(name => callNamed(name).audit !== undefined).length)
+  t.strictSame(
+    records.filter(record => JSON.stringify(record).length > 1_024).map(({ event }) => event),
+    []
+  )
+})
+
 /** Never called: `npm run check:types` fails if one of these mistakes compiles. */
 export function mistakes(calls: PeerCalls, others: Omit<Handlers, 'role-restart'>): unknown {
   // @ts-expect-error The name is misspelt.

@@ -1,11 +1,13 @@
 /** The settings of the HTTPS port, in `https.json` of the data directory; without the file it is closed. */
 
 import { existsSync, readFileSync } from 'node:fs'
-import { BlockList } from 'node:net'
 import { errorOf } from '@hivemind/api'
-import { decodeText, HivemindError, ipFamily, parseHostPort, parseJson, withPort } from '@hivemind/base'
+import { decodeText, HivemindError, parseHostPort, parseJson, withPort } from '@hivemind/base'
 import { removeDurably } from '@hivemind/system'
+import { networksOf } from '../../os/networks.ts'
 import type { CertificateFiles } from './https-certificate.ts'
+
+export { isWithin, networksOf } from '../../os/networks.ts'
 
 export interface HttpsSettings {
   /** `host:port`. */
@@ -49,30 +51,4 @@ export function writeHttpsSettings(directory: SettingsDirectory, settings: Https
     directory.writeFile(OFF_FILE, '')
     removeDurably(directory.file(FILE))
   } else directory.writeFile(FILE, `${JSON.stringify(settings, null, 2)}\n`)
-}
-
-/**
- * Parse IP addresses and CIDR networks for `isWithin`.
- *
- *
- * @throws {SyntaxError} naming the one that is invalid
- */
-export function networksOf(networks: readonly string[]): BlockList {
-  const list = new BlockList()
-  for (const network of networks) {
-    const [, address = '', bits] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(network.trim()) ?? []
-    const family = ipFamily(address)
-    const widest = family === 4 ? 32 : 128
-    if (family === 0 || Number(bits ?? 0) > widest)
-      throw new SyntaxError(`"${network}" is no network, expected one such as 10.0.0.0/8 or 192.0.2.7`)
-    list.addSubnet(address, Number(bits ?? widest), family === 4 ? 'ipv4' : 'ipv6')
-  }
-  return list
-}
-
-/** @param address - of a socket, on which an IPv4 address may be written as ::ffff:10.0.0.1 */
-export function isWithin(list: BlockList, address: string | undefined): boolean {
-  const plain = (address ?? '').replace(/^::ffff:(?=\d+\.)/i, '').replace(/%.*$/, '')
-  const family = ipFamily(plain)
-  return family !== 0 && list.check(plain, family === 4 ? 'ipv4' : 'ipv6')
 }

@@ -21,10 +21,11 @@ import { fileSize, hashFile, PARTIAL_SUFFIX, PartialFile } from '@hivemind/syste
 
 export interface StoredArchive {
   readonly sha256: string
+  /** As many as have arrived. */
   readonly bytes: number
 }
 
-const ARCHIVE = /^([0-9a-f]{64})\.tgz$/
+const ARCHIVE = new RegExp(`^([0-9a-f]{64})(?:\\.tgz|\\${PARTIAL_SUFFIX})$`)
 
 export class ArchiveStore {
   readonly #directory: string
@@ -64,6 +65,7 @@ export class ArchiveStore {
     return this.bytesOf(sha256) || this.#part(sha256).receivedBytes
   }
 
+  /** Every archive of which something is here, complete or not. */
   list(): readonly StoredArchive[] {
     let names: readonly string[] = []
     try {
@@ -71,10 +73,8 @@ export class ArchiveStore {
     } catch {
       /* There has been none yet. */
     }
-    return names.flatMap(name => {
-      const [, sha256 = ''] = ARCHIVE.exec(name) ?? []
-      return sha256 === '' ? [] : [{ sha256, bytes: this.bytesOf(sha256) }]
-    })
+    const hashes = new Set(names.flatMap(name => ARCHIVE.exec(name)?.[1] ?? []))
+    return Array.from(hashes, sha256 => ({ sha256, bytes: this.received(sha256) }))
   }
 
   /** Add bytes that follow those already received; others are ignored. @returns how much is here now */
@@ -144,7 +144,13 @@ export class ArchiveStore {
   /** Delete an archive with its unpacked copy, or what has arrived of it. */
   remove(sha256: string): void {
     const path = this.codeOf(sha256)
-    for (const one of [this.#archive(sha256), this.#part(sha256).path, `${path}.fingerprint`, path])
+    for (const one of [
+      this.#archive(sha256),
+      this.#part(sha256).path,
+      `${path}.fingerprint`,
+      `${path}.unpacking`,
+      path
+    ])
       rmSync(one, { recursive: true, force: true })
   }
 }

@@ -20,7 +20,7 @@ const OTHERS_ASKED_MAX = 8
 const TRANSFER_MS = 600_000
 const PROGRESS_MS = 500
 
-export type CodeServices = Pick<NodeServices, 'self' | 'dataDirectory' | 'control' | 'calls' | 'log'>
+export type CodeServices = Pick<NodeServices, 'self' | 'dataDirectory' | 'control' | 'now' | 'calls' | 'log'>
 
 /** The progress of one voter in fetching an archive. */
 export interface Copy {
@@ -28,6 +28,9 @@ export interface Copy {
   received: number
   problem: string
 }
+
+/** Makes room for what is still missing of an archive of this size. @throws {HivemindError} HIVE_ROLE_CODE */
+export type Reserve = (sha256: string, bytes: number) => void
 
 export const shortHash = (sha256: string): string => sha256.slice(0, 12)
 
@@ -47,19 +50,20 @@ export class CodeTransfer {
   /**
    * Fetch an archive unless it is here.
    *
+   * @param reserve - called before each write, because other transfers take space too, and the sender may have lied
    * @param first - the node to ask first
    * @throws {HivemindError} HIVE_ROLE_CODE when no node can send it
    */
-  async fetch(sha256: string, first?: NodeId): Promise<void> {
+  async fetch(sha256: string, reserve: Reserve, first?: NodeId): Promise<void> {
     if (this.#store.bytesOf(sha256) > 0) return
-    const fetching = this.#fetching.get(sha256) ?? this.#fetchFromAny(sha256, first)
+    const fetching = this.#fetching.get(sha256) ?? this.#fetchFromAny(sha256, reserve, first)
     this.#fetching.set(sha256, fetching)
     await fetching.finally(() => this.#fetching.delete(sha256))
   }
 
-  async #fetchFromAny(sha256: string, first?: NodeId): Promise<void> {
+  async #fetchFromAny(sha256: string, reserve: Reserve, first?: NodeId): Promise<void> {
     await fetchFromAny(this.#sources(first), {
-      fetchFrom: async member => await this.#fetchFrom(member, sha256),
+      fetchFrom: async member => await this.#fetchFrom(member, sha256, reserve),
       describeFailure: (member, error) => {
         if (this.#stopped.aborted) throw error
         const { name = member } = this.#node.control().members.get(member) ?? {}
@@ -81,21 +85,25 @@ export class CodeTransfer {
     return [...all]
   }
 
-  async #fetchFrom(member: NodeId, sha256: string): Promise<void> {
+  async #fetchFrom(member: NodeId, sha256: string, reserve: Reserve): Promise<void> {
     const signal = AbortSignal.any([this.#stopped, AbortSignal.timeout(TRANSFER_MS)])
     const from = this.#store.received(sha256)
     let offset = from
     let total = 0
     for await (const value of this.#node.calls.stream(member, 'role-code-read', { sha256, from }, signal)) {
       const { bytes = 0, data = '' } = value
-      if (total === 0) total = bytes
-      else offset = this.#store.append(sha256, offset, Buffer.from(data, 'base64'))
-      if (total > LIMITS.codeArchiveBytesMax || offset > total) throw codeError(`it sent ${offset} of ${total} bytes`)
+      const part = Buffer.from(data, 'base64')
+      total ||= bytes
+      const end = offset + part.length
+      if (total > LIMITS.codeArchiveBytesMax || end > total) throw codeError(`it sent ${end} of ${total} bytes`)
+      if (part.length === 0) continue
+      reserve(sha256, total)
+      offset = this.#store.append(sha256, offset, part)
     }
     if (offset < total) throw codeError(`it sent ${offset} of ${total} bytes`)
     if (await this.#store.complete(sha256)) return
     // The first part may be another node's mistake.
-    if (from > 0) return await this.#fetchFrom(member, sha256)
+    if (from > 0) return await this.#fetchFrom(member, sha256, reserve)
     throw codeError('it sent other bytes than the hash says')
   }
 
@@ -114,29 +122,26 @@ export class CodeTransfer {
     }
   }
 
-  /**
-   * Answer `role-code-keep`: fetch an archive from the caller, or from another node, and report the progress.
-   *
-   * @param reserve - makes room for the archive, or throws HIVE_ROLE_CODE
-   */
-  async *keep(
-    { sha256, bytes }: Input<'role-code-keep'>,
-    member: NodeId,
-    reserve: (sha256: string, bytes: number) => void
-  ): Values<'role-code-keep'> {
+  /** Answer `role-code-keep`: fetch an archive from the caller, or from another node, and report the progress. */
+  async *keep({ sha256, bytes }: Input<'role-code-keep'>, member: NodeId, reserve: Reserve): Values<'role-code-keep'> {
     if (this.#store.bytesOf(sha256) === 0) reserve(sha256, bytes)
-    const fetched = this.fetch(sha256, member).then(() => true)
+    const fetched = this.fetch(sha256, reserve, member).then(() => true)
     while (!(await Promise.race([fetched, delay(PROGRESS_MS, false)]))) yield { received: this.#store.received(sha256) }
     yield { received: this.#store.bytesOf(sha256) }
   }
 
   /** Have a node keep a copy. `copy` follows the progress. Never rejects. */
-  async sendTo(copy: Copy, sha256: string): Promise<void> {
+  async sendTo(copy: Copy, sha256: string, token: string | undefined): Promise<void> {
     const bytes = this.#store.bytesOf(sha256)
     copy.problem = ''
     try {
       const signal = AbortSignal.any([this.#stopped, AbortSignal.timeout(TRANSFER_MS)])
-      for await (const value of this.#node.calls.stream(copy.member, 'role-code-keep', { sha256, bytes }, signal))
+      for await (const value of this.#node.calls.stream(
+        copy.member,
+        'role-code-keep',
+        { sha256, bytes, token },
+        signal
+      ))
         copy.received = value.received
     } catch (error) {
       copy.problem = (error as Error).message

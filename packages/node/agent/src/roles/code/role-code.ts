@@ -4,16 +4,30 @@
  *
  * A voter stores every needed archive, so a later member finds it without the node that packed it. Other members store
  * those of the roles that they may run, and can take over a role at once.
+ *
+ * An archive that no role needs yet is kept only for a caller who may enable roles, and only while the disk has room.
  */
+import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { LIMITS, type NodeId } from '@hivemind/base'
-import { archivesOf, neededArchives, processesOf, type Role, type RoleSource, runsOn } from '@hivemind/control'
+import { formatSize, HivemindError, LIMITS, type NodeId } from '@hivemind/base'
+import {
+  archivesOf,
+  checkVoterOnly,
+  neededArchives,
+  processesOf,
+  type Role,
+  type RoleSource,
+  runsOn
+} from '@hivemind/control'
+import { isAdminToken } from '../../calls/callers.ts'
 import { codeError } from '../../calls/role-errors.ts'
 import type { CallsNamed, Handlers } from '../../calls/table.ts'
+import { sharesCodeWithoutToken } from '../../compat.ts'
+import { lacksLogSpace, WHOLE_RESERVE } from '../../os/log-space.ts'
 import { CODE_DIRECTORY } from '../../processes/account.ts'
-import { ArchiveStore } from './archive-store.ts'
-import { type CodeServices, CodeTransfer, type Copy, shortHash } from './code-transfer.ts'
+import { ArchiveStore, type StoredArchive } from './archive-store.ts'
+import { type CodeServices, CodeTransfer, type Copy, type Reserve, shortHash } from './code-transfer.ts'
 
 /** The copies of an archive that the voters have. */
 export interface CodeCopies {
@@ -32,6 +46,8 @@ export interface CodeUsage {
 const UNNEEDED_MS = 3_600_000
 const CHECK_MS = 60_000
 const RETRY_MS = 5_000
+/** A smaller archive counts as this size, which limits the number of files. */
+const COUNTED_BYTES_MIN = 256 * 1024
 
 export class RoleCode {
   readonly #node: CodeServices
@@ -57,7 +73,16 @@ export class RoleCode {
 
   readonly handlers: Handlers<CallsNamed<'role-code-'>> = {
     'role-code-read': input => this.#transfer.send(input),
-    'role-code-keep': (input, from) => this.#transfer.keep(input, from, (sha256, bytes) => this.#reserve(sha256, bytes))
+    'role-code-keep': (input, from) => this.#transfer.keep(input, from, this.#reserveFor(from, input.token))
+  }
+
+  /** @throws {HivemindError} HIVE_WRITE_DENIED unless the member or its token may enable roles */
+  #reserveFor(member: NodeId, token = ''): Reserve {
+    const control = this.#node.control()
+    const denied = checkVoterOnly(control, member, 'have the voters keep the code of a role')
+    if (denied === null || isAdminToken(control, member, token, this.#node.now())) return this.#reserve
+    if (!sharesCodeWithoutToken(control, member)) throw new HivemindError(denied)
+    return (sha256, bytes) => this.#reserve(sha256, bytes, WHOLE_RESERVE) // Its caller may be no admin.
   }
 
   usage(sha256: string): CodeUsage {
@@ -72,7 +97,7 @@ export class RoleCode {
    * @throws {HivemindError} HIVE_ROLE_CODE: the archive is too large, or damaged
    */
   async receive(sha256: string, bytes: number, from: number, part: Uint8Array): Promise<number> {
-    if (this.#store.received(sha256) === 0) this.#reserve(sha256, bytes)
+    if (this.#store.bytesOf(sha256) === 0) this.#reserve(sha256, bytes)
     const received = this.#store.append(sha256, from, part)
     if (received < bytes || (await this.#store.complete(sha256))) return received
     throw codeError(`the archive ${shortHash(sha256)} arrived damaged, and was deleted`)
@@ -81,10 +106,15 @@ export class RoleCode {
   /**
    * Have the voters keep a copy, and wait until a majority has one, or for `timeoutMs`. The client may have sent the
    * archive to another node, which passed on its command: then it is fetched first.
+   *
+   * @param token - an admin's, if this node may not enable roles by itself
    */
-  async share(sha256: string, timeoutMs: number): Promise<CodeCopies> {
+  async share(sha256: string, timeoutMs: number, token?: string): Promise<CodeCopies> {
     if (this.#store.bytesOf(sha256) === 0)
-      await Promise.race([this.#transfer.fetch(sha256).catch(() => {}), delay(timeoutMs, undefined, { ref: false })])
+      await Promise.race([
+        this.#transfer.fetch(sha256, this.#reserve).catch(() => {}),
+        delay(timeoutMs, undefined, { ref: false })
+      ])
     const bytes = this.#store.bytesOf(sha256)
     if (bytes === 0) throw codeError(`this node does not have the archive ${shortHash(sha256)}; send it first`)
     const { voters } = this.#node.control()
@@ -94,7 +124,7 @@ export class RoleCode {
       const before = held.get(member)
       if (before !== undefined && before.copy.problem === '') continue
       const copy: Copy = { member, received: member === this.#node.self.id ? bytes : 0, problem: '' }
-      const done = member === this.#node.self.id ? Promise.resolve() : this.#transfer.sendTo(copy, sha256)
+      const done = member === this.#node.self.id ? Promise.resolve() : this.#transfer.sendTo(copy, sha256, token)
       held.set(member, { copy, done })
     }
     const copies = voters.flatMap(member => held.get(member)?.copy ?? [])
@@ -113,13 +143,13 @@ export class RoleCode {
 
   /** The directory with the code of an archive, which is fetched first if necessary. @throws {HivemindError} */
   async locate({ at }: Pick<RoleSource, 'at'>): Promise<string> {
-    await this.#transfer.fetch(at)
+    await this.#transfer.fetch(at, this.#reserve)
     const path = await this.#store.unpacked(at).catch((error: Error) => {
       throw codeError(`the archive ${shortHash(at)} cannot be unpacked: ${error.message}`)
     })
     if (path !== null) return path
     this.#node.log.warn({ archive: at }, 'an archive with the code of a role was damaged, and is fetched again')
-    await this.#transfer.fetch(at)
+    await this.#transfer.fetch(at, this.#reserve)
     return (await this.#store.unpacked(at)) ?? this.#store.codeOf(at)
   }
 
@@ -145,7 +175,7 @@ export class RoleCode {
   async #fetch(sha256: string): Promise<void> {
     const { log } = this.#node
     try {
-      await this.#transfer.fetch(sha256)
+      await this.#transfer.fetch(sha256, this.#reserve)
       log.info({ archive: sha256 }, 'fetched the code of a role')
     } catch (error) {
       if (!this.#stopping.signal.aborted) log.warn({ archive: sha256 }, (error as Error).message)
@@ -174,21 +204,41 @@ export class RoleCode {
     return stored.filter(sha256 => !needed.has(sha256) && !commands.includes(sha256))
   }
 
-  /** Make room for an archive: the longest unneeded ones go first. @throws {HivemindError} HIVE_ROLE_CODE */
-  #reserve(sha256: string, bytes: number): void {
+  /**
+   * Make room for an archive: the longest unneeded ones go first. A role must not fail for lack of code that the log
+   * names, so such an archive is always admitted.
+   *
+   * @param factor - as for `lacksLogSpace`
+   * @throws {HivemindError} HIVE_ROLE_CODE
+   */
+  readonly #reserve = (sha256: string, bytes: number, factor?: number): void => {
     if (bytes < 1 || bytes > LIMITS.codeArchiveBytesMax)
       throw codeError(`the archive has ${bytes} bytes, expected 1 to ${LIMITS.codeArchiveBytesMax}`)
+    if (neededArchives(this.#node.control()).has(sha256)) return
+    this.#unneededSince.delete(sha256) // A slow transfer must not expire.
     const since = (one: string): number => this.#unneededSince.get(one) ?? Infinity
-    const unneeded = [...this.#unneeded()].sort((one, other) => since(one) - since(other))
-    while (sumOf(this.#store.list()) + bytes > LIMITS.codeStoredBytesMax) {
-      const oldest = unneeded.shift()
-      if (oldest === undefined)
-        throw codeError(
-          `there is no room for the archive ${shortHash(sha256)}: this node stores ` +
-            `${sumOf(this.#store.list())} bytes of role code, at most ${LIMITS.codeStoredBytesMax}; disable other roles first`
-        )
+    for (;;) {
+      const shortage = this.#shortage({ sha256, bytes }, factor)
+      if (shortage === null) return
+      const [oldest] = this.#unneeded()
+        .filter(one => one !== sha256)
+        .sort((one, other) => since(one) - since(other))
+      if (oldest === undefined) throw codeError(`there is no room for the archive ${shortHash(sha256)}: ${shortage}`)
       this.#store.remove(oldest)
     }
+  }
+
+  /** Why an archive does not fit beside the others; null if it does. */
+  #shortage(archive: StoredArchive, factor: number | undefined): string | null {
+    const { self, dataDirectory } = this.#node
+    const others = this.#store.list().filter(({ sha256 }) => sha256 !== archive.sha256)
+    const counted = [...others, archive].map(({ bytes }) => ({ bytes: Math.max(bytes, COUNTED_BYTES_MIN) }))
+    if (sumOf(counted) > LIMITS.codeStoredBytesMax)
+      return `this node stores ${sumOf(others)} bytes of role code, at most ${LIMITS.codeStoredBytesMax}; disable other roles first`
+    const missing = Math.max(0, archive.bytes - this.#store.received(archive.sha256))
+    return lacksLogSpace(statfsSync(dataDirectory), missing, factor)
+      ? `${formatSize(missing)} more would leave too little for the log on the disk of ${self.name}; free some space there`
+      : null
   }
 }
 
