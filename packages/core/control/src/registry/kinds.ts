@@ -11,7 +11,7 @@ import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import type { Control, Kind, Resource, Schema } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
-import { type Conformed, conform, keyFields, schemaProblem, shown } from './schema.ts'
+import { type Conformed, conform, keyFields, mismatchInDefinition, schemaProblem, shown } from './schema.ts'
 import { definition as definitionShape } from './shape.ts'
 
 type Kinds = Pick<Control, 'kinds'>
@@ -24,6 +24,7 @@ export function conformToKind(
   const known = kinds.get(kind)
   if (known === undefined) return { definition, claims: [] }
   const found = conform(known.schema, definition)
+  if (found === 'too-large') return tooLargeError(`${kind}/${name}`)
   if (!('expected' in found)) return checkSize(found, `${kind}/${name}`) ?? found
   return errorOf(
     'HIVE_RESOURCE_DEFINITION',
@@ -38,12 +39,14 @@ function checkSize({ definition, claims }: Conformed, called: string): ErrorDeta
       'HIVE_RESOURCE_DEFINITION',
       `definition of ${called} claims ${claims.length} keys, expected at most ${LIMITS.resourceKeysMax}`
     )
-  if (definitionShape.holds(definition)) return null
-  return errorOf(
+  return definitionShape.holds(definition) ? null : tooLargeError(called)
+}
+
+const tooLargeError = (called: string): ErrorDetails =>
+  errorOf(
     'HIVE_RESOURCE_DEFINITION',
     `definition of ${called} is too large with its defaults, expected ${definitionShape.expected}`
   )
-}
 
 export function checkKindDefined(
   control: Control,
@@ -81,8 +84,8 @@ export function checkExistingResources(
     if (one.kind !== kind) continue
     if (claims)
       return errorOf('HIVE_KIND_IN_USE', `${kind}/${one.name} exists, and the schema claims other unique keys`)
-    const found = conform(schema, one.definition)
-    if (!('expected' in found)) continue
+    const found = mismatchInDefinition(schema, one.definition)
+    if (found === null) continue
     return errorOf(
       'HIVE_KIND_IN_USE',
       `${kind}/${one.name} would not match: ${found.field} is ${shown(found.found)}, expected ${found.expected}`

@@ -4,8 +4,11 @@
  * Pure. The keywords are a subset of JSON Schema 2020-12 that needs no library and no regular expressions: all
  * replicas, in all releases, must come to the same result. One keyword is our own: a field with `key: "ip"` claims the
  * unique key `ip-` plus its value.
+ *
+ * The leader runs these checks between two heartbeats, for hundreds of values at once. So their work grows with the
+ * size of a value, and never with its product with the size of the schema. Their messages quote only a part of either.
  */
-import { NAMES } from '@hivemind/base'
+import { LIMITS, NAMES } from '@hivemind/base'
 import { isObject } from '../entries/shape.ts'
 import type { Schema } from '../state.ts'
 import { isPlain, KEY } from './shape.ts'
@@ -24,6 +27,8 @@ export interface Mismatch {
 }
 
 const LEVELS_MAX = 8
+/** Characters after which a message ends a list of values or fields. */
+const LISTED_MAX = 200
 const FIELD = /^[A-Za-z_$][A-Za-z0-9_$.-]{0,62}$/
 const FAMILY = NAMES.family.pattern
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
@@ -91,8 +96,8 @@ function insideProblem(schema: Schema, path: string, levels: number): string | n
   if (stray !== undefined) return `${path}.required names ${shown(stray)}, which is not in properties`
   if (!Object.hasOwn(schema, 'default')) return null
   if (key !== undefined) return `${path}.default cannot be combined with key: only one resource could have the default`
-  const unfit = fill(schema, schema.default, `${path}.default`, [])
-  return 'expected' in unfit ? `${unfit.field} is ${shown(unfit.found)}, expected ${unfit.expected}` : null
+  const unfit = mismatchInDefinition(schema, schema.default, `${path}.default`)
+  return unfit === null ? null : `${unfit.field} is ${shown(unfit.found)}, expected ${unfit.expected}`
 }
 
 /** The fields that claim unique keys, with their families. Schemas with equal texts claim the same keys. */
@@ -105,12 +110,76 @@ export function keyFields(schema: Schema, path = ''): string {
   return own + (items === undefined ? '' : keyFields(items, `${path}[]`)) + inside.join('')
 }
 
-/** Validate a definition and fill in defaults. */
-export function conform(schema: Schema, definition: Readonly<Record<string, unknown>>): Conformed | Mismatch {
-  const claims: string[] = []
-  const filled = fill(schema, definition, 'definition', claims)
+/** What the checks need of a schema, in a form that they need not search. */
+interface Lookup {
+  readonly values: ReadonlySet<unknown>
+  /** The values for a message. */
+  readonly choice: string
+  readonly required: ReadonlySet<string>
+  /** The place of each field among the properties. */
+  readonly places: ReadonlyMap<string, number>
+  readonly defaulted: readonly string[]
+  /** The required fields without a default. */
+  readonly demanded: readonly string[]
+}
+
+/** Schemas are never modified. */
+const lookups = new WeakMap<Schema, Lookup>()
+
+function lookupOf(schema: Schema): Lookup {
+  const before = lookups.get(schema)
+  if (before !== undefined) return before
+  const { enum: values = [], properties = {} } = schema
+  const required = new Set(schema.required)
+  const names = Object.keys(properties)
+  const hasDefault = (name: string): boolean => properties[name]?.default !== undefined
+  const lookup: Lookup = {
+    values: new Set(values),
+    choice: listed(values.map(shown), ' or '),
+    required,
+    places: new Map(names.map((name, at) => [name, at])),
+    defaulted: names.filter(hasDefault),
+    demanded: names.filter(name => required.has(name) && !hasDefault(name))
+  }
+  lookups.set(schema, lookup)
+  return lookup
+}
+
+function listed(words: readonly string[], separator: string): string {
+  let text = words[0] ?? ''
+  for (let at = 1; at < words.length; at++) {
+    if (text.length >= LISTED_MAX) return `${text}${separator}... (${words.length - at} more)`
+    text += separator + words[at]
+  }
+  return text
+}
+
+/** One pass through a definition. */
+interface Filling {
+  readonly claims: string[]
+  readonly addsDefaults: boolean
+  /** At least so many bytes were added. Defaults in the items of lists could multiply a definition without end. */
+  addedBytes: number
+}
+
+const isOverfilled = ({ addedBytes }: Filling): boolean => addedBytes > LIMITS.definitionBytesMax
+
+/** Validate a definition and fill in defaults. @returns `too-large` if the defaults alone exceed its limit */
+export function conform(
+  schema: Schema,
+  definition: Readonly<Record<string, unknown>>
+): Conformed | Mismatch | 'too-large' {
+  const filling: Filling = { claims: [], addsDefaults: true, addedBytes: 0 }
+  const filled = fill(schema, definition, 'definition', filling)
+  if (isOverfilled(filling)) return 'too-large'
   if ('expected' in filled) return filled
-  return { definition: filled.value as Conformed['definition'], claims: [...new Set(claims)] }
+  return { definition: filled.value as Conformed['definition'], claims: [...new Set(filling.claims)] }
+}
+
+/** Validate a definition, however large its defaults would make it. They were validated with their schema. */
+export function mismatchInDefinition(schema: Schema, definition: unknown, field = 'definition'): Mismatch | null {
+  const filled = fill(schema, definition, field, { claims: [], addsDefaults: false, addedBytes: 0 })
+  return 'expected' in filled ? filled : null
 }
 
 /**
@@ -133,13 +202,10 @@ function mismatchInList({ items }: Schema, found: readonly unknown[], field: str
   return null
 }
 
-function mismatchInObject(
-  { properties = {}, required }: Schema,
-  found: Record<string, unknown>,
-  field: string
-): Mismatch | null {
-  const missing = required?.find(name => !Object.hasOwn(found, name))
-  if (missing !== undefined) return { field: `${field}.${missing}`, found: undefined, expected: 'a value' }
+function mismatchInObject(schema: Schema, found: Record<string, unknown>, field: string): Mismatch | null {
+  const { properties = {} } = schema
+  for (const name of lookupOf(schema).required)
+    if (!Object.hasOwn(found, name)) return { field: `${field}.${name}`, found: undefined, expected: 'a value' }
   for (const name of Object.keys(found)) {
     const inner = Object.hasOwn(properties, name) ? mismatchIn(properties[name] as Schema, found[name], name) : null
     if (inner !== null) return { ...inner, field: `${field}.${inner.field}` }
@@ -151,23 +217,23 @@ function mismatchInObject(
 function expectationOf(schema: Schema, found: unknown): string | null {
   const { type } = schema
   if (!isOfType(type, found)) return type === 'integer' ? 'a whole number' : `a value of type ${type}`
-  if (schema.enum !== undefined && !schema.enum.includes(found)) return schema.enum.map(shown).join(' or ')
+  if (schema.enum !== undefined && !lookupOf(schema).values.has(found)) return lookupOf(schema).choice
   return outOfBounds(schema, found)
 }
 
 type Filled = { readonly value: unknown } | Mismatch
 
-function fill(schema: Schema, found: unknown, field: string, claims: string[]): Filled {
+function fill(schema: Schema, found: unknown, field: string, filling: Filling): Filled {
   const unfit = (expected: string): Mismatch => ({ field, found, expected })
   const expected = expectationOf(schema, found)
   if (expected !== null) return unfit(expected)
   if (schema.key !== undefined) {
     const key = `${schema.key}-${found as string | number}`
     if (!KEY.test(key)) return unfit(`a valid value of a unique key, as in ${schema.key}-1`)
-    claims.push(key)
+    filling.claims.push(key)
   }
-  if (Array.isArray(found)) return fillList(schema, found, field, claims)
-  return isObject(found) ? fillObject(schema, found, field, claims) : { value: found }
+  if (Array.isArray(found)) return fillList(schema, found, field, filling)
+  return isObject(found) ? fillObject(schema, found, field, filling) : { value: found }
 }
 
 function isOfType(type: Schema['type'], value: unknown): boolean {
@@ -201,39 +267,49 @@ function rangeOf(least: number, most: number | undefined): string {
   return least === Number.NEGATIVE_INFINITY ? `at most ${most}` : `${least} to ${most}`
 }
 
-function fillList({ items }: Schema, found: readonly unknown[], field: string, claims: string[]): Filled {
+function fillList({ items }: Schema, found: readonly unknown[], field: string, filling: Filling): Filled {
   if (items === undefined) return { value: found }
   const value: unknown[] = []
   for (const [at, one] of found.entries()) {
-    const filled = fill(items, one, `${field}[${at}]`, claims)
+    const filled = fill(items, one, `${field}[${at}]`, filling)
     if ('expected' in filled) return filled
     value.push(filled.value)
   }
   return { value }
 }
 
-function fillObject(
-  { properties = {}, required = [], additionalProperties = true }: Schema,
-  found: Record<string, unknown>,
-  field: string,
-  claims: string[]
-): Filled {
+function fillObject(schema: Schema, found: Record<string, unknown>, field: string, filling: Filling): Filled {
+  const { properties = {}, additionalProperties = true } = schema
   const value: Record<string, unknown> = { ...found }
   const stray = Object.keys(found).find(name => !Object.hasOwn(properties, name))
   if (stray !== undefined && !additionalProperties) {
-    const known = Object.keys(properties).join(', ') || 'none'
-    return { field: `${field}.${stray}`, found: found[stray], expected: `one of the fields ${known}` }
+    const known = listed(Object.keys(properties), ', ') || 'none'
+    const name = stray.slice(0, 100).toWellFormed()
+    return { field: `${field}.${name}`, found: found[stray], expected: `one of the fields ${known}` }
   }
-  for (const [name, schema] of Object.entries(properties)) {
+  for (const name of fieldsToFill(schema, found, filling)) {
+    const inner = properties[name] as Schema
     const path = `${field}.${name}`
-    const given = Object.hasOwn(found, name) ? found[name] : schema.default
-    if (given === undefined && required.includes(name)) return { field: path, found: given, expected: 'a value' }
+    const isGiven = Object.hasOwn(found, name)
+    const given = isGiven ? found[name] : inner.default
+    if (given === undefined && lookupOf(schema).required.has(name))
+      return { field: path, found: given, expected: 'a value' }
     if (given === undefined) continue
-    const filled = fill(schema, given, path, claims)
+    if (!isGiven) filling.addedBytes += name.length + JSON.stringify(given).length
+    if (isOverfilled(filling)) return { field: path, found: given, expected: 'a smaller definition' }
+    const filled = fill(inner, given, path, filling)
     if ('expected' in filled) return filled
     value[name] = filled.value
   }
   return { value }
+}
+
+/** The fields that an object has, needs or gets. The state keeps their claims in this order, that of the schema. */
+function fieldsToFill(schema: Schema, found: Record<string, unknown>, { addsDefaults }: Filling): readonly string[] {
+  const { places, demanded, defaulted } = lookupOf(schema)
+  const given = Object.keys(found).filter(name => places.has(name))
+  const names = new Set([...given, ...demanded, ...(addsDefaults ? defaulted : [])])
+  return [...names].sort((one, other) => (places.get(one) as number) - (places.get(other) as number))
 }
 
 /** A value as part of a message, shortened. */

@@ -7,7 +7,7 @@
 import type { ErrorDetails } from '@hivemind/base'
 import type { KindSpec } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
-import { conform, keyFields, shown } from '../registry/schema.ts'
+import { keyFields, mismatchInDefinition, shown } from '../registry/schema.ts'
 import type { Control, Kind, Resource, Schema } from '../state.ts'
 import { adviceForAuthor } from './kind-versions.ts'
 import { isSameSchema } from './kinds.ts'
@@ -40,8 +40,8 @@ export function adoptedKind(control: Tables, role: string, { kind, schema }: Kin
       )
   }
   for (const { name, definition } of all) {
-    const found = conform(wanted, definition)
-    if (!('expected' in found)) continue
+    const found = mismatchInDefinition(wanted, definition)
+    if (found === null) continue
     const problem = `${found.field} is ${shown(found.found)}, expected ${found.expected}`
     const advice = before?.role === role ? adviceForAuthor(before.schema, wanted, found) : null
     return errorOf('HIVE_KIND_IN_USE', `role ${role} cannot use ${kind}/${name}: ${problem}`, {
