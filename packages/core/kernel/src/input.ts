@@ -32,6 +32,8 @@ export type Input =
   | { readonly type: 'behind-nat'; readonly members: readonly NodeId[] }
   /** A local client's request. An `answer` effect with the same id always follows, within `deadlineTicks`. */
   | { readonly type: 'request'; readonly id: number; readonly deadlineTicks: number; readonly request: Request }
+  /** No frame can carry the `ask` message with this id, so it has not left this node. */
+  | { readonly type: 'ask-unsendable'; readonly id: number; readonly error: ErrorDetails }
   /**
    * A joining node or a returning member sent a message of the join protocol. `join-reply` with the same id follows.
    */

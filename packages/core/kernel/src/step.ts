@@ -56,6 +56,7 @@ import {
   handlePeerAnswer,
   handlePeerRequest,
   markUnsent,
+  refuseUnsendable,
   retryPending,
   submitRequest
 } from './requests/request-forwarding.ts'
@@ -112,6 +113,8 @@ function dispatch(kernel: Kernel, input: Exclude<Input, { type: 'tick' }>, effec
       return noteBehindNat(kernel, input.members)
     case 'request':
       return submitRequest(kernel, { type: 'client', id: input.id }, input.deadlineTicks, input.request, effects)
+    case 'ask-unsendable':
+      return refuseUnsendable(kernel, input.id, input.error, effects)
     case 'join-asked':
       return handleJoinMessage(kernel, input.id, input.from, input.message, effects)
     case 'join-answered':

@@ -2,6 +2,7 @@
 import { HivemindError, LIMITS } from '@hivemind/base'
 import type { Envelope } from '@hivemind/control'
 import { test } from 'tap'
+import { malformed } from '../src/errors.ts'
 import { hivemind } from '../src/generated/messages.js'
 import { BOUNDS, decodeEnvelope, decodeFrame, encodeEnvelope, encodeFrame, readEnvelope } from '../src/index.ts'
 import { draft, envelope, stamp } from './fixtures/examples.ts'
@@ -107,6 +108,28 @@ test('a leader can encode every draft that it accepts', t => {
   t.same(
     message.request.drafts.map(one => encodeEnvelope({ ...one, at: envelope.at })),
     [encodeEnvelope(envelope)]
+  )
+  t.end()
+})
+
+test('a proposal with more drafts than a leader accepts is not encoded', t => {
+  const encode = (count: number) => () => {
+    const request = { type: 'propose' as const, drafts: Array(count).fill(draft) }
+    encodeFrame(stamp, { protocol: 'ask', message: { type: 'ask', id: 1, deadlineTicks: 1, request } })
+  }
+  t.equal(codeOf(encode(LIMITS.appendEntriesMax)), 'valid')
+  t.equal(codeOf(encode(LIMITS.appendEntriesMax + 1)), 'HIVE_WIRE_TOO_LARGE')
+  t.end()
+})
+
+test('the longest errors for the largest proposal fit into one answer', t => {
+  const text = 'x'.repeat(10_000)
+  const error = { ...malformed(text).details, hint: text }
+  const answer = { type: 'proposed' as const, results: Array(LIMITS.appendEntriesMax).fill({ type: 'refused', error }) }
+  const frame = () => encodeFrame(stamp, { protocol: 'ask', message: { type: 'answer', id: 1, answer } })
+  t.equal(
+    codeOf(() => decodeFrame('ask', frame())),
+    'valid'
   )
   t.end()
 })

@@ -112,6 +112,12 @@ function sendToLeader(kernel: Kernel, pending: PendingRequest, effects: Effects)
   effects.push({ type: 'send', lane: 'early', to: leader, framed: { protocol: 'ask', message } })
 }
 
+/** Sending the request again would fail too, and until its deadline it would hold up the writes behind it. */
+export function refuseUnsendable(kernel: Kernel, id: number, error: ErrorDetails, effects: Effects): void {
+  const pending = kernel.pendingRequests.get(id)
+  if (pending !== undefined) answerLocally(kernel, pending, { type: 'refused', error }, effects)
+}
+
 /** Another agent sent a request, because it takes this node for the leader. */
 export function handlePeerRequest(
   kernel: Kernel,

@@ -13,7 +13,8 @@ import {
   node,
   nodeOrNull,
   required,
-  termField
+  termField,
+  truncate
 } from '../fields.ts'
 import type { hivemind } from '../generated/messages.js'
 import { fromErrorDetails, toErrorDetails } from './error-details.ts'
@@ -23,6 +24,8 @@ type Raw = hivemind.AskFrame.$Properties
 
 /** The longest deadline that fits the field: 2.7 years. */
 const DEADLINE_TICKS_MAX = 0xffff_ffff
+/** The error messages of one answer. The other half of the frame has room for the longest hints. */
+const MESSAGES_BYTES_MAX = LIMITS.frameBytesMax / 2
 
 export function fromAsk(message: AskMessage): Raw {
   switch (message.type) {
@@ -64,7 +67,7 @@ const toHere = (raw: hivemind.Here.$Properties): AskMessage => ({
 function fromRequest(request: Request): Omit<hivemind.Ask.$Properties, 'id' | 'deadlineTicks'> {
   switch (request.type) {
     case 'propose':
-      return { propose: { drafts: request.drafts.map(fromDraft) } }
+      return { propose: { drafts: list(request.drafts, 'drafts', LIMITS.appendEntriesMax, fromDraft) } }
     case 'read-index':
       return { readIndex: request.lastReadOf === undefined ? {} : { lastReadOf: request.lastReadOf } }
     case 'transfer':
@@ -92,8 +95,10 @@ function toRequest(raw: hivemind.Ask.$Properties): Request {
 
 function fromAnswer(answer: Answer): Omit<hivemind.Answer.$Properties, 'id'> {
   switch (answer.type) {
-    case 'proposed':
-      return { proposed: { results: answer.results.map(fromProposed) } }
+    case 'proposed': {
+      const messageBytesMax = Math.floor(MESSAGES_BYTES_MAX / answer.results.length)
+      return { proposed: { results: answer.results.map(result => fromProposed(result, messageBytesMax)) } }
+    }
     case 'read-index':
       return { readIndex: answer }
     case 'transferred':
@@ -120,8 +125,10 @@ function toAnswer(raw: hivemind.Answer.$Properties): Answer {
   throw malformed('the answer message is empty')
 }
 
-const fromProposed = (result: ProposeResult): hivemind.ProposedDraft.$Properties =>
-  result.type === 'applied' ? { applied: result } : { refused: fromErrorDetails(result.error) }
+function fromProposed(result: ProposeResult, messageBytesMax: number): hivemind.ProposedDraft.$Properties {
+  if (result.type === 'applied') return { applied: result }
+  return { refused: fromErrorDetails({ ...result.error, message: truncate(result.error.message, messageBytesMax) }) }
+}
 
 function toProposed(raw: hivemind.ProposedDraft.$Properties): ProposeResult {
   if (raw.refused != null) return { type: 'refused', error: toErrorDetails(raw.refused) }

@@ -48,6 +48,7 @@ import { firstEntryToKeep } from '../storage/startup-recovery.ts'
 import { Clock } from './clock.ts'
 import { FrameCache } from './frame-cache.ts'
 import { PauseDetector } from './pause-detector.ts'
+import { isOversized, proposeInHalves } from './split-proposals.ts'
 import type { TraceFile } from './trace-file.ts'
 
 export interface RuntimeOptions {
@@ -252,9 +253,12 @@ export class Runtime {
     const full = diskFullError(request, this.#options.wal, () => this.view())
     if (full !== null) return Promise.resolve({ type: 'refused', error: full })
     const id = this.#nextId++
+    const endMs = performance.now() + deadlineMs
     const deadlineTicks = Math.max(1, Math.ceil(deadlineMs / this.#options.tickMs))
     return new Promise(resolve => {
-      this.#answers.set(id, resolve)
+      this.#answers.set(id, answer =>
+        resolve(isOversized(request, answer) ? proposeInHalves(this, request.drafts, endMs) : answer)
+      )
       this.feed({ type: 'request', id, deadlineTicks, request })
     })
   }
@@ -349,8 +353,10 @@ export class Runtime {
     try {
       this.net.send(to, framed.protocol, this.#frameCache.encode(stamp(this.#options.kernel), framed))
     } catch (error) {
-      // The frame exceeds a limit of the receivers. Its request fails at its deadline.
+      // The frame exceeds a limit of the receivers.
       if (!(error instanceof HivemindError)) throw error
+      if (framed.protocol === 'ask' && framed.message.type === 'ask')
+        return this.feed({ type: 'ask-unsendable', id: framed.message.id, error: error.details })
       const { code, message: reason } = error
       this.#options.log.warn({ to, protocol: framed.protocol, code, reason }, 'a frame could not be sent')
     }
