@@ -166,7 +166,12 @@ same request again to any node. It returns the first results, and appends nothin
 
 Each event has its own result, \`appended\` or \`refused\`, so check them also when the status is 200. A number that was
 used for another type or payload gets \`HIVE_SESSION_REUSED\`, if the node still has that entry. One that is too old for
-the session to remember gets \`HIVE_SESSION_FORGOTTEN\`.
+the session to remember gets \`HIVE_SESSION_FORGOTTEN\`. If the node no longer has the entry, the result is \`appended\`
+with \`"unverified":true\`. That is a success only if you have sent the event before.
+
+After either error, choose a new session for the events that you have not sent yet, because
+[somebody else may have used yours](security.md#sessions-of-appends). Keep the old session for any event whose outcome
+is unknown. \`@hivemind/api\` and \`hivemind log append\` do this for you.
 
 A request has at most ${API_LIMITS.batchEventsMax} events. While [the voters' disks are nearly
 full](../how-to/disk-space.md#the-voters-are-nearly-full), it fails as a whole with the status 507.`

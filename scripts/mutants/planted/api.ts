@@ -11,8 +11,8 @@ export const API: readonly Mutant[] = [
     rows: ['RF25'],
     file: 'client/append.ts',
     bug: 'a retried append has another session',
-    text: "readonly #session = randomBytes(16).toString('hex')",
-    becomes: "get #session (): string { return randomBytes(16).toString('hex') }"
+    text: '    const head = ',
+    becomes: '    run[0].session = newSession()\n    const head = '
   },
   {
     id: 'api-window-without-end',

@@ -24,6 +24,7 @@ export { OBSERVATION_PREFIX, observationKey, reportedData } from './membership/r
 export { outdatedOrigins } from './membership/returns.ts'
 export type * from './message.ts'
 export { IDLE_TICKS_MAX, idleTicks } from './next-deadline.ts'
+export { isAgentSession } from './proposals/agent-sessions.ts'
 export { type HashAt, withOwnHash, withPrevHash } from './replication/history-hash.ts'
 export {
   planRecovery,

@@ -1,5 +1,5 @@
 /** Validation of events, used by the client before sending and by the agent before appending. */
-import { HivemindError, LIMITS, NAMES } from '@hivemind/base'
+import { type ErrorDetails, HivemindError, LIMITS, NAMES } from '@hivemind/base'
 import { errorOf } from './errors.ts'
 import { valueFlaw } from './json-values.ts'
 import { API_LIMITS } from './limits.ts'
@@ -9,6 +9,18 @@ const TYPE = NAMES.event.pattern
 /** Whether an error says that the declaration of a type has refused one event, for its payload or its author. */
 export const breaksDeclaration = ({ code }: { readonly code: string }): boolean =>
   code === 'HIVE_EVENT_INVALID' || code === 'HIVE_EVENT_FORBIDDEN'
+
+/** Whether an error says that somebody else may have used the session, so that further events need a new one. */
+export const spoilsSession = ({ code }: { readonly code: string }): boolean =>
+  code === 'HIVE_SESSION_REUSED' || code === 'HIVE_SESSION_FORGOTTEN'
+
+/** The error for an `unverified` result of an event that was sent only once, whose entry may be somebody else's. */
+export const unverifiedError = (index: number): ErrorDetails =>
+  errorOf(
+    'HIVE_SESSION_REUSED',
+    `the sequence number of a new event was already used for entry ${index}, which this node no longer has`,
+    { changed: 'unknown', hint: 'Read the log before appending the event again.' }
+  )
 
 /**
  * Validate an event and serialise its payload.

@@ -1,6 +1,13 @@
 /** Sends the events of one `log append` to the agent: exactly once, or as a dry run. */
 import { randomBytes } from 'node:crypto'
-import { type AppendResult, breaksDeclaration, type NewEvent } from '@hivemind/api'
+import {
+  type AppendResult,
+  breaksDeclaration,
+  type NewEvent,
+  problemOf,
+  spoilsSession,
+  unverifiedError
+} from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Context, throwIfInterrupted } from '@hivemind/command'
 import { printable, reasonOf } from '@hivemind/command/output'
@@ -11,11 +18,19 @@ const TRIES = 3
 const isResponseLost = (error: unknown): boolean =>
   error instanceof HivemindError && error.details.changed === 'unknown' && error.details.retry !== 'no'
 
+const newSession = (): string => randomBytes(12).toString('hex')
+
+/** The entry that the session remembers for an event that was sent only once may be somebody else's. */
+const refuseUnverified = (result: AppendResult): AppendResult =>
+  result.type === 'appended' && result.unverified === true
+    ? { type: 'refused', problem: problemOf(unverifiedError(result.index), '') }
+    : result
+
 export class EventSender {
   readonly isDryRun: boolean
   readonly #context: Context
   readonly #reason: string | undefined
-  readonly #session = randomBytes(12).toString('hex')
+  #session = newSession()
   #sequence = 1
   #checkedByCluster = true
 
@@ -45,7 +60,10 @@ export class EventSender {
     const client = await this.#context.client()
     for (let attempt = 1; ; attempt++) {
       try {
-        return (await client.call('log-append', { body })).items
+        const { items } = await client.call('log-append', { body })
+        const results = attempt === 1 ? items.map(refuseUnverified) : items
+        if (results.some(one => one.type === 'refused' && spoilsSession(one.problem))) this.#session = newSession()
+        return results
       } catch (error) {
         if (!isResponseLost(error) || attempt === TRIES) throw error
       }

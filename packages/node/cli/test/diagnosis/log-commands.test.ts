@@ -39,6 +39,13 @@ t.test('log append - sends lines in ordered batches and exits 10 when some are r
   t.match(err, 'HIVE_DEGRADED')
 })
 
+t.test('log append does not take a compacted entry of somebody else for its event', async t => {
+  const answers: Answers = { 'log-append': () => ({ items: [{ type: 'appended', ...PLACE, unverified: true }] }) }
+  const { exit, out, err } = await withAgent(t, answers, ['log', 'append', '--type', 'x', '1'])
+  t.strictSame([exit, out], [6, ''])
+  t.match(err, 'HIVE_SESSION_REUSED')
+})
+
 t.test('log append exits 7 when the cluster is degraded, with a JSON error for -o json', async t => {
   const refused: Answers = { 'log-append': () => ({ problem: problem() }) }
   const table = await withAgent(t, refused, ['log', 'append', '--type', 'x', '1'])

@@ -1,11 +1,14 @@
 /**
  * Appends events exactly once. Concurrent calls share a batch. A batch without a response is sent again with the same
  * session and sequence numbers until its deadline. Source: Raft thesis 6.3.
+ *
+ * The log shows the session, so others can use up its numbers. Events that have no number yet then get a new session.
+ * The others keep theirs, because in a new session they could be appended twice.
  */
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { randomBytes } from '../credentials/crypto.ts'
 import { errorOf } from '../errors.ts'
-import { eventJson } from '../event.ts'
+import { eventJson, spoilsSession, unverifiedError } from '../event.ts'
 import { API_LIMITS, API_TIMES, DEADLINE_HEADER } from '../limits.ts'
 import { PATHS } from '../paths.ts'
 import type { AppendResult } from '../routes/cluster/log.ts'
@@ -34,6 +37,8 @@ interface PendingEvent {
   readonly deadlineMs: number
   readonly deadlineAt: number
   readonly waitsForQuorum: boolean
+  /** Empty until it is first sent, and constant from then on. */
+  session: string
   /** Its number in the session; 0 until it is first sent, and constant from then on. */
   sequence: number
   /** Whether a request with the event is in progress. */
@@ -45,13 +50,16 @@ interface PendingEvent {
   readonly settle: (outcome: Appended | HivemindError) => void
 }
 
-/** Events with consecutive sequence numbers. */
+/** Events of one session with consecutive sequence numbers. */
 type Run = readonly [PendingEvent, ...PendingEvent[]]
+
+const newSession = (): string => randomBytes(16).toString('hex')
 
 export class Appender {
   readonly #transport: Transport
   readonly #closing: AbortSignal
-  readonly #session = randomBytes(16).toString('hex')
+  #session = newSession()
+  /** A new session continues the numbers, so one window covers all batches in flight. */
   #sequence = 0
   #queue: PendingEvent[] = []
   #scheduled = false
@@ -94,6 +102,7 @@ export class Appender {
       deadlineMs,
       deadlineAt: performance.now() + deadlineMs,
       waitsForQuorum: options.whileDegraded === 'wait',
+      session: '',
       sequence: 0,
       inFlight: false,
       ambiguous: false,
@@ -175,7 +184,10 @@ export class Appender {
       count++
     }
     const batch = this.#queue.splice(0, count)
-    for (const event of batch) event.sequence = ++this.#sequence
+    for (const event of batch) {
+      event.session = this.#session
+      event.sequence = ++this.#sequence
+    }
     this.#batches.add(batch)
     return batch
   }
@@ -203,7 +215,7 @@ export class Appender {
   }
 
   async #send(run: Run): Promise<readonly AppendResult[]> {
-    const head = `"session":"${this.#session}","sequence":${run[0].sequence}`
+    const head = `"session":"${run[0].session}","sequence":${run[0].sequence}`
     const body = [`{${head},"events":[`, ...run.map(({ json }, at) => (at === 0 ? json : `,${json}`)), ']}']
     const leftMs = Math.max(1, Math.ceil(Math.max(...run.map(event => event.deadlineAt)) - performance.now()))
     const deadline = new Deadline(leftMs, API_TIMES.graceMs, this.#closing)
@@ -226,6 +238,8 @@ export class Appender {
   #resolve(event: PendingEvent, result: AppendResult | undefined): void {
     if (result === undefined) return
     if (result.type === 'refused') return this.#rejected(event, errorIn(result.problem), true)
+    if (result.unverified === true && !event.ambiguous)
+      return this.#rejected(event, unverifiedError(result.index), true)
     const { index, term, epoch, txid } = result
     event.settle({ index, term, epoch, txid })
   }
@@ -251,6 +265,7 @@ export class Appender {
    */
   #rejected(event: PendingEvent, error: ErrorDetails, applied: boolean): void {
     event.last = error
+    if (spoilsSession(error) && event.session === this.#session) this.#session = newSession()
     if (error.changed === 'unknown') event.ambiguous = true
     const degraded = error.code === 'HIVE_DEGRADED'
     const again = degraded ? event.waitsForQuorum : error.retry === 'yes'

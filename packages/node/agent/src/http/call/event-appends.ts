@@ -2,20 +2,21 @@
  * Appends the events of a call. The leader checks each against its declared type, and refuses only that event, because
  * a client may have packed the appends of many callers into one request.
  */
-import { type AppendResult, breaksDeclaration, checkEvent, problemOf } from '@hivemind/api'
+import { type AppendResult, errorOf as apiErrorOf, breaksDeclaration, checkEvent, problemOf } from '@hivemind/api'
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { type Draft, errorOf } from '@hivemind/control'
-import { lowSpaceError, type ProposeResult } from '@hivemind/kernel'
+import { isAgentSession, lowSpaceError } from '@hivemind/kernel'
 import { checkDraft } from '../auth/authorisation.ts'
 import type { Call } from './call.ts'
-import { proposeEvents } from './repeated-events.ts'
+import { type EventResult, proposeEvents } from './repeated-events.ts'
 import { catchUp, draft, waitForApplied } from './write-commands.ts'
 
 type Append = Call<'log-append'>
 
 /** @throws {HivemindError} if the request fails as a whole, or its only event breaks the contract of its type */
 export async function appendEvents(call: Append): Promise<AppendResult[]> {
-  const { events, dryRun } = call.body
+  const { events, session = '', dryRun } = call.body
+  checkSession(session)
   // All sizes are checked before the first event is proposed, so a refused request has changed nothing.
   const bytes = events.reduce((sum, { type, payload }) => sum + checkEvent(type, payload), 0)
   if (dryRun === true) return await checkEvents(call)
@@ -24,6 +25,13 @@ export async function appendEvents(call: Append): Promise<AppendResult[]> {
     proposeInWindow(deadlineMs === call.deadlineMs ? call : { ...call, deadlineMs }, bytes, release)
   )
   return results.map(result => resultOf(call, result))
+}
+
+/** A client that took the next numbers of an agent would make the later writes of that agent pass for repetitions. */
+function checkSession(session: string): void {
+  if (!isAgentSession(session)) return
+  const message = `body.session: ${session} has the form that is reserved for the agent of a node`
+  throw new HivemindError(apiErrorOf('HIVE_API_BAD_REQUEST', message, { hint: 'Choose a random session.' }))
 }
 
 /** Give the leader's verdicts, without appending anything. */
@@ -69,7 +77,7 @@ function draftsOf(call: Append): Draft[] {
 /**
  * @param release - called once this node has applied the events, so that a node that falls behind slows its producers
  */
-async function proposeInWindow(call: Append, bytes: number, release: () => void): Promise<readonly ProposeResult[]> {
+async function proposeInWindow(call: Append, bytes: number, release: () => void): Promise<readonly EventResult[]> {
   let last = 0
   try {
     const results = await proposeEvents(call, draftsOf(call), bytes)
@@ -81,10 +89,11 @@ async function proposeInWindow(call: Append, bytes: number, release: () => void)
   }
 }
 
-function resultOf(call: Append, result: ProposeResult): AppendResult {
+function resultOf(call: Append, result: EventResult): AppendResult {
   if (result.type === 'refused') return errorResult(call, result.error)
-  const { index, term, epoch, txid } = result
-  return { type: 'appended', index, term, epoch, txid }
+  const { index, term, epoch, txid, unverified } = result
+  const appended = { type: 'appended', index, term, epoch, txid } as const
+  return unverified === undefined ? appended : { ...appended, unverified }
 }
 
 function errorResult({ body, request }: Append, error: ErrorDetails): AppendResult {

@@ -4,11 +4,15 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { errorOf } from '@hivemind/api'
-import { type ErrorDetails, HivemindError, type Index } from '@hivemind/base'
+import { HivemindError } from '@hivemind/base'
 import { type Draft, eventIn } from '@hivemind/control'
 import type { ProposeResult } from '@hivemind/kernel'
 import type { AnyCall } from './call.ts'
 import { propose } from './write-commands.ts'
+
+type Applied = ProposeResult & { readonly type: 'applied' }
+/** `unverified` marks a repetition whose entry was compacted. Only its sender knows whether it has sent it before. */
+export type EventResult = ProposeResult & { readonly unverified?: true }
 
 /**
  * As `propose`, but together with the events of other calls, and a repetition that differs is refused. A first attempt
@@ -20,35 +24,34 @@ export async function proposeEvents(
   call: AnyCall,
   drafts: readonly Draft[],
   bytes: number
-): Promise<readonly ProposeResult[]> {
+): Promise<readonly EventResult[]> {
   const appliedBefore = call.node.readableIndex()
   const endMs = performance.now() + call.deadlineMs
   const results = await propose(call, drafts, () => call.batcher.append({ drafts, bytes, deadlineMs: call.deadlineMs }))
   // A leader of 0.1.5 marks no repetition, but an entry that was here before the request must be one.
-  const isRepeated = (result: ProposeResult): result is ProposeResult & { readonly type: 'applied' } =>
+  const isRepeated = (result: ProposeResult): result is Applied =>
     result.type === 'applied' && (result.repeated === true || result.index <= appliedBefore)
   if (!results.some(isRepeated)) return results
-  const checked: ProposeResult[] = []
-  for (const [nth, result] of results.entries()) {
-    const error = isRepeated(result) ? await compare(call, drafts[nth] as Draft, result.index, endMs) : null
-    checked.push(error === null ? result : { type: 'refused', error })
-  }
+  const checked: EventResult[] = []
+  for (const [nth, result] of results.entries())
+    checked.push(isRepeated(result) ? await compare(call, drafts[nth] as Draft, result, endMs) : result)
   return checked
 }
 
-/** @returns null if the entry has the same event, or was compacted, so that the answer of the session stands */
-async function compare({ node }: AnyCall, draft: Draft, index: Index, endMs: number): Promise<ErrorDetails | null> {
+/** The answer of the session stands if the entry has the same event, or was compacted. */
+async function compare({ node }: AnyCall, draft: Draft, result: Applied, endMs: number): Promise<EventResult> {
+  const { index } = result
   const used = `sequence ${draft.sequence} of session ${draft.session} was used for entry ${index}`
   try {
     await node.waitForApplied(index, Math.max(1, endMs - performance.now()))
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    return errorOf('HIVE_UNKNOWN_OUTCOME', `${used}, which has not reached this node yet`)
+    return { type: 'refused', error: errorOf('HIVE_UNKNOWN_OUTCOME', `${used}, which has not reached this node yet`) }
   }
-  if (index < node.firstIndex()) return null
+  if (index < node.firstIndex()) return { ...result, unverified: true }
   const [row] = await node.readLog(index, 1)
-  if (row?.envelope?.type === draft.type && isDeepStrictEqual(contentOf(row.envelope), contentOf(draft))) return null
-  return errorOf('HIVE_SESSION_REUSED', `${used}, which has another type or payload`)
+  if (row?.envelope?.type === draft.type && isDeepStrictEqual(contentOf(row.envelope), contentOf(draft))) return result
+  return { type: 'refused', error: errorOf('HIVE_SESSION_REUSED', `${used}, which has another type or payload`) }
 }
 
 /** An entry has passed through JSON, which turns -0 into 0. */

@@ -4,8 +4,8 @@
  * answers, as one seed decides; or the agent refuses. SEED=n repeats another run.
  */
 
-import { connect } from '@hivemind/api'
-import { draw, type ErrorDetails, HivemindError, prng, type RandomSource } from '@hivemind/base'
+import { type Client, connect } from '@hivemind/api'
+import { draw, type ErrorDetails, HivemindError, index, prng, type RandomSource } from '@hivemind/base'
 import t from 'tap'
 import { breakingProxy } from '../fixtures/breaking-proxy.ts'
 import type { FakeNode } from '../fixtures/fake-node.ts'
@@ -316,4 +316,62 @@ t.test('a missing agent is an error at once, and one that restarts is waited for
 t.test('an invalid address is refused by the client itself', async t => {
   t.throws(() => connect({ addr: 'agent.sock' }), { code: 'HIVE_API_ADDRESS' })
   t.throws(() => connect({ addr: 'ftp://127.0.0.1:1' }), { code: 'HIVE_API_ADDRESS' })
+})
+
+/** Take the next number in the session of the last entry, as anybody can who reads the log. @returns the session */
+async function takeNextNumber(node: FakeNode, client: Client): Promise<string> {
+  const { session = '', sequence = 0 } = node.rows.at(-1)?.envelope ?? {}
+  await client.call('log-append', {
+    body: { session, sequence: sequence + 1, events: [{ type: 'other', payload: 0 }] }
+  })
+  return session
+}
+
+t.test('an event whose outcome is unknown keeps its session, while new events get another one', async t => {
+  const { node, client } = await startServer(t)
+  await client.log.append({ type: 'own', payload: 1 })
+  const session = await takeNextNumber(node, client)
+  const request = node.request.bind(node)
+  node.request = async (...given) => {
+    node.request = request
+    const answer = await request(...given)
+    const lost = { type: 'refused', error: errorWith('HIVE_TIMEOUT', { changed: 'unknown' }) } as const
+    return answer.type === 'proposed' ? { ...answer, results: answer.results.with(1, lost) } : answer
+  }
+  const reused = client.log.append({ type: 'own', payload: 2 })
+  const unsure = client.log.append({ type: 'own', payload: 'unsure' })
+  await t.rejects(reused, { code: 'HIVE_SESSION_REUSED' })
+  await unsure
+  await client.log.append({ type: 'own', payload: 3 })
+  t.strictSame(payloads(node, 'own'), [1, 'unsure', 3])
+  t.strictSame(
+    node.rows.slice(-2).map(({ envelope }) => envelope?.session === session),
+    [true, false]
+  )
+})
+
+t.test('a new event is not taken for a compacted entry of somebody else', async t => {
+  const { node, client } = await startServer(t)
+  await client.log.append({ type: 'own', payload: 1 })
+  await takeNextNumber(node, client)
+  node.first = index(node.end + 1)
+  await t.rejects(client.log.append({ type: 'own', payload: 2 }), {
+    code: 'HIVE_SESSION_REUSED',
+    details: { changed: 'unknown' }
+  })
+  await client.log.append({ type: 'own', payload: 3 })
+  t.strictSame(payloads(node, 'own'), [1, 3])
+})
+
+t.test('a retry gets the first result although its entry was compacted', async t => {
+  const { node, client } = await startServer(t)
+  const request = node.request.bind(node)
+  node.request = async (...given) => {
+    await request(...given)
+    node.first = index(node.end + 1)
+    node.request = request
+    return { type: 'refused', error: errorWith('HIVE_TIMEOUT', { changed: 'unknown' }) }
+  }
+  t.equal((await client.log.append({ type: 'own', payload: 1 })).index, 3)
+  t.strictSame(payloads(node, 'own'), [1])
 })

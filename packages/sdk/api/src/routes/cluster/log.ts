@@ -108,7 +108,18 @@ const logMatches = list(
 /** The log position of an event, or its error. */
 const appendResult = z
   .discriminatedUnion('type', [
-    z.object({ type: z.literal('appended'), index, term, epoch, txid, dryRun: written.shape.dryRun }),
+    z.object({
+      type: z.literal('appended'),
+      index,
+      term,
+      epoch,
+      txid,
+      dryRun: written.shape.dryRun,
+      unverified: z.literal(true).optional().meta({
+        description:
+          'The sequence number was used before, and the node no longer has that entry to compare it with the event.'
+      })
+    }),
     z.object({ type: z.literal('refused'), problem })
   ])
   .meta({ id: 'AppendResult' })
