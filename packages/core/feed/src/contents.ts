@@ -41,8 +41,10 @@ export function publish(
   }
   if (seq === contents.seq) return contents
   const tombstonesMax = Math.max(FEED_LIMITS.tombstonesMax, factsMax(bytesMax) / 8)
-  if ([...facts.values()].filter(({ value }) => value === null).length > tombstonesMax) floor = seq
-  const left = [...facts.values()].filter(({ value, seq: number }) => value !== null || number > floor)
+  const all = [...facts.values()]
+  // Tombstones take space too, and must not keep out facts that fit without them.
+  if (all.filter(({ value }) => value === null).length > tombstonesMax || checkSize(all, bytesMax) !== null) floor = seq
+  const left = all.filter(({ value, seq: number }) => value !== null || number > floor)
   return checkSize(left, bytesMax) ?? { ...contents, seq, floor, at, facts: left }
 }
 

@@ -55,6 +55,19 @@ t.test('tombstones are kept up to a limit, then all dropped at once', async t =>
   t.notOk(deltaSuffices(one, { boot: 1, seq: one.seq - 1, tag: 0 }), 'an older version needs the complete contents')
 })
 
+t.test('tombstones give way to facts that fit without them', async t => {
+  const fullTopic = (prefix: string): Publication[] =>
+    Array.from({ length: 4 }, (_, at) => publication(`${prefix}${at}`, 'x'.repeat(LIMITS.feedBytesMax / 4 - 2)))
+  const deletions = fullTopic('a').map(({ key }) => publication(key, null))
+  const one = published(published(NONE, ...fullTopic('a')), ...deletions, ...fullTopic('b'))
+  t.strictSame(
+    one.facts.map(({ key }) => key),
+    ['b0', 'b1', 'b2', 'b3']
+  )
+  t.ok(isWellFormed(one))
+  t.notOk(deltaSuffices(one, { boot: 1, seq: 4, tag: 0 }), 'a replica that has the deleted facts needs all contents')
+})
+
 t.test('stored contents and a delta make the complete contents', async t => {
   const steps = [
     [publication('os', 'x'), publication('disks', 'y')],
