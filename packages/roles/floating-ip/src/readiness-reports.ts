@@ -1,4 +1,5 @@
 /** Checks whether this node has an interface and a healthy service for each address, and publishes the result. */
+import { fitToTopic } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { parseProbe, runProbe } from '@hivemind/system'
 import { interfaceProblem } from './interfaces.ts'
@@ -13,6 +14,24 @@ const ADD_BACKOFF_MS = 5_000
 
 /** A status such as 404 passes, because it shows that the web server works. */
 const PROBE = { timeoutMs: 500, accepts: (status: number): boolean => status < 500 }
+
+/** The longest text of a report. */
+const TEXT_MAX = 200
+
+/** The texts are cut until all reports fit. Pure. */
+export const readinessFacts = (reports: ReadonlyMap<string, Readiness>): Readonly<Record<string, Readiness>> =>
+  fitToTopic(TEXT_MAX, length =>
+    Object.fromEntries(
+      Array.from(reports, ([ip, { ready, problem, refusal }]) => [
+        ip,
+        {
+          ready,
+          problem: problem.slice(0, length),
+          ...(refusal !== undefined && { refusal: refusal.slice(0, length) })
+        }
+      ])
+    )
+  )
 
 export class ReadinessReports {
   /** By IP address. */
@@ -33,7 +52,7 @@ export class ReadinessReports {
 
   /** This node could not add an address, so another one should have it. */
   noteAddFailure(ip: string, problem: string): void {
-    this.#addFailures.set(ip, { untilMs: performance.now() + ADD_BACKOFF_MS, problem: problem.slice(0, 200) })
+    this.#addFailures.set(ip, { untilMs: performance.now() + ADD_BACKOFF_MS, problem: problem.slice(0, TEXT_MAX) })
   }
 
   hasAddFailed(ip: string): boolean {
@@ -64,7 +83,7 @@ export class ReadinessReports {
     this.#forget(addresses)
     const text = JSON.stringify([...this.#reports])
     if (text === this.#published) return false
-    publish(READINESS, Object.fromEntries(this.#reports))
+    publish(READINESS, readinessFacts(this.#reports))
     this.#published = text
     return true
   }
@@ -75,7 +94,7 @@ export class ReadinessReports {
     // A check that has never passed fails at once, so that a node is not ready before its service is.
     const failures = ok ? 0 : (this.#failures.get(check) ?? FAILURES - 1) + 1
     this.#failures.set(check, failures)
-    return failures < FAILURES ? '' : `${check}: ${reason}`.slice(0, 200)
+    return failures < FAILURES ? '' : `${check}: ${reason}`.slice(0, TEXT_MAX)
   }
 
   #forget(addresses: readonly AddressView[]): void {

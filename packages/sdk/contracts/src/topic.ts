@@ -1,4 +1,5 @@
 /** A feed topic: its name, and the schema of the facts that a node publishes on it. Pure. */
+import { LIMITS } from '@hivemind/base'
 import type * as z from 'zod'
 
 type Facts = Readonly<Record<string, unknown>>
@@ -29,6 +30,28 @@ export const readFacts = <Read extends object, Row extends { topic: string; orig
         return data === undefined ? [] : [[row.origin, { row, facts: data }]]
       })
   )
+
+/** Whether facts fit into a topic that declares no size of its own. */
+export function fitsTopic(facts: Facts): boolean {
+  const sizes = Object.values(facts).map(value => Buffer.byteLength(JSON.stringify(value) ?? ''))
+  return (
+    sizes.length <= LIMITS.feedFactsMax &&
+    sizes.every(bytes => bytes <= LIMITS.feedValueBytesMax) &&
+    sizes.reduce((sum, bytes) => sum + bytes, Object.keys(facts).join('').length) <= LIMITS.feedBytesMax
+  )
+}
+
+/**
+ * Facts with as much detail as fits into such a topic. If they were refused, other nodes would keep the outdated ones.
+ *
+ * @param factsWith - makes the facts with a number of items or characters, from `most` down to 1
+ */
+export function fitToTopic<Made extends Facts>(most: number, factsWith: (count: number) => Made): Made {
+  for (let count = most; ; count--) {
+    const facts = factsWith(count)
+    if (count <= 1 || fitsTopic(facts)) return facts
+  }
+}
 
 /** Replace the facts of this node on a topic; null withdraws them. */
 export const publishFacts = <Written>(

@@ -11,7 +11,7 @@ import { instancesOf, targetPool } from '../routes/groups.ts'
 import type { Pools } from '../routes/instance.ts'
 import { poolNameOf } from '../routes/target.ts'
 import type { ProxyContext, View } from '../view.ts'
-import { AnswerWindow, type ScaledService, serviceReports } from './wait-reports.ts'
+import { AnswerWindow, type ScaledService, serviceReports, waitFacts } from './wait-reports.ts'
 
 interface WaitCounts {
   readonly counts: Readonly<Record<string, number>>
@@ -48,11 +48,12 @@ export class WaitReporter {
     const { counts, open } = JSON.parse((await askNginx('PUT', '/waits', JSON.stringify(ids))).text) as WaitCounts
     this.#answers.add(counts, performance.now())
     const cpuPercent = view.isCpuWatched ? this.#cpu.percent() : null
-    publishFacts({ publish }, WAITS, {
+    const facts = waitFacts({
       at: Date.now(),
       services: serviceReports(services, this.#answers, open),
       ...(cpuPercent === null ? {} : { cpuPercent })
     })
+    publish(WAITS.name, facts)
   }
 }
 

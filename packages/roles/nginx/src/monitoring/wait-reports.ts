@@ -2,7 +2,7 @@
  * Builds the reports by which the role `fleet` scales a service: the response times of its routes, here called waits,
  * its rate of requests, and the open requests of each node. The fleet reads them in its `reports/wait-log.ts`. Pure.
  */
-import { type RouteReport, slowness, type WaitReport } from '@hivemind/contracts'
+import { fitToTopic, type RouteReport, slowness, WAITS, type WaitReport } from '@hivemind/contracts'
 import type { Instance } from '../routes/instance.ts'
 
 /** A report covers the requests of so many seconds. `REPORTED_MS` of the role `fleet` must agree. */
@@ -60,6 +60,15 @@ export interface ScaledService {
   readonly instances: readonly Instance[]
   readonly routes: ReadonlyArray<{ readonly name: string; readonly baselineMs: number | null }>
 }
+
+/** A report that is too large keeps fewer routes of each service, the slowest ones. */
+export const waitFacts = (report: WaitReport): Readonly<Record<string, unknown>> =>
+  fitToTopic(ROUTES_MAX, count => {
+    const services = Object.entries(report.services).map(
+      ([name, service]) => [name, { ...service, routes: service.routes.slice(0, count) }] as const
+    )
+    return WAITS.encode({ ...report, services: Object.fromEntries(services) })
+  })
 
 /** What this node publishes. Pure. */
 export function serviceReports(

@@ -2,7 +2,7 @@
 
 import { availableParallelism, totalmem } from 'node:os'
 import { isDeepStrictEqual } from 'node:util'
-import { goArchitecture, type NodeTunnels } from '@hivemind/contracts'
+import { fitToTopic, goArchitecture, type NodeTunnels } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { replicaFeatures } from '../../compat.ts'
 import { HYPERVISORS, type HypervisorFact, storageProblemKey } from '../../shared/facts.ts'
@@ -100,7 +100,7 @@ export class Offer {
     const { directory } = this.#node.storages
     if (this.#isDraining) noteDrain(directory)
     const replicas = replicaFeatures(view().net.isUpgraded)
-    const offer: HypervisorFact = {
+    const offer: Omit<HypervisorFact, 'images'> = {
       cpus: availableParallelism(),
       architecture: goArchitecture(process.arch),
       memoryMiB: offeredMiB(config),
@@ -119,10 +119,15 @@ export class Offer {
       keptDisks: this.#keptCount,
       runsReplicas: this.#runsReplicas,
       wasDrained: wasDrained(directory, Date.now()),
-      images: [...images.announced(OFFERED_IMAGES_MAX)],
       receipts: [...images.receipts]
     }
     const routes = routedSubnets(routesOf(process.pid) ?? [])
-    publish(HYPERVISORS, { node: offer, routes, ...(this.#tunnels && { tunnels: this.#tunnels }) })
+    // The images take most of the fact, and give way to many storages or long problems.
+    const facts = fitToTopic(OFFERED_IMAGES_MAX, count => ({
+      node: { ...offer, images: [...images.announced(count)] },
+      routes,
+      ...(this.#tunnels && { tunnels: this.#tunnels })
+    }))
+    publish(HYPERVISORS, facts)
   }
 }
