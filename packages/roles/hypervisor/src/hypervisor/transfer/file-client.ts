@@ -13,7 +13,7 @@ import { backoffMs } from '@hivemind/system'
 import { PartialFile } from '@hivemind/system/transfer'
 import type * as z from 'zod'
 import type { DataRange } from '../os/data-ranges.ts'
-import { MIB } from '../os/files.ts'
+import { checkSpace, MIB } from '../os/files.ts'
 import { UnpackError } from '../os/tar.ts'
 import { clientOptions, fileMap, HASH_TRAILER, IDLE_MS } from './protocol.ts'
 
@@ -176,6 +176,8 @@ export async function fetchFile(
     for await (const { start, bytes } of readAhead(client, source, partsOf(ranges, safe))) {
       if (start >= synced + SYNC) {
         await file.datasync()
+        // The space was checked for the size in the log, and the other node may send more.
+        if (sha256 !== undefined) await checkSpace(path)
         synced = Math.floor(start / SYNC) * SYNC
       }
       await writeSparse(file, bytes, start)

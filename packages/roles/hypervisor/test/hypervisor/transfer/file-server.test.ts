@@ -1,13 +1,19 @@
-/** What the two ends of a stream for a standby learn about its end, and that strangers cannot keep it from starting. */
+/**
+ * What the two ends of a stream for a standby learn about its end, that strangers cannot keep it from starting, and
+ * that the source of an image cannot fill the disk of its receiver.
+ */
+import { execFileSync, spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { type AddressInfo, connect } from 'node:net'
+import { join } from 'node:path'
 import { PassThrough, type Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
-import { FileClient } from '../../../src/hypervisor/transfer/file-client.ts'
+import { FileClient, fetchFile } from '../../../src/hypervisor/transfer/file-client.ts'
 import { makeFileServer } from '../../../src/hypervisor/transfer/file-server.ts'
-import { deriveKey } from '../../../src/hypervisor/transfer/protocol.ts'
+import { deriveKey, imagePath } from '../../../src/hypervisor/transfer/protocol.ts'
 import { requestPath } from '../../../src/hypervisor/transfer/standby-protocol.ts'
 
 const HOST = '127.0.0.1'
@@ -64,4 +70,25 @@ t.test('idle connections from another address do not keep a node out', async t =
   const { content, received } = await begin(t, 400)
   content.end()
   t.equal(await text(received), 'changes')
+})
+
+const skip = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'needs root'
+
+t.test('an image that is larger than announced does not fill the disk', { skip }, async t => {
+  const directory = t.testdir({ disk: {} })
+  const large = join(directory, 'large')
+  const disk = join(directory, 'disk')
+  writeFileSync(large, Buffer.alloc(100 * 1024 * 1024, 'x'))
+  const server = makeFileServer({ imageFile: () => large, disksOf: () => null, log: () => {} }, () => KEY)
+  await once(server.listen(0, HOST), 'listening')
+  const client = new FileClient({ host: HOST, port: (server.address() as AddressInfo).port }, KEY, AbortSignal.any([]))
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=90m', 'tmpfs', disk])
+  try {
+    const sha256 = 'a'.repeat(64)
+    await t.rejects(fetchFile(client, imagePath(sha256), { path: join(disk, 'image'), sha256 }), /less than 1 GiB free/)
+  } finally {
+    execFileSync('umount', [disk])
+    client.close()
+    server.close()
+  }
 })
