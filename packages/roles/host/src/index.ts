@@ -5,10 +5,11 @@
 import { defineRole, SERVICES } from '@hivemind/role'
 import * as z from 'zod'
 import { asksOf } from './commands.ts'
-import { INSTANCE_IDS, selectView } from './compat.ts'
+import { arePublishable, INSTANCE_IDS, LARGE_TOPIC, selectView } from './compat.ts'
 import { LoopbackCheck } from './loopback-check.ts'
+import { problem } from './problem-types.ts'
 import { flappingProblems, serviceMetrics, serviceProblems } from './problems.ts'
-import { fullName } from './service.ts'
+import { fullName, SERVICES_KIB } from './service.ts'
 import { RegistryHolder } from './service-registry.ts'
 
 const holder = new RegistryHolder()
@@ -21,8 +22,8 @@ export const role = defineRole({
   holders: 'every',
   degraded: 'continue', // Services are published by feed, which needs no quorum.
   stallMs: 120_000,
-  performs: ['host.services/1', INSTANCE_IDS],
-  publishes: [SERVICES],
+  performs: ['host.services/1', INSTANCE_IDS, LARGE_TOPIC],
+  publishes: { [SERVICES]: { kiB: SERVICES_KIB } },
   config: z.strictObject({}),
   select: selectView,
   losses: change =>
@@ -30,9 +31,15 @@ export const role = defineRole({
       ? holder.services.map(({ service }) => `stops offering the service ${fullName(service)} of ${change.node} in DNS`)
       : [],
   reconcile: async (_view, context) => await holder.reconcile(context),
-  problems: async ({ addresses, self }) => [
+  problems: async ({ addresses, self, view }) => [
     ...serviceProblems(await loopback.examine(holder.services, await addresses()), self.name),
-    ...flappingProblems(holder.flapping, self.name)
+    ...flappingProblems(holder.flapping, self.name),
+    ...(arePublishable(
+      holder.services.map(({ service }) => service),
+      view
+    )
+      ? []
+      : [problem('not-published', 'role/host', self.name)])
   ],
   metrics: () => serviceMetrics(holder.services),
   asks: asksOf(holder)

@@ -48,6 +48,16 @@ export const problemTypes = {
       `service ${fullName(service)} on ${node} listens on 127.0.0.1 only, ` +
       `and others look for it at ${address}, port ${port}`,
     remedy: ({ address }) => [step(`Make the application listen on ${address} or on all addresses.`)]
+  }),
+
+  'not-published': defineProblem({
+    about: ['role'],
+    severity: 'warning',
+    meaning: 'A node has more registered instances than it can publish before `upgrade finish`.',
+    advice: 'Finish the upgrade, or deregister some.',
+    cause: (node: string) =>
+      `the services of ${node} exceed 32 KiB, so some may be missing in DNS and routes until the upgrade is finished`,
+    remedy: () => [step('Deregister some, or upgrade all nodes and run: ', hivemind`upgrade finish`)]
   })
 }
 

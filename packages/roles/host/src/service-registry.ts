@@ -4,10 +4,9 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Context, notFound, SERVICES } from '@hivemind/role'
 import { runProbe } from '@hivemind/system'
-import { registeredMark, type View } from './compat.ts'
+import { arePublishable, factsOf, LARGE_TOPIC_PENDING, type View } from './compat.ts'
 import {
   FLAPPING,
-  factOf,
   fullName,
   type Health,
   type InstanceName,
@@ -89,11 +88,13 @@ class ServiceRegistry {
   async register(service: Service): Promise<Service | undefined> {
     const key = fullName(service)
     const before = this.#services.get(key)?.service
-    if (before === undefined && this.#services.size >= SERVICES_MAX)
-      throw new Error(`this node has ${SERVICES_MAX} services already, which is the limit`)
+    // The limits are checked against the file, because several registrations may be waiting to be written.
     await this.#write(all => {
       const others = all.filter(one => fullName(one) !== key)
+      if (others.length === all.length && all.length >= SERVICES_MAX)
+        throw new Error(`this node has ${SERVICES_MAX} services already, which is the limit`)
       requireOwnEndpoint(service, others)
+      if (!arePublishable([...others, service], this.#context.view)) throw new Error(LARGE_TOPIC_PENDING)
       return [...others, service]
     })
     this.#services.get(key)?.cancel.abort()
@@ -164,15 +165,7 @@ class ServiceRegistry {
       if (rows.every(({ health }) => health.state !== 'unknown')) this.#firstChecks.resolve()
       return
     }
-    this.#context.publish(
-      SERVICES,
-      Object.fromEntries(
-        rows.map(({ service, health }) => [
-          `service/${fullName(service)}`,
-          { ...factOf(service, health), ...registeredMark(service, this.#context.view) }
-        ])
-      )
-    )
+    this.#context.publish(SERVICES, factsOf(rows, this.#context.view))
     const passing = rows.filter(({ health }) => health.state === 'passing').length
     this.#context.report(`${rows.length} services, ${passing} passing`)
   }

@@ -7,8 +7,13 @@ import { ipFamily, NAMES, parseSelector, selects } from '@hivemind/role'
 import { type ProbeResult, parseProbeHeaders } from '@hivemind/system'
 import * as z from 'zod'
 
-/** The most services on one node. Their facts must fit into the limits of one topic. */
+/** The most services on one node. */
 export const SERVICES_MAX = 100
+/**
+ * The facts of so many take up to 170 KiB. All roles of a node share the topic, whose size is the largest that one of
+ * them declares, so this also has room for the 256 KiB of a hypervisor.
+ */
+export const SERVICES_KIB = 512
 
 const label = z.string().regex(NAMES.label.pattern, `expected ${NAMES.label.expected}`)
 const port = z.int().min(1).max(65_535)
@@ -61,7 +66,8 @@ export const service = z.strictObject({
   fall: z.int().min(1).max(10).default(2)
 })
 export type Service = z.output<typeof service>
-export const services = z.array(service).max(SERVICES_MAX)
+/** Their number is not checked, so that the role starts with too many, and one can be deregistered. */
+export const services = z.array(service)
 
 export type InstanceName = Pick<Service, 'name' | 'id'>
 

@@ -39,13 +39,18 @@ export async function writeServices(all: readonly Service[]): Promise<void> {
       ? [{ name: fullName(service), url: check.url, headers: check.headers }]
       : []
   )
-  if (headers.length > 0 || readIfAny(HEADERS_FILE) !== null) await writeList(HEADERS_FILE, headers)
+  const headersBefore = readIfAny(HEADERS_FILE)
+  if (headers.length > 0 || headersBefore !== null) await writeList(HEADERS_FILE, headers)
   await writeList(
     FILE,
     all.map(service =>
       service.check?.type === 'http' ? { ...service, check: { ...service.check, headers: undefined } } : service
     )
-  )
+  ).catch(async error => {
+    // The change is refused, so the services that stay must keep their headers.
+    if (headersBefore !== null || headers.length > 0) await writeList(HEADERS_FILE, JSON.parse(headersBefore ?? '[]'))
+    throw error
+  })
 }
 
 async function writeList(file: string, list: readonly object[]): Promise<void> {

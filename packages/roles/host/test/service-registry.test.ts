@@ -3,14 +3,14 @@
  *
  * Real sockets on 127.0.0.1 and real programs; the role runs in the harness, in a directory of its own.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer as createHttp } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Harness, harness } from '@hivemind/role/harness'
 import { conform } from '@hivemind/role/suite'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { until } from '../../../../test/support/until.ts'
 import { role } from '../src/index.ts'
 
@@ -137,6 +137,84 @@ t.test('IDs and the mark of registered services wait until the upgrade from 0.1.
   t.match(published(cluster)['service/api'], { registered: true })
   await cluster.ask('deregister', { name: 'api' })
   await cluster.stop()
+})
+
+/** A registration with the longest name, ID, address and tags. */
+const largest = (number: number) => ({
+  name: 'n'.repeat(63),
+  id: String(number).padStart(63, '0'),
+  port: 10_000 + number,
+  address: `2001:0db8:0000:0000:0000:0000:255.255.255.255%${'z'.repeat(32)}`,
+  tags: Array.from({ length: 16 }, (_, tag) => String(tag).padStart(63, 't'))
+})
+const storedCount = (): number => JSON.parse(readFileSync('services.json', 'utf8')).length
+const BEFORE_FINISH = { capabilities: ['host.services/1', 'host.instance-ids/1'] }
+
+/** Start the role with a stored registry. */
+async function startWith(t: Test, services: readonly object[], state = {}): Promise<Harness> {
+  writeFileSync('services.json', JSON.stringify(services))
+  const cluster = harness(role).apply(state).grant()
+  t.teardown(async () => {
+    await cluster.stop()
+    rmSync('services.json')
+  })
+  await cluster.settled()
+  return cluster
+}
+
+t.test('the most instances fit with the longest tags and reasons, and leave room for a hypervisor', async t => {
+  const check = { type: 'script', argv: ['/bin/sh', '-c', 'printf %s "$0"; exit 1', '"'.repeat(200)] }
+  const all = Array.from({ length: 100 }, (_, number) => ({ ...largest(number), check, timeoutMs: 60_000 }))
+  const cluster = await startWith(t, all)
+  await until(() => Object.values(published(cluster)).filter(({ health }) => health === 'failing').length === 100)
+  const kiB = JSON.stringify(published(cluster)).length / 1_024
+  t.ok(kiB > 160 && kiB + 256 < role.manifest.feedKiB!['services']!, `${kiB} KiB`)
+})
+
+t.test('registrations at the same time do not exceed the limit, and a refused one is not stored', async t => {
+  const cluster = await startWith(
+    t,
+    Array.from({ length: 99 }, (_, number) => largest(number))
+  )
+  const results = await Promise.allSettled(
+    [99, 100].map(async number => await cluster.ask('register', largest(number)))
+  )
+  t.match(results, [{ status: 'fulfilled' }, { reason: { message: /has 100 services already/ } }])
+  t.equal(storedCount(), 100)
+  t.match(await cluster.ask('register', largest(0)), { replaced: true })
+})
+
+t.test('until the upgrade from 0.1.7 is finished, what cannot be published is refused and not stored', async t => {
+  const fitting = Array.from({ length: 23 }, (_, number) => largest(number))
+  const cluster = await startWith(t, fitting, BEFORE_FINISH)
+  t.strictSame(await cluster.problems(), [])
+  await t.rejects(cluster.ask('register', largest(23)), /only 32 KiB.*hivemind upgrade finish/)
+  t.equal(storedCount(), 23)
+  await cluster.apply({ capabilities: role.manifest.performs }).settled()
+  await cluster.ask('register', largest(23))
+  t.equal(Object.keys(published(cluster)).length, 24)
+})
+
+t.test('the role starts with a registry that is too large, says so, and deregisters an instance', async t => {
+  const all = Array.from({ length: 101 }, (_, number) => largest(number))
+  const cluster = await startWith(t, all, BEFORE_FINISH)
+  t.strictSame(
+    (await cluster.problems()).map(({ type }) => type),
+    ['not-published']
+  )
+  const { name, id } = largest(100)
+  await cluster.ask('deregister', { name, id })
+  t.equal(storedCount(), 100)
+})
+
+t.test('a change that cannot be written leaves the headers of checks as they were', async t => {
+  const cluster = await startWith(t, [])
+  const check = { type: 'http', url: 'http://127.0.0.1:1/', headers: ['Host: a.test'] }
+  await cluster.ask('register', { name: 'shop', port: 80, check })
+  mkdirSync('services.json.new')
+  await t.rejects(cluster.ask('deregister', { name: 'shop' }))
+  rmSync('services.json.new', { recursive: true })
+  t.match(readFileSync('check-headers.json', 'utf8'), /Host: a\.test/)
 })
 
 t.test('services are selected by their tags and their fields', async t => {

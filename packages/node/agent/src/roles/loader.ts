@@ -21,7 +21,7 @@ import type { Convergence } from './convergence/convergence.ts'
 import { progressOf, sharedQuestion } from './convergence/progress.ts'
 import { hasRecords } from './footprint/cleanup-records.ts'
 import { hasPrograms } from './footprint/program-file.ts'
-import { SavedInstances } from './footprint/saved-instances.ts'
+import { type Facts, fitInstances, SavedInstances } from './footprint/saved-instances.ts'
 import type { RoleDescription, RoleInspection } from './inspection/role-inspection.ts'
 import type { CheckTerms } from './inspection/shipped-kinds.ts'
 import { applyJoinTags } from './join-tags.ts'
@@ -42,6 +42,24 @@ const replacements = (keys: readonly string[], facts: Readonly<Record<string, un
   ...keys.filter(key => !Object.hasOwn(facts, key)).map(key => ({ key, value: null })),
   ...Object.entries(facts).map(([key, value]) => ({ key, value: new Uint8Array(Buffer.from(JSON.stringify(value))) }))
 ]
+
+/** Replace all facts of this node on a topic. */
+function publishTopic(
+  { kernel, runtime, log }: Pick<AgentContext, 'kernel' | 'runtime' | 'log'>,
+  topic: string,
+  all: Facts
+): void {
+  const feed = kernel.topics.get(topic)
+  const facts = topic === SERVICES_TOPIC && feed !== undefined ? fitInstances(all, feed.bytesMax) : all
+  const leftOut = Object.keys(all).filter(key => !Object.hasOwn(facts, key))
+  if (leftOut.length > 0)
+    log.warn(
+      { count: leftOut.length, first: leftOut[0] },
+      'some instances of services do not fit, and are not published'
+    )
+  const present = feed?.own.facts.filter(({ value }) => value !== null).map(({ key }) => key) ?? []
+  runtime.feed({ type: 'publish', topic, facts: replacements(present, facts) })
+}
 
 function hasCode(dataDirectory: string): boolean {
   try {
@@ -136,17 +154,7 @@ export class RoleLoader {
         const lastReadTicks = answer.type === 'read-index' ? answer.lastReadTicks : undefined
         return lastReadTicks === undefined ? null : lastReadTicks * tickMs
       },
-      publish: (topic, facts) => {
-        const present = kernel.topics.get(topic)?.own.facts.filter(({ value }) => value !== null) ?? []
-        runtime.feed({
-          type: 'publish',
-          topic,
-          facts: replacements(
-            present.map(({ key }) => key),
-            facts
-          )
-        })
-      }
+      publish: (topic, facts) => publishTopic({ kernel, runtime, log }, topic, facts)
     }
     this.#hasFootprint = hasRecords(dataDirectory) || hasPrograms(dataDirectory) || hasCode(dataDirectory)
     this.#ownFacts = topic => kernel.topics.get(topic)?.own ?? null

@@ -127,6 +127,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'host check-fails': {"about":["service"]},
   'host check-flaps': {"about":["service"],"impact":"aside"},
   'host loopback-only': {"about":["service"]},
+  'host not-published': {"about":["role"]},
   // hypervisor
   'hypervisor guest-fails': {"about":["vm"]},
   'hypervisor guest-impaired': {"about":["vm"]},

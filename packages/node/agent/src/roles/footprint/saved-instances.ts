@@ -6,6 +6,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { LIMITS } from '@hivemind/base'
 import { replaceFile } from '@hivemind/system'
 
 export type Facts = Readonly<Record<string, unknown>>
@@ -43,6 +44,33 @@ export function mergeFacts({ served, published }: Instances, onLeftOut?: (role: 
     else merged.set(key, fact)
   }
   return Object.fromEntries(merged)
+}
+
+type Row = readonly [key: string, fact: unknown]
+
+const bytesOf = ([key, fact]: Row): number => key.length + Buffer.byteLength(JSON.stringify(fact))
+
+function withoutReason([key, fact]: Row): Row {
+  const { reason, ...rest } = Object(fact)
+  return [key, reason === undefined ? fact : rest]
+}
+
+/**
+ * The merged facts, as far as they fit into the topic. Each role stays within its own limit, but together they may
+ * exceed that of the topic, and the feed would then keep the outdated health of all instances. The reasons of failures
+ * go first, and then the last instances.
+ */
+export function fitInstances(facts: Facts, bytesMax: number): Facts {
+  const rows: readonly Row[] = Object.entries(facts).slice(0, bytesMax / LIMITS.feedFactBytes)
+  if (rows.reduce((sum, row) => sum + bytesOf(row), 0) <= bytesMax) return Object.fromEntries(rows)
+  const kept: Row[] = []
+  let bytes = 0
+  for (const row of rows.map(withoutReason)) {
+    bytes += bytesOf(row)
+    if (bytes > bytesMax) break
+    kept.push(row)
+  }
+  return Object.fromEntries(kept)
 }
 
 export class SavedInstances {

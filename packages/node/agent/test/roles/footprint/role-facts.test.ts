@@ -4,7 +4,7 @@ import { SERVICES } from '@hivemind/role/protocol'
 import t, { type Test } from 'tap'
 import { until } from '../../../../../../test/support/until.ts'
 import { RoleFacts } from '../../../src/roles/footprint/role-facts.ts'
-import { type Facts, SavedInstances } from '../../../src/roles/footprint/saved-instances.ts'
+import { type Facts, fitInstances, SavedInstances } from '../../../src/roles/footprint/saved-instances.ts'
 import type { RoleCaller } from '../../../src/roles/requests/role-requests.ts'
 
 const caller = { role: { id: 'nginx', revision: 1, publishes: [SERVICES] } } as unknown as RoleCaller
@@ -91,3 +91,13 @@ for (const order of [
     t.equal(startAgent(directory, 'first').health(), 'shop passing', 'also after a restart')
   })
 }
+
+t.test('instances that exceed the topic lose their reasons first, and then the last ones are left out', async t => {
+  const bare = { health: 'failing', tags: ['x'.repeat(200)] }
+  const failing = { ...bare, reason: 'x'.repeat(100) }
+  const facts = { a: failing, b: failing }
+  t.strictSame(fitInstances(facts, 1_024), facts)
+  t.strictSame(fitInstances(facts, 512), { a: bare, b: bare })
+  t.strictSame(fitInstances(facts, 256), { a: bare })
+  t.strictSame(fitInstances({ a: 1, b: 2, c: 3 }, 256), { a: 1, b: 2 }, 'the number of facts has a limit too')
+})
