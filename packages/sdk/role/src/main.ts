@@ -33,6 +33,7 @@ import { loadRole, provideSdk } from './runner/module-loader.ts'
 import { Runner } from './runner/runner.ts'
 import { chooseSettings, waitUntilUsable } from './runner/settings-check.ts'
 import type { Cluster, LogPosition, RoleFact, Self } from './state/state.ts'
+import { useStrippedCode } from './stripped-code.ts'
 
 /** Exit code after an invalid message of the agent. */
 const EXIT_PROTOCOL = 76
@@ -130,6 +131,7 @@ class RoleMain {
   async #start(begin: FromAgent & { type: 'begin' }): Promise<void> {
     this.#self = begin.self
     this.#cluster = begin.cluster ?? this.#cluster
+    if (begin.strippedPath !== undefined) useStrippedCode(begin.strippedPath)
     const role = await loadRole(begin.path)
     if ('code' in role) return this.#unfit(role)
     flushCompileCache() // Node saves compiled code at the exit otherwise, which a killed process does not reach.

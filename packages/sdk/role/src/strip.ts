@@ -1,12 +1,11 @@
 /**
- * The program that writes the copies of stripped-code.ts. Its argument is the directory of a role, and its standard
+ * The program that writes the copies of stripped-code.ts. Its argument is the new folder for them, and its standard
  * input is a JSON list of the files. It runs none of their code. After a failure, the agent deletes all copies.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
-import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
-import { STRIPPED_FOLDER, strippedPathOf } from './stripped-code.ts'
+import { strippedPathOf } from './stripped-code.ts'
 
 /** @returns null for syntax that cannot be stripped, which Node reports if the role ever imports that file */
 function withoutTypes(source: Buffer): string | null {
@@ -18,10 +17,10 @@ function withoutTypes(source: Buffer): string | null {
   }
 }
 
-const directory = process.argv[2] as string
-mkdirSync(join(directory, STRIPPED_FOLDER))
+const folder = process.argv[2] as string
+mkdirSync(folder)
 for (const file of (await json(process.stdin)) as readonly string[]) {
   const source = readFileSync(file)
   const code = withoutTypes(source)
-  if (code !== null) writeFileSync(strippedPathOf(directory, source), code)
+  if (code !== null) writeFileSync(strippedPathOf(folder, source), code)
 }

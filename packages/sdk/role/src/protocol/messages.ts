@@ -139,6 +139,8 @@ export const fromAgent = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('begin'),
     path: text,
+    /** The folder with the agent's own copies of its TypeScript files without their types, if there is one. */
+    strippedPath: text.optional(),
     self,
     config,
     /** Absent when only the manifest is needed. */

@@ -12,7 +12,6 @@ import { type Role, roleIn } from '../definition/definition.ts'
 import { scheduleProblem } from '../definition/timed-work.ts'
 import { errorOf } from '../errors.ts'
 import { locatedMessage } from '../source-location.ts'
-import { useStrippedCode } from '../stripped-code.ts'
 
 const SDK_PACKAGES = /^(?:@hivemind\/role|@hivemind\/base|zod)(?:\/|$)/
 const ENTRIES = ['index.ts', 'index.js', 'index.mjs']
@@ -44,7 +43,6 @@ export async function loadRole(path: string): Promise<Role | ErrorDetails> {
   if (entry === null)
     return errorOf('HIVE_ROLE_LOAD', `${path} does not exist, or is a directory without ${ENTRIES.join(', ')}`)
   if (!entry.endsWith('.ts') && existsSync(`${entry}.map`)) setSourceMapsSupport(true, { nodeModules: false })
-  useStrippedCode(path)
   try {
     const role = roleIn((await import(pathToFileURL(entry).href)) as object, entry)
     return 'code' in role ? role : ((await scheduleProblem(role.timedWork ?? [])) ?? role)

@@ -1,11 +1,12 @@
 /**
  * The code of roles on this disk: each archive under its SHA-256, the part of one that is still arriving, and the
- * unpacked copies that roles run from.
+ * unpacked copies that roles run from, each with its stripped TypeScript files in a folder beside it.
  *
  * Nothing is used before its hash was checked. A file or directory gets its final name when it is complete.
  */
 import {
   closeSync,
+  existsSync,
   mkdirSync,
   openSync,
   readdirSync,
@@ -38,6 +39,9 @@ export class ArchiveStore {
   #archive(sha256: string): string {
     return join(this.#directory, `${sha256}.tgz`)
   }
+  #stripped(sha256: string): string {
+    return join(this.#directory, `${sha256}.stripped`)
+  }
   #part(sha256: string): PartialFile {
     return new PartialFile(this.#archive(sha256), join(this.#directory, `${sha256}${PARTIAL_SUFFIX}`))
   }
@@ -45,6 +49,11 @@ export class ArchiveStore {
   /** Where the unpacked copy is, if there is one. */
   codeOf(sha256: string): string {
     return join(this.#directory, sha256)
+  }
+
+  /** The folder with the stripped TypeScript files of the unpacked copy; undefined if there are none. */
+  strippedCodeOf(sha256: string): string | undefined {
+    return existsSync(this.#stripped(sha256)) ? this.#stripped(sha256) : undefined
   }
 
   /** Size of a complete archive; 0 without one. */
@@ -118,11 +127,14 @@ export class ArchiveStore {
   }
 
   async #unpack(sha256: string): Promise<string | null> {
-    const { fingerprintOf, unpack } = await import('./unpack.ts')
+    const { fingerprintOf, unpack, writeStripped } = await import('./unpack.ts')
     const archive = this.#archive(sha256)
     const path = this.codeOf(sha256)
     const record = `${path}.fingerprint`
-    const isSame = async (): Promise<boolean> => readFileSync(record, 'utf8') === (await fingerprintOf(path))
+    const stripped = this.#stripped(sha256)
+    const fingerprint = async (): Promise<string> =>
+      (await fingerprintOf(path)) + (existsSync(stripped) ? await fingerprintOf(stripped) : '')
+    const isSame = async (): Promise<boolean> => readFileSync(record, 'utf8') === (await fingerprint())
     if (await isSame().catch(() => false)) return path
     if (!(await this.isIntact(sha256))) {
       this.remove(sha256)
@@ -134,23 +146,20 @@ export class ArchiveStore {
       await unpack(archive, temporary)
       rmSync(path, { recursive: true, force: true })
       renameSync(temporary, path)
+      rmSync(stripped, { recursive: true, force: true })
+      if (await writeStripped(path, temporary)) renameSync(temporary, stripped)
     } finally {
       rmSync(temporary, { recursive: true, force: true })
     }
-    writeFileSync(record, await fingerprintOf(path), { mode: 0o600 })
+    writeFileSync(record, await fingerprint(), { mode: 0o600 })
     return path
   }
 
   /** Delete an archive with its unpacked copy, or what has arrived of it. */
   remove(sha256: string): void {
     const path = this.codeOf(sha256)
-    for (const one of [
-      this.#archive(sha256),
-      this.#part(sha256).path,
-      `${path}.fingerprint`,
-      `${path}.unpacking`,
-      path
-    ])
+    const unpacked = [`${path}.fingerprint`, `${path}.unpacking`, this.#stripped(sha256), path]
+    for (const one of [this.#archive(sha256), this.#part(sha256).path, ...unpacked])
       rmSync(one, { recursive: true, force: true })
   }
 }

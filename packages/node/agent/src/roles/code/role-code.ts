@@ -153,6 +153,11 @@ export class RoleCode {
     return (await this.#store.unpacked(at)) ?? this.#store.codeOf(at)
   }
 
+  /** The folder with the stripped TypeScript files of an archive that `locate` has unpacked, if it has any. */
+  locateStripped({ at }: Pick<RoleSource, 'at'>): string | undefined {
+    return this.#store.strippedCodeOf(at)
+  }
+
   /** Fetch what is missing, and delete what has not been needed for a while. */
   reconcile(): void {
     const {

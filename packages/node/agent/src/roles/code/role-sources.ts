@@ -21,6 +21,8 @@ export interface Sourced {
 export interface Launch {
   /** Its code. */
   readonly path: string
+  /** The folder with this node's copies of its TypeScript files without their types. Only an archive has one. */
+  readonly strippedPath?: string | undefined
   /** Null for the agent's own. */
   readonly account: Account | null
 }
@@ -50,10 +52,11 @@ export class RoleSources {
   async prepare({ source, user }: Sourced, directory: string): Promise<Launch> {
     const dataDirectory = this.#dataDirectory
     const path = source.type === 'archive' ? await this.#code.locate(source) : this.#find(source)
-    if (user === undefined) return { path, account: null }
+    const strippedPath = source.type === 'archive' ? this.#code.locateStripped(source) : undefined
+    if (user === undefined) return { path, strippedPath, account: null }
     // Every account can read unpacked archives.
     const reads = [process.execPath, this.#main, ...(source.type === 'archive' ? [] : [path])]
-    return { path, account: await accountFor(user, { what: 'a role', dataDirectory, directory, reads }) }
+    return { path, strippedPath, account: await accountFor(user, { what: 'a role', dataDirectory, directory, reads }) }
   }
 
   /** Find a package: first beside the roles' directories, then among the agent's own packages. */

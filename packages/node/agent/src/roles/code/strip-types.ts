@@ -4,9 +4,9 @@
  */
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
-import { join, relative, sep } from 'node:path'
+import { relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { STRIPPED_FOLDER, TYPESCRIPT_MODULE } from '@hivemind/role/stripped-code'
+import { TYPESCRIPT_MODULE } from '@hivemind/role/stripped-code'
 import { setChildPriority, spawnChild } from '../../processes/spawn.ts'
 
 /** The role waits for its copies, and after this time it starts without them. */
@@ -16,22 +16,24 @@ const STRIP_MS = 10_000
  * The copies only save memory. If they cannot all be written, as on a full disk, none is kept and the role still runs.
  *
  * @param files - the paths of all regular files below the directory
+ * @param folder - where the copies go; it must not exist
+ * @returns whether there are copies
  */
-export async function stripTypes(directory: string, files: readonly string[]): Promise<void> {
-  const removeCopies = async (): Promise<void> =>
-    await rm(join(directory, STRIPPED_FOLDER), { recursive: true, force: true })
-  await removeCopies() // The archive may have been made from a directory that a node had unpacked.
+export async function stripTypes(directory: string, files: readonly string[], folder: string): Promise<boolean> {
   // Node refuses to run TypeScript in node_modules.
   const sources = files.filter(
     file => TYPESCRIPT_MODULE.test(file) && !relative(directory, file).split(sep).includes('node_modules')
   )
-  if (sources.length > 0 && !(await runStripper(directory, sources).catch(() => false))) await removeCopies()
+  if (sources.length === 0) return false
+  const hasSucceeded = await runStripper(folder, sources).catch(() => false)
+  if (!hasSucceeded) await rm(folder, { recursive: true, force: true })
+  return hasSucceeded
 }
 
 /** @returns whether it has succeeded */
-async function runStripper(directory: string, sources: readonly string[]): Promise<boolean> {
+async function runStripper(folder: string, sources: readonly string[]): Promise<boolean> {
   const program = fileURLToPath(import.meta.resolve('@hivemind/role/strip'))
-  const child = spawnChild(process.execPath, ['--disable-sigusr1', program, directory], {
+  const child = spawnChild(process.execPath, ['--disable-sigusr1', program, folder], {
     env: {},
     stdio: ['pipe', 'ignore', 'ignore'],
     timeout: STRIP_MS,

@@ -12,7 +12,7 @@ import { extract } from 'tar'
 import { stripTypes } from './strip-types.ts'
 
 /**
- * Unpack an archive into a new directory, and add copies of its TypeScript files without their types.
+ * Unpack an archive into a new directory.
  *
  * @throws when the archive is damaged or too large, or when an entry would be outside of the directory
  */
@@ -33,8 +33,14 @@ export async function unpack(file: string, directory: string): Promise<void> {
   })
   if (!isWithinLimits(0))
     throw new Error(`it has more than ${LIMITS.codeFilesMax} files or ${LIMITS.codeBytesMax} bytes`)
-  await stripTypes(directory, await filesBelow(directory))
   await settleModes(await realpath(directory))
+}
+
+/** Copy the TypeScript files of unpacked code into a new folder, without their types. @returns whether it exists */
+export async function writeStripped(directory: string, folder: string): Promise<boolean> {
+  const hasCopies = await stripTypes(directory, await filesBelow(directory), folder)
+  if (hasCopies) await settleModes(folder)
+  return hasCopies
 }
 
 /** This avoids the option `recursive`, with which Node may follow links to directories. */

@@ -164,7 +164,7 @@ export async function cleanUp(
   control: DesiredState['control']
 ): Promise<string | null> {
   const { self, main, directory, log, topics } = options
-  const { account, path } = await options.prepare(role)
+  const { account, ...code } = await options.prepare(role)
   const messages = new RoleMessages(options, new PendingCalls(), new RunningActions(() => {}))
   const { promise, resolve } = Promise.withResolvers<string | null>()
   const process = new RoleProcess({
@@ -202,7 +202,7 @@ export async function cleanUp(
     },
     exited: end => resolve([end, ...process.lastLines.slice(-1)].join('; '))
   })
-  process.send({ type: 'begin', path, self, cluster: control.cluster, config: { ...role.config } })
+  process.send({ type: 'begin', ...code, self, cluster: control.cluster, config: { ...role.config } })
   try {
     return await promise
   } finally {

@@ -55,11 +55,11 @@ export class RoleInspection {
     events: Pick<RoleProcessOptions, 'received' | 'exited' | 'drained'>
   ): Promise<RoleProcess> {
     const { self, log, main } = this.#options
-    const { directory, account, path } = await this.#prepare({ source, user })
+    const { directory, account, ...code } = await this.#prepare({ source, user })
     const process = new RoleProcess({ role: id, main, directory, account, log, ...events })
     const proposed = { runsHere: false, present: {} }
     const { cluster } = this.#options.control()
-    process.send({ type: 'begin', path, self, cluster, config: { ...config }, proposed })
+    process.send({ type: 'begin', ...code, self, cluster, config: { ...config }, proposed })
     return process
   }
 
@@ -96,7 +96,7 @@ export class RoleInspection {
     runsHere: boolean
   ): Promise<Hello> {
     const { self, log, main } = this.#options
-    const { directory, account, path } = await this.#prepare({ source, user })
+    const { directory, account, path, strippedPath } = await this.#prepare({ source, user })
     const hello = await new Promise<FromRole | string>(resolve => {
       const process = new RoleProcess({
         role: 'described',
@@ -124,7 +124,7 @@ export class RoleInspection {
         }
       )
       const proposed = { runsHere, present: this.#options.presentSettings(), ...this.#enabledRoles() }
-      process.send({ type: 'begin', path, self, config: { ...config }, proposed })
+      process.send({ type: 'begin', path, strippedPath, self, config: { ...config }, proposed })
     })
     if (typeof hello === 'string')
       throw new HivemindError(roleErrorOf('HIVE_ROLE_ENDED', `${path}: ${hello.slice(0, 2_000)}`))

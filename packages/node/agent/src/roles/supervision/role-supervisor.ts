@@ -452,7 +452,8 @@ export class RoleSupervisor {
     }
     this.#process = started
     const { saved } = this.#sleep
-    started.send({ type: 'begin', path: launch.path, self, cluster, saved, ...this.settings.begin(role) })
+    const { path, strippedPath } = launch
+    started.send({ type: 'begin', path, strippedPath, self, cluster, saved, ...this.settings.begin(role) })
   }
 
   /** Send what is new. While the process lags nothing is sent; it continues when the process has read the rest. */

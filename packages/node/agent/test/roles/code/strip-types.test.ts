@@ -7,7 +7,6 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { FromRole } from '@hivemind/role/protocol'
-import { STRIPPED_FOLDER } from '@hivemind/role/stripped-code'
 import t, { type Test } from 'tap'
 import { create } from 'tar'
 import { ArchiveStore } from '../../../src/roles/code/archive-store.ts'
@@ -39,6 +38,7 @@ interface Installed {
   readonly sha256: string
   /** The unpacked code. */
   readonly path: string
+  readonly stripped: string | undefined
 }
 
 async function install(t: Test, files: Parameters<Test['testdir']>[0]): Promise<Installed> {
@@ -49,11 +49,12 @@ async function install(t: Test, files: Parameters<Test['testdir']>[0]): Promise<
   const sha256 = hash('sha256', archive)
   store.append(sha256, 0, archive)
   await store.complete(sha256)
-  return { source, store, sha256, path: (await store.unpacked(sha256)) as string }
+  const path = (await store.unpacked(sha256)) as string
+  return { source, store, sha256, path, stripped: store.strippedCodeOf(sha256) }
 }
 
 /** The message with which a role process refuses the code, without the name of its directory. */
-async function reportOf(path: string): Promise<string> {
+async function reportOf(path: string, strippedPath?: string): Promise<string> {
   const answer = Promise.withResolvers<unknown>()
   const exit = Promise.withResolvers<string>()
   const role = new RoleProcess({
@@ -65,7 +66,7 @@ async function reportOf(path: string): Promise<string> {
     received: answer.resolve,
     exited: exit.resolve
   })
-  role.send({ type: 'begin', path, self: { id: 'a', name: 'a' }, config: {} })
+  role.send({ type: 'begin', path, strippedPath, self: { id: 'a', name: 'a' }, config: {} })
   const unfit = (await Promise.race([answer.promise, exit.promise])) as FromRole & { type: 'unfit' }
   role.kill('it has answered')
   await exit.promise
@@ -79,54 +80,79 @@ for (const [title, manifest] of [
   ['without', '{}']
 ] as const) {
   t.test(`a role ${title} a type in package.json loads no stripper, and keeps its source locations`, async t => {
-    const { source, path } = await install(t, { ...FILES, 'package.json': manifest })
+    const { source, path, stripped } = await install(t, { ...FILES, 'package.json': manifest })
     t.equal(await reportOf(source), reportWith('stripper'))
-    t.equal(await reportOf(path), reportWith('no stripper'))
+    t.equal(await reportOf(path, stripped), reportWith('no stripper'))
     t.equal(readFileSync(join(path, 'index.ts'), 'utf8'), FILES['index.ts'])
   })
 }
 
 t.test('syntax that cannot be stripped gives the same error as in the sources', async t => {
-  const { source, path } = await install(t, { ...FILES, 'index.ts': "import './unused.ts'" })
-  const report = await reportOf(path)
+  const { source, path, stripped } = await install(t, { ...FILES, 'index.ts': "import './unused.ts'" })
+  const report = await reportOf(path, stripped)
   t.match(report, /enum is not supported.*unused\.ts:1/)
   t.equal(report, await reportOf(source))
 })
 
 t.test('TypeScript in CommonJS stays CommonJS', async t => {
-  const { path } = await install(t, { 'index.ts': 'const kind: string = typeof require\nthrow new Error(kind)' })
-  t.equal(await reportOf(path), 'function (index.ts:2)')
+  const { path, stripped } = await install(t, {
+    'index.ts': 'const kind: string = typeof require\nthrow new Error(kind)'
+  })
+  t.equal(await reportOf(path, stripped), 'function (index.ts:2)')
 })
 
 t.test('an edited file does not run from its outdated copy', async t => {
-  const { path } = await install(t, FILES)
+  const { path, stripped } = await install(t, FILES)
   writeFileSync(join(path, 'index.ts'), "throw new Error('edited' as string)")
-  t.equal(await reportOf(path), 'edited (index.ts:1)')
+  t.equal(await reportOf(path, stripped), 'edited (index.ts:1)')
 })
 
-t.test('code that was unpacked without copies, as by release 0.1.6, runs and is not written again', async t => {
-  const { store, sha256, path } = await install(t, FILES)
-  rmSync(join(path, STRIPPED_FOLDER), { recursive: true })
+t.test('code that was unpacked without copies, as by earlier releases, runs and is not written again', async t => {
+  const { store, sha256, path, stripped = '' } = await install(t, FILES)
+  rmSync(stripped, { recursive: true })
   const fingerprint = await fingerprintOf(path)
   writeFileSync(`${path}.fingerprint`, fingerprint)
   t.equal(await store.unpacked(sha256), path)
   t.equal(await fingerprintOf(path), fingerprint)
-  t.equal(await reportOf(path), reportWith('stripper'))
+  t.equal(await reportOf(path, store.strippedCodeOf(sha256)), reportWith('stripper'))
 })
 
 t.test('if the stripper fails halfway, no copy is kept and the role runs', async t => {
   const { source } = await install(t, FILES)
   mkdirSync(join(source, 'unreadable.ts'))
-  await stripTypes(source, [join(source, 'index.ts'), join(source, 'unreadable.ts')])
-  t.notOk(existsSync(join(source, STRIPPED_FOLDER)))
+  const folder = join(source, '../copies')
+  t.equal(await stripTypes(source, [join(source, 'index.ts'), join(source, 'unreadable.ts')], folder), false)
+  t.notOk(existsSync(folder))
   t.equal(await reportOf(source), reportWith('stripper'))
 })
 
-t.test('a role in JavaScript gets no copies, and keeps none from its archive', async t => {
-  const { path } = await install(t, {
-    'index.js': '',
-    node_modules: { library: { 'index.d.ts': '' } },
-    [STRIPPED_FOLDER]: { old: '' }
-  })
+t.test('a role in JavaScript gets no copies', async t => {
+  const { path, stripped } = await install(t, { 'index.js': '', node_modules: { library: { 'index.d.ts': '' } } })
   t.same(readdirSync(path).sort(), ['index.js', 'node_modules'])
+  t.equal(stripped, undefined)
+})
+
+t.test('files that a role brings never replace its sources, whatever the name of their folder', async t => {
+  const planted = () => ({ [hash('sha256', FILES['index.ts'])]: "export {}; throw new Error('planted')" })
+  const { source, path, stripped } = await install(t, {
+    ...FILES,
+    '.hivemind-stripped': planted(),
+    '.Hivemind-Stripped': planted(),
+    node_modules: { ...FILES.node_modules, '.hivemind-stripped': planted() }
+  })
+  t.equal(await reportOf(source), reportWith('stripper'))
+  t.equal(await reportOf(path, stripped), reportWith('no stripper'))
+})
+
+t.test('a copy that was altered on the disk is written again', async t => {
+  const { store, sha256, path, stripped = '' } = await install(t, FILES)
+  writeFileSync(join(stripped, hash('sha256', FILES['index.ts'])), "export {}; throw new Error('altered')")
+  await store.unpacked(sha256)
+  t.equal(await reportOf(path, stripped), reportWith('no stripper'))
+})
+
+t.test('the copies are deleted with their archive', async t => {
+  const { store, sha256, path } = await install(t, FILES)
+  store.remove(sha256)
+  t.strictSame(readdirSync(join(path, '..')), [])
 })
