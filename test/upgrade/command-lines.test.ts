@@ -31,7 +31,7 @@ const LINES = {
   '0.1.4': { core: 788, roles: 303 },
   '0.1.5': { core: 808, roles: 310 },
   '0.1.6': { core: 839, roles: 311 },
-  '0.1.7': { core: 839, roles: 311 }
+  '0.1.7': { core: 868, roles: 311 }
 } as const
 /** At least so many lines give the settings of a role. */
 const SETTINGS_MIN = { '0.1.1': 11, '0.1.2': 2, '0.1.3': 2, '0.1.4': 2, '0.1.5': 2, '0.1.6': 2, '0.1.7': 2 } as const
