@@ -123,6 +123,7 @@ const scenarios = (names: string): string[] =>
 /** The long suite opens a data directory of each of these releases instead. */
 export const BEFORE_RELEASE: readonly string[] = scenarios(`
   upgrade/first-release upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/fifth-release
+  upgrade/sixth-release
 `)
 
 export type Suite = 'quick' | 'long' | 'release'
@@ -134,7 +135,7 @@ export const suiteOf = (file: string): Suite =>
 export const ABOUT_TIMING: readonly string[] = scenarios(`
   cluster/degraded faults/partitions faults/stopped-leader faults/stuck-disk
   upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/fifth-release upgrade/sixth-release
-  upgrade/previous-release
+  upgrade/seventh-release upgrade/previous-release
 `)
 
 export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)

@@ -1,5 +1,5 @@
 /**
- * Goal: what the releases up to 0.1.4 have stored opens with today's agent, complete and unchanged. Method: a data
+ * Goal: what the releases up to 0.1.5 have stored opens with today's agent, complete and unchanged. Method: a data
  * directory that each of them has written is checked in, with what it showed. `npm run test:release` has their live
  * upgrades.
  *
