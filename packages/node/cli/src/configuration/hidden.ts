@@ -14,7 +14,7 @@ const PASSWORD = 'password|passwd|passphrase|pwd'
 const WORDS = `${PASSWORD}|secret|token|credential|authorization|hash`
 /** Matches the name of a confidential field, after that was converted to kebab-case. */
 const FIELD = new RegExp(
-  `(${WORDS}|(^|-)pass|(^|api|access|auth|encryption|license|master|private|secret|signing)` + '-?key(-base)?)s?$'
+  `(${WORDS}|(^|-)pass|(^|api|access|auth|encryption|license|master|private|secret|signing)-?key(-base)?)s?$`
 )
 /** Fields in which even a number is confidential. Other numbers, such as maxTokens, are counts. */
 const NUMBER_FIELD = new RegExp(`(${PASSWORD}|(^|-)(pass|pin))$`)

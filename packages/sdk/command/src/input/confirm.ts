@@ -28,7 +28,7 @@ export async function confirm(context: Context, yes: boolean, name: string, acti
   const { io, progress } = context
   if (!canAsk(context)) {
     throw new HivemindError(
-      errorOf('HIVE_CLI_UNCONFIRMED', 'cannot ask for confirmation without a terminal: use ' + `--yes to ${action}`)
+      errorOf('HIVE_CLI_UNCONFIRMED', `cannot ask for confirmation without a terminal: use --yes to ${action}`)
     )
   }
   progress.print(`This will ${action}.`)

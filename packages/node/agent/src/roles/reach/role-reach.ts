@@ -251,8 +251,8 @@ export class RoleReach {
       return new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', message), { cause: error })
     }
     const { changed } = error.details
-    const message =
-      `the agent of ${name} ${changed === 'no' ? 'cannot be reached' : 'did not finish its answer'}: ` + error.message
+    const failure = changed === 'no' ? 'cannot be reached' : 'did not finish its answer'
+    const message = `the agent of ${name} ${failure}: ${error.message}`
     return new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', message, { changed }), { cause: error })
   }
 

@@ -267,7 +267,7 @@ export function nextStep(
   if (directories[survivor.id] !== undefined) return `next: hivemind recover apply ${shellLine(sources)} ${options}`
   const reports = voters.filter(({ id }) => id !== survivor.id).map(({ name }) => `${name}.report.json`)
   const copied =
-    reports.length === 0 ? '' : `copy ${reports.join(' and ')} (hivemind recover inspect DIR -o json) there, ` + 'then '
+    reports.length === 0 ? '' : `copy ${reports.join(' and ')} (hivemind recover inspect DIR -o json) there, then `
   return `next, on ${survivor.name}: ${copied}hivemind recover apply ${['DATA_DIR', ...reports].join(' ')} ${options}`
 }
 

@@ -33,7 +33,7 @@ function shortageText({ node, capMiB, consumers, suspect }: MemoryShortage): str
     .slice(0, LARGEST_SHOWN)
     .map(({ name, mib }) => `${name} ${formatSize(mib * MIB)}`)
   const growth =
-    suspect && `; ${serviceOf(suspect)} has grown by ${formatSize(suspect.grownMiB * MIB)}, and is ` + 'killed first'
+    suspect && `; ${serviceOf(suspect)} has grown by ${formatSize(suspect.grownMiB * MIB)}, and is killed first`
   return (
     `the services without mem_limit on ${node} use nearly all of their ${formatSize(capMiB * MIB)} of memory ` +
     `(largest: ${largest.join(', ')})${growth ?? ''}`
