@@ -246,7 +246,7 @@ t.test('a live follower over HTTPS gets entries until its token is revoked', asy
   const definition = { hash, permission: 'viewer', owner: '', expiresAt: 8e15 }
   resources.set('R4', { ...resources.get('R4')!, definition })
   const where = { host: '127.0.0.1', port: Number(listen.split(':')[1]), ca, servername: 'hivemind', agent: false }
-  const sent = getSecure({ ...where, path: PATH, headers: { authorization: `Bearer ${text}` } })
+  const sent = getSecure({ ...where, path: `${PATH}?from=3`, headers: { authorization: `Bearer ${text}` } })
   const [response] = (await once(sent, 'response')) as [IncomingMessage]
   t.equal(response.statusCode, 200)
   const reader = new Reader(response)
