@@ -55,8 +55,9 @@ A larger request gets \`HIVE_API_TOO_LARGE\`, and a token that exceeds its
 [budget of pending calls](security.md#work-in-progress-and-rates) gets \`HIVE_BUSY\`.
 
 A JSON response has \`apiVersion\`,
-\`kind\`, the result in \`item\` or \`items\`, and \`meta\`. \`meta.stale\` is true if the agent has had no recent
-contact with a leader, so that the data may be out of date. Health checks, the routes for Prometheus and the OpenAPI
+\`kind\`, the result in \`item\` or \`items\`, and \`meta\`. \`meta.stale\` is true if the data may be out of date, and
+\`meta.ageMs\` says how old it is. The agent then has no recent contact with a leader, or it is
+[behind](../concepts/cluster.md#a-node-that-is-behind), which \`meta.behind\` tells. Health checks, the routes for Prometheus and the OpenAPI
 document have formats of their own.
 
 | request header | meaning |
@@ -125,7 +126,7 @@ The header \`Last-Event-ID\` takes an index or a position, and has priority over
 | \`start\` | \`next\`, \`position\` | The first index, and with positions the position before it. |
 | \`entry\` | the entry | It has taken effect, unless it has an \`outcome\`. |
 | \`progress\` | \`index\`, \`position\` | The filter has dropped the entries up to here. Store this position too. |
-| \`status\` | \`stale\`, \`ageMs\` | While \`stale\` is true, the node is cut off or full, so entries may be late. |
+| \`status\` | \`stale\`, \`ageMs\`, \`behind\` | While \`stale\` is true, the node is cut off, full or behind, so entries may be late. |
 
 \`progress\` comes at most once a second. \`status\` comes within five seconds of a change, is repeated while the node
 is cut off, and follows \`start\` in a stream with positions.

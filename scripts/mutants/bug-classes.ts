@@ -52,6 +52,7 @@ export const BUG_CLASSES = {
   C3: 'a call has no deadline, or does not report whether anything changed',
   C4: 'an agent without a quorum reports that it is healthy',
   C5: 'two clients hold one unique key',
+  C6: 'a node that is behind calls its answers current',
   M1: 'too few observers mark a member as failed',
   M2: 'older gossip or facts override newer ones, or a removed member returns',
   M3: 'a slow member blames others for its own delay',

@@ -14,7 +14,7 @@ export const KINDS = ['text', 'unit', 'property', 'simulation'] as const
 export type Kind = (typeof KINDS)[number]
 export type TestKind = Exclude<Kind, 'simulation'>
 
-type Simulation = 'raft' | 'kernel' | 'tasks' | 'restores' | 'moves' | 'joins' | 'forgeries' | 'epochs'
+type Simulation = 'raft' | 'kernel' | 'tasks' | 'restores' | 'moves' | 'joins' | 'forgeries' | 'epochs' | 'lags'
 
 /** Simulations that run the code of a package, the fastest first. */
 const SIMULATIONS_OF: Readonly<Partial<Record<PackageName, readonly Simulation[]>>> = {
@@ -30,19 +30,17 @@ const OF_TASKS = /^(tasks|cron|roles)\/|\/(role-assignment|task-collection|write
 /** Addresses matter in these simulations only. */
 const OF_ADDRESSES = /\/(advertised-addresses|peers)\.ts$/
 
+/** Classes of bugs that need the faults of one simulation. */
+const OF_CLASSES: Readonly<Record<string, Simulation>> = { M9: 'forgeries', M10: 'epochs', C6: 'lags' }
+
 /** Simulations that run the code of a mutant's file. */
-export const simulationsOf = (mutant: Mutant): readonly Simulation[] =>
-  /^(control|kernel)$/.test(packageOf(mutant)) && OF_TASKS.test(mutant.file)
-    ? ['tasks']
-    : mutant.file === 'proposals/never-ready.ts'
-      ? ['joins']
-      : mutant.rows.includes('M9')
-        ? ['forgeries']
-        : mutant.rows.includes('M10')
-          ? ['epochs']
-          : OF_ADDRESSES.test(mutant.file)
-            ? ['moves', 'restores']
-            : (SIMULATIONS_OF[packageOf(mutant)] ?? [])
+export function simulationsOf(mutant: Mutant): readonly Simulation[] {
+  if (/^(control|kernel)$/.test(packageOf(mutant)) && OF_TASKS.test(mutant.file)) return ['tasks']
+  if (mutant.file === 'proposals/never-ready.ts') return ['joins']
+  const ofClass = Object.entries(OF_CLASSES).find(([name]) => mutant.rows.some(row => row === name))
+  if (ofClass !== undefined) return [ofClass[1]]
+  return OF_ADDRESSES.test(mutant.file) ? ['moves', 'restores'] : (SIMULATIONS_OF[packageOf(mutant)] ?? [])
+}
 
 /** The API client is tested against the server in the agent. */
 const SERVER = /^packages\/node\/agent\/test\/http\//

@@ -133,7 +133,7 @@ export const suiteOf = (file: string): Suite =>
 
 /** They check how soon something happens, or that a timeout does not fire, so other files must not delay them. */
 export const ABOUT_TIMING: readonly string[] = scenarios(`
-  cluster/degraded faults/partitions faults/stopped-leader faults/stuck-disk
+  cluster/degraded faults/partitions faults/stopped-leader faults/stuck-disk faults/stalled-voter outages/behind
   upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/fifth-release upgrade/sixth-release
   upgrade/seventh-release upgrade/previous-release
 `)

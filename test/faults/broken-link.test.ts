@@ -63,6 +63,11 @@ t.test('a cluster works around broken links, and names them', { skip: networkUna
   }
   t.match((await type('c', 'status')).stdout, 'c does not reach the leader a, which other voters follow')
   await until('e to count no holder on d', async () => (await roleOn('e', 'pinned'))?.holdingCount === 0)
+  await until('the broken link to explain the missing holder', async () => {
+    const { items } = await fleet.agent('a').client.call('problem-list')
+    return items.find(({ type }) => type === 'no-holder')?.causedBy?.type === 'link-broken'
+  })
+  t.match((await type('a', 'problems')).stdout.split('\n')[0], 'link-broken')
   t.match((await type('b', 'role move leased c')).stderr, 'c does not reach the leader')
   t.match((await type('e', 'cp peers')).stdout, /^c .* cut off from a/m)
 

@@ -3,30 +3,15 @@
  * or fails, and its process ends. Method: strace delays or fails every sync of a running member. Then another member
  * removes it, or it gets SIGTERM.
  */
-import { spawn } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
 import { unavailable } from '../support/cleanup.ts'
 import { type Agent, expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
 import { isServed } from '../support/ports.ts'
+import { FAILS, HANGS, spoilSyncs } from './spoiled-syncs.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 
-/** Change all further syncs of a running agent. */
-async function spoilSyncs(t: { teardown(undo: () => unknown): void }, pid: number, fault: string): Promise<void> {
-  const calls = 'fsync,fdatasync'
-  const words = ['-f', '-qq', '-o', '/dev/null', '-p', `${pid}`]
-  words.push('-e', `trace=${calls}`, '-e', `inject=${calls}:${fault}`)
-  const strace = spawn('strace', words, { stdio: 'ignore' })
-  t.teardown(() => strace.kill('SIGKILL'))
-  const isTraced = (thread: string): boolean =>
-    !/^TracerPid:\s+0$/m.test(readFileSync(`/proc/${pid}/task/${thread}/status`, 'utf8'))
-  await until('strace to attach', async () => readdirSync(`/proc/${pid}/task`).every(isTraced))
-}
-
-const HANGS = 'delay_enter=60000000'
-const FAILS = 'error=EIO'
 const CASES: ReadonlyArray<readonly [title: string, fault: string, act: (agent: Agent) => unknown]> = [
   [
     'is removed while its disk hangs',

@@ -12,6 +12,7 @@ import {
   openFileFindings,
   relayFindings
 } from '../../packages/node/agent/src/monitoring/node-findings.ts'
+import { finding } from '../../packages/node/agent/src/monitoring/problem-types/index.ts'
 import {
   COMPARED_FILE,
   DROPPED_FILE,
@@ -151,12 +152,14 @@ export const AGENT = casesOf('agent', [
 /** Its remedy makes `c` the second voter. */
 export const LOST_VOTER = casesOf('agent', [
   {
-    raises: ['unreachable', 'link-broken'],
+    raises: ['unreachable', 'link-broken', 'node-behind', 'log-stalled'],
     before: ['cp add b'],
     values: { NEW: 'c' },
     compute: () => [
       ...clusterFindings(controlWith({ voters: ['b'], failures: mapOf({ b: { id: 'b', returned: null } }) })),
-      ...linkFindings(controlWith({}), [{ voter: 'b', member: 'c' } as never])
+      ...linkFindings(controlWith({}), [{ voter: 'b', member: 'c' } as never]),
+      finding('node-behind', 'node/b', { node: 'b', isVoter: true, cause: 'disk-hangs' }),
+      finding('log-stalled', 'cluster', { voters: ['b'] })
     ]
   }
 ])

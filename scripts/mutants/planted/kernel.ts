@@ -221,6 +221,14 @@ const ANSWERS: readonly Mutant[] = [
     bug: 'a degraded node still shows the last known leader',
     text: 'leader: leader === null || degraded ? null :',
     becomes: 'leader: leader === null ? null :'
+  },
+  {
+    id: 'kernel-current-while-it-hears-a-leader',
+    rows: ['C6'],
+    file: 'view.ts',
+    bug: 'a node calls its answers current as long as it hears from a leader',
+    text: "status.phase !== 'member' || status.lagTicks > TIMES.behindTicks",
+    becomes: "status.phase !== 'member'"
   }
 ]
 
@@ -239,8 +247,8 @@ const MEMBERS: readonly Mutant[] = [
     rows: ['RF9'],
     file: 'membership/voter-changes.ts',
     bug: 'a learner becomes a voter before it has the configuration that includes it',
-    text: ' || progress.match < raft.configurationIndex) return false',
-    becomes: ') return false'
+    text: 'Math.max(raft.configurationIndex, removalIndex)',
+    becomes: 'removalIndex'
   },
   {
     id: 'kernel-lets-its-quorum-go',

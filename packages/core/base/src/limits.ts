@@ -180,6 +180,8 @@ export const TIMES = {
   degradedTicks: ticks(60),
   /** Requests wait for a leader until there has been none for so long, since a busy cluster may need several rounds. */
   electionWaitTicks: ticks(250),
+  /** A node is behind when it may lack entries that are older than this. A follower that stores none is stalled. */
+  behindTicks: ticks(250),
   /** Default deadline of a client request that waits for a leader. */
   requestTicks: ticks(500)
 } as const

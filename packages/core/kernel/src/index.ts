@@ -10,6 +10,7 @@ export {
   unreachedLeader,
   workingLeader
 } from './consensus/known-leader.ts'
+export { type LagCause, lagFact, reportedLag } from './consensus/lag-reports.ts'
 export { dissentingMember, returnedNodes } from './consensus/split-cluster.ts'
 export type { AppliedRow, Effect, Peer } from './effect.ts'
 export { errors } from './errors.ts'
@@ -26,6 +27,7 @@ export type * from './message.ts'
 export { IDLE_TICKS_MAX, idleTicks } from './next-deadline.ts'
 export { isAgentSession } from './proposals/agent-sessions.ts'
 export { type HashAt, withOwnHash, withPrevHash } from './replication/history-hash.ts'
+export { lagTicks, UNKNOWN_LAG_TICKS } from './replication/lag.ts'
 export {
   planRecovery,
   type RecoveryPlan,

@@ -53,6 +53,8 @@ export type Input =
       readonly leader: NodeId | null
       readonly ageTicks: Ticks
       readonly degraded: boolean
+      readonly lagTicks?: Ticks | undefined
+      readonly stalled?: readonly NodeId[] | undefined
     }
   /** A pull brought a snapshot. It and the log through its index are durable. */
   | {

@@ -275,6 +275,10 @@ export type PullFrame =
       readonly ageTicks: Ticks
       readonly epoch: Epoch
       readonly degraded: boolean
+      /** The age of the entries through `commit` (replication/lag.ts). Releases before 0.1.8 do not send it. */
+      readonly lagTicks?: Ticks
+      /** The members that store no entries, as the leader says. Absent if there are none. */
+      readonly stalled?: readonly NodeId[]
     }
   | { readonly type: 'refused'; readonly code: ErrorCode; readonly message: string }
   /** Any other frame, encoded, in the answer to a relayed request. `elapsedMs`: since the signer got the request. */

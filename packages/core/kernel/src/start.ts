@@ -42,6 +42,7 @@ import { agentSession } from './proposals/agent-sessions.ts'
 import { emptyEventQueue } from './proposals/event-queue.ts'
 import { CATCH_UP_TICKS } from './proposals/never-ready.ts'
 import { applyEntries } from './replication/applied-entries.ts'
+import { startLag } from './replication/lag.ts'
 import { carryOut } from './replication/raft-decisions.ts'
 import type { Kernel } from './state.ts'
 import type { Tools } from './tools.ts'
@@ -247,6 +248,7 @@ const emptyRequests = () => ({
   joinRetryAt: new Map(),
   heldJoins: [],
   reconcileSoon: false,
+  removalIndex: null,
   grantRetryAt: new Map(),
   resignedVoters: new Set<NodeId>(),
   successions: [],
@@ -273,6 +275,8 @@ const emptyPeers = (startIndex: Index) => ({
   leaders: [],
   leaderlessTerm: null,
   leaderSeenAt: ticks(0),
+  lag: startLag(),
+  stalled: [],
   inConfiguration: false,
   upstream: { leader: null, commit: toIndex(0), degraded: false },
   pull: null,

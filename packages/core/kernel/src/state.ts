@@ -243,6 +243,8 @@ export interface Kernel {
   heldJoins: HeldJoin[]
   /** Leader: reconcile at the next tick, because a join was requested or a learner made progress. */
   reconcileSoon: boolean
+  /** Leader: the applied index at which it first saw that a voter is to be removed; null while none is. */
+  removalIndex: Index | null
   /** Leader: when to propose a role's assignment again if it is not applied. */
   readonly grantRetryAt: Map<string, Ticks>
   /** Voters that may return (proposals/resigned-voters.ts). */
@@ -261,6 +263,9 @@ export interface Kernel {
   leaderlessTerm: Term | null
   /** When this node last had proof of a leader with a quorum. */
   leaderSeenAt: Ticks
+  readonly lag: Lag
+  /** The members that store no entries, as another node that leads has said last. */
+  stalled: readonly NodeId[]
   /** Whether the applied Raft configuration includes this node, as voter or learner. */
   inConfiguration: boolean
   /** In `follow` mode: the latest status from the upstream member. */
@@ -337,6 +342,24 @@ export interface Kernel {
   /** Set while this node looks for a later recovery generation; Raft is paused meanwhile. */
   suspended: LineageProbe | null
   lineageTrustedAt: Ticks
+}
+
+/** How old the applied state may be (replication/lag.ts). Its times count the missed ticks too. */
+export interface Lag {
+  /** When this node heard the newest commit index of a leader that it has since applied. */
+  currentAt: number
+  /** Later commit indexes that it has heard and not yet applied, the oldest first. */
+  readonly awaited: AwaitedCommit[]
+  missedTicks: number
+  /** The length of the last pause of the process, and the tick until which messages may be from before it. */
+  pause: { readonly ticks: number; readonly until: number }
+}
+
+export interface AwaitedCommit {
+  readonly commit: Index
+  /** A voter shows its entries only when the writes through this one are durable. */
+  readonly stored: number
+  readonly heardAt: number
 }
 
 export interface GrantHistory {

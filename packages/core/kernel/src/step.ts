@@ -27,6 +27,7 @@ import type { AskMessage, SwimFrameMessage } from './message.ts'
 import { advance, idleTicks } from './next-deadline.ts'
 import { joinWatchTick } from './proposals/never-ready.ts'
 import { followThroughVoter } from './replication/cut-off-voter.ts'
+import { countMissedTicks, noteHeartbeat, updateLag } from './replication/lag.ts'
 import {
   answerLeaderQuery,
   greetStranger,
@@ -77,7 +78,7 @@ export function step(kernel: Kernel, input: Input): readonly Effect[] {
   return done
 }
 
-const LAST_PARTS: readonly Part[] = [updateMode, serveHeldRequests, serveQueuedEvents]
+const LAST_PARTS: readonly Part[] = [updateMode, serveHeldRequests, serveQueuedEvents, updateLag]
 
 /** Run parts one after another. What Raft decides in one is carried out before the next begins. */
 function run(kernel: Kernel, parts: readonly Part[], done: Effect[]): void {
@@ -156,6 +157,7 @@ const STALLED_TICKS = 5
 function tick(kernel: Kernel, { now, missed = 0 }: Input & { type: 'tick' }, done: Effect[]): void {
   kernel.tick = ticks(kernel.tick + 1)
   kernel.now = now
+  countMissedTicks(kernel, missed)
   joinWatchTick(kernel, missed)
   run(
     kernel,
@@ -247,6 +249,7 @@ function handleRaftMessage(
   if (isFetching(kernel) && IGNORED_DURING_FETCH.has(message.type)) return
   stepRaft(kernel, { type: 'message', from, message, ...(ownHash !== undefined && { ownHash }) }, effects)
   recordAcknowledged(kernel, from, message)
+  if (message.type === 'heartbeat') noteHeartbeat(kernel, from, message)
   endDoubts(kernel)
   // The learner may have caught up: the leader may now make it a voter.
   if (message.type === 'append-reply' && leaderOf(kernel.raft) === kernel.self && isLearner(kernel.raft, from))

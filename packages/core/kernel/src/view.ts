@@ -12,6 +12,7 @@ import {
   type NodeId,
   type Tags,
   type Term,
+  TIMES,
   type Ticks,
   ticks
 } from '@hivemind/base'
@@ -35,7 +36,9 @@ import { type RaftRole, type RaftView, type Repair, status as raftStatus } from 
 import { type Condition, isStopped } from '@hivemind/swim'
 import { appliedVoters } from './consensus/applied-configuration.ts'
 import { degradedReason, isDegraded, knownLeader, shutOutReporter } from './consensus/known-leader.ts'
+import { stalledVoters } from './consensus/stalled-voters.ts'
 import { type AccusationView, accusationViews } from './membership/failure-reports.ts'
+import { lagTicks } from './replication/lag.ts'
 import type { Kernel } from './state.ts'
 
 export interface MemberView {
@@ -93,8 +96,12 @@ export interface ClusterStatus {
   readonly epoch: Epoch
   readonly degraded: boolean
   readonly leader: { readonly id: NodeId; readonly name: string } | null
-  /** Ticks since this node last had proof of a working leader: the age of its data. */
+  /** Ticks since this node last had proof of a working leader. */
   readonly ageTicks: Ticks
+  /** The age of its applied state (replication/lag.ts). */
+  readonly lagTicks: Ticks
+  /** The voters and learners that run, but store no entries. */
+  readonly stalled: readonly NodeId[]
 }
 
 export interface NodeView extends ClusterStatus {
@@ -106,6 +113,8 @@ export interface NodeView extends ClusterStatus {
   readonly degradedReason: string
   readonly term: Term
   readonly commitIndex: Index
+  /** The highest commit index that it has heard of, which a node that is behind has not reached. */
+  readonly leaderCommitIndex: Index
   readonly appliedIndex: Index
   readonly appliedTerm: Term
   readonly stateHash: string
@@ -158,9 +167,19 @@ export function clusterStatus(kernel: Kernel): ClusterStatus {
     epoch,
     degraded,
     leader: leader === null || degraded ? null : { id: leader, name: members.get(leader)?.name ?? leader },
-    ageTicks: ticks(kernel.tick - kernel.leaderSeenAt)
+    ageTicks: ticks(kernel.tick - kernel.leaderSeenAt),
+    lagTicks: lagTicks(kernel),
+    stalled: stalledVoters(kernel)
   }
 }
+
+/** Whether answers from the applied state may be out of date. */
+export const isStale = (status: ClusterStatus & Pick<NodeView, 'phase'>): boolean =>
+  status.degraded || status.leader === null || status.phase !== 'member' || status.lagTicks > TIMES.behindTicks
+
+/** Whether the node is behind although it knows a leader, so that the cluster goes on without it. */
+export const isBehindLeader = ({ leader, lagTicks }: Pick<ClusterStatus, 'leader' | 'lagTicks'>): boolean =>
+  leader !== null && lagTicks > TIMES.behindTicks
 
 /** The whole view. Later changes of the node's state do not change it. */
 export function view(kernel: Kernel): NodeView {
@@ -178,6 +197,7 @@ export function view(kernel: Kernel): NodeView {
     degradedReason: status.degraded ? (kernel.quarantine?.error.message ?? degradedReason(kernel)) : '',
     term: raftMode ? raft.term : control.appliedTerm,
     commitIndex: raftMode ? raft.commit : control.appliedIndex,
+    leaderCommitIndex: kernel.lag.awaited.at(-1)?.commit ?? control.appliedIndex,
     appliedIndex: control.appliedIndex,
     appliedTerm: control.appliedTerm,
     stateHash: fingerprintText(control.hash),

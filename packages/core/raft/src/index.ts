@@ -10,6 +10,7 @@ export type { ProgressView, RaftView } from './diagnostics/status.ts'
 export {
   configurationsAfter,
   entriesBetween,
+  hasStored,
   isLearner,
   leaderOf,
   status,
@@ -26,6 +27,7 @@ export { isConfiguration, membersOf, stepToward, votersChanged, votersOf, votesI
 export { hasQuorum, quorumIndex, quorumSize } from './membership/quorum.ts'
 export { advance, idleTicks } from './next-deadline.ts'
 export { isIdleLeader } from './replication/heartbeat-interval.ts'
+export { stalledMembers } from './replication/stalled-members.ts'
 export { type StartOptions, start } from './start.ts'
 export type {
   Configuration,

@@ -65,6 +65,13 @@ export type Message =
       readonly next?: number
       /** Set by older leaders, which need no reply to this heartbeat. They accept one. */
       readonly unanswered?: true
+      /**
+       * A node that has applied this entry has all that is committed. Unlike `commit` it commits nothing, since the
+       * receiver may have another entry there. Leaders before 0.1.8 do not send it.
+       */
+      readonly leaderCommit?: Index
+      /** The members that reply, but store no entries (replication/stalled-members.ts). Absent if there are none. */
+      readonly stalled?: readonly NodeId[]
     }
   /** `lease` is that of the heartbeat when the follower grants it, else 0. */
   | { readonly type: 'heartbeat-reply'; readonly term: Term; readonly context: number; readonly lease: number }

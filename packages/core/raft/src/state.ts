@@ -75,6 +75,8 @@ export interface RaftTimes {
    * time where all voters have slow disks, since another leader would be no faster.
    */
   readonly diskTimeoutTicks?: Ticks
+  /** A member that replies but acknowledges no entry for so long is stalled. Default: none ever is. */
+  readonly stallTicks?: Ticks
   /**
    * Timeouts become at most so much longer when ticks or replies arrive late (adaptive-timeout.ts). Default: 0, they
    * stay as they are.
@@ -125,6 +127,8 @@ export interface Progress {
   awaitingReply: boolean
   /** Ticks without an expected reply; see replication/heartbeat-interval.ts. */
   silentTicks: Ticks
+  /** Ticks for which the member has replied and lacked entries, since `match` last rose. */
+  stalledTicks: Ticks
   /** The leader's tick for which the member last granted a lease; 0 for none. */
   leaseGrantedAt: Ticks
   /** Highest commit index sent. */

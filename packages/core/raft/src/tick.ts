@@ -25,6 +25,7 @@ import {
 } from './replication/heartbeat-interval.ts'
 import { sendTimeoutNow } from './replication/leadership-transfer.ts'
 import { broadcastHeartbeat, offerSnapshot, sendCommitIndex } from './replication/sender.ts'
+import { countStalls } from './replication/stalled-members.ts'
 import { becomeFollower, mayCampaign } from './role.ts'
 import type { LeaderState, Raft } from './state.ts'
 
@@ -57,6 +58,7 @@ export const diskTimeoutOf = (raft: Raft): number => raft.times.diskTimeoutTicks
 function tickLeader(raft: Raft, ready: Ready, leaderState: LeaderState, missed: number, awake: boolean): void {
   leaderState.ticks = ticks(leaderState.ticks + 1)
   countSilence(raft, leaderState, 1)
+  countStalls(raft, leaderState)
   leaderState.diskStallTicks = ticks(raft.persisted < lastIndexOf(raft.log) ? leaderState.diskStallTicks + 1 : 0)
   if (!isQuorumActive(raft, leaderState) || leaderState.diskStallTicks >= diskTimeoutOf(raft))
     return becomeFollower(raft, ready, raft.term, null)

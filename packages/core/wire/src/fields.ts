@@ -139,3 +139,9 @@ export function truncate(value: string, bytesMax: number): string {
   while (end > 0 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--
   return bytes.toString('utf8', 0, end)
 }
+
+/** The members that a leader names as storing no entries, as a field that is absent if there are none. */
+export function stalledField(values: readonly string[] | Absent): { readonly stalled?: readonly NodeId[] } {
+  const stalled = list(values, 'stalled members', 2 * LIMITS.votersMax + BOUNDS.learnersMax, node)
+  return stalled.length === 0 ? {} : { stalled }
+}

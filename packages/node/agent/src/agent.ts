@@ -23,6 +23,7 @@ import { DebugSwitches } from './debug/debug-switches.ts'
 import { FactCollector } from './facts/fact-collector.ts'
 import { NodeUsage } from './facts/node-usage.ts'
 import { OutcomeStore } from './history/outcome-store.ts'
+import { currentAuthority } from './http/auth/current-authority.ts'
 import { type HttpServer, startHttp } from './http/server.ts'
 import { LiteSockets, liteSocketOf } from './lite/lite-socket.ts'
 import { createLocalNode } from './local-node.ts'
@@ -40,8 +41,8 @@ import { type AgentContext, Runtime } from './runtime/runtime.ts'
 import { SecretService } from './secrets/service.ts'
 import { readSettings, type Settings } from './settings.ts'
 import { closeAll, closeStorage, isFrozen, isRemoval, recordRemoval, SHUTDOWN_MS, stopRoles } from './shutdown.ts'
-import { LeaderContact } from './status/leader-contact.ts'
 import type { LocalNode } from './status/local-node.ts'
+import { StateAge } from './status/state-age.ts'
 import { CommitSaver } from './storage/commit-saver.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
 import { openStorage, type Storage, writeCommitted } from './storage/startup-recovery.ts'
@@ -81,7 +82,7 @@ export class Agent {
   readonly #cron: CronLoader
   readonly #monitor: Monitor
   readonly #lastWords: LastWords
-  readonly #leaderContact: LeaderContact
+  readonly #stateAge: StateAge
   readonly #commitSaver: CommitSaver
   readonly #usage: NodeUsage
   readonly #node: LocalNode
@@ -116,26 +117,7 @@ export class Agent {
     this.#ended = ending.resolve
     const calls: PeerCalls = new PeerCalls(kernel, to => nat.table.has(to) || nat.table.has(kernel.self))
     const broadcasts = new Broadcasts(kernel)
-    this.#runtime = new Runtime({
-      kernel,
-      identity,
-      wal,
-      db,
-      log,
-      directory,
-      calls,
-      outcomes: parts.outcomes,
-      trace: switches,
-      tickMs: settings.tickMs,
-      retainEntries: settings.retainEntries,
-      makeNet: calls.connect(broadcasts.connect(libp2pNet({ identity, listen: addresses.listen }))),
-      onFenced: effect => {
-        void this.#fenced(effect)
-      },
-      onDiskFailure: error => this.#diskFailed(error),
-      onInternalError: error => this.stopOnInternalError(error),
-      onHandedOver: () => this.#handedOver()
-    })
+    this.#runtime = this.#createRuntime(calls, broadcasts)
     switches.onTracing = on => this.#runtime.feed({ type: 'tracing', on })
     const context = {
       kernel,
@@ -156,21 +138,7 @@ export class Agent {
     )
     this.#secrets = new SecretService(context, directory)
     this.#lastWords = new LastWords(kernel, calls)
-    this.#monitor = new Monitor({
-      ...context,
-      roleReports: () => this.#roles.reports,
-      https: () => this.#http?.https.view() ?? null,
-      roleStatus: role => this.#roles.status(role),
-      boundAddresses: () => this.#addresses.bound,
-      restoreSockets: () => Promise.all([this.#http?.restoreSocket(), this.#lite.restore()]),
-      history: () => this.#node,
-      wal,
-      notices: () => switches.notices(kernel.name),
-      lastWords: () => this.#lastWords.current(),
-      snapshotFails: () => this.#runtime.snapshotFails,
-      refusedCopies: () => this.#runtime.copyGuard.refused,
-      rollback: () => this.#diskStamp.rollback()
-    })
+    this.#monitor = this.#createMonitor(context)
     const problems = this.#monitor.problems.bind(this.#monitor)
     this.#roles = new RoleLoader({
       ...context,
@@ -179,6 +147,7 @@ export class Agent {
       problems,
       storage: { wal, db },
       behindNat: () => nat.table,
+      stateAge: () => this.#stateAge.present(this.#runtime.clusterStatus().lagTicks),
       events: this.#runtime.events,
       retainEntries: settings.retainEntries,
       development: parts.development,
@@ -188,7 +157,7 @@ export class Agent {
     this.#cron = new CronLoader(context)
     this.#factCollector = new FactCollector({ log, publish: facts => this.#runtime.feed({ type: 'publish', facts }) })
     this.#usage = new NodeUsage(directory.path)
-    this.#leaderContact = new LeaderContact(context)
+    this.#stateAge = new StateAge(context)
     this.#commitSaver = new CommitSaver(directory.path, parts.storage, this.#runtime.appliedIndex)
     this.#node = createLocalNode({
       ...parts,
@@ -203,11 +172,56 @@ export class Agent {
       secrets: this.#secrets,
       calls,
       nat,
-      leaderContact: this.#leaderContact,
+      stateAge: this.#stateAge,
       stop: reason => void this.stop(reason)
     })
     this.#lite = new LiteSockets(this.#node, log)
     this.#serveCalls(context, nat)
+  }
+
+  #createRuntime(calls: PeerCalls, broadcasts: Broadcasts): Runtime {
+    const { directory, settings, addresses, log, switches, outcomes, storage, node } = this.#parts
+    const { wal, db, identity } = storage
+    return new Runtime({
+      kernel: node.started.kernel,
+      identity,
+      wal,
+      db,
+      log,
+      directory,
+      calls,
+      outcomes,
+      trace: switches,
+      tickMs: settings.tickMs,
+      retainEntries: settings.retainEntries,
+      makeNet: calls.connect(broadcasts.connect(libp2pNet({ identity, listen: addresses.listen }))),
+      onFenced: effect => {
+        void this.#fenced(effect)
+      },
+      onDiskFailure: error => this.#diskFailed(error),
+      onInternalError: error => this.stopOnInternalError(error),
+      onHandedOver: () => this.#handedOver()
+    })
+  }
+
+  #createMonitor(context: AgentContext): Monitor {
+    const { storage, switches } = this.#parts
+    return new Monitor({
+      ...context,
+      roleReports: () => this.#roles.reports,
+      https: () => this.#http?.https.view() ?? null,
+      roleStatus: role => this.#roles.status(role),
+      boundAddresses: () => this.#addresses.bound,
+      restoreSockets: () => Promise.all([this.#http?.restoreSocket(), this.#lite.restore()]),
+      history: () => this.#node,
+      wal: storage.wal,
+      whenWritten: () => this.#runtime.whenWritten(),
+      notices: () => switches.notices(context.kernel.name),
+      lastWords: () => this.#lastWords.current(),
+      snapshotFails: () => this.#runtime.snapshotFails,
+      refusedCopies: () => this.#runtime.copyGuard.refused,
+      rollback: () => this.#diskStamp.rollback()
+    })
   }
 
   /** Give each call of calls/table.ts its handler. */
@@ -230,6 +244,7 @@ export class Agent {
         api: (...call) => http('api').api(...call),
         'https-port': (...call) => http('https-port')['https-port'](...call),
         'roll-call': () => true,
+        'token-authority': async token => await currentAuthority(context, token),
         'last-words': (text, from) => this.#lastWords.hear(text, from),
         time: kind => timeOf(runtime.wallClock, kind),
         usage: count => this.#usage.latest(count),
@@ -345,7 +360,7 @@ export class Agent {
     this.#monitor.start()
     this.#usage.start()
     this.#commitSaver.start()
-    this.#leaderContact.start()
+    this.#stateAge.start()
     this.#factCollector.start()
     this.#diskStamp.start()
     this.#roles.start()
@@ -404,7 +419,7 @@ export class Agent {
       ],
       ['monitor', () => this.#monitor.stop()],
       ['disk stamp', () => this.#diskStamp.stop()],
-      ['leader contact', () => this.#leaderContact.stop()],
+      ['state age', () => this.#stateAge.stop()],
       ['usage', () => this.#usage.stop()],
       [
         'roles',
@@ -447,7 +462,7 @@ export class Agent {
     if (this.#isAborted) return
     this.#isAborted = true
     this.#runtime.halt()
-    this.#leaderContact.stop()
+    this.#stateAge.stop()
     void this.#commitSaver.stop()
     this.#parts.log.fatal({ error: error.message }, event)
     printError(error)

@@ -186,6 +186,14 @@ export const errors = defineErrors({
     changed: 'no',
     retry: 'no'
   },
+  HIVE_NODE_BEHIND: {
+    about: 'This node is behind the leader, and could not have the leader confirm the access token.',
+    hint: 'Try again, or use another node.',
+    exit: 8,
+    status: 503,
+    changed: 'no',
+    retry: 'yes'
+  },
   HIVE_READ_TIMEOUT: {
     about: 'This node did not apply the entries that the read needs before the deadline.',
     hint: 'Read from another node, or allow stale reads.',

@@ -3,14 +3,7 @@
 import { HivemindError, type NodeId } from '@hivemind/base'
 import { type ControlSnapshot, checkDeclaredEvent, precheck } from '@hivemind/control'
 import { type FactsView, type Feed, factsOf, isReplica } from '@hivemind/feed'
-import {
-  brokenLinks,
-  clusterStatus,
-  type Kernel,
-  shutOutReporter,
-  votersShortOfSpace,
-  workingLeader
-} from '@hivemind/kernel'
+import { brokenLinks, type Kernel, shutOutReporter, votersShortOfSpace, workingLeader } from '@hivemind/kernel'
 import type { AddressMonitor } from './addresses/address-monitor.ts'
 import type { NatDiscovery } from './addresses/nat-discovery.ts'
 import { chainAt, createBackup } from './backup/backup-stream.ts'
@@ -29,8 +22,8 @@ import type { RoleLoader } from './roles/loader.ts'
 import type { Runtime } from './runtime/runtime.ts'
 import type { SecretService } from './secrets/service.ts'
 import type { Settings } from './settings.ts'
-import type { LeaderContact } from './status/leader-contact.ts'
 import type { AgentStatus, LocalNode } from './status/local-node.ts'
+import type { StateAge } from './status/state-age.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
 import type { Storage } from './storage/startup-recovery.ts'
 import { VERSION } from './version.ts'
@@ -57,7 +50,7 @@ export interface LocalNodeParts {
   readonly monitor: Monitor
   readonly secrets: SecretService
   readonly calls: PeerCalls
-  readonly leaderContact: LeaderContact
+  readonly stateAge: StateAge
   readonly stop: (reason: string) => void
 }
 
@@ -76,14 +69,17 @@ export function createLocalNode(parts: LocalNodeParts): LocalNode {
   return {
     now: () => runtime.wallClock.now(),
     view: () => runtime.view(),
-    clusterStatus: () => ({
-      ...clusterStatus(kernel),
-      appliedIndex: kernel.control.appliedIndex,
-      phase: kernel.phase,
-      shutOut: shutOutReporter(kernel) !== null,
-      isLogFull: wal.full() !== null,
-      earlierAgeMs: parts.leaderContact.earlierAgeMs
-    }),
+    clusterStatus() {
+      const status = runtime.clusterStatus()
+      return {
+        ...status,
+        appliedIndex: kernel.control.appliedIndex,
+        phase: kernel.phase,
+        shutOut: shutOutReporter(kernel) !== null,
+        isLogFull: wal.full() !== null,
+        stateAgeMs: parts.stateAge.msAt(status.lagTicks)
+      }
+    },
     votersShortOfSpace: () => votersShortOfSpace(kernel),
     control: () => runtime.control(),
     brokenLinks: () => brokenLinks(kernel),

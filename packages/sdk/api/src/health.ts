@@ -5,7 +5,7 @@
  * Pure, and without imports of Node.js, because a browser loads it too.
  */
 import { hivemind, type RaisedProblem, remedyText, type Step, step } from '@hivemind/base/problems'
-import { type SHARED_TYPES, sharedProblem } from './health/problem-types.ts'
+import { type SHARED_TYPES, sharedProblem, stalledText } from './health/problem-types.ts'
 import type { Member } from './routes/cluster/members.ts'
 import type { ServiceInstance } from './routes/monitoring/metrics.ts'
 import type { ClusterProblem, ProblemGroup, ProblemSummary } from './routes/monitoring/problems.ts'
@@ -20,7 +20,8 @@ export {
   SHARED_TYPES,
   SPACE_MIN_BYTES,
   type SupplyKind,
-  sharedProblem
+  sharedProblem,
+  stalledText
 } from './health/problem-types.ts'
 
 /** Why a cluster is not healthy. */
@@ -88,7 +89,7 @@ export interface LiteSummary {
   readonly meta: Meta
 }
 
-type Age = Pick<Meta, 'stale' | 'ageMs' | 'shutOut'>
+type Age = Pick<Meta, 'stale' | 'ageMs' | 'behind' | 'shutOut'>
 type Fault = Pick<RaisedProblem, 'severity' | 'cause' | 'steps'>
 
 interface Rule {
@@ -102,6 +103,22 @@ interface Rule {
 /** Without a leader nothing can be changed, even if the election takes only a moment. */
 export const hasNoQuorum = ({ phase, degraded, leader }: Status): boolean =>
   degraded || (phase === 'member' && leader === null)
+
+/** A leader stays in office while a quorum replies, which needs no disk. */
+export const isLogStalled = ({ quorum: { reachable, needed, stalled = [] } }: Pick<Status, 'quorum'>): boolean =>
+  stalled.length > 0 && reachable - stalled.length < needed
+
+/** How many voters work, and how many of them may fail. */
+export function votersText({ reachable, voters, tolerates, stalled = [] }: Status['quorum']): string {
+  const stalls = stalled.length === 0 ? '' : `, but ${stalledText(stalled)}`
+  return `${reachable} of ${voters} voters${stalls}, tolerates ${tolerates}`
+}
+
+/** Why stale data may be out of date. @param age - its age in words */
+export const staleText = ({ behind }: Pick<Meta, 'behind'>, age: string): string =>
+  behind === true
+    ? `this node is behind the leader, and was last current ${age} ago`
+    : `last contact with a leader ${age} ago`
 
 export const INCOMPLETE = 'no voter tells the problems of other nodes; it may be down, or of an older release'
 const JOIN_AGAIN = step('Run ', hivemind`agent reset`, ', and join again.')
@@ -143,6 +160,12 @@ const RULES = {
     listedAs: 'no-quorum',
     replacesProblem: true,
     find: (status, age) => when(hasNoQuorum(status), quorumProblem(status, age))
+  },
+  'log-stalled': {
+    listedAs: 'log-stalled',
+    replacesProblem: true,
+    find: status =>
+      when(isLogStalled(status), sharedProblem('log-stalled', 'cluster', { voters: status.quorum.stalled ?? [] }))
   },
   joining: {
     find: ({ phase, health, joining }) =>
@@ -194,9 +217,10 @@ const RULES = {
   'few-voters': {
     listedAs: 'unreachable',
     find(status) {
-      const { voters, reachable, tolerates } = status.quorum
-      const isAtRisk = !hasNoQuorum(status) && voters > 1 && (tolerates === 0 || reachable < voters)
-      return when(isAtRisk, warning(`${reachable} of ${voters} voters, tolerates ${tolerates}`, ...voterSteps(status)))
+      const { voters, reachable, tolerates, stalled = [] } = status.quorum
+      const isAtRisk = voters > 1 && (tolerates === 0 || reachable - stalled.length < voters)
+      const works = !hasNoQuorum(status) && !isLogStalled(status)
+      return when(works && isAtRisk, warning(votersText(status.quorum), ...voterSteps(status)))
     }
   },
   incomplete: {
@@ -204,21 +228,24 @@ const RULES = {
       when(phase === 'member' && problems?.complete === false, warning(INCOMPLETE, step('Ask on a voter.')))
   },
   stale: {
-    find: (status, { stale, ageMs }) =>
-      when(
-        stale && !hasNoQuorum(status),
-        warning(
-          `last contact with a leader ${Math.round(ageMs / 1_000)} s ago`,
-          step('Check the network between this node and the voters: ', hivemind`doctor`)
-        )
+    find(status, age) {
+      const suspect =
+        age.behind === true ? 'the disk and the load of this node' : 'the network between this node and the voters'
+      return when(
+        age.stale && !hasNoQuorum(status),
+        warning(staleText(age, `${Math.round(age.ageMs / 1_000)} s`), step(`Check ${suspect}: `, hivemind`doctor`))
       )
+    }
   }
 } satisfies Readonly<Record<string, Rule>>
 type RuleName = keyof typeof RULES
 
 /** What lets a cluster that has a quorum tolerate more failures. */
-export function voterSteps({ quorum: { reachable, voters, brokenLinks = [] } }: Status): readonly Step[] {
-  const repairs = brokenLinks.map(pair => step(`Repair the network between ${pair.join(' and ')}.`))
+export function voterSteps({ quorum: { reachable, voters, brokenLinks = [], stalled = [] } }: Status): readonly Step[] {
+  const repairs = [
+    ...brokenLinks.map(pair => step(`Repair the network between ${pair.join(' and ')}.`)),
+    ...stalled.map(name => step(`On ${name}, check the disk: `, hivemind`doctor`, '.'))
+  ]
   if (reachable < voters) {
     return [
       ...repairs,

@@ -59,7 +59,8 @@ t.test('an upgrade waits for the agent and all voters', async t => {
     [{ agent: { ...OLD, pid: 1 } }, /still runs/],
     [{ degraded: true }, /leader/],
     [{ commitIndex: 5_000 }, /catching up/],
-    [{ quorum: { voters: 3, reachable: 2 } }, /2 of 3/]
+    [{ quorum: { voters: 3, reachable: 2 } }, /2 of 3/],
+    [{ quorum: { voters: 3, reachable: 3, stalled: ['b'] as string[] } }, /not stored on voter b/]
   ] as const)
     t.match(obstacleOf(healthOf(change), '0.1.3', []), reason)
 })

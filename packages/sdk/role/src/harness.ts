@@ -4,6 +4,7 @@
  *
  * There is no process and no agent, but the runner is the one that runs in production.
  */
+
 import { HivemindError, type Numbering } from '@hivemind/base'
 import { FOLLOW_UP_REQUEST, SEQUENCE_REQUEST } from './context/appends.ts'
 import { MEMBERSHIP_REQUEST } from './context/membership.ts'
@@ -43,7 +44,7 @@ import { SentRows } from './harness/sent-rows.ts'
 import type { EventType, NewPayloadOf } from './kinds/event-type.ts'
 import type { Metric } from './monitoring/metrics.ts'
 import type { CheckedProblem } from './monitoring/problems.ts'
-import type { AskTerms } from './protocol/messages.ts'
+import type { AskTerms, StateAge } from './protocol/messages.ts'
 import type { ActionRequest, ActionResult } from './runner/actions.ts'
 import { isStream } from './runner/ask-server.ts'
 import type { RunnerEvent } from './runner/host.ts'
@@ -90,6 +91,7 @@ export class Harness {
   #index = 1
   #fence: number | null = null
   #degraded = false
+  #age: StateAge = { ms: 0, behind: false }
   #runner: Runner
   readonly #registry: RegistryDouble
   readonly #secrets: SecretsDouble
@@ -246,6 +248,12 @@ export class Harness {
     this.#update()
   }
 
+  /** Let the state of the node be so old, as `context.behind` and `context.ageMs` tell. 0 makes it current again. */
+  fallBehind(ageMs: number): this {
+    this.#age = { ms: ageMs, behind: ageMs > 0 }
+    return this
+  }
+
   /** End it without cleaning up, like a killed process. */
   crash(): void {
     void this.#runner.stop(null)
@@ -335,6 +343,7 @@ export class Harness {
     this.#log.restart()
     this.#sent = new SentRows(this.#role.track === undefined)
     return new Runner(withoutReadiness(this.#role), {
+      age: () => this.#age,
       self: this.#self,
       cluster: this.#cluster,
       config: this.#config,

@@ -24,6 +24,7 @@ import {
   readFromAgent
 } from './protocol/messages.ts'
 import { NdjsonStream } from './protocol/ndjson.ts'
+import { ToldAge } from './protocol/state-age.ts'
 import { interrupted } from './runner/actions.ts'
 import { undeclaredIn } from './runner/ask-checks.ts'
 import { AskServer } from './runner/ask-server.ts'
@@ -52,6 +53,7 @@ class RoleMain {
   >()
   readonly #runningActions = new Map<number, AbortController>()
   readonly #lease = new Lease()
+  readonly #age = new ToldAge()
   #self: Self = { id: '', name: '' }
   #cluster: Cluster = { id: '', name: '' }
   #runner: Runner | null = null
@@ -84,6 +86,7 @@ class RoleMain {
     if (message === null) return this.#exit(JSON.stringify(value)?.slice(0, 200) ?? 'nothing')
     switch (message.type) {
       case 'begin':
+        this.#age.take(message.age)
         return void this.#start(message)
       case 'rows':
         return this.#runner?.apply(message)
@@ -111,6 +114,7 @@ class RoleMain {
       case 'cease':
         return this.#runningActions.get(message.id)?.abort(new Error('the action was cancelled'))
       case 'ping':
+        this.#age.take(message.age)
         return this.#send({
           type: 'pong',
           id: message.id,
@@ -177,6 +181,7 @@ class RoleMain {
       cluster: this.#cluster,
       config,
       lease: this.#lease,
+      age: () => this.#age.present,
       emit: event => this.#send(event.type === 'log' ? { ...event, ...logEntry(event.message, event.fields) } : event),
       propose: async (...write) => await traced(this.#propose(...write)),
       publish: (topic, facts) => this.#send({ type: 'publish', topic, facts: { ...facts } }),

@@ -9,6 +9,7 @@ import {
   simulateForgeries,
   simulateJoins,
   simulateKernel,
+  simulateLags,
   simulateLinks,
   simulateMoves,
   simulateRestores,
@@ -31,6 +32,7 @@ export type SimulationName =
   | 'forgeries'
   | 'epochs'
   | 'links'
+  | 'lags'
 export const SIMULATIONS: readonly SimulationName[] = [
   'raft',
   'kernel',
@@ -40,7 +42,8 @@ export const SIMULATIONS: readonly SimulationName[] = [
   'joins',
   'forgeries',
   'epochs',
-  'links'
+  'links',
+  'lags'
 ]
 
 /** Default duration of the faults. */
@@ -53,7 +56,8 @@ export const FAULT_TICKS: Readonly<Record<SimulationName, number>> = {
   joins: 600,
   forgeries: 2_000,
   epochs: 2_000,
-  links: 600
+  links: 600,
+  lags: 3_000
 }
 
 const RUNNERS = {
@@ -65,7 +69,8 @@ const RUNNERS = {
   joins: simulateJoins,
   forgeries: simulateForgeries,
   epochs: simulateEpochs,
-  links: simulateLinks
+  links: simulateLinks,
+  lags: simulateLags
 } as const
 
 export interface RunOptions {

@@ -192,6 +192,21 @@ t.test('every role gets a holder that reaches the leader while links stay broken
     t.ok((counts[what] ?? 0) > 0, what)
 })
 
+t.test('a node that is behind calls no answer current, and one that has caught up is not stale', async t => {
+  const { failures, counts } = await live('lags', 5, 8)
+  t.same(failures.map(failureText), [])
+  for (const what of [
+    'disks that hung for long',
+    'disks that were full for long',
+    'processes that were frozen for long',
+    'nodes that were down for long',
+    'outdated answers of nodes that know a leader',
+    'idle clusters of one node',
+    'idle clusters of several nodes'
+  ])
+    t.ok((counts[what] ?? 0) > 0, what)
+})
+
 for (const { simulation, seed, showed } of REGRESSIONS) {
   t.test(`${simulation} seed ${seed} violates nothing: ${showed}`, async t => {
     const sum = newSummary()

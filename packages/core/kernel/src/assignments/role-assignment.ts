@@ -2,7 +2,8 @@
  * Role assignment: gives roles with a limited number of holders to reachable members.
  *
  * Pure. Part of the reconcile loop. A holder keeps its role while it is reachable, has contact with the leader, is not
- * draining and does not say that the role keeps failing there, and also when no other member can take it over.
+ * draining and does not say that the role keeps failing there, and also when no other member can take it over. A
+ * holder that stays behind cannot renew a lease, so it loses the roles that need one.
  */
 import { type NodeId, ticks } from '@hivemind/base'
 import {
@@ -12,9 +13,11 @@ import {
   isDraining,
   isUnreachable,
   mayHold,
+  needsLease,
   type Role,
   runsOn
 } from '@hivemind/control'
+import { reportedLag } from '../consensus/lag-reports.ts'
 import type { Effects } from '../effect.ts'
 import { CUT_OFF_TICKS, isConnected, ticksWithoutContact } from '../links/contacts.ts'
 import { proposeAsLeader } from '../proposals/proposals.ts'
@@ -30,14 +33,9 @@ const MOVES_MAX = 2
 export function reconcileRoles(kernel: Kernel, effects: Effects): void {
   const { control } = kernel
   if (control.roles.size === 0) return
-  const contactOf: ContactOf = member =>
-    isConnected(kernel, member)
-      ? 'connected'
-      : ticksWithoutContact(kernel, member) < CUT_OFF_TICKS
-        ? 'interrupted'
-        : 'cut-off'
   for (const role of control.roles.values()) {
     if (kernel.tick < (kernel.grantRetryAt.get(role.id) ?? 0)) continue
+    const contactOf: ContactOf = member => contactFor(kernel, role, member)
     const body = nextGrant(control, role, member => failedFence(kernel, role.id, member), contactOf)
     if (body === null) continue
     kernel.grantRetryAt.set(role.id, ticks(kernel.tick + REPROPOSE_TICKS))
@@ -45,6 +43,12 @@ export function reconcileRoles(kernel: Kernel, effects: Effects): void {
     const cause = replaces === '' ? role.changedIndex : lossOf(control, replaces)
     proposeAsLeader(kernel, 'role-granted', body, String(cause), reasonOf(control, role, body, contactOf), effects)
   }
+}
+
+function contactFor(kernel: Kernel, role: Role, member: NodeId): ReturnType<ContactOf> {
+  if (!isConnected(kernel, member))
+    return ticksWithoutContact(kernel, member) < CUT_OFF_TICKS ? 'interrupted' : 'cut-off'
+  return needsLease(role) && reportedLag(kernel, member) !== null ? 'behind' : 'connected'
 }
 
 /** Assignments changed, so earlier proposals are done. */
@@ -62,7 +66,7 @@ interface NextGrant {
 /** `failedFence` for one role. */
 type FailedOn = (member: NodeId) => number | null
 /** A member gets a role only while it is connected to the leader, and keeps it through an interruption. */
-type ContactOf = (member: NodeId) => 'connected' | 'interrupted' | 'cut-off'
+type ContactOf = (member: NodeId) => 'connected' | 'interrupted' | 'cut-off' | 'behind'
 
 /** The next assignment of a role; null when it has enough working holders or no member can take it. */
 export function nextGrant(control: Control, role: Role, failedOn: FailedOn, contactOf: ContactOf): NextGrant | null {
@@ -72,7 +76,7 @@ export function nextGrant(control: Control, role: Role, failedOn: FailedOn, cont
     grants.find(({ member }) => isUnreachable(control, member)) ??
     grants.find(({ member }) => isDraining(control, member)) ??
     grants.find(({ member }) => !mayHold(control, role, member)) ??
-    grants.find(({ member }) => contactOf(member) === 'cut-off')
+    grants.find(({ member }) => ['cut-off', 'behind'].includes(contactOf(member)))
   const isFull = grants.length >= role.holders
   const failing = grants.find(({ member, fence }) => failedOn(member) === fence)
   if (isFull && lost === undefined && failing === undefined) return null
@@ -125,14 +129,13 @@ const lossOf = (control: Control, holder: NodeId): number | '' =>
 function reasonOf(control: Control, role: Role, { member, replaces }: NextGrant, contactOf: ContactOf): string {
   const nameOf = (id: NodeId): string => control.members.get(id)?.name ?? id
   if (replaces === '') return `${nameOf(member)} is available`
-  const problem = isUnreachable(control, replaces)
-    ? 'is unreachable'
-    : isDraining(control, replaces)
-      ? 'is draining'
-      : !mayHold(control, role, replaces)
-        ? 'may not hold the role any more'
-        : contactOf(replaces) === 'cut-off'
-          ? 'does not reach the leader'
-          : 'keeps failing to run the role'
-  return `${nameOf(replaces)} ${problem}; ${nameOf(member)} takes over`
+  return `${nameOf(replaces)} ${faultOf(control, role, replaces, contactOf)}; ${nameOf(member)} takes over`
+}
+
+function faultOf(control: Control, role: Role, holder: NodeId, contactOf: ContactOf): string {
+  if (isUnreachable(control, holder)) return 'is unreachable'
+  if (isDraining(control, holder)) return 'is draining'
+  if (!mayHold(control, role, holder)) return 'may not hold the role any more'
+  if (contactOf(holder) === 'cut-off') return 'does not reach the leader'
+  return contactOf(holder) === 'behind' ? 'is behind the leader' : 'keeps failing to run the role'
 }

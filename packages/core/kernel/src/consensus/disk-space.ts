@@ -8,7 +8,7 @@
 import type { ErrorDetails, NodeId } from '@hivemind/base'
 import { type Control, type Draft, type EntryBodies, isShippedRole, isUnreachable } from '@hivemind/control'
 import type { Publication } from '@hivemind/feed'
-import { hasQuorum } from '@hivemind/raft'
+import { hasQuorum, stalledMembers } from '@hivemind/raft'
 import { errorOf } from '../errors.ts'
 import type { Kernel, Requester } from '../state.ts'
 import { appliedConfiguration, appliedVoters } from './applied-configuration.ts'
@@ -31,13 +31,15 @@ export const lowVoters = (kernel: Kernel): readonly string[] =>
 
 /**
  * The names of the voters that are low on space, if every quorum needs one of them; otherwise none. The space of an
- * unreachable voter helps nobody.
+ * unreachable or stalled voter helps nobody.
  */
 export function votersShortOfSpace(kernel: Kernel): readonly string[] {
   const { control } = kernel
   const low = lowVoters(kernel)
-  const hasSpace = (id: NodeId): boolean => !isLow(kernel, id) && !isUnreachable(control, id)
-  return low.length === 0 || hasQuorum(appliedConfiguration(control), hasSpace) ? [] : low
+  if (low.length === 0) return []
+  const stalled = stalledMembers(kernel.raft)
+  const hasSpace = (id: NodeId): boolean => !isLow(kernel, id) && !isUnreachable(control, id) && !stalled.includes(id)
+  return hasQuorum(appliedConfiguration(control), hasSpace) ? [] : low
 }
 
 /** What a node that does not vote can write any number of times. Removals are limited by what exists. */

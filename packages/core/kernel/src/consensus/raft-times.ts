@@ -16,6 +16,7 @@ export const raftTimes = (leaseReads: boolean): RaftTimes => ({
   electionTicksMin: TIMES.electionTicksMin,
   quorumTimeoutTicks: TIMES.quorumTimeoutTicks,
   diskTimeoutTicks: TIMES.diskTimeoutTicks,
+  stallTicks: TIMES.behindTicks,
   commitTicks: TIMES.commitTicks,
   sparseEntriesPerTick: SPARSE_ENTRIES_PER_TICK,
   slackTicksMax: TIMES.slackTicksMax,

@@ -37,6 +37,9 @@ export function reconcileVoters(kernel: Kernel, effects: Effects): void {
   const { voters, learners, outgoing } = raft.configuration
   if (raft.changePending || outgoing !== undefined) return
   const wanted = [...kernel.control.members.values()].filter(member => member.wanted === 'voter').map(({ id }) => id)
+  kernel.removalIndex = voters.every(id => wanted.includes(id))
+    ? null
+    : (kernel.removalIndex ?? kernel.control.appliedIndex)
   const learning = wanted.filter(id => !voters.includes(id)).sort()
   if (!sameIds(learning, learners))
     return changeConfiguration(
@@ -47,7 +50,7 @@ export function reconcileVoters(kernel: Kernel, effects: Effects): void {
     )
 
   const keepsUp = (id: NodeId): boolean =>
-    !isShutOut(kernel.control, id) && (id === kernel.self || isCaughtUp(raft, id))
+    !isShutOut(kernel.control, id) && (id === kernel.self || isCaughtUp(raft, id, kernel.removalIndex ?? 0))
   const ready = learning.filter(keepsUp)
   const waits = learning.some(id => !ready.includes(id) && isCatchingUp(raft, id))
   const unwanted = waits ? [] : voters.filter(id => !wanted.includes(id))
@@ -112,10 +115,14 @@ const progressOf = (raft: RaftView, id: NodeId): ProgressView | undefined => raf
 /**
  * Close to the leader's log, and with the latest configuration: a node that does not know that it is a voter won't
  * vote.
+ *
+ * @param removalIndex - a node whose disk hangs is close to the log of a quiet cluster, so it must have stored the
+ *   order to remove a voter
  */
-function isCaughtUp(raft: RaftView, id: NodeId): boolean {
+function isCaughtUp(raft: RaftView, id: NodeId, removalIndex: number): boolean {
   const progress = progressOf(raft, id)
-  if (progress?.recentlyActive !== true || progress.match < raft.configurationIndex) return false
+  if (progress?.recentlyActive !== true || progress.match < Math.max(raft.configurationIndex, removalIndex))
+    return false
   return raft.lastIndex - progress.match <= CAUGHT_UP_ENTRIES
 }
 

@@ -5,7 +5,7 @@
  * Pure. An upstream member sends committed entries only, so they are applied at once. The runtime has checked their
  * hash chain and, if they came through a relay, a voter's signature (log-relay.ts). Raft 7 (snapshots).
  */
-import { type ErrorDetails, type Index, type NodeId, type Term, ticks, index as toIndex } from '@hivemind/base'
+import { type ErrorDetails, type Index, type NodeId, type Term, TIMES, ticks, index as toIndex } from '@hivemind/base'
 import { type ControlSnapshot, importState } from '@hivemind/control'
 import { type Entry, status as raftStatus, termAt } from '@hivemind/raft'
 import { recordUnknownGrants } from '../assignments/ended-grants.ts'
@@ -32,6 +32,7 @@ import {
 } from '../upstream/upstream-selection.ts'
 import { applyEntries } from './applied-entries.ts'
 import { checkRejectedHistory } from './divergence.ts'
+import { inheritLag } from './lag.ts'
 
 const RETRY_TICKS = 5
 /** More entries than this are written at once, fewer may wait for later ones. An idle cluster writes fewer. */
@@ -240,12 +241,13 @@ function leaveSilentUpstream(kernel: Kernel, effects: Effects): void {
   abandonPull(kernel, effects)
 }
 
-/** The upstream member reports whether there is a leader. */
+/** The upstream member reports whether there is a leader, and how old its entries are. */
 export function handleUpstreamStatus(
   kernel: Kernel,
-  { pull, commit, leader, ageTicks, degraded }: Input & { type: 'upstream-status' },
+  status: Input & { type: 'upstream-status' },
   effects: Effects
 ): void {
+  const { pull, commit, leader, ageTicks, degraded, lagTicks = 0 } = status
   if (kernel.pull?.id !== pull) return
   notePullProgress(kernel, pull)
   // A voter that is cut off from the leader also fetches entries, but stays cut off.
@@ -257,10 +259,19 @@ export function handleUpstreamStatus(
     if (before !== leader) forwardPending(kernel, leader, effects)
     // Keep the age that was reported: two members that follow each other would keep an old leader alive otherwise.
     kernel.leaderSeenAt = leaderSeenAt
+    inheritLag(kernel, status)
     if (endDoubts(kernel)) stopOutdatedPull(kernel, effects)
   }
   const leaderless = degraded || (leader === null && isDegraded(kernel))
   if (leaderless && commit <= kernel.control.appliedIndex) tryOtherUpstream(kernel, effects)
+  else if (leader !== null && lagTicks > TIMES.behindTicks) leaveLaggingUpstream(kernel, effects)
+}
+
+/** If no other voter is connected, the member stays, and has the lag of its upstream. */
+function leaveLaggingUpstream(kernel: Kernel, effects: Effects): void {
+  if (kernel.pull?.purpose !== 'follow' || !hasOtherUpstream(kernel)) return
+  effects.push(note('debug', 'the upstream member is behind; using another one', { from: kernel.pull.from }))
+  abandonPull(kernel, effects)
 }
 
 /**

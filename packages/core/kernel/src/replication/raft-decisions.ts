@@ -79,6 +79,7 @@ function updateLeadership(kernel: Kernel, leads: boolean, term: Term, leader: No
   const began = leads && kernel.leadsFrom === 0
   kernel.leadsFrom = leads ? (began ? status(kernel.raft).lastIndex : kernel.leadsFrom) : index(0)
   if (began) trackInherited(kernel)
+  if (!leads) kernel.removalIndex = null
   if (leader !== null) forwardPending(kernel, leader, effects)
   if (!leads) returnLeaderRequests(kernel, leader, effects)
 }

@@ -90,6 +90,10 @@ export const uncommitted = ({
     ? { entries: 0, bytes: 0 }
     : { entries: lastIndexOf(log) - commit, bytes: leaderState.pendingBytes }
 
+/** Whether this node's disk has the log through an index, or all of it if the log is shorter. */
+export const hasStored = ({ log, persisted }: Raft, through: number): boolean =>
+  persisted >= Math.min(through, lastIndexOf(log))
+
 export const leaderOf = (raft: Raft): NodeId | null => raft.leader
 
 /** The term of an entry in memory or of the point before the first; null for any other index. */

@@ -17,6 +17,7 @@ export const newProgress = (next: Index): Progress => ({
   hasReplied: false,
   awaitingReply: true,
   silentTicks: ticks(0),
+  stalledTicks: ticks(0),
   leaseGrantedAt: ticks(0),
   commitSent: index(0),
   commitSentAt: ticks(0)
@@ -72,7 +73,10 @@ export function recordSent(progress: Progress, last: Index): void {
 
 /** The member has everything through `at`. */
 export function recordMatch(progress: Progress, at: Index): void {
-  if (at > progress.match) progress.match = at
+  if (at > progress.match) {
+    progress.match = at
+    progress.stalledTicks = ticks(0)
+  }
   if (progress.next <= progress.match) progress.next = index(progress.match + 1)
   let done = 0
   while (done < progress.inFlight.length && (progress.inFlight[done] ?? 0) <= at) done++

@@ -12,6 +12,7 @@ import { areWritesSparse } from './commit-rate.ts'
 import { endIdle, nextHeartbeatTicks } from './heartbeat-interval.ts'
 import { leaseRequest } from './leader-lease.ts'
 import { awaitSnapshot, maySend, recordSent } from './progress.ts'
+import { stalledMembers } from './stalled-members.ts'
 
 const NO_ENTRIES: readonly Entry[] = []
 
@@ -94,6 +95,7 @@ function sendHeartbeat(raft: Raft, ready: Ready, leaderState: LeaderState, to: N
   progress.awaitingReply = true
   const { reads, transfer, transfers } = leaderState
   const next = nextHeartbeatTicks(raft, leaderState)
+  const stalled = stalledMembers(raft)
   send(ready, laneOf(leaderState), to, {
     type: 'heartbeat',
     term: raft.term,
@@ -101,7 +103,10 @@ function sendHeartbeat(raft: Raft, ready: Ready, leaderState: LeaderState, to: N
     context: reads.round === null ? 0 : reads.context,
     transfersOver: transfer === null ? transfers : transfer.number - 1,
     lease: leaseRequest(raft, leaderState),
-    ...(next > raft.times.heartbeatTicks ? { next } : {})
+    // Until the first entry of its term is committed, a leader does not know what earlier leaders have committed.
+    leaderCommit: index(Math.max(raft.commit, leaderState.firstIndex)),
+    ...(next > raft.times.heartbeatTicks ? { next } : {}),
+    ...(stalled.length > 0 ? { stalled } : {})
   })
 }
 

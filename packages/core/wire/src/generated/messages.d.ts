@@ -656,6 +656,12 @@ export namespace hivemind {
         /** Heartbeat unanswered. */
         unanswered?: (boolean|null);
 
+        /** Heartbeat leaderCommit. */
+        leaderCommit?: (number|null);
+
+        /** Heartbeat stalled. */
+        stalled: string[];
+
         /**
          * Encodes the specified Heartbeat message. Does not implicitly {@link hivemind.Heartbeat.verify|verify} messages.
          * @param message Heartbeat message or plain object to encode
@@ -700,6 +706,12 @@ export namespace hivemind {
 
             /** Heartbeat unanswered */
             unanswered?: (boolean|null);
+
+            /** Heartbeat leaderCommit */
+            leaderCommit?: (number|null);
+
+            /** Heartbeat stalled */
+            stalled?: (string[]|null);
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
@@ -5048,6 +5060,12 @@ export namespace hivemind {
         /** Beat ageTicks. */
         ageTicks: number;
 
+        /** Beat lagTicks. */
+        lagTicks?: (number|null);
+
+        /** Beat stalled. */
+        stalled: string[];
+
         /**
          * Encodes the specified Beat message. Does not implicitly {@link hivemind.Beat.verify|verify} messages.
          * @param message Beat message or plain object to encode
@@ -5086,6 +5104,12 @@ export namespace hivemind {
 
             /** Beat ageTicks */
             ageTicks?: (number|null);
+
+            /** Beat lagTicks */
+            lagTicks?: (number|null);
+
+            /** Beat stalled */
+            stalled?: (string[]|null);
 
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];

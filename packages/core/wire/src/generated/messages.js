@@ -944,6 +944,7 @@ export const hivemind = $root.hivemind = (() => {
     hivemind.Heartbeat = (function() {
 
         const Heartbeat = function (properties) {
+            this.stalled = [];
             if (properties)
                 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                     if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -957,6 +958,8 @@ export const hivemind = $root.hivemind = (() => {
         Heartbeat.prototype.lease = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         Heartbeat.prototype.next = null;
         Heartbeat.prototype.unanswered = null;
+        Heartbeat.prototype.leaderCommit = null;
+        Heartbeat.prototype.stalled = $util.emptyArray;
 
         let $oneOfFields;
 
@@ -969,6 +972,12 @@ export const hivemind = $root.hivemind = (() => {
         // Virtual OneOf for proto3 optional field
         $Object.defineProperty(Heartbeat.prototype, "_unanswered", {
             get: $util.oneOfGetter($oneOfFields = ["unanswered"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
+
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(Heartbeat.prototype, "_leaderCommit", {
+            get: $util.oneOfGetter($oneOfFields = ["leaderCommit"]),
             set: $util.oneOfSetter($oneOfFields)
         });
 
@@ -993,6 +1002,11 @@ export const hivemind = $root.hivemind = (() => {
                 writer.uint32(48).uint32(message.next);
             if (message.unanswered != null && $Object.hasOwnProperty.call(message, "unanswered"))
                 writer.uint32(56).bool(message.unanswered);
+            if (message.leaderCommit != null && $Object.hasOwnProperty.call(message, "leaderCommit"))
+                writer.uint32(64).uint64(message.leaderCommit);
+            if (message.stalled != null && message.stalled.length)
+                for (let i = 0; i < message.stalled.length; ++i)
+                    writer.uint32(74).string(message.stalled[i]);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -1083,6 +1097,21 @@ export const hivemind = $root.hivemind = (() => {
                             break;
                         message.unanswered = reader.bool();
                         message._unanswered = "unanswered";
+                        continue;
+                    }
+                case 8: {
+                        if (wireType !== 0)
+                            break;
+                        message.leaderCommit = reader.uint64();
+                        message._leaderCommit = "leaderCommit";
+                        continue;
+                    }
+                case 9: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.stalled && message.stalled.length))
+                            message.stalled = [];
+                        message.stalled.push(reader.stringVerify());
                         continue;
                     }
                 }
@@ -7574,6 +7603,7 @@ export const hivemind = $root.hivemind = (() => {
     hivemind.Beat = (function() {
 
         const Beat = function (properties) {
+            this.stalled = [];
             if (properties)
                 for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                     if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -7585,6 +7615,16 @@ export const hivemind = $root.hivemind = (() => {
         Beat.prototype.epoch = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
         Beat.prototype.degraded = false;
         Beat.prototype.ageTicks = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+        Beat.prototype.lagTicks = null;
+        Beat.prototype.stalled = $util.emptyArray;
+
+        let $oneOfFields;
+
+        // Virtual OneOf for proto3 optional field
+        $Object.defineProperty(Beat.prototype, "_lagTicks", {
+            get: $util.oneOfGetter($oneOfFields = ["lagTicks"]),
+            set: $util.oneOfSetter($oneOfFields)
+        });
 
         Beat.encode = function (message, writer, _depth) {
             if (!writer)
@@ -7603,6 +7643,11 @@ export const hivemind = $root.hivemind = (() => {
                 writer.uint32(32).bool(message.degraded);
             if (message.ageTicks != null && $Object.hasOwnProperty.call(message, "ageTicks") && (typeof message.ageTicks === "object" ? message.ageTicks.low || message.ageTicks.high : message.ageTicks !== 0))
                 writer.uint32(40).uint64(message.ageTicks);
+            if (message.lagTicks != null && $Object.hasOwnProperty.call(message, "lagTicks"))
+                writer.uint32(48).uint64(message.lagTicks);
+            if (message.stalled != null && message.stalled.length)
+                for (let i = 0; i < message.stalled.length; ++i)
+                    writer.uint32(58).string(message.stalled[i]);
             if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                 for (let i = 0; i < message.$unknowns.length; ++i)
                     writer.raw(message.$unknowns[i]);
@@ -7679,6 +7724,21 @@ export const hivemind = $root.hivemind = (() => {
                             message.ageTicks = value;
                         else
                             delete message.ageTicks;
+                        continue;
+                    }
+                case 6: {
+                        if (wireType !== 0)
+                            break;
+                        message.lagTicks = reader.uint64();
+                        message._lagTicks = "lagTicks";
+                        continue;
+                    }
+                case 7: {
+                        if (wireType !== 2)
+                            break;
+                        if (!(message.stalled && message.stalled.length))
+                            message.stalled = [];
+                        message.stalled.push(reader.stringVerify());
                         continue;
                     }
                 }

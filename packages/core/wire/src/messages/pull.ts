@@ -15,6 +15,7 @@ import {
   node,
   nodeOrNull,
   required,
+  stalledField,
   termField,
   text,
   truncate
@@ -112,7 +113,9 @@ const toBeat = (raw: hivemind.Beat.$Properties): PullFrame => ({
   leader: nodeOrNull(raw.leader, 'leader'),
   ageTicks: ticks(count(raw.ageTicks, 'age')),
   epoch: epochField(raw.epoch, 'epoch'),
-  degraded: raw.degraded ?? false
+  degraded: raw.degraded ?? false,
+  ...(raw.lagTicks == null ? {} : { lagTicks: ticks(count(raw.lagTicks, 'lag')) }),
+  ...stalledField(raw.stalled)
 })
 
 function fromFrame(frame: PullFrame): hivemind.PullFrame.$Properties {
@@ -124,7 +127,7 @@ function fromFrame(frame: PullFrame): hivemind.PullFrame.$Properties {
     case 'entries':
       return { entries: fromEntries(frame.entries, frame.chain) }
     case 'beat':
-      return { beat: frame }
+      return { beat: { ...frame, stalled: [...(frame.stalled ?? [])] } }
     case 'signed':
       return { signed: frame }
     case 'refused': {

@@ -3,7 +3,7 @@ import { invariant } from '@hivemind/base'
 import type { Message } from '@hivemind/raft'
 import { entryOf, fromEntry, toEntryFields } from '../entry.ts'
 import { malformed, outOfRange } from '../errors.ts'
-import { count, indexField, termField } from '../fields.ts'
+import { count, indexField, stalledField, termField } from '../fields.ts'
 import type { hivemind } from '../generated/messages.js'
 
 type Raw = hivemind.RaftFrame.$Properties
@@ -20,7 +20,7 @@ export function fromRaft(message: Message): Raw {
     case 'append-reply':
       return { appendReply: message }
     case 'heartbeat':
-      return { heartbeat: message }
+      return { heartbeat: { ...message, stalled: [...(message.stalled ?? [])] } }
     case 'heartbeat-reply':
       return { heartbeatReply: message }
     case 'vote-request':
@@ -43,7 +43,7 @@ export function toRaft(raw: Raw): Message {
   }
   if (raw.appendReply != null) return toAppendReply(raw.appendReply)
   if (raw.heartbeat != null) {
-    const { term, commit, context, transfersOver, lease, next, unanswered } = raw.heartbeat
+    const { term, commit, context, transfersOver, lease, next, unanswered, leaderCommit, stalled } = raw.heartbeat
     return {
       type: 'heartbeat',
       term: termField(term, 'term'),
@@ -52,7 +52,9 @@ export function toRaft(raw: Raw): Message {
       transfersOver: count(transfersOver, 'transfers over'),
       lease: count(lease, 'lease'),
       ...(next == null ? {} : { next }),
-      ...(unanswered === true ? { unanswered } : {})
+      ...(unanswered === true ? { unanswered } : {}),
+      ...(leaderCommit == null ? {} : { leaderCommit: indexField(leaderCommit, 'leader commit') }),
+      ...stalledField(stalled)
     }
   }
   if (raw.heartbeatReply != null) {

@@ -11,7 +11,7 @@ import {
   type RouteName
 } from '@hivemind/api'
 import { HivemindError, type Index, isOlder, LIMITS, type NodeId } from '@hivemind/base'
-import { type Control, shape } from '@hivemind/control'
+import { type Authority, type Control, shape } from '@hivemind/control'
 import type { Asker, ClusterProblem, LogPosition } from '@hivemind/role/protocol'
 import type { CallMessage } from '@hivemind/wire'
 import { type CallAudit, debugChange, roleRestart, secretError, secretUse } from '../audit/audited-calls.ts'
@@ -146,6 +146,14 @@ export const CALLS = {
 
   // The API and the log
   'https-port': { from: anyMember, input: ignored, output: fields },
+  /** Every member has the names and hashes of all tokens in its log, so the answer tells it nothing new. */
+  'token-authority': {
+    from: anyMember,
+    input: record({ name: string, hash: sha256 }),
+    output: nullable(object<Authority>()),
+    forwardable: true,
+    since: '0.1.8'
+  },
   /** The handler checks the token. Voters of 0.1.1 ignore `accept`, and collect a stream into one answer. */
   api: {
     from: anyMember,

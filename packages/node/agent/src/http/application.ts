@@ -80,7 +80,7 @@ export async function openApplication(
     tickMs,
     logPages,
     readIndex,
-    tokens: new TokenAuthority(node, readIndex),
+    tokens: new TokenAuthority(node, readIndex, peers?.calls),
     liveFollowers: new LiveFollowers(node, logPages),
     changes: new ChangeWatcher(node),
     reads: new ForwardedReads(node, peers?.calls),
@@ -105,7 +105,7 @@ export async function openApplication(
   }
   authenticate(app, authentication)
   const callerOf = callerResolver(authentication)
-  guardRemoteCallers(app, { https, transportOf, callerOf })
+  guardRemoteCallers(app, { https, transportOf, callerOf, isRevoked: caller => service.tokens.isRevoked(caller) })
   const load = limitLoad(app, limits, stopping)
   limitUnreadAnswers(app, service.stalledReaders)
   authorise(app)

@@ -17,6 +17,7 @@ const PUBLIC_RULES: ReadonlySet<Reason['rule']> = new Set([
   'joining',
   'repairing',
   'unreachable',
+  'log-stalled',
   'few-voters',
   'incomplete',
   'stale'
@@ -35,8 +36,8 @@ export async function liteSummary(node: LocalNode): Promise<LiteSummary> {
     members,
     agent: { tickMs }
   } = status
-  const { index, consistency, stale, ageMs, degraded, shutOut } = metaOf({ node, tickMs })
-  const { level, state, reasons } = verdictOf({ ...status, problems }, { stale, ageMs })
+  const { index, consistency, stale, ageMs, degraded, behind, shutOut } = metaOf({ node, tickMs })
+  const { level, state, reasons } = verdictOf({ ...status, problems }, { stale, ageMs, behind })
   const { critical, warning } = problems
   const textOf = ({ rule, text }: Reason): string =>
     PUBLIC_RULES.has(rule)
@@ -76,6 +77,7 @@ export async function liteSummary(node: LocalNode): Promise<LiteSummary> {
       ageMs,
       degraded,
       leader: leader?.name ?? null,
+      ...(behind && { behind }),
       ...(shutOut && { shutOut })
     }
   }

@@ -27,11 +27,13 @@ const TOKENS_WARNING_SHARE = 0.8
 /**
  * @param cutOff - the members whose link to the leader is broken
  * @param lastWords - why the agents of members have ended, as far as they could tell
+ * @param links - all broken links
  */
 export const clusterFindings = (
   control: Control,
   cutOff: readonly NodeId[] = [],
-  lastWords: ReadonlyMap<NodeId, string> = new Map()
+  lastWords: ReadonlyMap<NodeId, string> = new Map(),
+  links: readonly BrokenLink[] = []
 ): readonly Finding[] => [
   ...unreachableNodes(control, lastWords),
   ...shutOutNodes(control),
@@ -44,7 +46,7 @@ export const clusterFindings = (
   ...unattendedKinds(control),
   ...manyJoinTokens(control),
   ...[...control.roles.values()].flatMap(role => [
-    ...missingHolder(control, role, cutOff),
+    ...missingHolder(control, role, cutOff, links),
     ...stoppedUpdate(control, role),
     ...missingProviders(control, role)
   ])
@@ -108,7 +110,12 @@ function unfinishedRotation(control: Control): readonly Finding[] {
 }
 
 /** A role whose tags no node has waits for one, such as a machine of a pool: that alone is no problem. */
-function missingHolder(control: Control, role: Role, cutOff: readonly NodeId[] = []): readonly Finding[] {
+function missingHolder(
+  control: Control,
+  role: Role,
+  cutOff: readonly NodeId[] = [],
+  links: readonly BrokenLink[] = []
+): readonly Finding[] {
   if (workingHolders(control, role, cutOff).length > 0) return []
   const matching = [...control.members.keys()].filter(id => runsOn(control, role, id))
   const isOrphan = matching.length === 0 && role.selector === undefined
@@ -119,7 +126,9 @@ function missingHolder(control: Control, role: Role, cutOff: readonly NodeId[] =
   const away = matching
     .filter(id => isUnreachable(control, id) || isDraining(control, id))
     .sort((one, other) => Number(isDraining(control, one)) - Number(isDraining(control, other)))
-  const dependsOn = away.slice(0, NAMES_SHOWN).map(id => `node/${nameOf(control, id)}`)
+  const isCutOff = (id: NodeId): boolean => cutOff.includes(id) && matching.includes(id)
+  const linkEnds = links.filter(({ voter, member }) => isCutOff(voter) || isCutOff(member)).map(({ voter }) => voter)
+  const dependsOn = [...new Set([...away, ...linkEnds])].slice(0, NAMES_SHOWN).map(id => `node/${nameOf(control, id)}`)
   return [finding('no-holder', `role/${role.id}`, { role: role.id, obstacles, others }, { dependsOn })]
 }
 

@@ -22,7 +22,7 @@ export { keyOf }
 export const RANKS = { critical: 0, warning: 1, info: 2 } as const
 
 /** Almost anything can fail because of these, and may be noticed sooner than they are. */
-const FUNDAMENTAL_TYPES = ['no-quorum', 'disk-full']
+const FUNDAMENTAL_TYPES = ['no-quorum', 'disk-full', 'log-stalled']
 
 function precedenceOf({ role, type }: NodeProblem): number {
   const place = role === '' ? FUNDAMENTAL_TYPES.indexOf(type) : -1

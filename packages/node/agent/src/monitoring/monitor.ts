@@ -39,10 +39,12 @@ import { clusterFindings, linkFindings, spaceFindings } from './cluster-findings
 import { copyFindings, rollbackFindings } from './copy-findings.ts'
 import { decodeEvidence, type MissingEvidence } from './evidence/evidence-fact.ts'
 import { evidenceFindings } from './evidence/evidence-findings.ts'
+import { lagFindings } from './evidence/lag-findings.ts'
 import { OwnEvidence, type RoleStatus } from './evidence/own-evidence.ts'
 import { taskFindings } from './evidence/task-findings.ts'
 import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { HostWatch, type HostWatchOptions } from './host/host-watch.ts'
+import { LagWatch, type LagWatchOptions } from './host/lag-watch.ts'
 import { type Checks, findingsOf, Readings } from './host/readings.ts'
 import { SpaceWatch } from './host/space-watch.ts'
 import { isOfDisabledRole, mayReport, mergeProblems, type Report, withOneUpgrade, withTraits } from './merge.ts'
@@ -68,7 +70,7 @@ export interface RoleReporter {
   metrics(): Promise<ReadonlyMap<string, RoleMetrics | null>>
 }
 
-interface MonitorOptions extends HostWatchOptions {
+interface MonitorOptions extends HostWatchOptions, Pick<LagWatchOptions, 'whenWritten'> {
   readonly wal: Wal
   readonly snapshotFails: () => boolean
   /** Null while this node has no roles. */
@@ -105,6 +107,7 @@ export class Monitor {
   readonly #dropped: DroppedEntries
   readonly #host: HostWatch
   readonly #space: SpaceWatch
+  readonly #lag: LagWatch
   readonly #readings: Readings
   readonly #recoveryKey = new RecoveryKeyCheck()
   readonly #muteIndex = new MuteIndex()
@@ -131,6 +134,7 @@ export class Monitor {
     })
     this.#host = new HostWatch(options)
     this.#space = new SpaceWatch(options)
+    this.#lag = new LagWatch(options)
     this.#readings = new Readings(this.#checks(), options.log)
   }
 
@@ -306,7 +310,7 @@ export class Monitor {
     const links = brokenLinks(kernel)
     const cutOff = cutOffFrom(links, workingLeader(kernel))
     const ofLog = this.knowsAll
-      ? [...clusterFindings(kernel.control, cutOff, lastWords()), ...this.#recoveryKey.findings(kernel.control)]
+      ? [...clusterFindings(kernel.control, cutOff, lastWords(), links), ...this.#recoveryKey.findings(kernel.control)]
       : []
     const ofTasks = this.knowsAll ? taskFindings(kernel.control, kernel.now) : []
     const ofServices = this.knowsAll ? this.#serviceFindings(kernel.control, this.topic(SERVICES_TOPIC)) : []
@@ -318,6 +322,7 @@ export class Monitor {
       ...oldLogFindings(kernel),
       ...linkFindings(kernel.control, links),
       ...spaceFindings(votersShortOfSpace(kernel)),
+      ...(this.knowsAll ? lagFindings(kernel) : []),
       ...ofLog,
       ...ofTasks,
       ...ofServices,
@@ -359,6 +364,7 @@ export class Monitor {
     const { kernel, runtime, log } = this.#options
     try {
       if (kernel.phase === 'member') runtime.feed({ type: 'publish', facts: [linkFact(kernel)] })
+      if (kernel.phase === 'member') this.#lag.check(performance.now())
       void this.#space.check()
       await this.#readings.refresh(RESULT_MS)
       const findings = findingsOf(kernel.name, [...this.#readings.latest(), ...this.#host.readings()])

@@ -44,7 +44,7 @@ export function cutOffFindings(kernel: Kernel): readonly Finding[] {
   const leader = unreachedLeader(kernel)
   if (leader === null || pull === null || phase !== 'member') return []
   const relay = control.members.get(pull.from)?.name ?? pull.from
-  return [finding('relayed', `node/${name}`, { node: name, leader, relay })]
+  return [finding('relayed', `node/${name}`, { node: name, leader, relay }, { dependsOn: [`node/${leader}`] })]
 }
 
 export function processFindings({ control, feed, self }: Kernel): readonly Finding[] {

@@ -153,7 +153,9 @@ export class LogClient {
           commit: frame.commit,
           leader: frame.leader,
           ageTicks: frame.ageTicks,
-          degraded: frame.degraded
+          degraded: frame.degraded,
+          lagTicks: frame.lagTicks,
+          stalled: frame.stalled
         })
     }
   }

@@ -56,8 +56,9 @@ export async function serveLog(options: LogServerOptions, message: PullMessage, 
   const through = message.through === 0 ? toIndex(Number.MAX_SAFE_INTEGER) : message.through
   while (!stream.signal.aborted) {
     at = await sendEntries(options, at, through, stream)
-    const { leader, ageTicks, epoch, degraded } = options.clusterStatus()
-    await send({ type: 'beat', commit: options.applied(), leader: leader?.id ?? null, ageTicks, epoch, degraded })
+    const { leader, ageTicks, epoch, degraded, lagTicks, stalled } = options.clusterStatus()
+    const status = { leader: leader?.id ?? null, ageTicks, epoch, degraded, lagTicks, stalled }
+    await send({ type: 'beat', commit: options.applied(), ...status })
     if (at >= through) return
     await options.waitForEntries(at, untilHeartbeatMs(performance.now()), stream.signal)
   }

@@ -71,7 +71,10 @@ function hasCode(dataDirectory: string): boolean {
 
 interface RoleLoaderOptions
   extends AgentContext,
-    Pick<NodeServices, 'storage' | 'events' | 'retainEntries' | 'problems' | 'backup' | 'behindNat' | 'development'> {
+    Pick<
+      NodeServices,
+      'storage' | 'events' | 'retainEntries' | 'problems' | 'backup' | 'behindNat' | 'stateAge' | 'development'
+    > {
   readonly secrets: { readonly askVoter: AskVoter; readonly audit: RolesOptions['audit'] }
   readonly broadcasts: Broadcasts
 }
@@ -126,6 +129,7 @@ export class RoleLoader {
       now: () => runtime.wallClock.now(),
       reach: async () => await this.reach(),
       degraded: () => isDegraded(kernel),
+      stateAge: rest.stateAge,
       behindNat: rest.behindNat,
       development,
       events: rest.events,

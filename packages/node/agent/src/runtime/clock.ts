@@ -49,6 +49,11 @@ export class Clock {
     return this.#delays.count === 0 ? 0 : this.#delays.percentile(99) / 1e6
   }
 
+  /** Ticks that have passed and that the kernel has not counted yet, because it is idle or the process was paused. */
+  get uncountedTicks(): number {
+    return this.#running ? Math.max(0, Math.floor((performance.now() - this.#countedUntil) / this.#tickMs)) : 0
+  }
+
   start(): void {
     this.#running = true
     this.#countedUntil = performance.now()

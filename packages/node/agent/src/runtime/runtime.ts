@@ -4,12 +4,13 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
-import { HivemindError, type Index, invariant, type NodeId } from '@hivemind/base'
+import { HivemindError, type Index, invariant, type NodeId, ticks } from '@hivemind/base'
 import { type Control, type ControlSnapshot, exportState } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import {
   type Answer,
   type AppliedRow,
+  type ClusterStatus,
   clusterStatus,
   type Effect,
   failureAges,
@@ -141,7 +142,7 @@ export class Runtime {
       lane: this.#lane,
       appliedIndex: this.appliedIndex,
       net: () => this.net,
-      clusterStatus: () => clusterStatus(options.kernel),
+      clusterStatus: () => this.clusterStatus(),
       stamp: () => stamp(options.kernel),
       feed: input => this.feed(input),
       history: () => options.kernel.control,
@@ -200,6 +201,17 @@ export class Runtime {
     this.#passIdleTicks(idle)
     if (idle > 0) this.#drain()
     return view(this.#options.kernel)
+  }
+
+  /** After a pause of the process, a request can be served before the tick that tells the kernel of the pause. */
+  clusterStatus(): ClusterStatus {
+    const status = clusterStatus(this.#options.kernel)
+    return { ...status, lagTicks: ticks(status.lagTicks + this.clock.uncountedTicks) }
+  }
+
+  /** Resolves when the present writes of the log are durable. */
+  whenWritten(): Promise<void> {
+    return this.#lane.flushed()
   }
 
   /** A copy of the applied state. */

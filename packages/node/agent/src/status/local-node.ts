@@ -99,8 +99,8 @@ export interface LocalNode {
       readonly shutOut?: boolean
       /** Such a node hears from the leader, but applies no more entries. So its state ages as if it were cut off. */
       readonly isLogFull?: boolean
-      /** The time without a leader before this agent started, which `ageTicks` does not count. */
-      readonly earlierAgeMs?: number
+      /** The age of the applied state, also from before this agent started. */
+      readonly stateAgeMs?: number
     }
   /** The voters that are so short of disk space that the cluster keeps the rest for admins. Only a voter knows them. */
   votersShortOfSpace(): readonly string[]

@@ -23,7 +23,7 @@ function ofNode({ node, tickMs }: StatusSource): readonly Family[] {
   const view = node.view()
   const members = Map.groupBy(view.members, ({ condition }) => (condition === 'self' ? 'alive' : condition))
   const conditions = ['alive', 'suspect', 'unreachable', 'unknown'] as const
-  const { voters, reachable } = quorumOf(view)
+  const { voters, reachable, stalled = [] } = quorumOf(view)
   const waiting = view.requests.filter(({ status }) => status === 'waiting').length
   return [
     gauge('raft_term', 'Current Raft term.', view.term),
@@ -36,12 +36,13 @@ function ofNode({ node, tickMs }: StatusSource): readonly Family[] {
     gauge('degraded', 'Whether the control plane lacks a quorum.', Number(view.degraded)),
     gauge(
       'leader_age_seconds',
-      'Time since the last sign of a working leader.',
+      'Time since this agent last had all entries of a working leader.',
       metaOf({ node, tickMs }).ageMs / 1_000,
       'seconds'
     ),
     gauge('voters', 'Voters of the cluster.', voters),
     gauge('voters_reachable', 'Voters that this agent reaches, with itself.', reachable),
+    gauge('voters_stalled', 'Reachable voters that store no entries.', stalled.length),
     gauge('joins_waiting', 'Join requests that wait for approval.', waiting),
     {
       name: 'members',

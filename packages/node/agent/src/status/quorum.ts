@@ -4,7 +4,7 @@ import type { NodeId } from '@hivemind/base'
 import { type BrokenLink, cutOffFrom, isReached, type NodeView } from '@hivemind/kernel'
 
 export function quorumOf(
-  { voters, members }: Pick<NodeView, 'voters' | 'members'>,
+  { voters, members, stalled }: Pick<NodeView, 'voters' | 'members' | 'stalled'>,
   links: readonly BrokenLink[] = []
 ): Status['quorum'] {
   // This agent does not reach a suspect now, although it may only be slow.
@@ -14,6 +14,7 @@ export function quorumOf(
   const needed = voters.length === 0 ? 0 : Math.floor(voters.length / 2) + 1
   // A voter that was replaced is not a member any more; its replacement does not vote yet.
   const reachable = voters.filter(id => reached.has(id))
+  const storing = reachable.filter(id => !stalled.includes(id))
   const between = links.filter(({ voter, member }) => voters.includes(voter) && voters.includes(member))
   const named = members.filter(({ id }) => voters.includes(id))
   const brokenLinks = named.flatMap((one, at) =>
@@ -22,11 +23,13 @@ export function quorumOf(
       .filter(({ id }) => cutOffFrom(between, one.id).includes(id))
       .map(to => [one.name, to.name])
   )
+  const stalledNames = named.filter(({ id }) => reached.has(id) && stalled.includes(id)).map(({ name }) => name)
   return {
     voters: voters.length,
     needed,
     reachable: reachable.length,
-    tolerates: Math.max(0, fewestFatalFailures(reachable, needed, between) - 1),
+    tolerates: Math.max(0, fewestFatalFailures(storing, needed, between) - 1),
+    ...(stalledNames.length > 0 && { stalled: stalledNames }),
     ...(brokenLinks.length > 0 && { brokenLinks })
   }
 }

@@ -3,7 +3,7 @@ import type { ClusterProblem, DebugState, Joining, Meta, ProblemSummary, Status 
 import { problemOf } from '@hivemind/api'
 import { underCauses } from '@hivemind/api/health'
 import { isShutOut, missingCapabilities } from '@hivemind/control'
-import type { NodeView } from '@hivemind/kernel'
+import { isBehindLeader, isStale, type NodeView } from '@hivemind/kernel'
 import type { ClusterProblem as KnownProblem } from '@hivemind/role/protocol'
 import { timeText } from '../os/time.ts'
 import type { AgentStatus, LocalNode } from './local-node.ts'
@@ -59,6 +59,7 @@ export function statusOf(source: Pick<StatusSource, 'node'>, links = source.node
     term,
     firstIndex: source.node.firstIndex(),
     commitIndex,
+    leaderCommitIndex: Math.max(commitIndex, view.leaderCommitIndex),
     appliedIndex,
     lastIndex,
     snapshotIndex,
@@ -287,26 +288,18 @@ export async function problemSummary(
 
 /** Metadata of an answer: how recent and how reliable it is. */
 export function metaOf({ node, tickMs }: StatusSource, consistency: Meta['consistency'] = 'stale'): Meta {
-  const {
-    epoch,
-    appliedIndex,
-    ageTicks,
-    earlierAgeMs = 0,
-    leader,
-    degraded,
-    phase,
-    shutOut,
-    isLogFull = false
-  } = node.clusterStatus()
-  const stale = consistency === 'stale' && (degraded || leader === null || phase !== 'member' || isLogFull)
+  const status = node.clusterStatus()
+  const { epoch, appliedIndex, ageTicks, stateAgeMs = 0, leader, degraded, shutOut, isLogFull = false } = status
+  const stale = consistency === 'stale' && (isStale(status) || isLogFull)
   return {
     epoch,
     index: appliedIndex,
     consistency,
     stale,
-    ageMs: ageTicks * tickMs + earlierAgeMs,
+    ageMs: Math.max(ageTicks * tickMs, stateAgeMs),
     leader: leader?.name ?? null,
     degraded,
+    ...(stale && isBehindLeader(status) && { behind: true }),
     ...(shutOut && { shutOut })
   }
 }

@@ -22,7 +22,7 @@ t.test('an agent believes the members at addresses that an operator named, but n
   const control = { cluster: null, members: new Map(), voters: ['a'], outgoing: [], appliedIndex: 4 }
   const search = new PeerSearch({
     directory: new DataDirectory(dataDirectory),
-    kernel: { phase: 'member', mode: 'follow', upstream, control } as unknown as Kernel,
+    kernel: { phase: 'member', mode: 'follow', upstream, control, lag: {} } as unknown as Kernel,
     net: { self: nodeId('b'), connect: async address => nodeId(`node at ${address}`), peers: () => [] },
     runtime: {
       feed: input => {

@@ -50,6 +50,7 @@ const EXPECTED: { readonly [Name in CallName]: readonly [Input<Name>, member: un
   'nat-changed': [null, false],
   'nat-table': [null, SERVED],
   'https-port': [null, SERVED],
+  'token-authority': [{ name: 'deploy', hash: sha256 }, SERVED, BAD_REQUEST],
   api: [{ route: 'task-add', token: 'secret', deadlineMs: 1_000 }, SERVED, BAD_REQUEST],
   'log-history': [{ type: 'place', lineage: 0, index: index(1) }, SERVED, BAD_REQUEST],
   time: ['steady', SERVED, BAD_REQUEST],
@@ -187,6 +188,7 @@ t.test('no call about secrets or code, and none with a token, passes through a v
     NAMES.filter(name => isForwardable({ name, input: EXPECTED[name][0] })),
     [
       'roll-call',
+      'token-authority', // It has only the name and the hash that every member has in its log.
       'usage',
       'metrics',
       'debug-show',

@@ -26,7 +26,7 @@ t.test('the tolerated failures are those after which some voter still reaches a 
     ['abcdefg', '', '', 3]
   ] as const) {
     const all = [...voters].map(id => ({ id, name: id, condition: down.includes(id) ? 'unreachable' : 'alive' }))
-    const quorum = quorumOf({ voters: [...voters], members: all } as never, linksOf(broken))
+    const quorum = quorumOf({ voters: [...voters], members: all, stalled: [] } as never, linksOf(broken))
     t.equal(quorum.tolerates, tolerates, `voters "${voters}", down "${down}", broken "${broken}"`)
   }
 })

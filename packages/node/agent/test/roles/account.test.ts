@@ -138,6 +138,7 @@ function runRole(t: Test, dataDirectory: string, over: Partial<Role>, code: stri
     control: () => control,
     now: () => wallMs(0),
     degraded: () => false,
+    stateAge: () => ({ ms: 0, behind: false }),
     isBlocked: () => false,
     log: { info: write, warn: write } as never,
     topics: () => new Map(),

@@ -1,15 +1,16 @@
 /** The checks of a data directory and its process, for `doctor` and `debug bundle`. They need no running agent. */
 import { existsSync, statfsSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { reserveOf, SPACE_MIN_BYTES, sharedProblem } from '@hivemind/api/health'
 import { formatSize, HivemindError, shellWord } from '@hivemind/base'
 import { type Check, type CheckRow, check } from '@hivemind/command/health'
 import { readSettings, runningPid } from '@hivemind/command/local-agent'
-import { expectWritable } from '@hivemind/system'
+import { expectWritable, type ProgramError, run } from '@hivemind/system'
 import { lastEnd, startAdvice } from './last-end.ts'
 
 /** Scripts rely on `doctor` failing below this, whatever the size of the disk. */
 const FREE_DISK_MIN = 512 * 1024 * 1024
+const DISK_ANSWER_MS = 5_000
 
 /** Check the data directory and the agent process. If the agent is down or waits, the first check says why. */
 export async function localChecks(dataDir: string): Promise<Check[]> {
@@ -25,18 +26,19 @@ export async function localChecks(dataDir: string): Promise<Check[]> {
   const settings = settingsCheck(dataDir)
   const identity = identityCheck(dataDir)
   const disk = diskCheck(dataDir)
+  const ofDisk = (await hangs(dataDir)) ? hangingRow(dataDir) : disk.row
   const running = processRow(dataDir, pid)
   const rows = [
     ...(fault === null ? [directoryRow(dataDir)] : unusable),
     ...settings,
     ...identity,
-    disk.row,
+    ofDisk,
     running,
     ...socketCheck(dataDir),
     ...ended
   ]
   // What keeps the agent from starting now comes before what has ended it.
-  const causes = [...unusable, ...(disk.isFull ? [disk.row] : []), ...settings, ...identity, ...ended, running]
+  const causes = [...unusable, ...(disk.isFull ? [ofDisk] : []), ...settings, ...identity, ...ended, running]
   const cause = pid === null || end !== null ? causes.filter(([, verdict]) => verdict === 'failing') : []
   return [...new Set([...cause, ...rows])].map(row => check('local', row))
 }
@@ -104,6 +106,25 @@ function identityCheck(dataDir: string): CheckRow[] {
     ]
   ]
 }
+
+/**
+ * Whether the disk of a directory hangs, or its file system is frozen. The directory gets the times that it has, and is
+ * synced. No signal ends a process that waits for a disk, so a child of the shell does that, and is left behind.
+ */
+async function hangs(directory: string): Promise<boolean> {
+  const script = 'exec </dev/null >/dev/null 2>&1; (touch -r "$1" "$1"; sync "$1") & wait'
+  return await run('/bin/sh', ['-c', script, 'sh', resolve(directory)], { timeoutMs: DISK_ANSWER_MS }).then(
+    () => false,
+    (error: ProgramError) => error.code === 'ETIMEDOUT'
+  )
+}
+
+const hangingRow = (dataDir: string): CheckRow => [
+  'disk',
+  'failing',
+  `the disk of ${dataDir} has not finished a write in ${DISK_ANSWER_MS / 1_000} s`,
+  'Look for disk errors in dmesg, and check whether the file system was frozen for a snapshot.'
+]
 
 function diskCheck(dataDir: string): { readonly row: CheckRow; readonly isFull: boolean } {
   const { bavail, blocks, bsize, files, ffree } = statfsSync(dataDir)

@@ -64,6 +64,7 @@ export function readerOf(location: AgentLocation, deadlineMs: number, env: Envir
     async read(name, args) {
       const until = nowMs() + deadlineMs
       const quick = await readSocket(addr, pathOf(READS[name], args as Parts | undefined), deadlineMs)
+      if (quick === TIMED_OUT) throw await timeoutError(name, deadlineMs)
       if (quick !== null) return quick as never
       const call = (await wholeClient()).call as (
         name: Read,
@@ -97,8 +98,10 @@ function pathOf(template: string, args: Parts | undefined): string {
   return words.length === 0 ? path : `${path}?${words.join('&')}`
 }
 
+const TIMED_OUT = {}
+
 /**
- * The response over a Unix socket, or null for any problem.
+ * The response over a Unix socket, or null for any problem but a timeout.
  *
  * A response to HTTP/1.0 has no chunks and ends with the connection (RFC 1945, section 7.2.2), so node:http, which is
  * slow to load, is not needed. A truncated response is not valid JSON.
@@ -108,7 +111,10 @@ function readSocket(addr: string, path: string, deadlineMs: number): Promise<obj
   return new Promise(resolve => {
     const chunks: Buffer[] = []
     const socket = connect({ path: addr.slice('unix://'.length) })
-    socket.setTimeout(deadlineMs, () => socket.destroy())
+    socket.setTimeout(deadlineMs, () => {
+      resolve(TIMED_OUT)
+      socket.destroy()
+    })
     socket.on('data', (chunk: Buffer) => chunks.push(chunk))
     socket.on('end', () => {
       resolve(answerIn(Buffer.concat(chunks).toString()))
@@ -188,3 +194,11 @@ export const liteError = async (
   message: string,
   hint: string
 ): Promise<HivemindError> => new HivemindError((await import('./on-demand.ts')).errorOf(code, message, { hint }))
+
+async function timeoutError(name: Read, deadlineMs: number): Promise<HivemindError> {
+  const { errorOf } = await import('./on-demand.ts')
+  const hint = 'The agent runs, but may be frozen or wait for its disk. Find out with: hivemind doctor.'
+  return new HivemindError(
+    errorOf('HIVE_TIMEOUT', `no response to ${name} within ${deadlineMs} ms`, { changed: 'no', hint })
+  )
+}

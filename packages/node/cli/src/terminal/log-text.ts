@@ -25,8 +25,11 @@ export function rowText(row: LogRow, style: Style): string {
   return `${paint(style, 'dim', head)}${paint(style, row.kind === 'event' ? 'cyan' : null, type)}  ${shown}`.trimEnd()
 }
 
-/** The line for stderr when the node of a follower is cut off, or is back. */
-export const contactText = ({ stale, ageMs }: FollowStatus): string =>
-  stale
-    ? `(new entries may be missing: this node's last contact with a leader was ${formatDuration(ageMs)} ago)\n`
-    : '(this node has contact with a leader again)\n'
+/** The line for stderr when the node of a follower is cut off or behind, or is back. */
+export function contactText({ stale, ageMs, behind }: FollowStatus): string {
+  if (!stale) return '(this node has contact with a leader again)\n'
+  const age = formatDuration(ageMs)
+  const reason =
+    behind === true ? `this node is ${age} behind the leader` : `this node's last contact with a leader was ${age} ago`
+  return `(new entries may be missing: ${reason})\n`
+}

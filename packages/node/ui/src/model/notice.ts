@@ -4,7 +4,7 @@ import { clockText, durationText } from './format.ts'
 
 export type Connection =
   | { readonly state: 'connecting' }
-  | { readonly state: 'live'; readonly meta: Pick<Meta, 'degraded' | 'stale' | 'ageMs'> }
+  | { readonly state: 'live'; readonly meta: Pick<Meta, 'degraded' | 'stale' | 'ageMs' | 'behind'> }
   | { readonly state: 'lost'; readonly heardAt: number | null }
 
 export interface Notice {
@@ -25,7 +25,7 @@ export function noticeOf(
     const age = connection.heardAt === null ? 'may be old' : `is from ${clockText(connection.heardAt)}`
     return { tone: 'bad', title: 'The agent does not answer.', text: `What you see ${age}. The page keeps trying.` }
   }
-  const { degraded, stale, ageMs } = connection.meta
+  const { degraded, stale, ageMs, behind } = connection.meta
   const { voters = 0, needed = 0, reachable = 0 } = status?.quorum ?? {}
   const effect = 'Nothing can be changed, and what you see may be old.'
   if (reachable < needed) {
@@ -37,6 +37,8 @@ export function noticeOf(
     return { tone: 'bad', title: 'This node has no contact with a quorum.', text: reason + effect }
   }
   if (!stale) return null
-  const text = `This node has not heard from a leader for ${durationText(ageMs)}.`
+  const age = durationText(ageMs)
+  const text =
+    behind === true ? `This node is ${age} behind the leader.` : `This node has not heard from a leader for ${age}.`
   return { tone: 'warning', title: 'What you see may be old.', text }
 }

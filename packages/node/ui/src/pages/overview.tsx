@@ -55,19 +55,20 @@ function ClusterStats(): JSX.Element {
       </>
     )
   const {
-    quorum: { voters, reachable, needed, tolerates },
+    quorum: { voters, reachable, needed, tolerates, stalled = [] },
     members: { total, unreachable }
   } = status
-  const isLost = reachable < needed
+  const working = reachable - stalled.length
+  const isLost = working < needed
   const failures = tolerates > 0 ? countText(tolerates, 'failure') : 'no failure'
   return (
     <>
       <Stat
         label='Quorum'
-        value={`${reachable} of ${voters}`}
+        value={`${working} of ${voters}`}
         href={hrefOf('nodes')}
         note={isLost ? `lost: it needs ${needed} voters` : `survives ${failures}`}
-        tone={isLost ? 'bad' : reachable < voters ? 'warning' : tolerates > 0 ? 'good' : 'idle'}
+        tone={isLost ? 'bad' : working < voters ? 'warning' : tolerates > 0 ? 'good' : 'idle'}
       />
       <Stat
         label='Nodes'

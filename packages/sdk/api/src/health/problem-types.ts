@@ -69,6 +69,9 @@ export interface LostQuorum {
   readonly reachesNoVoter?: boolean
 }
 
+export const stalledText = (voters: readonly string[]): string =>
+  `${voters.toSorted().join(', ')} ${voters.length === 1 ? 'stores' : 'store'} no entries`
+
 export const SHARED_TYPES = {
   'no-quorum': defineProblem({
     about: ['cluster'],
@@ -92,6 +95,21 @@ export const SHARED_TYPES = {
         step('and run there: ', hivemind`recover plan DATA_DIRECTORY`)
       ]
     }
+  }),
+
+  'log-stalled': defineProblem({
+    about: ['cluster'],
+    reporter: 'voter',
+    severity: 'critical',
+    afterMs: 0,
+    meaning: 'The cluster has a leader, but too few voters store its entries, so nothing can be changed.',
+    advice: 'Repair the disks of the named voters.',
+    cause: ({ voters }: { voters: readonly string[] }) =>
+      `no majority of the voters works, so nothing can be changed: ${stalledText(voters)}`,
+    remedy: ({ voters }) => [
+      step(`On ${voters.toSorted().join(', ')}, check whether the disk hangs or is full: `, hivemind`doctor`, '.'),
+      step('Start the voters that are down: ', hivemind`cp peers`)
+    ]
   }),
 
   unreachable: defineProblem({

@@ -11,11 +11,12 @@ export const meta = z
       description: 'Linearizable if the agent waited for a read index of the leader.'
     }),
     stale: z.boolean().meta({
-      description: 'Whether the data may be out of date, because the agent has had no recent contact with a leader.'
+      description: 'Whether the data may be out of date, because the agent has no leader or is behind it.'
     }),
-    ageMs: milliseconds.meta({ description: 'Time since the last contact with a leader.' }),
+    ageMs: milliseconds.meta({ description: 'Time since the agent last had all entries of a working leader.' }),
     leader: z.string().nullable().meta({ description: 'Name of the leader, if known.' }),
     degraded: z.boolean(),
+    behind: z.boolean().optional().meta({ description: 'True if the data is stale although a leader is known.' }),
     shutOut: z.boolean().optional().meta({ description: 'True if this node is shut out, and waits for an approval.' })
   })
   .meta({ id: 'Meta' })

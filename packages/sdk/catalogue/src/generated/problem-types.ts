@@ -4,6 +4,7 @@ import type { DeclaredProblem } from '../shipped-role.ts'
 export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   // agent
   ' no-quorum': {"about":["cluster"],"reporter":"voter"},
+  ' log-stalled': {"about":["cluster"],"reporter":"voter"},
   ' unreachable': {"about":["node"],"reporter":"voter","impact":"outage"},
   ' disk-full': {"about":["node"],"reporter":"own-node"},
   ' running-out': {"about":["node"],"reporter":"own-node"},
@@ -24,6 +25,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' expires-soon': {"about":["access-token","join-token","node"],"reporter":"own-node"},
   ' address-lost': {"about":["node"],"reporter":"own-node"},
   ' default-route-lost': {"about":["node"],"reporter":"own-node"},
+  ' node-behind': {"about":["node"],"reporter":"voter"},
   ' relayed': {"about":["node"],"reporter":"own-node"},
   ' snapshot-fails': {"about":["node"],"reporter":"own-node"},
   ' disk-rolled-back': {"about":["node"],"reporter":"own-node"},

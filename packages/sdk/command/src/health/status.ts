@@ -3,7 +3,7 @@
  * comes from `@hivemind/api/health`.
  */
 import type { ClusterProblem, ControlPlaneLoad, ControlPlanePeer, Joining, Meta, Status } from '@hivemind/api'
-import { groupsOf, INCOMPLETE, isInStatus, type Verdict, verdictOf } from '@hivemind/api/health'
+import { groupsOf, INCOMPLETE, isInStatus, staleText, stalledText, type Verdict, verdictOf } from '@hivemind/api/health'
 import { EXIT, type ExitCode, formatSize, HivemindError } from '@hivemind/base'
 import type { Context } from '../context.ts'
 import type { Result } from '../terminal/output.ts'
@@ -122,7 +122,7 @@ function loadLine(load: readonly ControlPlaneLoad[], style: Style): string {
   const each = load.map(({ name, members }) => `${printable(name)} ${formatCount(members)}`)
   const here = load.find(({ followers }) => followers !== null)
   const real =
-    here === undefined ? '' : `; ${formatCount(here.followers ?? 0)} connected to ${printable(here.name)} ` + 'now'
+    here === undefined ? '' : `; ${formatCount(here.followers ?? 0)} connected to ${printable(here.name)} now`
   return `${each.join('   ')}   ${paint(style, 'dim', `nodes for each voter${real}`)}`
 }
 
@@ -192,6 +192,8 @@ function notes(status: Status, meta: Meta, style: Style): Array<readonly [string
     found.push(['quorum', `two voters survive no failure ${arrow} hivemind cp add NODE`])
   for (const pair of status.quorum.brokenLinks ?? [])
     found.push(['quorum', paint(style, 'yellow', printable(`voters ${pair.join(' and ')} do not reach each other`))])
+  if (status.quorum.stalled !== undefined)
+    found.push(['quorum', paint(style, 'yellow', printable(stalledText(status.quorum.stalled)))])
   if (status.repair !== null)
     found.push([
       'repair',
@@ -222,7 +224,6 @@ function notes(status: Status, meta: Meta, style: Style): Array<readonly [string
       'unknown',
       `${status.unknownEntries} log entries have types of a newer release ${arrow} upgrade this agent`
     ])
-  if (meta.stale)
-    found.push(['age', paint(style, 'yellow', `last contact with a leader ${formatDuration(meta.ageMs)} ago`)])
+  if (meta.stale) found.push(['age', paint(style, 'yellow', staleText(meta, formatDuration(meta.ageMs)))])
   return found
 }

@@ -3,6 +3,7 @@
  * commands share.
  */
 import type { Member, Meta, Problem, Written } from '@hivemind/api'
+import { staleText } from '@hivemind/api/health'
 import { type ErrorCode, type ErrorDetails, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { type Context, pause } from '../context.ts'
 import type { Result } from '../terminal/output.ts'
@@ -29,8 +30,7 @@ export function showReply(context: Context, reply: Envelope, text: (style: Style
 
 /** Warn that the data may be out of date. */
 export function warnIfStale(context: Context, meta: Meta): void {
-  if (meta.stale)
-    context.progress.hint('(may be out of date: last contact with a leader ' + `${formatDuration(meta.ageMs)} ago)`)
+  if (meta.stale) context.progress.hint(`(may be out of date: ${staleText(meta, formatDuration(meta.ageMs))})`)
 }
 
 /** The log position of a write: `index 812  term 3  epoch 1  txid 9f3c…`. */

@@ -9,10 +9,10 @@ const status = z.object({
     degraded: z.boolean(),
     commitIndex: z.number(),
     appliedIndex: z.number(),
-    quorum: z.object({ voters: z.number(), reachable: z.number() }),
+    quorum: z.object({ voters: z.number(), reachable: z.number(), stalled: z.array(z.string()).optional() }),
     agent: z.object({ version: z.string(), pid: z.number() })
   }),
-  meta: z.object({ stale: z.boolean() })
+  meta: z.object({ stale: z.boolean(), behind: z.boolean().optional() })
 })
 const roles = z.object({
   items: z.array(z.object({ name: z.string(), here: z.object({ state: z.string() }).nullish() }))
@@ -62,6 +62,8 @@ export function obstacleOf(health: Health, version: string, excused: readonly st
     meta
   } = health.status
   if (isOlder(agent.version, version)) return `its agent still runs ${agent.version}`
+  if (quorum.stalled !== undefined) return `the log is not stored on voter ${quorum.stalled.join(', ')}`
+  if (meta.behind === true) return 'it is behind the leader'
   if (phase !== 'member' || degraded || meta.stale) return 'it has no contact with a leader'
   if (quorum.reachable < quorum.voters) return `only ${quorum.reachable} of ${quorum.voters} voters can be reached`
   if (commitIndex - appliedIndex > LAG_MAX) return 'it is catching up with the log'

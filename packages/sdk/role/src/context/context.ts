@@ -29,6 +29,14 @@ export interface Context<Config, View = unknown> extends Appends, SecretReader, 
   readonly stale: boolean
   /** Whether there is no quorum, so that nothing can be written. Always false for a role with `degraded: 'stop'`. */
   readonly degraded: boolean
+  /**
+   * Whether the state may lack changes that are more than five seconds old: the node has not applied them, has no
+   * quorum, or its agent is silent. It has the present value whenever it is read, and a change does not call
+   * `reconcile`.
+   */
+  readonly behind: boolean
+  /** How long ago the state was last known to be current. Like `behind`, it has the present value. */
+  readonly ageMs: number
   /** Aborted when this member loses the role, or the agent stops. Then release everything and return. */
   readonly signal: AbortSignal
   /** Write to the agent's log, and to what `hivemind role logs` shows to operators. */

@@ -134,6 +134,10 @@ const askTerms = origin.extend({
 })
 export type AskTerms = z.output<typeof askTerms>
 
+/** How old the state of the node may be. Agents before 0.1.8 do not tell. */
+const stateAge = z.object({ ms: z.number().min(0), behind: z.boolean() })
+export type StateAge = z.output<typeof stateAge>
+
 export const fromAgent = z.discriminatedUnion('type', [
   /** Which role to load. No state follows when only the manifest is needed. */
   z.object({
@@ -145,6 +149,7 @@ export const fromAgent = z.discriminatedUnion('type', [
     config,
     /** Absent when only the manifest is needed. */
     cluster: self.nullish(),
+    age: stateAge.optional(),
     /** What the role has saved before it slept. */
     saved: z.unknown().optional(),
     /** These settings are only proposed, and are refused if this node cannot use them. */
@@ -194,7 +199,7 @@ export const fromAgent = z.discriminatedUnion('type', [
   }),
   /** A request to the role, which answers with `answered`. */
   askTerms.extend({ type: z.literal('ask'), id: index, ask: z.string().max(64), input: z.unknown() }),
-  z.object({ type: z.literal('ping'), id: index }),
+  z.object({ type: z.literal('ping'), id: index, age: stateAge.optional() }),
   /** The agent's time (agent-clock.ts). It comes before `begin`, and when it drifts, or a clock has stepped. */
   z.object({ type: z.literal('clock'), offsetMs: z.number() }),
   /** Run an action, and answer `acted`. Only sent while the role works, for actions of its manifest. */

@@ -86,6 +86,12 @@ export function makeContext(role: Role, host: RunnerHost, call: Call): Context<u
     get stale() {
       return views.stale
     },
+    get behind() {
+      return host.age?.().behind ?? false
+    },
+    get ageMs() {
+      return host.age?.().ms ?? 0
+    },
     resources: withKinds(resources, role.typedKinds),
     history: makeEventHistory(role.manifest, request),
     addresses: makeAddresses(request),

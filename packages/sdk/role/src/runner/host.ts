@@ -14,6 +14,7 @@ import { errorFrom, roleError } from '../errors.ts'
 import type { Trace } from '../failures/error-report.ts'
 import type { LogEvent } from '../failures/log-entry.ts'
 import type { WithDefaults } from '../kinds/defaults.ts'
+import type { StateAge } from '../protocol/messages.ts'
 import { type AskTerms, AUDITED_MAX, type Origin } from '../protocol/messages.ts'
 import type { Cluster, LogPosition, ResourceRow, RoleFact, Self } from '../state/state.ts'
 import type { LastRuns } from './last-runs.ts'
@@ -35,6 +36,8 @@ export interface RunnerHost {
   readonly cluster: Cluster
   readonly config: unknown
   readonly lease: Pick<Lease, 'leftMs' | 'waitFor'>
+  /** Without it, the state is always current. */
+  readonly age?: () => StateAge
   /** Write to the log. @returns when `apply` and `update` were called with what was written */
   readonly propose: (fact: RoleFact, fence: number, cause: string, origin?: Origin) => Promise<LogPosition>
   readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void

@@ -14,7 +14,7 @@ import { linkFor, updateLinks } from './connections.ts'
 import { resumePaused } from './fault-injection.ts'
 import { forgeMessages } from './forged-messages.ts'
 import { continuePull } from './log-replication.ts'
-import { deliver, type KernelNode, trueTime } from './node.ts'
+import { deliver, type KernelNode, timeOf, trueTime } from './node.ts'
 import { checkLiveness, tickNode } from './node-checks.ts'
 import type { Frame, KernelSimulation } from './simulation.ts'
 import { runClient } from './workload/clients.ts'
@@ -48,10 +48,20 @@ export async function runTick(sim: KernelSimulation): Promise<void> {
 /** Finish disk operations that are due, and let the node's time pass; its clock may be fast or slow. */
 function advanceNode(sim: KernelSimulation, node: KernelNode): void {
   if (node.disk.mounted !== null) advance(node.disk.mounted, sim.tick)
-  if (node.kernel === null || sim.tick < node.disk.pausedUntil) return
+  const isPaused = sim.tick < node.disk.pausedUntil
+  if (sim.reportsPauses) node.missedTicks = node.kernel === null ? 0 : node.missedTicks + Number(isPaused)
+  if (node.kernel === null || isPaused) return
+  if (node.missedTicks > 0) reportPause(sim, node)
   continuePull(sim, node)
   for (node.tickRemainder += node.rate; node.tickRemainder >= 100; node.tickRemainder -= 100) tickNode(sim, node)
   checkLiveness(sim, node)
+}
+
+/** As in the agent, the first tick after a pause follows the inputs that have waited. */
+function reportPause(sim: KernelSimulation, node: KernelNode): void {
+  const missed = node.missedTicks
+  node.missedTicks = 0
+  deliver(sim, node, { type: 'tick', now: timeOf(sim, node), missed })
 }
 
 /** Resolves when all promises have settled that do not wait for a later tick. */

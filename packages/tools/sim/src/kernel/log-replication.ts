@@ -192,7 +192,7 @@ function sendEntries(sim: KernelSimulation, node: KernelNode, pull: Pull, source
   if (node.pull !== pull || source.kernel === null) return
   if (entries.length > 0 || sim.tick >= pull.nextStatusAt) {
     pull.nextStatusAt = sim.tick + STATUS_TICKS
-    const { leader, ageTicks, degraded } = view(source.kernel)
+    const { leader, ageTicks, degraded, lagTicks, stalled } = view(source.kernel)
     const commit = source.appliedThrough
     deliver(sim, node, {
       type: 'upstream-status',
@@ -200,7 +200,9 @@ function sendEntries(sim: KernelSimulation, node: KernelNode, pull: Pull, source
       commit,
       leader: leader?.id ?? null,
       ageTicks,
-      degraded
+      degraded,
+      lagTicks,
+      stalled
     })
   }
   if (node.pull !== pull || pull.through === 0 || pull.at < pull.through) return

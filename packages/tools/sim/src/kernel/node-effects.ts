@@ -49,7 +49,8 @@ function stepNode(sim: KernelSimulation, node: KernelNode, kernel: Kernel, input
   const { role, term, commit, persisted } = raft
   const before = { raft, role, term, commit, persisted }
   try {
-    const promised = input.type === 'tick' ? idleTicks(kernel) : 0
+    // Missed ticks bring a deadline forward.
+    const promised = input.type === 'tick' && input.missed === undefined ? idleTicks(kernel) : 0
     const effects = step(kernel, withOwnHash(input, hashAt(node)))
     checkIdleTick(sim, node, kernel, promised, effects)
     if (kernel.mode === 'raft') checkInvariants(kernel.raft)

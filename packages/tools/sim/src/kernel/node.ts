@@ -64,6 +64,8 @@ export interface KernelNode {
   clock: SteadyClock | null
   /** Ticks that passed without being given to the kernel (node-checks.ts). */
   skippedTicks: number
+  /** Ticks of a pause that the next tick reports as missed. */
+  missedTicks: number
   /** The power goes after this many more effects; 0 for never. */
   effectsLeft: number
   /** The node's tick since which it has had no connection; infinite while it has one. */
@@ -102,6 +104,7 @@ export const newNode = (disk: Storage, plan: JoinPlan | null, founding: readonly
   wrongUntil: 0,
   clock: null,
   skippedTicks: 0,
+  missedTicks: 0,
   effectsLeft: 0,
   isolatedFrom: Number.POSITIVE_INFINITY,
   wiped: false,

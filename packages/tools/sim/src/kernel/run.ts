@@ -26,6 +26,7 @@ import { bootNode } from './node-lifecycle.ts'
 import { breakLinks } from './phases/broken-links.ts'
 import { copyDisks } from './phases/copied-disks.ts'
 import { failJoins } from './phases/failed-joins.ts'
+import { letNodesLag } from './phases/lagging-nodes.ts'
 import { runLivenessPhase } from './phases/liveness-phase.ts'
 import { moveNodes } from './phases/moved-nodes.ts'
 import { restoreDisks } from './phases/restored-disks.ts'
@@ -123,6 +124,19 @@ export function simulateLinks({ seed, ticks, traced, checkers }: KernelOptions):
   return withLimits(workload.limits, () => runScenario(base, workload, ticks, breakLinks, '0.1.4', tasks))
 }
 
+/** Nodes fall behind for a long time. No disk loses data, and every eighth cluster has a single node. */
+export function simulateLags({ seed, ticks, traced, checkers }: KernelOptions): Promise<KernelSimulation> {
+  const base = newSimulation(seed, checkers ?? allCheckers(), traced)
+  const workload = { ...drawWorkload(base), wipes: false }
+  const start = { ...base, faults: { ...base.faults, damagePermille: 0 }, reportsPauses: true }
+  return withLimits(workload.limits, async () => {
+    const sim = newKernelSimulation(start, workload, null, '0.1.0')
+    if (seed % 8 === 0) for (const id of sim.nodes.keys()) if (id !== FOUNDER) sim.nodes.delete(id)
+    await letNodesLag(sim, ticks)
+    return sim
+  })
+}
+
 /** What happens to a healthy cluster. */
 type Scenario = (sim: KernelSimulation) => Promise<void>
 
@@ -161,7 +175,7 @@ async function runScenario(
 }
 
 /** What a simulation begins with. */
-type Start = Simulation & Partial<Pick<KernelSimulation, 'forger' | 'shutOuts'>>
+type Start = Simulation & Partial<Pick<KernelSimulation, 'forger' | 'shutOuts' | 'reportsPauses'>>
 
 async function runPhases(
   base: Start,
@@ -214,6 +228,7 @@ function newKernelSimulation(
     tasks,
     forger: base.forger ?? null,
     shutOuts: base.shutOuts ?? null,
+    reportsPauses: base.reportsPauses ?? false,
     dialOnly: new Set(),
     stepInputs
   }

@@ -56,6 +56,8 @@ export interface KernelSimulation extends Simulation {
   readonly tasks: TaskWorkload | null
   /** The state of workload/shut-outs.ts; null in a simulation that shuts nobody out. */
   readonly shutOuts: Set<string> | null
+  /** Whether a node learns how long it was paused. The known seeds were recorded without that. */
+  readonly reportsPauses: boolean
   /** Feeds the waiting inputs of a node to its kernel. */
   readonly stepInputs: (sim: KernelSimulation, node: KernelNode) => void
 }

@@ -189,8 +189,8 @@ function continuePull(cluster: Cluster, node: Node): void {
     send(cluster, node, { type: 'pulled', pull: pull.id, entries: source.disk.log.slice(pull.at, last) })
   pull.at = last
   pull.statusAt = cluster.tick + STATUS_TICKS
-  const { leader, ageTicks, degraded } = clusterStatus(source.kernel)
-  const status = { commit, leader: leader?.id ?? null, ageTicks: ticks(ageTicks), degraded }
+  const { leader, ageTicks, degraded, lagTicks } = clusterStatus(source.kernel)
+  const status = { commit, leader: leader?.id ?? null, ageTicks: ticks(ageTicks), degraded, lagTicks }
   send(cluster, node, { type: 'upstream-status', pull: pull.id, ...status })
   if (last === pull.through) end(null)
 }

@@ -9,7 +9,14 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { READ_ONLY_HEADER, readAccessToken } from '@hivemind/api'
 import { type Claimant, parsePeerAddress, type TokenScope } from '@hivemind/base'
-import { authorityOf, type Control, hasProof, type Member, type TokenPermission } from '@hivemind/control'
+import {
+  type Authority,
+  authorityOf,
+  type Control,
+  hasProof,
+  type Member,
+  type TokenPermission
+} from '@hivemind/control'
 import type { FastifyInstance } from 'fastify'
 import { accountActor, LOCAL_TCP_ACTOR } from '../../audit/actors.ts'
 import type { LocalNode } from '../../status/local-node.ts'
@@ -109,9 +116,10 @@ export function callerResolver({
 const wantsReadOnly = ({ headers }: IncomingMessage): boolean => headers[READ_ONLY_HEADER] !== undefined
 
 /** Reduce a caller to a viewer. Its local rights go, and so does its token, with which a voter would do more. */
-function asViewer(caller: Caller): Caller {
-  const { name, actor, permission, scope } = caller
-  return permission === null ? caller : { name, actor, permission: 'viewer', scope, token: '', readsOnly: true }
+export function asViewer(caller: Caller): Caller {
+  const { name, actor, permission, scope, shown } = caller
+  if (permission === null) return caller
+  return { name, actor, permission: 'viewer', scope, token: '', readsOnly: true, ...(shown && { shown }) }
 }
 
 /**
@@ -128,7 +136,7 @@ export function tokenHolder(
   if (shown === '') return ANONYMOUS
   const token = readAccessToken(shown)
   const found = token === null ? '' : authorityOf(control, token.name, token.hash, now)
-  if (typeof found === 'string' || (found.from !== undefined && !isFrom(found.from, address))) {
+  if (typeof found === 'string' || !isValidFrom(found, address)) {
     const isGenuine = token !== null && hasProof(control, token.name, token.hash)
     return { ...ANONYMOUS, rejected: isGenuine ? `token:${token.name}` : ANONYMOUS.actor }
   }
@@ -146,9 +154,9 @@ export function localTokenHolder(node: LocalNode, token: string): Caller {
 export const hostOf = (member: Pick<Member, 'addresses'> | undefined): string | undefined =>
   member?.addresses[0] === undefined ? undefined : parsePeerAddress(member.addresses[0], 0).host
 
-function isFrom(networks: readonly string[], address: string | undefined): boolean {
+export function isValidFrom({ from }: Pick<Authority, 'from'>, address: string | undefined): boolean {
   try {
-    return isWithin(networksOf(networks), address)
+    return from === undefined || isWithin(networksOf(from), address)
   } catch {
     return false
   } // The token's resource was edited by hand, and has an invalid network.

@@ -20,6 +20,7 @@ export const RECHECK_MS = 2_000
 
 export interface RemoteCallerOptions {
   readonly callerOf: (request: IncomingMessage) => Caller
+  readonly isRevoked: (caller: Caller) => Promise<boolean>
   readonly https: Pick<HttpsPort, 'recognise'>
   readonly transportOf: (request: IncomingMessage) => Transport
 }
@@ -29,16 +30,18 @@ export const hasLostRights = (before: Caller, { permission, scope }: Caller): bo
   (permission === null || !includesPermission(permission, before.permission) || !isDeepStrictEqual(scope, before.scope))
 
 /** Add the hooks. They must run after authentication and before authorisation. */
-export function guardRemoteCallers(app: FastifyInstance, { https, transportOf, callerOf }: RemoteCallerOptions): void {
+export function guardRemoteCallers(app: FastifyInstance, options: RemoteCallerOptions): void {
+  const { https, transportOf, callerOf, isRevoked } = options
   app.addHook('onRequest', async ({ raw, caller }, reply) => {
     const transport = transportOf(raw)
     const { permission: had, isLocal } = caller
     if (transport === 'https' && had === null) reply.header('connection', 'close')
     if (transport === 'unix' || had === null || isLocal === true) return
     if (transport === 'https') https.recognise(raw.socket)
-    const recheck = setInterval(() => {
-      if (hasLostRights(caller, callerOf(raw))) raw.socket.destroy()
-    }, RECHECK_MS).unref()
+    const cutIfLost = async (): Promise<void> => {
+      if (hasLostRights(caller, callerOf(raw)) || (await isRevoked(caller))) raw.socket.destroy()
+    }
+    const recheck = setInterval(() => void cutIfLost(), RECHECK_MS).unref()
     reply.raw.once('close', () => clearInterval(recheck))
   })
   app.addHook('onSend', async ({ raw }, reply) => {

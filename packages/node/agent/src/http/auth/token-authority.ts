@@ -2,16 +2,20 @@
  * Limits access tokens on a node whose state may be out of date.
  *
  * A node that is cut off from the leader does not learn that a token was revoked. So a token permits more than reading
- * only if a quorum has recently confirmed, through a read index, that this node is up to date.
+ * only if a quorum has recently confirmed, through a read index, that this node is up to date. A node that is
+ * behind has the leader confirm each token, also for reads.
  */
 import { permissionOf, type RouteName } from '@hivemind/api'
 import { HivemindError, TIMES } from '@hivemind/base'
 import { includesPermission } from '@hivemind/control'
+import type { PeerCalls } from '../../calls/peer-calls.ts'
 import { awaitElection } from '../../status/election.ts'
 import type { LocalNode } from '../../status/local-node.ts'
 import type { ReadIndexBatcher } from '../read-index-batching.ts'
-import { type Caller, localTokenHolder, tokenHolder } from './authentication.ts'
+import { ANONYMOUS, asViewer, type Caller, isValidFrom, localTokenHolder, tokenHolder } from './authentication.ts'
 import { CUT_OFF, checkAccess } from './authorisation.ts'
+import { LeaderConfirmations } from './leader-confirmations.ts'
+import { hasLostRights } from './remote-callers.ts'
 
 /** How long a confirmation is valid, and thus how long a revoked token may still write on a node that is cut off. */
 const CONFIRMED_MS = 2_000
@@ -22,11 +26,13 @@ const ASKS: ReadonlySet<RouteName> = new Set(['role-ask', 'role-look'])
 export class TokenAuthority {
   readonly #node: LocalNode
   readonly #readIndex: ReadIndexBatcher
+  readonly #leader: LeaderConfirmations
   /** The time at which the latest successful confirmation was requested. */
   #confirmedAt = -Infinity
   #requestedAt = -Infinity
 
-  constructor(node: LocalNode, readIndex: ReadIndexBatcher) {
+  constructor(node: LocalNode, readIndex: ReadIndexBatcher, calls?: Pick<PeerCalls, 'ask'>) {
+    this.#leader = new LeaderConfirmations(node, calls)
     this.#node = node
     this.#readIndex = readIndex
   }
@@ -35,12 +41,18 @@ export class TokenAuthority {
    * The caller with the rights that its token has for this call.
    *
    * @param caller - a caller who has sent a token
-   * @throws {HivemindError} HIVE_DEGRADED, HIVE_TIMEOUT; the errors of `checkAccess` if the token has changed
+   * @throws {HivemindError} HIVE_DEGRADED, HIVE_TIMEOUT, HIVE_NODE_BEHIND; the errors of `checkAccess` if the token
+   *   has changed
    */
   async callerOf(caller: Caller, route: RouteName, deadlineMs: number): Promise<Caller> {
     const needed = permissionOf(route)
     if (needed === 'none') return caller
     if (caller.shown === undefined) return await this.#onSocket(caller, route, deadlineMs)
+    const byLeader = await this.#byLeader(caller)
+    if (byLeader !== null) {
+      checkAccess(byLeader, route)
+      if (needed === 'viewer') return byLeader
+    }
     if (needed === 'viewer') {
       if (this.#followsLeader() || caller.permission === 'viewer') return caller
       if (ASKS.has(route)) await awaitElection(this.#node, TIMES.electionWaitTicks, deadlineMs)
@@ -53,6 +65,22 @@ export class TokenAuthority {
     const confirmed = { ...caller, permission, scope }
     checkAccess(confirmed, route)
     return confirmed
+  }
+
+  /** Whether the leader has told this node, which is behind, that the token of an open stream has lost its rights. */
+  async isRevoked(caller: Caller): Promise<boolean> {
+    const byLeader = await this.#byLeader(caller).catch(() => null)
+    return byLeader !== null && hasLostRights(caller, byLeader)
+  }
+
+  /** The caller with the rights that the leader gives its token; null unless this node is behind and can ask. */
+  async #byLeader(caller: Caller): Promise<Caller | null> {
+    const { shown, actor, readsOnly } = caller
+    const authority = shown === undefined ? undefined : await this.#leader.authorityOf(shown.token)
+    if (authority === undefined) return null
+    if (authority === null || !isValidFrom(authority, shown?.address)) return { ...ANONYMOUS, rejected: actor }
+    const confirmed = { ...caller, permission: authority.permission, scope: authority.scope }
+    return readsOnly === true ? asViewer(confirmed) : confirmed
   }
 
   /** Whether this node has been cut off for too long to believe the token of an open tunnel. The socket needs none. */

@@ -8,6 +8,7 @@ import { type Call, defaultDeadlineMs, type Handlers, type Service } from '../ca
 import { writeDirectly } from '../streams/direct-write.ts'
 import { type Connection, Streamed } from '../streams/streamed.ts'
 import { type Load, openStream } from './load-limits.ts'
+import { readWithAge } from './stale-reads.ts'
 
 /** The longest deadline that a caller may set. */
 const DEADLINE_MS_MAX = 600_000
@@ -55,7 +56,6 @@ type RawCall = Parts & Pick<Call<RouteName>, 'caller' | 'deadlineMs' | 'request'
  * Validate a call and run its handler. If this node may not make the write, the call is delegated to a voter, provided
  * that the voter can authorise it: the caller has an access token, or the route needs none.
  *
- *
  * @throws {HivemindError} the error of the route
  */
 export async function carryOut(
@@ -68,8 +68,9 @@ export async function carryOut(
   const { caller, deadlineMs } = given
   const hasToken = caller.token !== '' || caller.shown !== undefined
   const call = hasToken ? { ...parsed, caller: await service.tokens.callerOf(caller, name, deadlineMs) } : parsed
+  const runHandler = (): unknown => (handlers[name] as (call: Call<RouteName>) => unknown)(call)
   try {
-    return await (handlers[name] as (call: Call<RouteName>) => unknown)(call)
+    return await (PATHS[name].method === 'GET' ? readWithAge(service, runHandler) : runHandler())
   } catch (error) {
     const {
       caller: { token },

@@ -102,6 +102,7 @@ export class TunnelConnection {
       const isLate = this.#hasAsked ? silentMs > SILENCE_MS : ageMs >= FIRST_MESSAGE_MS
       const now = this.#holder()
       if (isLate || hasLostRights(before, now) || tokens.hasLapsed(this.#caller, tickMs)) socket.destroy()
+      void tokens.isRevoked(now).then(isRevoked => isRevoked && socket.destroy())
       before = now // This node may learn of a new token later than the voter that has accepted it.
     }, RECHECK_MS).unref()
     stopping.addEventListener('abort', () => socket.destroy(), { signal: this.#closed.signal })

@@ -4,6 +4,7 @@
  * The loop never waits for a client. A follower that cannot take a page at once, or that has something else to send,
  * leaves the loop with the index of its next entry. Its own stream continues there, and joins again at the end.
  */
+import { TIMES } from '@hivemind/base'
 import type { LocalNode } from '../../status/local-node.ts'
 import { type LogPages, type Page, type PageForm, pageKey } from './log-pages.ts'
 
@@ -34,8 +35,8 @@ type Source = Pick<LocalNode, 'onApplied' | 'readableIndex' | 'clusterStatus'>
 
 /** A node is degraded only after a while without a leader, so an ordinary election is not reported. */
 export function isNodeStale(node: Pick<LocalNode, 'clusterStatus'>): boolean {
-  const { degraded, isLogFull = false } = node.clusterStatus()
-  return degraded || isLogFull
+  const { degraded, lagTicks, isLogFull = false } = node.clusterStatus()
+  return degraded || isLogFull || lagTicks > TIMES.behindTicks
 }
 
 export class LiveFollowers {

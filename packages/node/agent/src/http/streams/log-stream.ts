@@ -122,7 +122,8 @@ export class LogStream {
 
   #status(): string {
     this.#isStale = isNodeStale(this.#source.node)
-    return eventText('status', { stale: this.#isStale, ageMs: metaOf(this.#source).ageMs } satisfies FollowStatus)
+    const { ageMs, behind } = metaOf(this.#source)
+    return eventText('status', { stale: this.#isStale, ageMs, ...(behind && { behind }) } satisfies FollowStatus)
   }
 
   #isProgressDue(): boolean {

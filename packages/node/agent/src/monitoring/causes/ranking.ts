@@ -16,6 +16,9 @@ export const PREEXISTING_MS = 600_000
 /** The types of problems with which a node works, and its guests reach no outside service. */
 const CUT_OFF: ReadonlySet<string> = new Set(['default-route-lost', 'name-servers-silent'])
 
+/** The types of problems that a broken link explains. Both of its nodes work, so it explains no others. */
+const OF_BROKEN_LINKS: ReadonlySet<string> = new Set(['no-holder', 'relayed'])
+
 export type Suspect = Fault & {
   /** Leads from the object of the question to that of the fault. */
   readonly path: readonly string[]
@@ -63,6 +66,7 @@ export function isStatedCause(cause: Fault, effect: Fault): boolean {
     named.includes(cause.object) ||
     (named.includes(wholeOf(cause.object)) && (cause.severity === 'critical' || severity !== 'critical'))
   if (!isNamed || isElsewhere(cause, effect)) return false
+  if (cause.type === 'link-broken') return OF_BROKEN_LINKS.has(effect.type)
   return /^(node|role)\//.test(cause.object)
     ? cause.impact === 'outage'
     : cause.severity !== 'info' && cause.adminOnly !== true && cause.impact !== 'aside'

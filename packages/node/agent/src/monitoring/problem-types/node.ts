@@ -1,5 +1,6 @@
 /** The types of problems that an agent finds with its own node. Pure. */
 import { defineProblem, hivemind, step } from '@hivemind/base'
+import type { LagCause } from '@hivemind/kernel'
 
 const NAMES_MAX = 12
 
@@ -8,7 +9,39 @@ export interface DebugSwitch {
   readonly until: string | null
 }
 
+export interface LaggingNode {
+  readonly node: string
+  readonly isVoter: boolean
+  readonly cause: LagCause | 'unknown'
+}
+
+const LAG_CAUSES = {
+  'disk-hangs': { text: 'its disk hangs', advice: 'look for disk errors in dmesg, and repair the disk' },
+  'disk-full': { text: 'its disk is full', advice: 'free some space' },
+  backlog: { text: 'it has a backlog', advice: 'check the load and the network, or let the cluster write less' },
+  unknown: { text: 'it stores no entries', advice: 'check whether the disk hangs or is full' }
+} as const satisfies Record<LaggingNode['cause'], object>
+
 export const NODE_TYPES = {
+  'node-behind': defineProblem({
+    about: ['node'],
+    reporter: 'voter',
+    severity: {
+      rule: 'critical for a voter, otherwise warning',
+      of: ({ isVoter }) => (isVoter ? 'critical' : 'warning')
+    },
+    meaning:
+      'The node runs, but has been [behind the leader](../concepts/cluster.md#a-node-that-is-behind) for half a ' +
+      'minute, because its disk hangs or is full, or because it has a backlog.',
+    advice: 'Repair its disk, or free some space. The node then catches up by itself.',
+    cause: ({ node, isVoter, cause }: LaggingNode) =>
+      `${isVoter ? 'voter' : 'node'} ${node} is behind the leader, because ${LAG_CAUSES[cause].text}`,
+    remedy: ({ node, isVoter, cause }) => [
+      step(`On ${node}, ${LAG_CAUSES[cause].advice}. The node then catches up by itself.`),
+      step('If it cannot be repaired: ', isVoter ? hivemind`cp replace ${node} NEW` : hivemind`node drain ${node}`)
+    ]
+  }),
+
   relayed: defineProblem({
     about: ['node'],
     reporter: 'own-node',

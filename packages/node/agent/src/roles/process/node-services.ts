@@ -8,7 +8,7 @@ import type { Control } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import type { Publication } from '@hivemind/feed'
 import type { Answer, EndedGrant, Request } from '@hivemind/kernel'
-import type { ClusterProblems } from '@hivemind/role/protocol'
+import type { ClusterProblems, StateAge } from '@hivemind/role/protocol'
 import type { Wal } from '@hivemind/wal'
 import type { NatTable } from '../../addresses/nat-table.ts'
 import type { Audit } from '../../audit/audit-log.ts'
@@ -36,6 +36,7 @@ export interface NodeServices {
   readonly control: () => Readonly<Control>
   /** Whether the cluster lacks a quorum. */
   readonly degraded: () => boolean
+  readonly stateAge: () => StateAge
   /** Whether a role cannot start here yet, since a capability in its `bootstrapRequires` is missing. */
   readonly isBlocked: (role: string) => boolean
   readonly endedGrants: () => readonly EndedGrant[]

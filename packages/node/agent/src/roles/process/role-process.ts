@@ -12,6 +12,7 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import type { Duplex, Readable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { isNestedTooDeeply, MALLOC_SETTINGS } from '@hivemind/base'
+import type { StateAge } from '@hivemind/role/protocol'
 import {
   type Activity,
   clockOffsetOf,
@@ -53,6 +54,8 @@ export interface RoleProcessOptions {
   readonly log: Pick<Logger, 'info' | 'warn'>
   /** The agent's wall clock. Without it, the role has only the system's. */
   readonly now?: () => number
+  /** Each ping tells the role the age of the state, which it otherwise takes for current. */
+  readonly stateAge?: () => StateAge
   readonly received: (message: FromRole) => void
   /** Called when a process that lagged has read all its messages. */
   readonly drained?: () => void
@@ -324,7 +327,8 @@ export class RoleProcess {
     const hang = this.mayRest ? null : this.#hangs.check(this.#time.ms, threadStateOf(this.pid))
     if (hang !== null) return this.kill(hang)
     // After a long rest, the answers to all pings would be a flood.
-    if (!this.mayRest || this.#answeredPing === this.#nextPing) this.send({ type: 'ping', id: ++this.#nextPing })
+    if (!this.mayRest || this.#answeredPing === this.#nextPing)
+      this.send({ type: 'ping', id: ++this.#nextPing, age: this.#options.stateAge?.() })
     this.#sendClock()
   }
 

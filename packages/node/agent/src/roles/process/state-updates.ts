@@ -20,7 +20,14 @@ import {
   resourcesSince
 } from '@hivemind/control'
 import type { StoredContents } from '@hivemind/feed'
-import { type FeedRow, type FromAgent, type MemberRow, type ResourceRow, ROWS_MAX } from '@hivemind/role/protocol'
+import {
+  bootMs,
+  type FeedRow,
+  type FromAgent,
+  type MemberRow,
+  type ResourceRow,
+  ROWS_MAX
+} from '@hivemind/role/protocol'
 import type { ResolvedAddresses } from '../../addresses/host-names.ts'
 import { type NatTable, NO_NAT } from '../../addresses/nat-table.ts'
 import { parseFacts } from '../../facts/observations.ts'
@@ -299,4 +306,14 @@ export interface DesiredState {
   readonly behindNat: NatTable
   readonly resolved: ResolvedAddresses
   readonly control: WatchedState & Pick<Control, 'appliedIndex' | 'cluster'>
+}
+
+/** Whether the role should run: this node holds the role, and there is a quorum or the role works without one. */
+export const mayRun = ({ fence, degraded, role }: DesiredState): boolean =>
+  fence !== null && !(degraded && role.degraded === 'stop')
+
+/** Whether it may work now. While the lease of another node lasts, the process only loads its code. */
+export function mayWork(desired: DesiredState): boolean {
+  const { leaseMs } = desired
+  return mayRun(desired) && (leaseMs === Infinity || leaseMs > bootMs()) // Reading that clock takes system calls.
 }

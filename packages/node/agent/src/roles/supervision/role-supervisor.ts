@@ -4,33 +4,30 @@
  *
  * It is level-triggered: each call compares the desired state with what is so, and takes the next step.
  */
-import { setTimeout as delay } from 'node:timers/promises'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import type { Role, RoleSpec } from '@hivemind/control'
 import {
   type ActionResult,
   type AskTerms,
-  bootMs,
   type FromRole,
   type HeldRoleProgress,
   LIST_METRICS,
   LIST_PROBLEMS,
   OFFER_SLEEP,
-  type ReleaseReason,
-  VIEW_PROGRESS,
-  viewProgress
+  type ReleaseReason
 } from '@hivemind/role/protocol'
 import { RunningTime, StepWatch } from '../../os/time.ts'
 import { LaunchPreparation } from '../code/role-sources.ts'
 import { ConsumerLoader } from '../consumers/loader.ts'
 import { LastChange } from '../convergence/last-change.ts'
+import { ViewProgressQuery } from '../convergence/view-progress.ts'
 import { descriptionOf, versionProblem } from '../inspection/role-inspection.ts'
 import { failureFields } from '../process/failure-fields.ts'
 import { type LocalRoleStatus, type Phase, RoleProgress, stateOf } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { RoleProcess } from '../process/role-process.ts'
-import { type DesiredState, StateSender } from '../process/state-updates.ts'
+import { type DesiredState, mayRun, mayWork, StateSender } from '../process/state-updates.ts'
 import { isOfTeam, withoutErrors } from '../process/withheld-errors.ts'
 import { BroadcastDelivery } from '../requests/broadcast-delivery.ts'
 import { ProgressWatch } from './progress-watch.ts'
@@ -45,11 +42,9 @@ const UPDATE_MS = 1_000
 /** Discards the rows of a sleeping role. They are computed only to notice changes that must wake it. */
 const NO_PROCESS = { keepsUp: true, send(): void {} }
 
-/** A role that computes for longer must not delay its node's answer, so it is not asked again until it answers. */
-const PROGRESS_MS = { inTime: 500, atAll: 60_000 }
-
 export class RoleSupervisor {
   readonly #options: RoleSupervisorOptions
+  readonly #stateAge: NodeServices['stateAge']
   #desired: DesiredState
   #process: RoleProcess | null = null
   #phase: Phase = 'off'
@@ -71,7 +66,7 @@ export class RoleSupervisor {
   readonly #broadcasts: BroadcastDelivery
   readonly #consumers: ConsumerLoader
   readonly #lastChange = new LastChange()
-  #owesProgress = false
+  readonly #viewProgress = new ViewProgressQuery((ask, ms) => this.#call(ask, null, true, ms))
   #onStopped: (() => void) | null = null
   #stopReason: ReleaseReason | null = null
   /** The reason for which the process last ran `release`; null once it works again. */
@@ -82,6 +77,7 @@ export class RoleSupervisor {
 
   constructor(node: NodeServices, options: RoleSupervisorOptions, desired: DesiredState) {
     this.#options = options
+    this.#stateAge = node.stateAge
     this.#sleep = new RoleSleep(options.quietMs)
     this.#clocks = new StepWatch(options.now)
     this.#messages = new RoleMessages(options, this.#calls, this.#actions)
@@ -258,7 +254,7 @@ export class RoleSupervisor {
     terms: Partial<AskTerms> = {}
   ): Promise<unknown> {
     const send = async (): Promise<unknown> => await this.#call(ask, input, readsOnly, deadlineMs, terms)
-    const isDormant = this.#sleep.isDormant && this.#mayRun()
+    const isDormant = this.#sleep.isDormant && mayRun(this.#desired)
     if (ask === LIST_PROBLEMS || ask === LIST_METRICS) return isDormant ? this.#sleep.lastAnswer(ask) : await send()
     return await this.#sleep.during(async () => {
       this.wake()
@@ -293,15 +289,7 @@ export class RoleSupervisor {
       this.#refused + this.#launch.problem !== '' || (this.#restarts.isWaiting && this.#restarts.status.crashes > 1)
     if (this.#watch.problem !== '') return { ...about, views: 'failing' }
     if (!works) return { ...about, views: fails ? 'failing' : 'starting' }
-    if (!this.canAct || this.#owesProgress) return { ...about, views: 'working' }
-    this.#owesProgress = true
-    const asked = this.#call(VIEW_PROGRESS, null, true, PROGRESS_MS.atAll)
-      .catch(() => null)
-      .finally(() => {
-        this.#owesProgress = false
-      })
-    const answer = await Promise.race([asked, delay(PROGRESS_MS.inTime, null, { ref: false })])
-    return { ...about, views: viewProgress.safeParse(answer).data ?? 'working' }
+    return { ...about, views: this.canAct ? await this.#viewProgress.ask() : 'working' }
   }
 
   /** @param withErrors - whether it may have what the code of a team's role has thrown */
@@ -317,7 +305,7 @@ export class RoleSupervisor {
     const consumers = this.#consumers.loaded?.status() ?? []
     const refused = this.#refused || this.#launch.problem
     // A role that wakes answers requests, so it does not show as one that starts.
-    const phase = !this.#sleep.isDormant ? this.#phase : this.#mayRun() ? 'asleep' : 'idle'
+    const phase = !this.#sleep.isDormant ? this.#phase : mayRun(this.#desired) ? 'asleep' : 'idle'
     return {
       state: refused === '' ? stateOf(phase, problem !== '', ready) : 'refused',
       ...(this.isAsleep && { asleep: true }),
@@ -337,38 +325,26 @@ export class RoleSupervisor {
     }
   }
 
-  /** Whether the role should run: this node holds the role, and there is a quorum or the role works without one. */
-  #mayRun(): boolean {
-    const { fence, degraded, role } = this.#desired
-    return fence !== null && !(degraded && role.degraded === 'stop')
-  }
-
-  /** Whether it may work now. While the lease of another node lasts, the process only loads its code. */
-  #mayWork(): boolean {
-    const { leaseMs } = this.#desired
-    return this.#mayRun() && (leaseMs === Infinity || leaseMs > bootMs()) // Reading that clock takes system calls.
-  }
-
   #reconcile(): void {
     const { role, fence } = this.#desired
     const isOutdated = this.#process !== null && this.#revision !== role.revision
     const isUnwanted = fence === null || isOutdated
     const isWaking = this.#sleep.isDormant && this.#phase !== 'asleep'
-    if (isWaking && (!this.#mayRun() || this.#sleep.isStuck)) this.#abandonSleep()
+    if (isWaking && (!mayRun(this.#desired) || this.#sleep.isStuck)) this.#abandonSleep()
     switch (this.#phase) {
       case 'off':
-        return this.#mayRun() && this.#refused === '' ? this.#start() : undefined
+        return mayRun(this.#desired) && this.#refused === '' ? this.#start() : undefined
       case 'starting':
         return isUnwanted ? this.#process?.dismiss() : undefined
       case 'idle':
         // A role that was released as `degraded` expects to resume. Once it is removed, it must clean up for good.
         if (this.#process?.revokedFor === 'degraded' && this.#stopReason === 'removed') return this.#revoke('removed')
         if (isUnwanted) return this.#process?.dismiss()
-        return this.#mayWork() ? this.#sendUpdates() : undefined
+        return mayWork(this.#desired) ? this.#sendUpdates() : undefined
       case 'working':
         if (this.#stopReason !== null) return this.#revoke(this.#stopReason)
         if (isOutdated) return this.#revoke('updating')
-        if (!this.#mayWork()) return this.#revoke('degraded')
+        if (!mayWork(this.#desired)) return this.#revoke('degraded')
         this.#sendUpdates()
         return this.#offerSleep()
       case 'revoking':
@@ -397,7 +373,7 @@ export class RoleSupervisor {
       this.#abandonSleep()
     } else {
       this.#state.sendRows(NO_PROCESS, this.#options.topics, this.#desired)
-      if (!this.#mayRun() || (!this.#sleep.mustWake && this.#state.wasTold(this.#desired))) return
+      if (!mayRun(this.#desired) || (!this.#sleep.mustWake && this.#state.wasTold(this.#desired))) return
       this.#sleep.beginWaking()
     }
     this.#phase = 'off'
@@ -432,6 +408,7 @@ export class RoleSupervisor {
         account: launch.account,
         log,
         now,
+        stateAge: this.#stateAge,
         limits: this.#limits.present,
         isShipped: shippedRoleAt(role.source) !== undefined,
         hasConsumers: role.consumes !== undefined,
@@ -453,7 +430,8 @@ export class RoleSupervisor {
     this.#process = started
     const { saved } = this.#sleep
     const { path, strippedPath } = launch
-    started.send({ type: 'begin', path, strippedPath, self, cluster, saved, ...this.settings.begin(role) })
+    const age = this.#stateAge()
+    started.send({ type: 'begin', path, strippedPath, self, cluster, saved, age, ...this.settings.begin(role) })
   }
 
   /** Send what is new. While the process lags nothing is sent; it continues when the process has read the rest. */
@@ -566,7 +544,7 @@ export class RoleSupervisor {
     const { role } = this.#desired
     const { hasLapsed = false, isDismissed = false, lastLines = [] } = this.#process ?? {}
     ;[this.#process, this.#lastLines] = [null, lastLines]
-    const isCrash = this.#mayRun() && !hasLapsed && this.#revision === role.revision
+    const isCrash = mayRun(this.#desired) && !hasLapsed && this.#revision === role.revision
     this.#consumers.endSession()
     this.#consumers.loaded?.exited(reason, isCrash)
     this.#actions.interruptAll(reason)

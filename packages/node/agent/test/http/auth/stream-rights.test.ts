@@ -9,7 +9,7 @@ import { ANONYMOUS, type Transport } from '../../../src/http/auth/authentication
 import { guardRemoteCallers } from '../../../src/http/auth/remote-callers.ts'
 
 /** Open a stream as an operator, and then change the token's permission. The stream ends after the first recheck. */
-async function follow(transport: Transport, later: Permission | null): Promise<string> {
+async function follow(transport: Transport, later: Permission | null, isRevoked = false): Promise<string> {
   const app = fastify()
   const checked = Promise.withResolvers<void>()
   app.decorateRequest('caller')
@@ -19,6 +19,7 @@ async function follow(transport: Transport, later: Permission | null): Promise<s
   guardRemoteCallers(app, {
     https: { recognise() {} },
     transportOf: () => transport,
+    isRevoked: async () => isRevoked,
     callerOf() {
       checked.resolve()
       return { ...ANONYMOUS, permission: later }
@@ -26,7 +27,7 @@ async function follow(transport: Transport, later: Permission | null): Promise<s
   })
   app.get('/', (_request, reply) => {
     reply.hijack().raw.write('begun')
-    void checked.promise.then(() => reply.raw.end())
+    void checked.promise.then(() => setImmediate(() => reply.raw.end()))
   })
   const url = await app.listen({ host: '127.0.0.1', port: 0 })
   const [response] = (await once(get(url, { agent: false }), 'response')) as [IncomingMessage]
@@ -47,4 +48,8 @@ t.test('a stream is cut when its token ends or permits less, on both ports', asy
     follow('tcp', 'operator')
   ])
   t.same(outcomes, ['cut', 'cut', 'whole', 'cut', 'whole'])
+})
+
+t.test('a stream on a node that is behind is cut when the leader says that its token is revoked', async t => {
+  t.equal(await follow('https', 'operator', true), 'cut')
 })

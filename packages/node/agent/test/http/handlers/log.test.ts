@@ -1,7 +1,7 @@
 /** The log over the API: pages, filters, single entries, the export, and errors for missing entries. */
 
 import type { LogRow } from '@hivemind/api'
-import { index } from '@hivemind/base'
+import { index, ticks } from '@hivemind/base'
 import t from 'tap'
 import { FakeNode } from '../fixtures/fake-node.ts'
 import { raw, startServer } from '../fixtures/server.ts'
@@ -28,6 +28,20 @@ t.test('consecutive pages have no gap', async t => {
     seen,
     Array.from({ length: 25 }, (_, at) => at + 1)
   )
+})
+
+t.test('a page that was read before the node caught up is stale', async t => {
+  const node = filled(5)
+  const { client } = await startServer(t, { node })
+  let lagTicks = ticks(1_000)
+  node.clusterStatus = () => ({ ...node.view(), lagTicks })
+  const readLog = node.readLog.bind(node)
+  node.readLog = async (...given) => {
+    lagTicks = ticks(0)
+    return await readLog(...given)
+  }
+  const isStale = async () => (await client.log.read({ tail: 1, consistency: 'stale' })).meta.stale
+  t.strictSame([await isStale(), await isStale()], [true, false])
 })
 
 t.test('a filter by type returns only matching rows and the index to continue from', async t => {

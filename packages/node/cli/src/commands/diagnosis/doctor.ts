@@ -7,10 +7,12 @@ import {
   INCOMPLETE,
   quorumProblem,
   type Reason,
+  staleText,
   underCauses,
   type Verdict,
   verdictOf,
-  voterSteps
+  voterSteps,
+  votersText
 } from '@hivemind/api/health'
 import { openPlaces } from '@hivemind/api/open-permissions'
 import { EXIT, HivemindError, NODE_REMEDY, nodeEndOfLife, type Step, step } from '@hivemind/base'
@@ -206,9 +208,9 @@ function quorumChecks(status: Status, meta: Meta): CheckRow[] {
     ],
     [
       'decisions',
-      status.degraded ? 'failing' : 'ok',
-      status.degraded ? status.degradedReason : `last contact with a leader ${formatDuration(meta.ageMs)} ago`,
-      quorumRemedy(status, meta)
+      status.degraded ? 'failing' : meta.behind === true ? 'warning' : 'ok',
+      status.degraded ? status.degradedReason : staleText(meta, formatDuration(meta.ageMs)),
+      meta.behind === true ? 'Check the disk and the load of this node.' : quorumRemedy(status, meta)
     ]
   ]
 }
@@ -221,12 +223,13 @@ function memberChecks(status: Status, meta: Meta): CheckRow[] {
     return [name, VERDICTS[reason?.severity ?? 'info'], found, reason?.steps ?? '']
   }
   const { quorum, members, unmet, joinsWaiting, addressErrors } = status
-  const isComplete = quorum.voters > 0 && quorum.reachable === quorum.voters
+  const working = quorum.reachable - (quorum.stalled?.length ?? 0)
+  const isComplete = quorum.voters > 0 && working === quorum.voters
   const rows: CheckRow[] = [
     [
       'quorum',
-      quorum.reachable < quorum.needed ? 'failing' : quorum.tolerates === 0 || !isComplete ? 'warning' : 'ok',
-      `${quorum.reachable} of ${quorum.voters} voters, tolerates ${quorum.tolerates}`,
+      working < quorum.needed ? 'failing' : quorum.tolerates === 0 || !isComplete ? 'warning' : 'ok',
+      votersText(quorum),
       isComplete ? voterSteps(status) : quorumRemedy(status, meta)
     ],
     [
@@ -311,7 +314,8 @@ function clockRow({ startedAt, clockStep: jump }: Status['agent'], now: number):
 }
 
 function diskAndLoad(status: Status): CheckRow[] {
-  const { agent } = status
+  const { agent, commitIndex, leaderCommitIndex = commitIndex, appliedIndex } = status
+  const lag = leaderCommitIndex - appliedIndex
   return [
     [
       'memory',
@@ -323,8 +327,8 @@ function diskAndLoad(status: Status): CheckRow[] {
     ],
     [
       'applied',
-      status.commitIndex - status.appliedIndex > LAG_MAX ? 'warning' : 'ok',
-      `${status.commitIndex - status.appliedIndex} entries behind the committed index`,
+      lag > LAG_MAX ? 'warning' : 'ok',
+      `${lag} entries behind the committed index`,
       'The agent is catching up, or the machine is too slow for the load.'
     ],
     [

@@ -62,10 +62,12 @@ export interface FollowProgress {
   readonly position: string
 }
 
-/** Whether the node of a stream is cut off, and the time since its last contact with a leader. */
+/** Whether the node of a stream is cut off or behind, and the time since it last had all entries. */
 export interface FollowStatus {
   readonly stale: boolean
   readonly ageMs: number
+  /** True if it is stale although it knows a leader. */
+  readonly behind?: boolean
 }
 
 const typeList = z

@@ -43,6 +43,9 @@ const quorum = z
     needed: count,
     reachable: count.meta({ description: 'Voters that are reachable for this agent, including itself.' }),
     tolerates: count.meta({ description: 'Number of voters that can still fail without losing the quorum.' }),
+    stalled: z.array(z.string()).optional().meta({
+      description: 'Names of reachable voters that store no entries; absent if there is none.'
+    }),
     brokenLinks: z.array(z.array(z.string())).optional().meta({
       description: 'Names of each pair of running voters that have no connection; absent if there is none.'
     })
@@ -64,6 +67,9 @@ export const status = z
     term,
     firstIndex: index.meta({ description: 'First entry on the disk of this agent.' }),
     commitIndex: index,
+    leaderCommitIndex: index
+      .optional()
+      .meta({ description: 'Highest commit index that it has heard of. Since 0.1.8.' }),
     appliedIndex: index,
     lastIndex: index,
     snapshotIndex: index,

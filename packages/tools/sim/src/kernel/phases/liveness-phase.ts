@@ -22,7 +22,8 @@ import { needsManualRecovery } from './manual-recovery.ts'
 const COMMIT_TICKS = 400
 const SETTLED_TICKS = 3_000
 
-export async function runLivenessPhase(sim: KernelSimulation): Promise<void> {
+/** @returns whether the cluster has recovered */
+export async function runLivenessPhase(sim: KernelSimulation): Promise<boolean> {
   sim.faults = NO_FAULTS
   note(sim, 'calm')
   heal(sim, sim.net)
@@ -31,8 +32,9 @@ export async function runLivenessPhase(sim: KernelSimulation): Promise<void> {
   const before = Math.max(...[...sim.nodes.values()].map(appliedBy))
   const progress = (): boolean => appliedBy(leaderOf(sim)) > before
   if (!(await runUntil(sim, COMMIT_TICKS, progress))) {
-    if (needsManualRecovery(sim)) return tally(sim, 'clusters that need manual recovery')
-    return failLiveness(sim, `an entry is committed within ${COMMIT_TICKS} ticks`)
+    if (!needsManualRecovery(sim)) return failLiveness(sim, `an entry is committed within ${COMMIT_TICKS} ticks`)
+    tally(sim, 'clusters that need manual recovery')
+    return false
   }
   const answered = sim.clients.map(({ sequence }) => sequence + 1)
   const busy = (): boolean => sim.clients.some(({ sequence }, at) => sequence <= (answered[at] ?? 0))
@@ -44,12 +46,13 @@ export async function runLivenessPhase(sim: KernelSimulation): Promise<void> {
     sim.operator.commands.length === 0 && sim.clients.every(({ attempt }) => attempt === null)
   if (!(await runUntil(sim, SETTLED_TICKS, () => quiet() && hasConverged(sim) && isIdle(sim, membersOf(sim)))))
     return failLiveness(sim, `all members have the same state within ${SETTLED_TICKS} ticks`)
-  if (hasFailed(sim)) return
+  if (hasFailed(sim)) return false
   checkRemovals(sim)
   checkPostponedJobs(sim)
   finalRead(sim)
   observeTasks(sim, leaderOf(sim)?.kernel?.control, membersOf(sim))
   observe(sim, { type: 'ended', members: membersOf(sim) })
+  return true
 }
 
 /** The answer may be lost: retry at once. */
@@ -103,7 +106,7 @@ function leaderOf(sim: KernelSimulation): KernelNode | undefined {
 }
 
 /** Members that can still take part: a node that was fenced for an old epoch stays a member, but is gone. */
-const membersOf = (sim: KernelSimulation): readonly NodeId[] =>
+export const membersOf = (sim: KernelSimulation): readonly NodeId[] =>
   [...(leaderOf(sim)?.kernel?.control.members.keys() ?? [])].filter(id => !isLost(sim, id))
 
 function isLost(sim: KernelSimulation, id: NodeId): boolean {
@@ -156,7 +159,7 @@ function checkRemovals(sim: KernelSimulation): void {
   }
 }
 
-function failLiveness(sim: KernelSimulation, promise: string): void {
+function failLiveness(sim: KernelSimulation, promise: string): false {
   const shown = [...sim.nodes.values()].map(({ id, kernel, fenced }) => {
     if (kernel === null) return `${id} down${fenced === null ? '' : ` (${fenced.code})`}`
     const { phase, source, term, appliedIndex, repair } = view(kernel)
@@ -166,4 +169,5 @@ function failLiveness(sim: KernelSimulation, promise: string): void {
     )
   })
   fail(sim, 'liveness', `after the faults end, ${promise}; ${shown.join('; ')}`)
+  return false
 }

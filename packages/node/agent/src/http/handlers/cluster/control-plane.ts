@@ -136,17 +136,20 @@ async function voterWarnings(
   return warnings.length === 0 ? {} : { warnings }
 }
 
-/** The error when too few of the other voters can be reached to have a quorum without this one. */
-function quorumError(member: MemberView, { members, degraded }: NodeView): ErrorDetails | null {
+/** The error when too few of the other voters can be reached and store entries to have a quorum without this one. */
+function quorumError(member: MemberView, { members, degraded, stalled }: NodeView): ErrorDetails | null {
   const others = members.filter(({ id, raft }) => raft === 'voter' && id !== member.id)
-  const lost = others.filter(member => !isReached(member)).map(({ name }) => name)
+  const stuck = others.filter(one => isReached(one) && stalled.includes(one.id)).map(({ name }) => name)
+  const lost = [...others.filter(one => !isReached(one)).map(({ name }) => name), ...stuck]
   const needed = Math.floor(others.length / 2) + 1
-  const reachable = others.length - lost.length
-  if (degraded || member.raft !== 'voter' || lost.length === 0 || reachable >= needed) return null
-  const left = `${reachable} of the ${others.length} other voters can be reached, ${needed} are needed`
+  const working = others.length - lost.length
+  if (degraded || member.raft !== 'voter' || lost.length === 0 || working >= needed) return null
+  const works = stuck.length === 0 ? 'can be reached' : 'can be reached and store entries'
+  const left = `${working} of the ${others.length} other voters ${works}, ${needed} are needed`
+  const repair = stuck.length === 0 ? `Bring ${lost.join(', ')} back` : `Repair ${lost.join(', ')}`
   return {
     ...errorFromCode('HIVE_VOTER_LAST', `without "${member.name}" there would be no quorum: ${left}`),
-    hint: `Bring ${lost.join(', ')} back, or remove it first: hivemind cp remove ${lost[0]}.`
+    hint: `${repair}, or remove it first: hivemind cp remove ${lost[0]}.`
   }
 }
 

@@ -47,10 +47,12 @@ function checksOf({ node, stopping, tickMs }: Service): readonly Check[] {
   const view = node.view()
   const { phase, repair, leader, degraded } = view
   const { eventLoopDelayMs, diskFull } = node.agentStatus()
-  const lag = view.commitIndex - view.appliedIndex
+  const { ageMs, behind = false } = metaOf({ node, tickMs })
+  const lag = Math.max(view.commitIndex, view.leaderCommitIndex) - view.appliedIndex
+  const waiting = behind ? `the state is ${ageMs} ms behind the leader` : `${lag} committed entries wait to be applied`
   const delay = `p99 delay ${eventLoopDelayMs.toFixed(1)} ms, at most ${EVENT_LOOP_DELAY_MS_MAX} ms is healthy`
   const damage = repair === null ? '' : `the log lost entries through index ${repair.index} and is being repaired`
-  const leaderAge = `the last sign of a working leader was ${metaOf({ node, tickMs }).ageMs} ms ago`
+  const leaderAge = `the last sign of a working leader was ${ageMs} ms ago`
   return [
     check('agent', 'event-loop', eventLoopDelayMs <= EVENT_LOOP_DELAY_MS_MAX, delay),
     check(
@@ -62,7 +64,7 @@ function checksOf({ node, stopping, tickMs }: Service): readonly Check[] {
     check('data', 'membership', phase === 'member', `the agent is ${phase === 'member' ? 'a member' : phase}`),
     check('data', 'log', repair === null, damage || 'the log is complete'),
     check('data', 'disk', diskFull === null, diskFull ?? 'the disk has room for the log'),
-    check('data', 'apply', lag <= APPLY_LAG_MAX, `${lag} committed entries wait to be applied`),
+    check('data', 'apply', lag <= APPLY_LAG_MAX && !behind, waiting),
     check('control', 'leader', leader !== null, leader === null ? 'no leader is known' : `${leader.name} leads`),
     check('control', 'quorum', !degraded, degraded ? view.degradedReason : leaderAge)
   ]

@@ -1,25 +1,27 @@
 /**
- * Remembers across a restart when this node last heard from a leader. The kernel counts from the start of the agent,
- * which would make the state of a node that restarts without a quorum look fresh.
+ * The age of the applied state. The kernel knows it only once the node has been current since its start, so the time
+ * at which it last was is remembered across a restart.
  *
  * The time is the modification time of an empty file, which can also be set on a full disk.
  */
 import { statSync } from 'node:fs'
 import { utimes } from 'node:fs/promises'
 import { join } from 'node:path'
+import { TIMES, type Ticks } from '@hivemind/base'
+import { lagTicks, UNKNOWN_LAG_TICKS } from '@hivemind/kernel'
 import { replaceFile } from '@hivemind/system'
 import type { AgentContext } from '../runtime/runtime.ts'
 
-/** After a restart, the last contact can seem this much older than it is. */
+/** After a restart, the state can seem this much older than it is. */
 const SAVE_MS = 10_000
 
 type Agent = Pick<AgentContext, 'kernel' | 'dataDirectory' | 'tickMs'>
 
-export class LeaderContact {
+export class StateAge {
   readonly #agent: Agent
   readonly #file: string
   readonly #ageAtStartMs: number
-  #savedTick = 0
+  #savedAt = -UNKNOWN_LAG_TICKS
   #isSaving = false
   #timer: NodeJS.Timeout | undefined
 
@@ -30,9 +32,15 @@ export class LeaderContact {
     this.#ageAtStartMs = Math.max(0, Math.round(Date.now() - savedMs))
   }
 
-  /** How long before the agent's start the last contact was; 0 if there has been one since. */
-  get earlierAgeMs(): number {
-    return this.#agent.kernel.leaderSeenAt === 0 ? this.#ageAtStartMs : 0
+  /** @param lag - the node's present lag */
+  msAt(lag: Ticks): number {
+    const { tickMs } = this.#agent
+    return lag < UNKNOWN_LAG_TICKS ? lag * tickMs : (lag - UNKNOWN_LAG_TICKS) * tickMs + this.#ageAtStartMs
+  }
+
+  /** What roles are told. */
+  present(lag: Ticks): { readonly ms: number; readonly behind: boolean } {
+    return { ms: this.msAt(lag), behind: lag > TIMES.behindTicks }
   }
 
   start(): void {
@@ -44,19 +52,17 @@ export class LeaderContact {
   }
 
   async #save(): Promise<void> {
-    const {
-      kernel: { tick, leaderSeenAt },
-      tickMs
-    } = this.#agent
-    if (this.#isSaving || leaderSeenAt === this.#savedTick) return
+    const { kernel } = this.#agent
+    const { currentAt } = kernel.lag
+    if (this.#isSaving || currentAt === this.#savedAt) return
     this.#isSaving = true
-    const time = new Date(Date.now() - (tick - leaderSeenAt) * tickMs)
+    const time = new Date(Date.now() - this.msAt(lagTicks(kernel)))
     try {
       await utimes(this.#file, time, time).catch(async () => {
         await replaceFile(this.#file, '', { durable: false })
         await utimes(this.#file, time, time)
       })
-      this.#savedTick = leaderSeenAt
+      this.#savedAt = currentAt
     } catch {
       /* The monitor reports a failing disk, and the next round tries again. */
     }

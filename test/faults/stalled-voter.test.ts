@@ -1,0 +1,91 @@
+/**
+ * Goal: a voter that stores no entries does not count, and a slow one raises no alarm. Method: strace delays the syncs
+ * of voters, in a cluster of three voters and a plain member.
+ */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import t from 'tap'
+import { obstacleOf, readHealth } from '../../packages/sdk/installer/src/upgrade/health.ts'
+import { unavailable } from '../support/cleanup.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { HANGS, spoilSyncs, takes } from './spoiled-syncs.ts'
+
+const LEASED_ROLE = `import { defineRole } from '@hivemind/role'
+export const role = defineRole({ name: 'leased', version: '1.0.0', holders: 'one', reconcile() {} })
+`
+
+const skip = unavailable('strace')
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+
+const type = async (node: string, line: string) => await fleet.run(node, line.split(' '))
+const append = async (): Promise<unknown> =>
+  await fleet.agent('a').client.log.append({ type: 'test.event', payload: 1 })
+const problemsOf = async (node: string): Promise<readonly string[]> =>
+  (await fleet.agent(node).client.call('problem-list')).items.map(({ type }) => type)
+
+/** What `upgrade run` finds on a node before it restarts the agent there. */
+async function upgradeObstacle(node: string): Promise<string | null> {
+  const ask = async (words: string[], schema: { parse(value: unknown): unknown }) =>
+    schema.parse(JSON.parse((await fleet.run(node, [...words, '-o', 'json'])).stdout))
+  return obstacleOf(await readHealth({ ask } as never), '0.1.0', [])
+}
+
+t.test('syncs that take a second, and changes of the leader, raise no alarm', { skip }, async t => {
+  await fleet.voters(3)
+  await fleet.join('m', 'a')
+  expectOk(await type('a', 'cp transfer a'))
+  const end = await spoilSyncs(t, fleet.agent('b').pid, takes(1_000))
+  const alarms = new Set<string>()
+  for (let second = 0; second < 45; second++) {
+    if (second % 15 === 7) expectOk(await type('a', `cp transfer ${second === 22 ? 'a' : 'c'}`))
+    for (let count = 0; count < 10; count++) await Promise.all([append(), delay(100)])
+    for (const node of 'abcm') {
+      const { item, meta } = await fleet.agent(node).client.call('status')
+      if (meta.behind === true || item.quorum.stalled !== undefined) alarms.add(`${node} after ${second} s`)
+    }
+    for (const problem of await problemsOf('a')) alarms.add(problem)
+  }
+  t.strictSame([...alarms], [])
+  end()
+  expectOk(await type('a', 'cp transfer a'))
+})
+
+t.test('the verdict is critical while no majority stores entries', { skip }, async t => {
+  const ends = await Promise.all([...'bc'].map(async node => await spoilSyncs(t, fleet.agent(node).pid, HANGS)))
+  const appended = fleet.agent('a').client.log.append({ type: 'test.event', payload: 1 }, { deadlineMs: 120_000 })
+  for (const node of 'abcm')
+    await until(`the verdict of ${node}`, async () =>
+      /CRITICAL.*b, c store no entries/s.test((await type(node, 'status')).stdout)
+    )
+  t.match(await problemsOf('a'), ['log-stalled'])
+  for (const end of ends) end()
+  await appended
+  await until('the end of the problem', async () => (await type('a', 'status')).stdout.includes('HEALTHY'))
+})
+
+t.test('a voter that stores nothing does not count, and can be removed', { skip }, async t => {
+  const file = join(t.testdir(), 'leased.ts')
+  writeFileSync(file, LEASED_ROLE)
+  for (const line of [`role enable ${file} --on b,m`, 'role move leased b']) expectOk(await type('a', line))
+  t.equal(await upgradeObstacle('c'), null)
+  await spoilSyncs(t, fleet.agent('b').pid, HANGS)
+  await append()
+  await delay(15_000)
+  for (const node of 'acm')
+    t.match((await type(node, 'status')).stdout, /tolerates 0 failures.*b stores no entries/s, node)
+  for (const [node, line] of [
+    ['a', 'cp remove c --yes'],
+    ['c', 'leave --yes']
+  ] as const)
+    t.match((await type(node, line)).stderr, /HIVE_VOTER_LAST.*store entries.*cp remove b/s, line)
+  t.equal(await upgradeObstacle('c'), 'the log is not stored on voter b')
+  await until('the role to leave b, which cannot renew its lease', async () => {
+    const { items } = await fleet.agent('m').client.call('role-list')
+    return items.find(({ name }) => name === 'leased')?.here?.state === 'ready'
+  })
+  expectOk(await type('a', 'cp remove b --yes'))
+  t.equal((await fleet.agent('a').client.status()).quorum.voters, 2)
+  await t.resolves(append())
+})
