@@ -1,5 +1,5 @@
 /**
- * Up to four nodes in network namespaces, with this process as their client. Node `b` has a disk of its own, which can
+ * Nodes in network namespaces, with this process as their client. Node `b` has a disk of its own, which can
  * be filled or lose its power, and gets a new boot ID when it boots.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -41,11 +41,11 @@ export class Site {
   #bootPrefix: readonly string[] = []
 
   /** Call `enterOwnNetwork` first. */
-  constructor(t: Test) {
+  constructor(t: Test, nodes = 'abcd') {
     const cleanup = this.#cleanup
     t.teardown(() => cleanup.run())
     this.disk = new Image(cleanup, 'ext4', 400)
-    this.network = new Network(cleanup, ['a', 'b', 'c', 'd', 'client'], 'client')
+    this.network = new Network(cleanup, [...nodes, 'client'], 'client')
     this.fleet = new Fleet({}, name => ({
       address: this.network.address(name),
       prefix: [...this.network.prefix(name), 'env', `HIVEMIND_LITE_SOCKET=${this.file(`${name}.sock`)}`],

@@ -312,6 +312,16 @@ export class Directory implements StateTracker<View> {
     return names.sort()[0] ?? this.#self.name
   }
 
+  /** Where the other reachable name servers listen. */
+  get otherServers(): ReadonlyArray<NonNullable<Host['server']>> {
+    return [...this.#servers.keys()].flatMap(id => {
+      const { server = null, reachable, addresses = [] } = this.#hosts.get(id) ?? {}
+      if (id === this.#self.id || server === null || reachable !== true) return []
+      const hosts = /^[0.:]+$/.test(server.host) ? addresses.slice(0, 1) : [server.host]
+      return hosts.map(host => ({ host, port: server.port }))
+    })
+  }
+
   /** The serials that the other reachable name servers have published. */
   get otherSerials(): ReadonlyArray<readonly number[]> {
     return [...this.#servers]

@@ -15,6 +15,8 @@ export class ServerHolder {
   /** Why the server could not start; empty before the first attempt, and after a successful one. */
   #failure = ''
   readonly #check = new SelfCheck()
+  /** Resolves when the last server has written its files. */
+  #closed: Promise<void> = Promise.resolve()
 
   get isServing(): boolean {
     return this.#server !== null
@@ -48,6 +50,10 @@ export class ServerHolder {
     await this.#server?.checkSecondaries()
   }
 
+  checkLag(): void {
+    this.#server?.checkLag()
+  }
+
   renewReports(): void {
     this.#server?.renewReports()
   }
@@ -72,7 +78,7 @@ export class ServerHolder {
   async reconcile(directory: Directory, context: Context<Config>): Promise<void> {
     const { config, signal } = context
     if (this.#server?.directory === directory) return this.#server.update()
-    this.#close()
+    await this.close()
     const opened = await NameServer.open(config, directory, context).catch((error: Error) => {
       const [owner] = error.message.includes('EADDRINUSE')
         ? programsAt(requireListenAddress(config, context.self.name).port, ['udp', 'tcp'])
@@ -81,13 +87,14 @@ export class ServerHolder {
       throw error
     })
     this.#failure = ''
-    if (signal.aborted) return opened.close()
+    if (signal.aborted) return await opened.close()
     this.#server = opened
-    signal.addEventListener('abort', () => this.#close(), { once: true })
+    signal.addEventListener('abort', () => void this.close(), { once: true })
   }
 
-  #close(): void {
-    this.#server?.close()
+  async close(): Promise<void> {
+    this.#closed = this.#server?.close() ?? this.#closed
     this.#server = null
+    await this.#closed
   }
 }

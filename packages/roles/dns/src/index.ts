@@ -4,7 +4,7 @@
  */
 import { CERTIFICATE, DNS_RECORD, GUEST_NETWORKS, MACHINE } from '@hivemind/contracts'
 import { defineRole, type Sample, SERVICES } from '@hivemind/role'
-import { SelfCheck } from '@hivemind/system'
+import { LagGuard, SelfCheck } from '@hivemind/system'
 import { asksOf } from './commands.ts'
 import { LOGGED_GUESTS } from './compat.ts'
 import { config, initialConfig, portsOf } from './config.ts'
@@ -65,9 +65,11 @@ export const role = defineRole({
     row.kind === DNS_RECORD.name ? directory.problemOf(row, holder.isServing) : null,
   losses: (change, { directory }, config) => lossesOf(change, config, directory.nodeAddresses),
   reconcile: async ({ directory }, context) => await holder.reconcile(directory, context),
+  release: async () => await holder.close(),
   ready: () => holder.isReady,
   every: {
     probe: { ms: SelfCheck.EVERY_MS, run: async context => await holder.probe(context) },
+    lag: { ms: LagGuard.EVERY_MS, run: () => holder.checkLag() },
     reports: { ms: RENEW_MS, run: () => holder.renewReports() },
     secondaries: { ms: SECONDARIES_MS, run: async () => await holder.checkSecondaries() }
   },

@@ -2,19 +2,21 @@
  * The name server of one node: answers queries from the zones of the directory, and informs workers and secondaries of
  * changes.
  *
- * Reads key files, and keeps `serials.json` in its working directory, so that serials never go back.
+ * Reads key files, and keeps `serials.json` in its working directory, so that serials never go back. It waits
+ * for no write, because it must go on answering, or say that it is behind, while its disk hangs.
  */
 import { randomInt } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { NAME_SERVERS, publishFacts } from '@hivemind/contracts'
 import { type Context, steadyNow } from '@hivemind/role'
-import { replaceFileSync } from '@hivemind/system'
+import { type Endpoint, LagGuard, replaceFile } from '@hivemind/system'
 import { nodeAddressTest, rangesOf } from './addresses.ts'
 import { ChallengeReports } from './challenges/reports.ts'
 import { type Config, plainName } from './config.ts'
 import { checkDriver, type Keys, readKeys, requireListenAddress } from './config-check.ts'
 import type { Directory } from './directory.ts'
 import { DynamicUpdateClient, type DynamicUpdateOptions, type DynamicUpdateStatus } from './dynamic-update/client.ts'
+import { saysCurrent } from './monitoring/other-servers.ts'
 import { Refusals } from './monitoring/refusals.ts'
 import { Secondaries } from './monitoring/secondaries.ts'
 import { type Counters, sumCounters } from './queries/counters.ts'
@@ -33,7 +35,10 @@ const SERIALS = 'serials.json'
 /** A reachable node that has not reported after so long with a quorum has nothing to report. */
 const RESTORED_MS_MAX = 120_000
 
-type RoleContext = Pick<Context<unknown>, 'again' | 'log' | 'publish' | 'refresh' | 'report' | 'self'>
+type RoleContext = Pick<
+  Context<unknown>,
+  'again' | 'ageMs' | 'behind' | 'log' | 'publish' | 'refresh' | 'report' | 'self'
+>
 
 export class NameServer {
   readonly config: Config
@@ -44,6 +49,9 @@ export class NameServer {
   readonly refusals = new Refusals()
   readonly #context: RoleContext
   readonly #reportsFile: ReportsFile
+  readonly #lagGuard = new LagGuard<Endpoint>()
+  #serialsWrite: Promise<void> = Promise.resolve()
+  #areSerialsQueued = false
   /** For how long the server has had a quorum without a break, as `renewReports` has seen it. */
   #quorumMs = 0
   /** Null once the server knows the services. */
@@ -87,7 +95,7 @@ export class NameServer {
         clients: clients && rangesOf(clients),
         isNode: nodeAddressTest(clients, this.status),
         transfers: { allow, key },
-        isLoading: () => this.status.isLoading,
+        isLoading: () => this.status.isLoading || this.status.stepsAside,
         seed: randomInt(2 ** 31),
         lookUpStatus: (zone, name) => statusRecord(zone, name, this.main, this.status, Date.now())
       },
@@ -118,10 +126,11 @@ export class NameServer {
     await server.#loading?.start()
     for (const { name, seq, addresses } of directory.hosts) server.status.hosts.set(name, { name, seq, addresses })
     server.update()
+    server.checkLag()
     try {
       await server.#listen(listen)
     } catch (error) {
-      server.close()
+      await server.close()
       throw error
     }
     return server
@@ -167,6 +176,23 @@ export class NameServer {
       this.#publish()
     }
     await this.secondaries.check(zones.map(plainName), [serials, ...this.directory.otherSerials])
+  }
+
+  /** Call it every `LagGuard.EVERY_MS`. */
+  checkLag(): void {
+    const { directory, status, config } = this
+    const { behind, ageMs } = this.#context
+    this.#lagGuard.update(
+      { behind, degraded: directory.degraded },
+      { peers: () => directory.otherServers, isCurrent: async server => await saysCurrent(server, config.zone) }
+    )
+    const { stepsAside } = this.#lagGuard
+    if (behind === (status.behindSince !== null) && stepsAside === status.stepsAside) return
+    const change = { ...status.unchanged, stepsAside, behindSince: behind ? Date.now() - ageMs : null }
+    status.apply(change)
+    this.#responder.clearCache()
+    this.#listener?.send({ type: 'change', zones: [], status: change })
+    this.#reportStatus()
   }
 
   /** Call it every `RENEW_MS`. */
@@ -221,6 +247,7 @@ export class NameServer {
       forceNewSerials
     )
     const status: StatusChange = {
+      ...this.status.unchanged,
       versions,
       degradedSince: degraded ? (this.status.degradedSince ?? now) : null,
       changedAt: zones.length > 0 ? now : this.status.changedAt,
@@ -230,7 +257,7 @@ export class NameServer {
     this.status.apply(status)
     for (const { zone } of zones) this.#serials.set(nameText(zone.key), zone.serial)
     if (zones.length > 0) {
-      this.#saveSerials() // Before a client sees them.
+      this.#saveSerials()
       this.#responder.clearCache()
     }
     this.#listener?.send({ type: 'change', zones: zones.map(updateOf), status })
@@ -258,8 +285,9 @@ export class NameServer {
     const problems = problemCount === 0 ? '' : `, ${problemCount} problems`
     const quorum = this.status.degradedSince === null ? '' : ', no quorum'
     const loading = this.awaited === null ? '' : `, waiting for ${this.awaited}, zone transfers withheld`
+    const aside = this.status.stepsAside ? ', behind: it answers SERVFAIL' : ''
     const names = `${this.config.zone} serial ${serial}, ${nodes?.size ?? 0} names`
-    this.#context.report(`${names}, port ${this.port}${problems}${quorum}${loading}`)
+    this.#context.report(`${names}, port ${this.port}${problems}${quorum}${loading}${aside}`)
   }
 
   #logFailure(error: unknown): void {
@@ -271,20 +299,24 @@ export class NameServer {
 
   /** If this fails, serials still rise after a restart, unless the clock was set back: they start at the time. */
   #saveSerials(): void {
-    try {
-      replaceFileSync(SERIALS, JSON.stringify(Object.fromEntries(this.#serials)), { durable: false })
-    } catch (error) {
-      this.#context.log('warn', 'the zone serials cannot be saved', { error: String(error) })
-    }
+    if (this.#areSerialsQueued) return
+    this.#areSerialsQueued = true
+    this.#serialsWrite = this.#serialsWrite.then(async () => {
+      this.#areSerialsQueued = false
+      await replaceFile(SERIALS, JSON.stringify(Object.fromEntries(this.#serials)), { durable: false }).catch(error =>
+        this.#context.log('warn', 'the zone serials cannot be saved', { error: String(error) })
+      )
+    })
   }
 
-  close(): void {
+  /** Stop serving at once. Resolves when the files are written. */
+  async close(): Promise<void> {
     this.#loading?.close()
-    this.#reportsFile.close()
     this.#notifySender.close()
     this.#challengeReports.close()
     this.#updateClient?.close()
     this.#listener?.close()
+    await Promise.all([this.#reportsFile.close(), this.#serialsWrite])
   }
 }
 

@@ -47,10 +47,10 @@ const record = (name: string, type: string, value: string): ResourceRow => ({
 /** The monotonic clock stands still unless a test moves it. */
 let nowMs = 0
 
-async function start(t: Test, state: Partial<RoleState>, over: object = {}): Promise<Harness> {
+async function start(t: Test, state: Partial<RoleState>, over: object = {}, started = role): Promise<Harness> {
   t.capture(performance, 'now', () => nowMs)
   const config = { zone: 'hive.test', listen: '127.0.0.1:0', workers: 0, transfer: { allow: ['127.0.0.1'] }, ...over }
-  const cluster = harness(role, { config, self }).apply({ members, ...state })
+  const cluster = harness(started, { config, self }).apply({ members, ...state })
   await cluster.degrade(state.degraded === true)
   cluster.grant()
   t.teardown(async () => await cluster.stop())
@@ -98,6 +98,33 @@ for (const workers of [0, 1]) {
     t.equal(await overUdp(cluster, 'none.service'), 'NXDOMAIN aa')
     t.same(await transfers(cluster), ['NOERROR aa', 'NOERROR aa'])
     t.equal(isReady(cluster), true)
+  })
+}
+
+for (const workers of [0, 1]) {
+  t.test(`a server with ${workers} workers that stays behind fails queries while another one is current`, async t => {
+    const state = { resources: [record('www', 'A', '192.0.2.1')], feeds: [offer('b', 'db'), offer('c', 'web')] }
+    // The role's module holds one server, so the other one needs its own copy.
+    const other = await start(t, state, {}, (await import(`../src/index.ts?other=${workers}`)).role)
+    const server = { host: '127.0.0.1', port: portOf(other) }
+    const feeds = [...state.feeds, { ...offer('b', 'db'), topic: 'dns', facts: { server } }]
+    const cluster = await start(t, { ...state, feeds }, { workers })
+    const answersAfter = async (seconds: number, expected: string): Promise<unknown> => {
+      nowMs += seconds * 1_000
+      return await until(expected, async () => {
+        await cluster.run('every.lag')
+        return (await overUdp(cluster, 'www')) === expected
+      })
+    }
+    await answersAfter(0, 'NOERROR aa')
+    cluster.fallBehind(6_000)
+    await answersAfter(0, 'NOERROR aa')
+    t.match(JSON.stringify(await cluster.ask('query', { name: '_age.hive.test', type: 'TXT' })), 'behind, for 6 s')
+    await answersAfter(25, 'SERVFAIL')
+    t.same(await transfers(cluster), ['SERVFAIL', 'SERVFAIL'])
+    t.equal(await overUdp(cluster, '_age', 'TXT'), 'NOERROR aa')
+    await other.fallBehind(6_000).run('every.lag')
+    await answersAfter(15, 'NOERROR aa')
   })
 }
 

@@ -22,6 +22,7 @@ export {
   syncFile
 } from './files.ts'
 export { AnonymousConnections } from './listeners/anonymous-connections.ts'
+export { LagGuard } from './listeners/lag-guard.ts'
 export { logTime, mergeByTime } from './log-order.ts'
 export {
   likelyCause,

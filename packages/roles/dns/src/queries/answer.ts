@@ -15,7 +15,7 @@ export type Zones = ReadonlyMap<NameKey, Zone>
 
 /**
  * Looks up records that are created for each query, such as `_age`. Zone transfers do not contain them. It returns
- * `unknown` for a name that a starting server can neither answer nor deny.
+ * `unknown` for a name that the server can neither answer nor deny.
  */
 export type StatusLookup = (zone: Zone, key: NameKey) => RecordSet | 'unknown' | null
 

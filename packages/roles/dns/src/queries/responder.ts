@@ -33,7 +33,7 @@ export interface ResponderOptions {
   /** Whether an address of a sender is that of a node, which may query as well. */
   readonly isNode?: ((address: string) => boolean) | undefined
   readonly lookUpStatus: StatusLookup
-  /** Whether the zones are still incomplete, so that no secondary may copy them. */
+  /** Whether the zones are still incomplete or too old, so that no secondary may copy them. */
   readonly isLoading?: () => boolean
   /** Rate counts, shared by all threads that serve the same address. */
   readonly limits?: Int32Array

@@ -22,6 +22,10 @@ export interface ServerStatus {
   readonly hosts: ReadonlyMap<string, HostVersion>
   /** When the quorum was lost, in milliseconds; null while there is one. */
   readonly degradedSince: number | null
+  /** When the node was last known to be current, in milliseconds; null unless it is behind. */
+  readonly behindSince: number | null
+  /** Whether it leaves all queries to a server that is current. */
+  readonly stepsAside: boolean
   /** When a zone last changed, in milliseconds. */
   readonly changedAt: number
   /** Whether the server still waits for the reports of the nodes (startup/loading.ts). */
@@ -39,6 +43,8 @@ export interface StatusChange extends Omit<ServerStatus, 'hosts'> {
 export class StatusTable implements ServerStatus {
   readonly hosts = new Map<string, HostVersion>()
   degradedSince: number | null = null
+  behindSince: number | null = null
+  stepsAside = false
   changedAt = 0
   isLoading = false
   awaitsLeader = false
@@ -51,11 +57,14 @@ export class StatusTable implements ServerStatus {
     return this.#nodes.has(address)
   }
 
-  apply({ degradedSince, changedAt, isLoading, awaitsLeader, versions }: StatusChange): void {
-    this.degradedSince = degradedSince
-    this.changedAt = changedAt
-    this.isLoading = isLoading
-    this.awaitsLeader = awaitsLeader
+  /** The change that leaves everything as it is. */
+  get unchanged(): StatusChange {
+    const { degradedSince, behindSince, stepsAside, changedAt, isLoading, awaitsLeader } = this
+    return { degradedSince, behindSince, stepsAside, changedAt, isLoading, awaitsLeader, versions: [] }
+  }
+
+  apply({ versions, ...fields }: StatusChange): void {
+    Object.assign(this, fields)
     for (const [host, version] of versions) {
       if (this.hosts.get(host)?.addresses.join() !== version?.addresses.join()) this.#nodes = null
       if (version === null) this.hosts.delete(host)
@@ -64,13 +73,19 @@ export class StatusTable implements ServerStatus {
   }
 }
 
-/** `_age.ZONE`: whether there is a quorum, and when the zone last changed. */
-function ageTexts({ degradedSince, changedAt }: ServerStatus, serial: number, now: number): readonly string[] {
+/** What `_age.ZONE` says on a server that is current. */
+export const CURRENT = 'quorum yes'
+
+/** `_age.ZONE`: whether the node has a quorum and is current, and when the zone last changed. */
+function ageTexts(status: ServerStatus, serial: number, now: number): readonly string[] {
+  const { degradedSince, behindSince, changedAt } = status
   const seconds = (since: number): number => Math.max(0, Math.round((now - since) / 1_000))
+  const since = behindSince ?? degradedSince
+  const state = degradedSince === null ? 'behind' : 'quorum no'
   return [
-    degradedSince === null
-      ? 'quorum yes'
-      : `quorum no, for ${seconds(degradedSince)} s: names of nodes and static records are from that time`,
+    since === null
+      ? CURRENT
+      : `${state}, for ${seconds(since)} s: names of nodes and static records are from that time`,
     `serial ${serial}, changed ${seconds(changedAt)} s ago`
   ]
 }
@@ -91,7 +106,7 @@ function awaitsReport({ nodes }: Zone, key: NameKey, main: Name): boolean {
     .some(domain => (key === domain ? node === undefined : isBelow(key, domain) && (node?.sets.length ?? 0) === 0))
 }
 
-/** The status record with this name; `unknown` for a name that is not loaded yet; null for other names. */
+/** The status record with this name; `unknown` for a name that is not loaded yet or is too old; otherwise null. */
 export function statusRecord(
   zone: Zone,
   key: NameKey,
@@ -103,6 +118,7 @@ export function statusRecord(
   const name = key as string as Name
   const texts = key.charCodeAt(1) === UNDERSCORE && zone.key === keyOf(main) ? textsFor(zone, key, status, now) : null
   if (texts !== null) return { name, type: TYPE.TXT, ttl: 0, rdatas: texts.map(text => txtRdata([text])) }
+  if (status.stepsAside) return 'unknown'
   return status.awaitsLeader && lookUp(zone, name, key, TYPE.A).type === 'no-name' ? 'unknown' : null
 }
 

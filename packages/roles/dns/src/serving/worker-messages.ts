@@ -30,8 +30,7 @@ const SETS_MAX = 5_000
 
 /** The requests that give a new worker all zones. */
 export function* wholeZones(zones: Iterable<Zone>, status: StatusTable): Generator<WorkerRequest> {
-  const { degradedSince, changedAt, isLoading, awaitsLeader } = status
-  const none = { degradedSince, changedAt, isLoading, awaitsLeader, versions: [] }
+  const none = status.unchanged
   yield { type: 'change', zones: [], status: { ...none, versions: [...status.hosts] } }
   for (const zone of zones) {
     let added: RecordSet[] = []

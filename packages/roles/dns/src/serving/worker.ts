@@ -95,9 +95,10 @@ class DatagramWorker {
   #handle(request: WorkerRequest): void {
     switch (request.type) {
       case 'change':
+        if (request.zones.length > 0 || request.status.stepsAside !== this.#status.stepsAside)
+          this.#responder.clearCache()
         this.#status.apply(request.status)
         for (const zone of request.zones) this.#update(zone)
-        if (request.zones.length > 0) this.#responder.clearCache()
         return
       case 'open':
         return report(this.#open())

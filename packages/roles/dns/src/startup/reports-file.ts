@@ -2,10 +2,11 @@
  * Keeps the reports of the nodes in `reports.json`, because the agent has them only in memory. The modification time of
  * the file tells until when the server was running.
  */
-import { readFileSync, statSync, utimesSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
+import { utimes } from 'node:fs/promises'
 import { GUEST_NETWORKS } from '@hivemind/contracts'
 import type { Context, FeedRow } from '@hivemind/role'
-import { bootId, replaceFileSync } from '@hivemind/system'
+import { bootId, replaceFile } from '@hivemind/system'
 import * as z from 'zod'
 import type { Reports } from './reports.ts'
 
@@ -52,6 +53,7 @@ export class ReportsFile {
   readonly #log: Context<unknown>['log']
   #savedVersion: number | null = null
   #hasFailed = false
+  #writing: Promise<void> | null = null
   #pause: NodeJS.Timeout | undefined
 
   constructor(reports: Reports, log: Context<unknown>['log']) {
@@ -66,28 +68,33 @@ export class ReportsFile {
       this.#pause = undefined
       this.save()
     }, PAUSE_MS).unref()
-    this.#write()
+    this.#begin(async () => await this.#write())
   }
 
   /** Record that the server still runs. A file that lacks changes is left to grow old. */
   renew(): void {
     if (this.#savedVersion !== this.#reports.version) return
-    try {
-      utimesSync(FILE, new Date(), new Date())
-    } catch {
-      this.#write()
-    }
+    this.#begin(async () => await utimes(FILE, new Date(), new Date()).catch(async () => await this.#write()))
   }
 
-  close(): void {
+  async close(): Promise<void> {
     clearTimeout(this.#pause)
-    if (this.#savedVersion !== this.#reports.version) this.#write()
+    await this.#writing
+    if (this.#savedVersion !== this.#reports.version) await this.#write()
   }
 
-  #write(): void {
+  /** Writes do not pile up on a disk that hangs. */
+  #begin(write: () => Promise<void>): void {
+    this.#writing ??= write().finally(() => {
+      this.#writing = null
+    })
+  }
+
+  async #write(): Promise<void> {
+    const { version, all: rows } = this.#reports
     try {
-      replaceFileSync(FILE, JSON.stringify({ bootId: bootId(), rows: this.#reports.all }), { durable: false })
-      this.#savedVersion = this.#reports.version
+      await replaceFile(FILE, JSON.stringify({ bootId: bootId(), rows }), { durable: false })
+      this.#savedVersion = version
       this.#hasFailed = false
     } catch (error) {
       if (!this.#hasFailed) this.#log('warn', 'the reports of the nodes cannot be saved', { error: String(error) })

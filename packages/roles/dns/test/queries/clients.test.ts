@@ -31,7 +31,7 @@ t.test('"local" means private addresses and the networks of the node', async t =
 t.test('"local" includes the addresses of all nodes, since name servers check each other', async t => {
   const status = new StatusTable()
   const host = (...addresses: readonly string[]) => ['b', { name: 'b', seq: null, addresses }] as const
-  const change = { degradedSince: null, changedAt: 0, isLoading: false, awaitsLeader: false }
+  const change = status.unchanged
   status.apply({ ...change, versions: [host('203.0.113.2', '2001:db8::2')] })
   const filter = new ClientFilter(rangesOf(['local']), nodeAddressTest(['local'], status))
   const allows = (address: string): boolean => {

@@ -11,7 +11,7 @@ import type { User } from './user.ts'
 export const WITHDRAWN = 'ssh-user-withdrawn'
 /** Users in one broadcast: it has at most 16 KiB. */
 const USERS_MAX = 200
-/** A broadcast that the log has not confirmed expires after this time, unless there is no quorum. */
+/** A broadcast that the log has not confirmed expires after this time, unless the log cannot arrive. */
 const HINT_MS = 60_000
 
 const hints = z.array(z.object({ id: z.string().max(64), version: z.int().min(1) })).max(USERS_MAX)
@@ -48,11 +48,11 @@ export class Withdrawals {
   apply(
     users: readonly User[],
     rows: ReadonlyMap<string, ResourceRow>,
-    { degraded }: { readonly degraded: boolean },
+    { degraded, behind = false }: { readonly degraded: boolean; readonly behind?: boolean },
     now: number
   ): readonly User[] {
     for (const [id, { version, at }] of this.#heard)
-      if ((rows.get(id)?.version ?? Infinity) >= version || (!degraded && Math.abs(now - at) > HINT_MS))
+      if ((rows.get(id)?.version ?? Infinity) >= version || (!degraded && !behind && Math.abs(now - at) > HINT_MS))
         this.#heard.delete(id)
     if (this.#heard.size === 0) return users
     return users.map(user => (this.#heard.has(user.id) ? { ...user, enabled: false, reason: 'a moment ago' } : user))

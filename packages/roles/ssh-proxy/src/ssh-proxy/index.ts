@@ -4,7 +4,7 @@
  */
 import { CONNECTIONS, GUEST_KINDS, HOST_KEY_SECRET, MACHINE, NAME_SERVERS, POOL, USER } from '@hivemind/contracts'
 import { defineRole, SERVICES, steadyNow } from '@hivemind/role'
-import { SelfCheck } from '@hivemind/system'
+import { LagGuard, SelfCheck } from '@hivemind/system'
 import { upgradeProblem } from '../compat.ts'
 import { userProblem } from '../shared/access.ts'
 import { PUBLISHED_KIB, USAGE } from '../shared/accounting.ts'
@@ -84,6 +84,7 @@ export const role = defineRole({
       }
     },
     probe: { ms: SelfCheck.EVERY_MS, run: async () => await proxy.probe() },
+    lag: { ms: LagGuard.EVERY_MS, run: async context => await proxy.checkLag(context) },
     forwards: {
       ms: 60_000,
       run: ({ config }) => {

@@ -6,12 +6,21 @@ import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { type Context, type Metric, type Problem, type Self, steadyNow } from '@hivemind/role'
-import { isOutOfSpace, readIfAny, replaceFileSync, SelfCheck } from '@hivemind/system'
+import {
+  type Endpoint as Address,
+  firstAnswer,
+  isOutOfSpace,
+  LagGuard,
+  readIfAny,
+  replaceFileSync,
+  SelfCheck
+} from '@hivemind/system'
 import { type Access, decideAccess, nextChange } from '../shared/access.ts'
 import { USERS } from '../shared/user.ts'
 import { Withdrawals } from '../shared/withdrawals.ts'
 import { addressOf, allTargets, type Config, groupsWithTargets } from './config.ts'
-import { type Endpoint, isHidden, onlyAddressOf } from './discovery/endpoints.ts'
+import { type Endpoint, isHidden, isOpenToAll, onlyAddressOf } from './discovery/endpoints.ts'
+import { type NodeState, saysCurrent } from './gate/node-state.ts'
 import { partlyClosed } from './gate/targets.ts'
 import { proxyMetrics } from './metrics.ts'
 import { proxyProblems } from './problems.ts'
@@ -64,6 +73,7 @@ export class SshProxy {
   readonly #check = new SelfCheck()
   readonly #statistics = new Statistics()
   readonly #withdrawals = new Withdrawals()
+  readonly #lagGuard = new LagGuard<Address>()
 
   /**
    * Users that were read from this node's disk may be out of date: somebody may have been disabled since then. Until a
@@ -79,7 +89,12 @@ export class SshProxy {
     // Traffic is booked by this clock. By another one, a suspension could end before the period does.
     const now = steadyNow()
     const { view } = context
-    const users = this.#withdrawals.apply(view.users, view.rows, view, now)
+    const users = this.#withdrawals.apply(
+      view.users,
+      view.rows,
+      { degraded: view.degraded, behind: context.behind },
+      now
+    )
     const access = decideAccess(users, context.config, now)
     const next = nextChange(users, now)
     if (next < Infinity) context.again(Date.now() + next - now)
@@ -140,6 +155,21 @@ export class SshProxy {
     await this.#statistics.publishSessions(context, `${allowed} of ${users} users may log in`)
   }
 
+  /** A node that stays behind would admit users who were disabled meanwhile. Its open sessions stay. */
+  async checkLag({ behind, degraded, self, view, config: { port } }: ProxyContext): Promise<void> {
+    const peers = (): readonly Address[] =>
+      view
+        .proxies()
+        .filter(proxy => proxy.id !== self.id && isOpenToAll(proxy))
+        .flatMap(({ endpoint }) => (endpoint?.host == null ? [] : { host: endpoint.host, port }))
+    this.#lagGuard.update({ behind, degraded }, { peers, isCurrent: saysCurrent })
+    const { stepsAside } = this.#lagGuard
+    this.#statistics.stepsAside = stepsAside
+    const state: NodeState = stepsAside ? 'aside' : behind || !this.#isConfirmed ? 'behind' : 'current'
+    // The probe reports a listener that does not answer.
+    await firstAnswer({ path: FILES.socket }, `node ${state}\n`).catch(() => {})
+  }
+
   reportConnections(context: ProxyContext): void {
     if (this.#isServing) this.#statistics.reportConnections(context)
   }
@@ -159,8 +189,8 @@ export class SshProxy {
   }
 
   problems({ self, view, config }: ProxyContext): readonly Problem[] {
-    const { load, lacksSpace } = this.#statistics
-    const areAllFull = load !== null && !lacksSpace && view.candidates(load).length === 0
+    const { load, lacksSpace, stepsAside } = this.#statistics
+    const areAllFull = load !== null && !lacksSpace && !stepsAside && view.candidates(load).length === 0
     return proxyProblems({
       node: self.name,
       isWaiting: !this.#isConfirmed && !config.admitUnconfirmed,

@@ -29,7 +29,7 @@ export interface Connection {
 }
 
 /** A listener outlives an update. Raise this when the role must replace those of earlier releases. */
-export const LISTENER_VERSION = 6
+export const LISTENER_VERSION = 7
 
 export interface ListenerState {
   /** Of the listener. */

@@ -36,6 +36,8 @@ export class Statistics {
   readonly allowances = new Allowances()
   /** A proxy whose disk is full can neither count a new session nor apply a change, so it leaves DNS. */
   lacksSpace = false
+  /** So does one that stays behind the leader while another proxy is current. */
+  stepsAside = false
   readonly #accounting = new Accounting()
   #countedMs = -Infinity
   /** When the end of a session last caused a report. */
@@ -79,7 +81,7 @@ export class Statistics {
     this.#hasRoom = isAccepting(used, capacity, config.hysteresis, this.#hasRoom)
     const percent = (megabits / bandwidthOf(config, self.name)) * 100
     this.#hasBandwidth = isAccepting(percent, 100, BANDWIDTH_HYSTERESIS, this.#hasBandwidth)
-    const isClosed = view.isDraining || this.lacksSpace
+    const isClosed = view.isDraining || this.lacksSpace || this.stepsAside
     const accepting = this.#hasRoom && this.#hasBandwidth && !isClosed && view.isSpare !== true
     const load: Load = { used, capacity, accepting }
     this.#load = load

@@ -73,8 +73,8 @@ const ada: User = { ...NEW_USER, id: 'R1', name: 'ada' }
 
 t.test('a broadcast takes access away until the log contains the change', t => {
   const withdrawals = new Withdrawals()
-  const enabled = (version: number, now = NOW, degraded = false) =>
-    withdrawals.apply([ada], new Map([['R1', row(version)]]), { degraded }, now)[0]?.enabled
+  const enabled = (version: number, now = NOW, degraded = false, behind = false) =>
+    withdrawals.apply([ada], new Map([['R1', row(version)]]), { degraded, behind }, now)[0]?.enabled
   const hear = (value: unknown) => withdrawals.receive(value, new Map([['R1', row(3)]]), NOW)
   t.same(
     [
@@ -90,6 +90,7 @@ t.test('a broadcast takes access away until the log contains the change', t => {
   t.same([...hear([{ id: 'R1', version: 4 }])], ['ada'])
   t.notOk(enabled(3))
   t.notOk(enabled(3, NOW + 3_600_000, true), 'also while there is no quorum')
+  t.notOk(enabled(3, NOW + 3_600_000, false, true), 'and while the node is behind')
   t.ok(enabled(4), 'the log counts')
   t.ok(enabled(3), 'from then on')
   hear([{ id: 'R1', version: 99 }])

@@ -43,6 +43,7 @@ import { grantOf, hasPatterns, type Lines, readLines, remarkOn } from './key-lin
 import { findDead } from './liveness.ts'
 import { hasAuthenticated } from './login-proof.ts'
 import { logForward, logLogin } from './logs.ts'
+import { isQuestion, ToldState } from './node-state.ts'
 import {
   denies,
   hasManyHosts,
@@ -69,6 +70,7 @@ const ACCEPTED = /^Accepted publickey for .+ ssh2: \S+ (SHA256:[A-Za-z0-9+/]{43}
  */
 const FOUND = /^Accepted key \S+ (SHA256:[A-Za-z0-9+/]{43}) found at /
 
+const BEHIND = 'this node is behind the cluster, and another proxy is current'
 const NO_ROOM = 'the disk has no room to record the session'
 
 /** Output of a program is kept by the agent. */
@@ -90,6 +92,7 @@ interface Session extends Connection, Client {
 }
 
 export class Gate implements RequestHandlers {
+  readonly node = new ToldState()
   #limits: Limits = { ...DEFAULT_LIMITS, connectionsMax: 0 }
   #sshd: PamService = FILES.sshd
   #guards = false
@@ -167,7 +170,8 @@ export class Gate implements RequestHandlers {
   /** The socket is passed on before anything is read from it. */
   accept(socket: Socket): void {
     const from = socket.remoteAddress
-    const isWelcome = from !== undefined && this.#applyConnectionLimits(from) && this.#canRecord(from)
+    const isWelcome =
+      from !== undefined && this.#takesLogins(from) && this.#applyConnectionLimits(from) && this.#canRecord(from)
     const pid = isWelcome ? this.#start(socket, from) : undefined
     if (pid === undefined) socket.destroy()
     else this.#sockets.set(pid, socket)
@@ -219,6 +223,12 @@ export class Gate implements RequestHandlers {
     return [...this.#sessions.values()].filter(({ pid }) => !this.#dismissed.has(pid))
   }
 
+  #takesLogins(from: string): boolean {
+    const isAside = this.node.state === 'aside'
+    if (isAside) logLogin('refused', from, BEHIND)
+    return !isAside
+  }
+
   #applyConnectionLimits(from: string): boolean {
     const decision = decideConnection(sourceOf(from), this.#clients(), this.#limits)
     if ('refusal' in decision) logLogin('refused', from, decision.refusal)
@@ -243,7 +253,7 @@ export class Gate implements RequestHandlers {
     makeRuntimeDirectory()
     const words = sessionArguments(isGuarded ? GUARD_COMMAND : [], this.#sshd, FILES.sshdConfig, sessionFile(id))
     // A process group of its own, which gets the signal that ends the session.
-    const child = spawn(SHELL, words, {
+    const child = spawn(SHELL, [...words, ...this.node.sshdOptions], {
       stdio: [socket, socket, 'pipe'],
       detached: true,
       env: { PATH: process.env['PATH'] }
@@ -284,8 +294,10 @@ export class Gate implements RequestHandlers {
       this.#changed()
     })
     if (child.stderr === null) return
+    let lines = 0
     createInterface({ input: child.stderr }).on('line', text => {
       log(`${pid}: ${text}`)
+      if (isQuestion(text, ++lines)) this.#dismissed.add(pid) // It is no failed login.
       session.offered = FOUND.exec(text)?.[1] ?? session.offered
       const [, key] = ACCEPTED.exec(text.trimEnd()) ?? []
       if (key === undefined) return
