@@ -1,10 +1,11 @@
 /**
  * Goal: a voter that stores no entries does not count, and a slow one raises no alarm. Method: strace delays the syncs
- * of voters, in a cluster of three voters and a plain member.
+ * of nodes, in a cluster of three voters and a plain member.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { connect } from '@hivemind/api'
 import t from 'tap'
 import { obstacleOf, readHealth } from '../../packages/sdk/installer/src/upgrade/health.ts'
 import { unavailable } from '../support/cleanup.ts'
@@ -62,6 +63,35 @@ t.test('the verdict is critical while no majority stores entries', { skip }, asy
   t.match(await problemsOf('a'), ['log-stalled'])
   for (const end of ends) end()
   await appended
+  await until('the end of the problem', async () => (await type('a', 'status')).stdout.includes('HEALTHY'))
+})
+
+t.test('a plain member whose disk hangs is behind, refuses a revoked token, and catches up', { skip }, async t => {
+  const itemOf = async (node: string, line: string) =>
+    JSON.parse(expectOk(await type(node, `${line} -o json`)).stdout).item
+  const { token } = await itemOf('a', 'access-token create gone --permission viewer')
+  const { url, certificate } = await itemOf('m', 'agent https on --listen 127.0.0.1:0')
+  const remote = connect({ addr: url, certificate, token })
+  t.teardown(() => remote.close())
+  await until('the token', async () => await remote.call('member-list'))
+  const end = await spoilSyncs(t, fleet.agent('m').pid, HANGS)
+  const { log } = fleet.agent('a').client
+  const readOnM = async () => await fleet.agent('m').client.log.read({ tail: 1, consistency: 'stale' })
+  const hasOrIsStale = async (index: number): Promise<boolean> =>
+    await readOnM().then(({ items, meta }) => meta.stale || items[0]!.index >= index)
+  const small = await log.append({ type: 'test.event', payload: 1 })
+  await delay(10_000)
+  t.ok(await hasOrIsStale(small.index))
+  for (let count = 0; count < 20; count++) await log.append({ type: 'test.event', payload: 'x'.repeat(200_000) })
+  expectOk(await type('a', 'access-token revoke gone'))
+  await until('the problem', async () =>
+    (await type('a', 'problems')).stdout.includes('node m is behind the leader, because its disk hangs')
+  )
+  t.match((await readOnM()).meta, { stale: true, behind: true, degraded: false })
+  await t.rejects(remote.call('member-list'), { code: 'HIVE_API_UNAUTHENTICATED' })
+  end()
+  const last = await log.append({ type: 'test.event', payload: 2 })
+  await until('m to catch up', async () => (await readOnM()).items[0]!.index >= last.index)
   await until('the end of the problem', async () => (await type('a', 'status')).stdout.includes('HEALTHY'))
 })
 

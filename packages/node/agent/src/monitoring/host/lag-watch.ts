@@ -2,7 +2,7 @@
  * Tells the voters when this node has been behind the leader for half a minute, and why. It does no I/O of its own,
  * because a disk that hangs also holds up the other checks of the node.
  */
-import { clusterStatus, isBehindLeader, isDegraded, type LagCause, lagFact } from '@hivemind/kernel'
+import { clusterStatus, isBehindLeader, type LagCause, lagFact } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'
 import type { AgentContext } from '../../runtime/runtime.ts'
 
@@ -29,8 +29,10 @@ export class LagWatch {
   check(nowMs: number): void {
     const { kernel, runtime } = this.#options
     const status = clusterStatus(kernel)
-    if (status.leader === null && !isDegraded(kernel)) return // An election changes nothing.
-    const cause = isBehindLeader(status) ? this.#cause() : null
+    if (status.leader === null && !status.degraded) return // An election changes nothing.
+    const found = isBehindLeader(status) || status.degraded ? this.#cause() : null
+    // A member cannot begin a new transfer of the log while its disk takes nothing, so it may know no leader.
+    const cause = status.degraded && found === 'backlog' ? null : found
     this.#behindSinceMs = cause === null ? Infinity : Math.min(this.#behindSinceMs, nowMs)
     runtime.feed({ type: 'publish', facts: [lagFact(nowMs - this.#behindSinceMs >= BEHIND_MS ? cause : null)] })
   }
