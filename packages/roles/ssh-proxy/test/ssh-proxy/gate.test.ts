@@ -36,6 +36,22 @@ t.test('a login is refused if sshd may have read other targets', async t => {
   t.match(await second.claim('ada'), /refused .*changed during the login/, 'also before the listener is told')
 })
 
+t.test('the question of another proxy is logged, and is a failed login unless it comes at once', async t => {
+  const question = 'kex_exchange_identification: client sent invalid protocol identifier "is-current"'
+  let now = Date.now()
+  t.capture(Date, 'now', () => now)
+  for (const [waitMs, logged] of [
+    [0, /refused .*only asked whether this proxy is current\n$/],
+    [2_001, /failed .*closed without a login\n$/]
+  ] as const) {
+    rmSync(FILES.log, { force: true })
+    const { client } = await visit(t, makeGate())
+    now += waitMs
+    client.end(`Connection from 127.0.0.1\r\n${question}\r\n`)
+    t.match(await until(() => existsSync(FILES.log) && readFileSync(FILES.log, 'utf8')), logged)
+  }
+})
+
 t.test('no sshd starts while the state of the listener cannot be saved', async t => {
   const gate = makeGate(() => false)
   await visit(t, gate)

@@ -70,6 +70,7 @@ const ACCEPTED = /^Accepted publickey for .+ ssh2: \S+ (SHA256:[A-Za-z0-9+/]{43}
  */
 const FOUND = /^Accepted key \S+ (SHA256:[A-Za-z0-9+/]{43}) found at /
 
+const ASKED = 'it has only asked whether this proxy is current'
 const BEHIND = 'this node is behind the cluster, and another proxy is current'
 const NO_ROOM = 'the disk has no room to record the session'
 
@@ -297,7 +298,7 @@ export class Gate implements RequestHandlers {
     let lines = 0
     createInterface({ input: child.stderr }).on('line', text => {
       log(`${pid}: ${text}`)
-      if (isQuestion(text, ++lines)) this.#dismissed.add(pid) // It is no failed login.
+      if (isQuestion(text, ++lines, Date.now() - session.since)) this.#refuse(session, ASKED)
       session.offered = FOUND.exec(text)?.[1] ?? session.offered
       const [, key] = ACCEPTED.exec(text.trimEnd()) ?? []
       if (key === undefined) return

@@ -13,6 +13,7 @@ const TOLD_VALID_MS = 5_000
 const COMMENT = 'current'
 /** It is no identification string, so sshd ends the connection before anybody can try a login. */
 const QUESTION = 'is-current'
+const QUESTION_MS_MAX = 2_000
 const QUESTION_LOGGED = `kex_exchange_identification: client sent invalid protocol identifier "${QUESTION}"`
 
 /** The state as the listener knows it. */
@@ -37,5 +38,10 @@ export class ToldState {
 export const saysCurrent = async (proxy: Endpoint): Promise<boolean> =>
   (await firstAnswer(proxy, `${QUESTION}\r\n`)).toString().split('\r\n')[0]?.endsWith(` ${COMMENT}`) === true
 
-/** @param line - counts from 1. A client can forge the later lines of its sshd, but not the first two */
-export const isQuestion = (text: string, line: number): boolean => line === 2 && text.trimEnd() === QUESTION_LOGGED
+/**
+ * A question counts as no failed login, unless the client has held its connection for long.
+ *
+ * @param line - counts from 1. A client can forge the later lines of its sshd, but not the first two
+ */
+export const isQuestion = (text: string, line: number, connectedMs: number): boolean =>
+  line === 2 && connectedMs <= QUESTION_MS_MAX && text.trimEnd() === QUESTION_LOGGED
