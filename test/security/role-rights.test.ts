@@ -5,9 +5,13 @@
  *
  * Roles: host, package-server.
  */
+
+import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { get, type IncomingMessage } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { finished } from 'node:stream/promises'
 import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
 import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
@@ -166,6 +170,32 @@ t.test('a role of a team that declares nothing answers every node, and its autho
   await onVoter('role', 'enable', path, '--on', 'a')
   t.match(await onVoter('role', 'doctor', 'bell'), warning)
   t.match(await as('root', ['role', 'ask', 'bell', 'ring']), { code: 0, stdout: /ding/ })
+})
+
+const TICKER = `import { defineAsk, defineRole } from '@hivemind/role'
+import { setTimeout as delay } from 'node:timers/promises'
+import * as z from 'zod'
+async function* ticks(_input, { signal }) { while (!signal.aborted) yield await delay(200, 1) }
+export const role = defineRole({ name: 'ticker', version: '1.0.0', holders: 'one', reconcile() {},
+  asks: { ticks: defineAsk(z.unknown(), ticks, { reads: true, needs: 'operator' }) } })
+`
+
+t.test('a stream that a member has delegated from its socket ends with its token', async t => {
+  await onVoter('role', 'enable', written('ticker', TICKER), '--on', 'a')
+  const token = await onVoter('access-token', 'create', 'follower', '--permission', 'operator')
+  const [stream] = (await once(
+    get({
+      socketPath: join(fleet.agent('b').dataDir, 'agent.sock'),
+      path: '/v1/roles/ticker/asks/ticks?input=null',
+      headers: { accept: 'application/x-ndjson', authorization: `Bearer ${token}` }
+    }),
+    'response'
+  )) as [IncomingMessage]
+  t.equal(stream.statusCode, 200)
+  const ended = finished(stream.resume(), { signal: AbortSignal.timeout(60_000) }).catch(error => error.code)
+  await onVoter('access-token', 'revoke', 'follower')
+  t.equal(await ended, 'ECONNRESET')
+  stream.destroy()
 })
 
 t.test('a voter keeps the code of a role only for an admin, and any node may try it in a dry run', async t => {

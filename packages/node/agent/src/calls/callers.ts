@@ -4,7 +4,7 @@ import { type ErrorDetails, type NodeId, parsePeerAddress } from '@hivemind/base
 import { authorityOf, type Control, checkVoterOnly, isShutOut } from '@hivemind/control'
 import { netErrorOf } from '@hivemind/net'
 import { errorOf } from '../errors.ts'
-import { isWithin, networksOf } from '../os/networks.ts'
+import { isValidFrom } from '../os/networks.ts'
 
 /** @returns why a node is refused; null if it is not */
 export type Rule = (control: Control, node: NodeId) => ErrorDetails | null
@@ -47,7 +47,6 @@ export function isAdminToken(control: Control, node: NodeId, shown: string, now:
   const token = readAccessToken(shown)
   const found = token === null ? '' : authorityOf(control, token.name, token.hash, now)
   if (typeof found === 'string' || found.permission !== 'admin') return false
-  if (found.from === undefined) return true
   const [address] = control.members.get(node)?.addresses ?? []
-  return address !== undefined && isWithin(networksOf(found.from), parsePeerAddress(address, 0).host)
+  return isValidFrom(found, address === undefined ? undefined : parsePeerAddress(address, 0).host)
 }

@@ -15,6 +15,7 @@ import type { Log } from '../os/logging.ts'
 import {
   ANONYMOUS,
   authenticate,
+  type Caller,
   callerResolver,
   claimantOf,
   hostOf,
@@ -22,7 +23,8 @@ import {
   tokenHolder
 } from './auth/authentication.ts'
 import { authorise, checkAccess } from './auth/authorisation.ts'
-import { guardRemoteCallers } from './auth/remote-callers.ts'
+import { whileAuthorised } from './auth/delegated-streams.ts'
+import { guardRemoteCallers, hasLostRights } from './auth/remote-callers.ts'
 import { TokenAuthority } from './auth/token-authority.ts'
 import type { Service } from './call/call.ts'
 import { type DelegatedCall, delegate } from './call/delegation.ts'
@@ -43,6 +45,7 @@ import { ChangeWatcher } from './streams/change-watcher.ts'
 import { LiveFollowers } from './streams/live-followers.ts'
 import { LogPages } from './streams/log-pages.ts'
 import { StalledReaders } from './streams/stalled-readers.ts'
+import { Streamed } from './streams/streamed.ts'
 
 export interface Application {
   readonly load: Load
@@ -213,9 +216,11 @@ async function answerDelegated(service: Service, uses: TokenUses, call: Delegate
   const { route, params, query, body, token, deadlineMs, accept = '' } = call
   if (!Object.hasOwn(PATHS, route) || TEXT_ROUTES.has(route) || STREAM_ROUTES.has(route))
     throw new HivemindError(errorOf('HIVE_API_NO_ROUTE', `"${route.slice(0, 60)}" has no single answer`))
-  const control = service.node.control()
+  const { node, tokens } = service
+  const control = node.control()
   // The other node could lie about its caller's address, so a token's networks are compared with the node's own.
-  const holder = tokenHolder(token, control, service.node.now(), hostOf(control.members.get(from)))
+  const holderNow = (): Caller => tokenHolder(token, node.control(), node.now(), hostOf(control.members.get(from)))
+  const holder = holderNow()
   if (holder.permission !== null) uses.note(token, holder.actor)
   const caller = forwardingMember(control, call, from) ?? { ...holder, token: '' }
   checkAccess(caller, route)
@@ -223,5 +228,7 @@ async function answerDelegated(service: Service, uses: TokenUses, call: Delegate
   const request = { id: requestIdOf({ headers: {} }), headers: { accept: accept } }
   const reply = { code: () => undefined, header: () => undefined }
   const given = { params, query, body, caller, deadlineMs: parseDeadline(deadlineMs, service.tickMs), request, reply }
-  return await carryOut(route, service, HANDLERS, given)
+  const answer = await carryOut(route, service, HANDLERS, given)
+  if (!(answer instanceof Streamed) || caller.shown === undefined) return answer
+  return whileAuthorised(answer, async () => hasLostRights(holder, holderNow()) || (await tokens.isRevoked(holder)))
 }

@@ -26,3 +26,12 @@ export function isWithin(list: BlockList, address: string | undefined): boolean 
   const family = ipFamily(plain)
   return family !== 0 && list.check(plain, family === 4 ? 'ipv4' : 'ipv6')
 }
+
+/** Whether a token may be used from an address. Its resource may have been given an invalid network by hand. */
+export function isValidFrom({ from }: { readonly from?: readonly string[] }, address: string | undefined): boolean {
+  try {
+    return from === undefined || isWithin(networksOf(from), address)
+  } catch {
+    return false
+  }
+}

@@ -9,18 +9,11 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { READ_ONLY_HEADER, readAccessToken } from '@hivemind/api'
 import { type Claimant, parsePeerAddress, type TokenScope } from '@hivemind/base'
-import {
-  type Authority,
-  authorityOf,
-  type Control,
-  hasProof,
-  type Member,
-  type TokenPermission
-} from '@hivemind/control'
+import { authorityOf, type Control, hasProof, type Member, type TokenPermission } from '@hivemind/control'
 import type { FastifyInstance } from 'fastify'
 import { accountActor, LOCAL_TCP_ACTOR } from '../../audit/actors.ts'
+import { isValidFrom } from '../../os/networks.ts'
 import type { LocalNode } from '../../status/local-node.ts'
-import { isWithin, networksOf } from '../listeners/https-settings.ts'
 
 export type Transport = 'unix' | 'tcp' | 'https'
 
@@ -153,14 +146,6 @@ export function localTokenHolder(node: LocalNode, token: string): Caller {
 /** The address of a node. A token that is used on that node must be valid from this address. */
 export const hostOf = (member: Pick<Member, 'addresses'> | undefined): string | undefined =>
   member?.addresses[0] === undefined ? undefined : parsePeerAddress(member.addresses[0], 0).host
-
-export function isValidFrom({ from }: Pick<Authority, 'from'>, address: string | undefined): boolean {
-  try {
-    return from === undefined || isWithin(networksOf(from), address)
-  } catch {
-    return false
-  } // The token's resource was edited by hand, and has an invalid network.
-}
 
 const bearerOf = (header: string | undefined): string => /^Bearer ([\x21-\x7e]{1,512})$/i.exec(header ?? '')?.[1] ?? ''
 

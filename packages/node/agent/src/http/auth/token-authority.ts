@@ -9,10 +9,11 @@ import { permissionOf, type RouteName } from '@hivemind/api'
 import { HivemindError, TIMES } from '@hivemind/base'
 import { includesPermission } from '@hivemind/control'
 import type { PeerCalls } from '../../calls/peer-calls.ts'
+import { isValidFrom } from '../../os/networks.ts'
 import { awaitElection } from '../../status/election.ts'
 import type { LocalNode } from '../../status/local-node.ts'
 import type { ReadIndexBatcher } from '../read-index-batching.ts'
-import { ANONYMOUS, asViewer, type Caller, isValidFrom, localTokenHolder, tokenHolder } from './authentication.ts'
+import { ANONYMOUS, asViewer, type Caller, localTokenHolder, tokenHolder } from './authentication.ts'
 import { CUT_OFF, checkAccess } from './authorisation.ts'
 import { LeaderConfirmations } from './leader-confirmations.ts'
 import { hasLostRights } from './remote-callers.ts'
@@ -67,19 +68,28 @@ export class TokenAuthority {
     return confirmed
   }
 
-  /** Whether the leader has told this node, which is behind, that the token of an open stream has lost its rights. */
+  /**
+   * Whether the leader has told this node, which is behind, that the token of an open stream has lost its rights. No
+   * answer counts as that once the state is as old as it may be without a leader.
+   */
   async isRevoked(caller: Caller): Promise<boolean> {
-    const byLeader = await this.#byLeader(caller).catch(() => null)
-    return byLeader !== null && hasLostRights(caller, byLeader)
+    return await this.#byLeader(caller).then(
+      byLeader => byLeader !== null && hasLostRights(caller, byLeader),
+      () => (this.#node.clusterStatus().stateAgeMs ?? 0) > LEADERLESS_MS
+    )
   }
 
-  /** The caller with the rights that the leader gives its token; null unless this node is behind and can ask. */
+  /**
+   * The caller with the rights that the leader leaves to its token; null unless this node is behind and can ask. It
+   * gains no permission, because the later checks of a stream start from this node's state.
+   */
   async #byLeader(caller: Caller): Promise<Caller | null> {
     const { shown, actor, readsOnly } = caller
     const authority = shown === undefined ? undefined : await this.#leader.authorityOf(shown.token)
     if (authority === undefined) return null
     if (authority === null || !isValidFrom(authority, shown?.address)) return { ...ANONYMOUS, rejected: actor }
-    const confirmed = { ...caller, permission: authority.permission, scope: authority.scope }
+    const isKept = caller.permission === null || includesPermission(authority.permission, caller.permission)
+    const confirmed = { ...caller, ...(!isKept && { permission: authority.permission }), scope: authority.scope }
     return readsOnly === true ? asViewer(confirmed) : confirmed
   }
 

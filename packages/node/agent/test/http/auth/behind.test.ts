@@ -2,17 +2,17 @@
 import { newAccessToken } from '@hivemind/api'
 import type { Authority } from '@hivemind/control'
 import t from 'tap'
+import { unknownCall } from '../../../src/calls/dispatcher.ts'
 import { asViewer, type Caller } from '../../../src/http/auth/authentication.ts'
 import { TokenAuthority } from '../../../src/http/auth/token-authority.ts'
 
 const { text: token } = newAccessToken('deploy')
 const ADMIN: Caller = { name: 'x', actor: 'token:deploy', permission: 'admin', token, shown: { token, address: '::1' } }
 
-function behindLeader(answer: Authority | null | Error, version = '0.1.8', lagTicks = 251) {
+function behindLeader(answer: Authority | null | Error, lagTicks = 251) {
   const asked: unknown[] = []
   const node = {
-    clusterStatus: () => ({ leader: { id: 'b', name: 'b' }, lagTicks }),
-    control: () => ({ members: new Map([['b', { version }]]) })
+    clusterStatus: () => ({ leader: { id: 'b', name: 'b' }, lagTicks, stateAgeMs: lagTicks * 20 })
   }
   const ask = async (_to: string, _name: string, input: unknown): Promise<unknown> => {
     asked.push(input)
@@ -31,6 +31,11 @@ t.test('a token has the rights that the leader gives it, and reads share one que
   )
 })
 
+t.test('the leader cannot raise the permission of a token', async t => {
+  const { read } = behindLeader({ actor: 'token:deploy', permission: 'admin' })
+  t.equal((await read({ ...ADMIN, permission: 'viewer' })).permission, 'viewer')
+})
+
 t.test('a revoked token is refused, also with the read-only header, and its stream ends', async t => {
   const { authority, read } = behindLeader(null)
   for (const caller of [ADMIN, asViewer(ADMIN)]) await t.rejects(read(caller), { code: 'HIVE_API_UNAUTHENTICATED' })
@@ -43,13 +48,18 @@ t.test('a token that was limited to other networks meanwhile is refused', async 
   await t.rejects(read(), { code: 'HIVE_API_UNAUTHENTICATED' })
 })
 
-t.test('without an answer of the leader, a call may be retried, and a stream stays', async t => {
+t.test('without an answer of the leader, a call may be retried, and a stream stays for half a minute', async t => {
   const { authority, read } = behindLeader(new Error('timeout'))
   await t.rejects(read(), { code: 'HIVE_NODE_BEHIND', details: { retry: 'yes', changed: 'no' } })
   t.equal(await authority.isRevoked(ADMIN), false)
+  t.equal(await behindLeader(new Error('timeout'), 1_501).authority.isRevoked(ADMIN), true)
 })
 
-t.test('a node that is current asks nobody, and neither does one with a leader of 0.1.7', async t => {
-  for (const { asked, read } of [behindLeader(null, '0.1.8', 250), behindLeader(null, '0.1.7')])
-    t.strictSame([(await read()).permission, asked], ['admin', []])
+t.test('a node that is current asks nobody', async t => {
+  const { asked, read } = behindLeader(null, 250)
+  t.strictSame([(await read()).permission, asked], ['admin', []])
+})
+
+t.test('with a leader of 0.1.7, a node judges by its own state', async t => {
+  t.equal((await behindLeader(unknownCall('token-authority')).read()).permission, 'admin')
 })
