@@ -38,6 +38,13 @@ t.test('a server without a quorum serves, and that time does not count afterward
   t.equal(await pass(20, BEHIND, 'x'), false)
 })
 
+t.test('a server that has stepped aside and then loses its leader stays aside while another is current', async t => {
+  const pass = guardAmong(t, ['x'])
+  await pass(30, BEHIND, 'x')
+  t.equal(await pass(60, { behind: true, degraded: true }, 'x'), true)
+  t.equal(await pass(15, { behind: true, degraded: true }, ''), false)
+})
+
 t.test('the one current server among many is found, and is then asked each time', async t => {
   const pass = guardAmong(t, [...'abcdefghijklmnopqrst'])
   await pass(50, BEHIND, 'r')

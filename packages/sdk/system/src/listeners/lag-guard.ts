@@ -32,10 +32,13 @@ export class LagGuard<Peer> {
     return performance.now() - this.#heardAtMs < ANSWER_VALID_MS
   }
 
-  /** Without a quorum every node is behind, and serves what it knows. */
+  /**
+   * Without a quorum every node is behind, and serves what it knows. A server that has stepped aside before goes on
+   * asking, because a stuck voter also hears of no leader any more once it has been replaced.
+   */
   update(node: { readonly behind: boolean; readonly degraded: boolean }, options: LagGuardOptions<Peer>): void {
     const nowMs = performance.now()
-    if (!node.behind || node.degraded) {
+    if (!node.behind || (node.degraded && !this.stepsAside)) {
       this.#behindSinceMs = Infinity
       this.#heardAtMs = -Infinity
       return
