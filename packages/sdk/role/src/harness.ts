@@ -45,6 +45,7 @@ import type { EventType, NewPayloadOf } from './kinds/event-type.ts'
 import type { Metric } from './monitoring/metrics.ts'
 import type { CheckedProblem } from './monitoring/problems.ts'
 import type { AskTerms, StateAge } from './protocol/messages.ts'
+import { SILENT_MS } from './protocol/state-age.ts'
 import type { ActionRequest, ActionResult } from './runner/actions.ts'
 import { isStream } from './runner/ask-server.ts'
 import type { RunnerEvent } from './runner/host.ts'
@@ -248,9 +249,9 @@ export class Harness {
     this.#update()
   }
 
-  /** Let the state of the node be so old, as `context.behind` and `context.ageMs` tell. 0 makes it current again. */
+  /** Let the state of the node be so old, as `context.ageMs` tells. Above five seconds, the node is behind. */
   fallBehind(ageMs: number): this {
-    this.#age = { ms: ageMs, behind: ageMs > 0 }
+    this.#age = { ms: ageMs, behind: ageMs > SILENT_MS }
     return this
   }
 

@@ -2,7 +2,7 @@
 import type { StateAge } from './messages.ts'
 
 /** The agent tells the age every two seconds. */
-const SILENT_MS = 5_000
+export const SILENT_MS = 5_000
 
 export class ToldAge {
   readonly #nowMs: () => number
