@@ -38,6 +38,13 @@ export const cpPeers = defineCommand({
 const cutOffText = (others: ReadonlyArray<{ readonly name: string }>): string =>
   `cut off from ${others.length > 3 ? `${others.length} nodes` : others.map(({ name }) => name).join(', ')}`
 
+function conditionOf({ condition, cutOff, stalled }: ControlPlanePeer): ReturnType<typeof conditionWord> {
+  if (cutOff !== undefined) return { text: cutOffText(cutOff), paint: 'yellow' }
+  return stalled === true && condition === 'alive'
+    ? { text: 'stores no entries', paint: 'red' }
+    : conditionWord(condition)
+}
+
 const peerTable = (peers: readonly ControlPlanePeer[], style: Style): string =>
   renderTable(
     {
@@ -54,7 +61,7 @@ const peerTable = (peers: readonly ControlPlanePeer[], style: Style): string =>
         peer.name,
         peer.standing === 'leader' ? { text: 'leader', paint: 'green' } : peer.standing,
         membershipText(peer),
-        peer.cutOff === undefined ? conditionWord(peer.condition) : { text: cutOffText(peer.cutOff), paint: 'yellow' },
+        conditionOf(peer),
         peer.match ?? '-',
         peer.lag === null ? '-' : formatCount(peer.lag),
         peer.id

@@ -41,6 +41,7 @@ export const handlers: HandlersOf<'control-plane'> = {
           match,
           lag,
           connected: peer.self || open.has(member.id),
+          ...(view.stalled.includes(member.id) && { stalled: true as const }),
           ...(cutOff.length > 0 && { cutOff })
         }
       })
