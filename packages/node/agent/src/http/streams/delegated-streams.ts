@@ -1,8 +1,8 @@
 /** A stream that another node has delegated ends with its token. That node cannot be trusted to end it. */
 import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { Streamed } from '../streams/streamed.ts'
-import { RECHECK_MS } from './remote-callers.ts'
+import { RECHECK_MS } from '../auth/remote-callers.ts'
+import { Streamed } from './streamed.ts'
 
 /** @returns a stream that fails with HIVE_API_UNAUTHENTICATED once `isLost` has resolved to true */
 export function whileAuthorised(answer: Streamed, isLost: () => Promise<boolean>): Streamed {
