@@ -4,7 +4,7 @@
  */
 import t from 'tap'
 import { Cleanup } from '../support/cleanup.ts'
-import { until } from '../support/fleet.ts'
+import { expectOk, until } from '../support/fleet.ts'
 import { appendNumbers } from '../support/writers.ts'
 import { imagesUnavailable } from './disk-image.ts'
 import { appendError, fillDisk, isFull, smallDiskCluster } from './full-disk.ts'
@@ -67,4 +67,17 @@ t.test('a leader with a full disk makes way, and catches up when there is space'
   await until('the log to continue', async () => !(await isFull(agent)))
   t.same(await clusterErrors(agents, ledger), [])
   t.equal(agent.pid, pid, 'the agent was not restarted')
+})
+
+t.test('a plain member with a full disk is behind, and does not take the quorum for lost', { skip }, async t => {
+  const { fleet } = await smallDiskCluster(cleanup, 2)
+  t.teardown(() => fleet.stop())
+  expectOk(await fleet.run('b', ['cp', 'remove', 'a', '--yes']))
+  const { log } = fleet.agent('b').client
+  for (let count = 0; count < 100; count++) await log.append({ type: 'test.filler', payload: 'x'.repeat(200_000) })
+  await until('the problem', async () =>
+    (await fleet.run('b', ['problems'])).stdout.includes('node a is behind the leader, because its disk is full')
+  )
+  const metaOfA = async () => (await fleet.agent('a').client.call('status')).meta
+  t.match(await metaOfA(), { stale: true, behind: true, degraded: false, leader: 'b' })
 })

@@ -110,6 +110,7 @@ t.test('a voter that stores nothing does not count, and can be removed', { skip 
     ['c', 'leave --yes']
   ] as const)
     t.match((await type(node, line)).stderr, /HIVE_VOTER_LAST.*store entries.*cp remove b/s, line)
+  t.match((await type('m', 'cp peers')).stdout, /^b .* stores no entries/m)
   t.equal(await upgradeObstacle('c'), 'the log is not stored on voter b')
   await until('the role to leave b, which cannot renew its lease', async () => {
     const { items } = await fleet.agent('m').client.call('role-list')
@@ -118,4 +119,9 @@ t.test('a voter that stores nothing does not count, and can be removed', { skip 
   expectOk(await type('a', 'cp remove b --yes'))
   t.equal((await fleet.agent('a').client.status()).quorum.voters, 2)
   await t.resolves(append())
+  await until('b to stay behind as a plain member', async () =>
+    (await type('a', 'problems')).stdout.includes('node b is behind the leader, because its disk hangs')
+  )
+  await delay(5_000)
+  t.match((await fleet.agent('b').client.call('status')).meta, { behind: true, degraded: false })
 })

@@ -245,6 +245,7 @@ export class Agent {
         'https-port': (...call) => http('https-port')['https-port'](...call),
         'roll-call': () => true,
         'token-authority': async token => await currentAuthority(context, token),
+        'log-status': () => this.#runtime.transfers.status(),
         'last-words': (text, from) => this.#lastWords.hear(text, from),
         time: kind => timeOf(runtime.wallClock, kind),
         usage: count => this.#usage.latest(count),

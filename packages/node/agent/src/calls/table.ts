@@ -10,7 +10,7 @@ import {
   type RoleCommands,
   type RouteName
 } from '@hivemind/api'
-import { HivemindError, type Index, isOlder, LIMITS, type NodeId } from '@hivemind/base'
+import { HivemindError, type Index, isOlder, LIMITS, type NodeId, type Ticks } from '@hivemind/base'
 import { type Authority, type Control, shape } from '@hivemind/control'
 import type { Asker, ClusterProblem, LogPosition } from '@hivemind/role/protocol'
 import type { CallMessage } from '@hivemind/wire'
@@ -78,6 +78,17 @@ const unknown = anything<unknown>()
 const ignored = anything<null>()
 const fields = object<Readonly<Record<string, unknown>>>()
 const strings = listOf(string)
+const ticks = whole(0) as shape.Check<Ticks>
+const nodeId = string as shape.Check<NodeId>
+const logStatus = record({
+  commit: whole(0) as shape.Check<Index>,
+  leader: nullable(nodeId),
+  ageTicks: ticks,
+  epoch: whole(0),
+  degraded: flag,
+  lagTicks: ticks,
+  stalled: listOf(nodeId, 64)
+})
 const count = whole(0)
 const index = count as shape.Check<Index>
 
@@ -146,6 +157,13 @@ export const CALLS = {
 
   // The API and the log
   'https-port': { from: anyMember, input: ignored, output: fields },
+  /** What a transfer of the log tells with each heartbeat. */
+  'log-status': {
+    from: admittedMember('ask for the status of the log'),
+    input: ignored,
+    output: logStatus,
+    since: '0.1.8'
+  },
   /** Every member has the names and hashes of all tokens in its log, so the answer tells it nothing new. */
   'token-authority': {
     from: anyMember,

@@ -7,7 +7,6 @@
  * A member changes its voter after two seconds of silence, or up to 16 if several voters fall silent in a row.
  */
 import { hash, randomBytes } from 'node:crypto'
-import { setTimeout as delay } from 'node:timers/promises'
 import {
   type ErrorDetails,
   HivemindError,
@@ -48,8 +47,6 @@ interface IncomingSnapshot {
 }
 
 const UNWRITTEN_BYTES_MAX = 1024 * 1024
-/** A follower stops reading for at most so long, or it would take its upstream for silent and the leader for lost. */
-const BLOCKED_MS_MAX = 1_000
 
 export class LogClient {
   readonly id: number
@@ -62,10 +59,6 @@ export class LogClient {
   #started = false
   #hasGap = false
   #unwrittenBytes = 0
-  /** Whether the transfer follows the log without an end. */
-  readonly #isEndless: boolean
-  /** Whether entries are dropped, because the disk takes none. The transfer then ends when the disk has caught up. */
-  #skipsEntries = false
   /** Resolves when the last part of the history is durable. */
   #historyWrite: Promise<void> = Promise.resolve()
   /** Resolves when this transfer uses neither log nor network any more. Never rejects. */
@@ -76,7 +69,6 @@ export class LogClient {
     this.#options = options
     this.id = effect.pull
     this.#position = effect.after
-    this.#isEndless = effect.through === 0
     this.ended = before.then(() => this.#run(effect))
   }
 
@@ -101,7 +93,6 @@ export class LogClient {
       for await (const bytes of this.#options.net.pull(from, encodePull(request), this.#abort.signal, little)) {
         const frame = decodePullFrame(bytes)
         await this.#receive(verifier === null ? frame : verifier.open(frame), from)
-        if (this.#skipsEntries && this.#unwrittenBytes <= UNWRITTEN_BYTES_MAX) break
       }
     } catch (error) {
       problem =
@@ -152,7 +143,7 @@ export class LogClient {
       case 'state-chunk':
         return this.#onSnapshotChunk(frame.bytes)
       case 'entries':
-        return this.#skipsEntries ? this.#reportProgress() : this.#onEntries(frame.entries, frame.chain)
+        return this.#onEntries(frame.entries, frame.chain)
       case 'signed':
         throw this.#protocolError('a signed frame that was not asked for')
       case 'beat':
@@ -229,9 +220,7 @@ export class LogClient {
     const written = this.#options.lane.flushed().then(() => {
       this.#unwrittenBytes -= bytes
     })
-    if (this.#unwrittenBytes <= UNWRITTEN_BYTES_MAX) return
-    await (this.#isEndless ? Promise.race([written, delay(BLOCKED_MS_MAX, undefined, { ref: false })]) : written)
-    this.#skipsEntries = this.#unwrittenBytes > UNWRITTEN_BYTES_MAX
+    if (this.#unwrittenBytes > UNWRITTEN_BYTES_MAX) await written
   }
 
   #checkEntries(

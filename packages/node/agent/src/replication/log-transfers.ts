@@ -5,11 +5,14 @@ import type { Db } from '@hivemind/db'
 import type { ClusterStatus, Effect, PullFrame, RelayedPull } from '@hivemind/kernel'
 import type { BulkWriter, Identity, Net } from '@hivemind/net'
 import { decodePull, decodePullFrame, encodePull } from '@hivemind/wire'
+import type { PeerCalls } from '../calls/peer-calls.ts'
+import type { Output } from '../calls/table.ts'
 import type { Logger } from '../os/logging.ts'
 import type { AppliedIndex } from '../storage/applied-index.ts'
 import { LogClient, type LogClientOptions } from './log-client.ts'
 import { EntryFrames, type LogServerOptions, refuseRelay, serveLog } from './log-server.ts'
 import { signingWriter } from './signed-frames.ts'
+import { followStatus } from './waiting-transfer.ts'
 
 /** A signed stream sends new entries at most this often, so that a busy cluster needs no signature for each write. */
 const SIGNED_PAUSE_MS = 100
@@ -22,6 +25,7 @@ const SNAPSHOTS_PER_PEER_MAX = 4
 
 export interface LogTransfersOptions extends Omit<LogClientOptions, 'net'> {
   readonly net: () => Net
+  readonly calls: Pick<PeerCalls, 'ask'>
   readonly db: Db
   readonly log: Logger
   readonly appliedIndex: AppliedIndex
@@ -37,6 +41,7 @@ export class LogTransfers {
   #client: LogClient | null = null
   /** Id of the last transfer that was cancelled. */
   #cancelled = 0
+  #isStopped = false
   readonly #streams = new Set<BulkWriter>()
   readonly #frames: EntryFrames
   /** The receiver of each snapshot that is being sent. */
@@ -45,6 +50,21 @@ export class LogTransfers {
   constructor(options: LogTransfersOptions) {
     this.#options = options
     this.#frames = new EntryFrames(options.wal)
+  }
+
+  /** Call it when a start effect enters the log lane. Only a voter's status is believed without a signature. */
+  expect(effect: Effect & { type: 'pull' }): void {
+    if (effect.through !== 0 || effect.signers !== null) return
+    const { calls, feed, stamp } = this.#options
+    const isWaiting = (): boolean => !this.#isStopped && effect.pull > Math.max(this.#cancelled, this.#client?.id ?? 0)
+    void followStatus(effect, { calls, feed, epoch: () => stamp().epoch, isWaiting })
+  }
+
+  /** Answer `log-status`. */
+  status(): Output<'log-status'> {
+    const { leader, ageTicks, epoch, degraded, lagTicks, stalled } = this.#options.clusterStatus()
+    const commit = this.#options.appliedIndex.value
+    return { commit, leader: leader?.id ?? null, ageTicks, epoch, degraded, lagTicks, stalled }
   }
 
   /** Start to receive, unless the transfer was cancelled. The previous one ends first, so that only one writes. */
@@ -63,6 +83,7 @@ export class LogTransfers {
 
   /** Resolves when this node receives nothing any more. Transfers that it serves end with the network. */
   async stop(): Promise<void> {
+    this.#isStopped = true
     this.#client?.stop()
     await this.#client?.ended
   }

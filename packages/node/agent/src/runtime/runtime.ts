@@ -142,6 +142,7 @@ export class Runtime {
       lane: this.#lane,
       appliedIndex: this.appliedIndex,
       net: () => this.net,
+      calls: options.calls,
       clusterStatus: () => this.clusterStatus(),
       stamp: () => stamp(options.kernel),
       feed: input => this.feed(input),
@@ -321,6 +322,7 @@ export class Runtime {
 
   #dispatch(effect: Effect): void {
     this.#options.outcomes.observe(effect)
+    if (effect.type === 'pull') this.transfers.expect(effect)
     if (effect.lane === 'log') this.#lane.push(effect)
     else this.#perform(effect)
   }

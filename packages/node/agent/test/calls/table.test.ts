@@ -50,6 +50,7 @@ const EXPECTED: { readonly [Name in CallName]: readonly [Input<Name>, member: un
   'nat-changed': [null, false],
   'nat-table': [null, SERVED],
   'https-port': [null, SERVED],
+  'log-status': [null, SERVED],
   'token-authority': [{ name: 'deploy', hash: sha256 }, SERVED, BAD_REQUEST],
   api: [{ route: 'task-add', token: 'secret', deadlineMs: 1_000 }, SERVED, BAD_REQUEST],
   'log-history': [{ type: 'place', lineage: 0, index: index(1) }, SERVED, BAD_REQUEST],

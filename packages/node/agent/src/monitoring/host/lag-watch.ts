@@ -31,7 +31,7 @@ export class LagWatch {
     const status = clusterStatus(kernel)
     if (status.leader === null && !status.degraded) return // An election changes nothing.
     const found = isBehindLeader(status) || status.degraded ? this.#cause() : null
-    // A member cannot begin a new transfer of the log while its disk takes nothing, so it may know no leader.
+    // A member that follows a relay hears of no leader while its disk takes nothing.
     const cause = status.degraded && found === 'backlog' ? null : found
     this.#behindSinceMs = cause === null ? Infinity : Math.min(this.#behindSinceMs, nowMs)
     runtime.feed({ type: 'publish', facts: [lagFact(nowMs - this.#behindSinceMs >= BEHIND_MS ? cause : null)] })
