@@ -1,6 +1,6 @@
 /**
- * Whether leases and admins wait behind bulk events. Limits: no elected role loses its lease, and no write of an admin
- * takes two seconds.
+ * Whether leases and admins wait behind bulk events. Limits: no elected role loses its lease, no write of an admin
+ * takes two seconds, and no node is reported as behind.
  *
  * Starts three voters and a plain node, each of which holds a role that consumes the events. Six producers append
  * batches of 500 as fast as they can, beside two busy loops: half of them with our client, and half over plain HTTP.
@@ -104,6 +104,17 @@ async function administer({ name, client }: Agent, isOver: () => boolean): Promi
   return timesMs
 }
 
+/** @returns how often the problems, read every five seconds, have named a node that is behind */
+async function countAlarms({ client }: Agent, isOver: () => boolean): Promise<number> {
+  let alarms = 0
+  while (!isOver()) {
+    const { items } = await client.call('problem-list', {}, { deadlineMs: 60_000 })
+    alarms += items.filter(({ type }) => type === 'node-behind' || type === 'log-stalled').length
+    await pause(5_000)
+  }
+  return alarms
+}
+
 const voters = await fleet.voters(3)
 await fleet.join('d', 'a')
 const interruptions = await Promise.all([...fleet.agents.keys()].map(enableRole))
@@ -112,6 +123,7 @@ const termBefore = await termOf()
 for (let nth = 0; nth < Number(values.busy); nth++) void startNode(['-e', 'for (;;);'])
 let isOver = false
 const admins = Promise.all(voters.map(agent => administer(agent, () => isOver)))
+const alarms = countAlarms(fleet.agent('a'), () => isOver)
 const counts = await Promise.all(Array.from({ length: PRODUCERS }, (_, nth) => produce(nth)))
 isOver = true
 const timesMs = (await admins).flat()
@@ -120,6 +132,7 @@ const result = {
   eventsPerSecond: Math.round(counts.reduce((sum, count) => sum + count) / Number(values.seconds)),
   lostLeases: interruptions.reduce((sum, count) => sum + count(), 0),
   elections: (await termOf()) - termBefore,
+  alarms: await alarms,
   adminWrites: timesMs.length,
   adminFailures: timesMs.filter(ms => !Number.isFinite(ms)).length,
   adminP50Ms: Math.round(p50Ms),
@@ -136,4 +149,4 @@ for (const { client, dataDir } of fleet.agents.values()) {
   if (result.lostLeases > 0) console.error(lines.filter(line => line.includes('"level":"warn"')).join('\n'))
 }
 cleanup.run()
-process.exitCode = result.lostLeases === 0 && result.adminFailures === 0 && maxMs < ADMIN_MS_MAX ? 0 : 1
+process.exitCode = result.lostLeases + result.alarms + result.adminFailures === 0 && maxMs < ADMIN_MS_MAX ? 0 : 1
