@@ -56,9 +56,7 @@ export async function serveLog(options: LogServerOptions, message: PullMessage, 
   const through = message.through === 0 ? toIndex(Number.MAX_SAFE_INTEGER) : message.through
   while (!stream.signal.aborted) {
     at = await sendEntries(options, at, through, stream)
-    const { leader, ageTicks, epoch, degraded, lagTicks, stalled } = options.clusterStatus()
-    const status = { leader: leader?.id ?? null, ageTicks, epoch, degraded, lagTicks, stalled }
-    await send({ type: 'beat', commit: options.applied(), ...status })
+    await send({ type: 'beat', ...logStatus(options.applied(), options.clusterStatus()) })
     if (at >= through) return
     await options.waitForEntries(at, untilHeartbeatMs(performance.now()), stream.signal)
   }
@@ -240,4 +238,10 @@ export class EntryFrames {
     const entries = rows.map(({ index, term, kind, payload }) => ({ index, term, kind, payload }))
     return { bytes: encodePullFrame({ type: 'entries', entries, chain: last.chain }), last: last.index }
   }
+}
+
+/** What a node tells its followers with each heartbeat. */
+export function logStatus(commit: Index, status: ClusterStatus): Required<Omit<PullFrame & { type: 'beat' }, 'type'>> {
+  const { leader, ageTicks, epoch, degraded, lagTicks, stalled } = status
+  return { commit, leader: leader?.id ?? null, ageTicks, epoch, degraded, lagTicks, stalled }
 }

@@ -10,7 +10,7 @@ import type { Output } from '../calls/table.ts'
 import type { Logger } from '../os/logging.ts'
 import type { AppliedIndex } from '../storage/applied-index.ts'
 import { LogClient, type LogClientOptions } from './log-client.ts'
-import { EntryFrames, type LogServerOptions, refuseRelay, serveLog } from './log-server.ts'
+import { EntryFrames, type LogServerOptions, logStatus, refuseRelay, serveLog } from './log-server.ts'
 import { signingWriter } from './signed-frames.ts'
 import { followStatus } from './waiting-transfer.ts'
 
@@ -62,9 +62,7 @@ export class LogTransfers {
 
   /** Answer `log-status`. */
   status(): Output<'log-status'> {
-    const { leader, ageTicks, epoch, degraded, lagTicks, stalled } = this.#options.clusterStatus()
-    const commit = this.#options.appliedIndex.value
-    return { commit, leader: leader?.id ?? null, ageTicks, epoch, degraded, lagTicks, stalled }
+    return logStatus(this.#options.appliedIndex.value, this.#options.clusterStatus())
   }
 
   /** Start to receive, unless the transfer was cancelled. The previous one ends first, so that only one writes. */
