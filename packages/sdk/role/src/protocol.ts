@@ -40,7 +40,7 @@ export { oneLine, parseNodeProblems, parseProblems } from './monitoring/problems
 export { ADMISSION, type Admission, type AdmissionInput } from './protocol/admission.ts'
 export { clockOffsetOf } from './protocol/agent-clock.ts'
 export { bootMs } from './protocol/boot-clock.ts'
-export type { ConsumerCall, ConsumerOutcome, Restriction } from './protocol/consumers.ts'
+export type { ConsumerCall, ConsumerOutcome, Restriction, StoreTable } from './protocol/consumers.ts'
 export * from './protocol/messages.ts'
 export { NdjsonStream } from './protocol/ndjson.ts'
 export * from './protocol/progress.ts'

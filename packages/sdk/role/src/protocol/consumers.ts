@@ -14,7 +14,12 @@ const restriction = z.object({ type: z.string(), needs: z.enum(EVENT_AUTHORS), s
 export type Restriction = z.output<typeof restriction>
 
 export const consumerCall = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('resume'), ...about }),
+  z.object({
+    type: z.literal('resume'),
+    ...about,
+    /** The consumer has applied events, and no admin has confirmed a replay. */
+    hasApplied: z.boolean().optional()
+  }),
   /** The agent makes these records, so only their payloads are checked, by the schemas of the role. */
   z.object({
     type: z.literal('apply'),
@@ -32,8 +37,19 @@ export const storedPosition = z
   .max(LIMITS.positionBytesMax)
   .nullable()
 
+/** Where one of the SDK's stores has found `hivemind_consumers`. The name of the schema is not quoted. */
+const storeTable = z.object({ dialect: z.enum(['postgres', 'sqlite']), schema: z.string().max(256).optional() })
+export type StoreTable = z.output<typeof storeTable>
+
 export const consumerOutcome = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('resumed'), position: storedPosition, followUp: storedPosition.optional() }),
+  z.object({
+    type: z.literal('resumed'),
+    position: storedPosition,
+    followUp: storedPosition.optional(),
+    table: storeTable.optional()
+  }),
+  /** Only with `hasApplied`: the position is not in the search path, but may be in another schema. Nothing changed. */
+  z.object({ type: z.literal('misplaced'), error }),
   z.object({ type: z.literal('applied') }),
   /** The event at that offset of the batch fails its schema, or its author was not checked. Nothing was applied. */
   z.object({ type: z.literal('invalid'), offset: z.int().min(0), error }),

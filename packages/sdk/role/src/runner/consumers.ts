@@ -6,6 +6,7 @@ import { inspect } from 'node:util'
 import { isAsStrict } from '@hivemind/base'
 import * as z from 'zod'
 import { FollowUps } from '../consumers/follow-ups.ts'
+import { isMisplaced, type ResumeContext } from '../consumers/resume-terms.ts'
 import { type AppendOptions, eventFact, FOLLOW_UP_REQUEST } from '../context/appends.ts'
 import type { Context } from '../context/context.ts'
 import { untilAborted } from '../context/writes.ts'
@@ -14,7 +15,13 @@ import type { Role } from '../definition/definition.ts'
 import { errorReport } from '../failures/error-report.ts'
 import type { EventType } from '../kinds/event-type.ts'
 import { describeIssue } from '../manifest/manifest.ts'
-import { CONSUMER_ERROR_MAX, type ConsumerCall, type ConsumerOutcome, storedPosition } from '../protocol/consumers.ts'
+import {
+  CONSUMER_ERROR_MAX,
+  type ConsumerCall,
+  type ConsumerOutcome,
+  type StoreTable,
+  storedPosition
+} from '../protocol/consumers.ts'
 import { locatedMessage } from '../source-location.ts'
 import type { RunnerHost } from './host.ts'
 
@@ -48,11 +55,12 @@ export async function runConsumer(
   const setting = { role, host, consumer, context }
   try {
     await context.confirm() // The call may have waited in the pipe of a frozen process.
-    const outcome = await (call.type === 'resume' ? resume(setting) : apply(setting, call))
+    const outcome = await (call.type === 'resume' ? resume(setting, call.hasApplied === true) : apply(setting, call))
     // A function that obeys its signal may return before its work is done.
     return context.signal.aborted ? { type: 'interrupted' } : outcome
   } catch (error) {
     if (context.signal.aborted) return { type: 'interrupted' }
+    if (isMisplaced(error)) return { ...failed(error.message), type: 'misplaced' }
     return { ...failed(locatedMessage(error)), stack: errorReport(error) }
   }
 }
@@ -62,10 +70,15 @@ const failed = (error: string): ConsumerOutcome & { readonly type: 'failed' } =>
   error: error.slice(0, CONSUMER_ERROR_MAX)
 })
 
-async function resume({ consumer, context }: Setting): Promise<ConsumerOutcome> {
-  const found = await consumer.resume?.(context)
+async function resume({ consumer, context }: Setting, hasApplied: boolean): Promise<ConsumerOutcome> {
+  const reported: { table?: StoreTable } = {}
+  const terms: Pick<ResumeContext, 'hasApplied' | 'reportTable'> = {
+    hasApplied,
+    reportTable: table => Object.assign(reported, { table })
+  }
+  const found = await consumer.resume?.(Object.assign(context, terms))
   const { success, data } = stored.safeParse(found)
-  if (success) return { type: 'resumed', ...data }
+  if (success) return { type: 'resumed', ...data, ...reported }
   return failed(`resume must return the position of an event or null, and returned ${inspect(found)}`)
 }
 

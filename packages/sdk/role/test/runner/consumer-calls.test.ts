@@ -1,6 +1,7 @@
 /** Goal: a wrong declaration of consumers is refused, and a call reports success only for work that was done. */
 import t from 'tap'
 import * as z from 'zod'
+import { MisplacedPosition, type ResumeContext } from '../../src/consumers/resume-terms.ts'
 import { type Consumer, type ConsumerContext, defineRole } from '../../src/index.ts'
 import type { ConsumerCall } from '../../src/protocol.ts'
 import { runConsumer } from '../../src/runner/consumers.ts'
@@ -80,4 +81,16 @@ t.test('only null means an empty store, so a forgotten return replays nothing', 
     run({ ...orders, resume: () => found as string }, { type: 'resume', ...ABOUT }, contextWith())
   t.strictSame(await resume(null), { type: 'resumed', position: null })
   for (const found of [undefined, '', 5, 'x'.repeat(200)]) t.equal((await resume(found)).type, 'failed')
+})
+
+t.test('a store tells the agent where its table is, or that its position is in another schema', async t => {
+  const table = { dialect: 'postgres', schema: 'billing' } as const
+  const resume = ({ hasApplied, reportTable }: ResumeContext): null => {
+    if (hasApplied) throw new MisplacedPosition('it is in the schema public')
+    reportTable?.(table)
+    return null
+  }
+  const call = (over: object) => run({ ...orders, resume }, { type: 'resume', ...ABOUT, ...over }, contextWith())
+  t.strictSame(await call({}), { type: 'resumed', position: null, table })
+  t.strictSame(await call({ hasApplied: true }), { type: 'misplaced', error: 'it is in the schema public' })
 })

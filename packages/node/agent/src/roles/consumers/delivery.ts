@@ -287,7 +287,7 @@ export class Delivery {
   /** Narrowing ends after a few steps, so only a single event waits for its next try. */
   #failBatch(events: readonly LoggedEvent[], outcome: CallOutcome): void {
     const setback =
-      'error' in outcome
+      'error' in outcome && outcome.type !== 'misplaced'
         ? setbackOf(
             events.map(({ index }) => index),
             outcome
