@@ -87,6 +87,11 @@ const concernsEventContracts = (entry: Content): boolean =>
   entry.type === 'event-type-removed' ||
   manifestsIn(entry).some(({ sdk, events }) => sdk !== undefined || events !== undefined)
 
+const needsSdk =
+  (release: RoleSpec['sdk']) =>
+  (entry: Content): boolean =>
+    manifestsIn(entry).some(({ sdk }) => sdk === release)
+
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
   readonly name: string
@@ -112,7 +117,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'a role that consumes events', since: '0.1.6', isIn: concernsConsumers },
   TASK_FAILOVER,
   ...NEW_CAPABILITIES.map(({ name, since, capabilities }) => ({ name, since, isIn: performsAny(capabilities) })),
-  { name: 'a role with defineEvent, a store or a short definition', since: '0.1.7', isIn: concernsEventContracts }
+  { name: 'a role with defineEvent, a store or a short definition', since: '0.1.7', isIn: concernsEventContracts },
+  { name: 'a role that uses new features of the SDK', since: '0.1.8', isIn: needsSdk('0.1.8') }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

@@ -102,7 +102,7 @@ export interface RoleSpec {
   /** Since 0.1.7; absent for none. */
   readonly events?: RoleEvents
   /** Present if its code uses a part of the SDK that this release has added. */
-  readonly sdk?: '0.1.7'
+  readonly sdk?: '0.1.7' | '0.1.8'
 }
 
 /**

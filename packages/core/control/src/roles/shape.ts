@@ -132,7 +132,7 @@ const manifest: Shape = {
   ),
   consumes: either(exactly(undefined), listOf(consumer, LIMITS.roleConsumersMax, 1)),
   events: events.ofRole,
-  sdk: either(exactly(undefined), exactly('0.1.7'))
+  sdk: either(exactly(undefined), shape.oneOf('0.1.7', '0.1.8'))
 }
 
 export const enabled: Shape = { role: name, ...manifest, source, members, selector, user, from: whole(0) }

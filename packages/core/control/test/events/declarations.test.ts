@@ -153,6 +153,11 @@ t.test('the leader refuses the name of an entry, and any declaration beside an e
   )
 })
 
+t.test('a role for the SDK of 0.1.8 waits until no member runs 0.1.7', async t => {
+  const draft = draftOf('role-enabled', enabling('web', { sdk: '0.1.8' }))
+  t.equal(precheck(eventCluster(), draft)?.code, 'HIVE_UPGRADE_PENDING')
+})
+
 t.test(
   'a plain node that holds a role when an update restricts its type can append none, and loses the role',
   async t => {

@@ -117,7 +117,7 @@ export const manifest = z.strictObject({
     })
     .optional(),
   /** Set by `defineRole` for a role that needs the SDK of this release, so that earlier agents refuse it. */
-  sdk: z.literal('0.1.7').optional(),
+  sdk: z.literal(['0.1.7', '0.1.8']).optional(),
   /** Templates of its processes; set by `defineRole`. */
   processes: z.array(template).max(LIMITS.templatesMax).default([]),
   /** Kinds of resources that it defines; set by `defineRole`. The log checks the keywords of their schemas. */
