@@ -182,6 +182,10 @@ export const errors = defineErrors({
     'A role appended a numbered event whose predecessor is not in the log.',
     'Number the events without gaps, starting after context.lastSequence.'
   ),
+  HIVE_EVENT_HOLDERS: policy(
+    'A role with several elected holders used sequence numbers, which its holders would take from each other.',
+    "Set holders to 'one' or 'every', or append without a sequence number."
+  ),
   HIVE_EVENT_TYPE_UNKNOWN: missing('No role has declared this event type.', 'List them: hivemind event-type list.'),
   HIVE_EVENT_TYPE_TAKEN: conflict(
     'Another role has declared this event type.',

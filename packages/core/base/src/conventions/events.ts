@@ -45,3 +45,8 @@ export const gapText = (type: string, once: Numbering, [last]: Ordinal = BEFORE_
   'sequence' in once
     ? `${type} has the sequence number ${once.sequence}, expected ${last + 1}`
     : `${type} follows another event of consumer ${once.consumer}, which was not appended`
+
+/** Why a role with several elected holders cannot number its events. */
+export const sharedSequenceText = (role: string, holders: number): string =>
+  `role ${role} cannot use sequence or lastSequence, because its ${holders} holders would share one series and drop ` +
+  "each other's events as repeated; set holders to 'one' or 'every', or append without a sequence"

@@ -5,7 +5,15 @@
  * Pure. A number is compared when its entry is applied, since its predecessor may still be on its way when the leader
  * appends it. Marks outlive their role, as the positions of its consumers do.
  */
-import { type ErrorDetails, gapText, type NodeId, ordinalOf, seriesOf, turnOf } from '@hivemind/base'
+import {
+  type ErrorDetails,
+  gapText,
+  type NodeId,
+  ordinalOf,
+  seriesOf,
+  sharedSequenceText,
+  turnOf
+} from '@hivemind/base'
 import type { EntryBodies, RoleSpec } from '../entries/envelope.ts'
 import type { HighWaterMark } from '../entries/events.ts'
 import { errorOf } from '../errors.ts'
@@ -37,9 +45,16 @@ function mayNumber({ roles }: Tables, name: string): boolean {
   return (role?.sdk ?? role?.update?.to.sdk) !== undefined
 }
 
-/** Before an entry is written: refuse a number that would not count. */
+/**
+ * Before an entry is written: refuse a number that would not count, or that several holders would share. Release 0.1.7
+ * wrote such entries, so this is not checked when an entry is applied.
+ */
 export function checkNumberCounts(control: Tables, { role, once }: Wrote): ErrorDetails | null {
-  if (once === undefined || mayNumber(control, role)) return null
+  if (once === undefined) return null
+  const holders = control.roles.get(role)?.holders ?? 0
+  // A role with several elected holders has no consumers, so its number is always a `sequence`.
+  if (mayNumber(control, role))
+    return holders > 1 ? errorOf('HIVE_EVENT_HOLDERS', sharedSequenceText(role, holders)) : null
   return errorOf('HIVE_ROLE_UNDECLARED', `role ${role} must list the type from defineEvent in "events" or "proposes"`)
 }
 

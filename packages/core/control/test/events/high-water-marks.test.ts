@@ -80,3 +80,12 @@ t.test('a number that a leader of 0.1.6 has let through is ignored, as that rele
   )
   t.equal(append(withRole(), 5 as never), 'HIVE_FACT_MALFORMED')
 })
+
+t.test('a number of several elected holders is refused, but counts if a leader of 0.1.7 has written it', async t => {
+  const control = eventCluster()
+  declare(control, 'web', [], { holders: 2 })
+  apply(control, 'role-granted', { role: 'web', member: a, replaces: '', after: control.appliedIndex })
+  const draft = draftOf('role-wrote', loadBy(control, 'web', a, { sequence: 1 }))
+  t.equal(precheck(control, draft)?.code, 'HIVE_EVENT_HOLDERS')
+  t.strictSame([append(control, { sequence: 1 }), append(control, { sequence: 1 })], ['appended', 'repeated'])
+})

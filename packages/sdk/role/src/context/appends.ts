@@ -1,9 +1,9 @@
 /** `context.append` and `context.lastSequence`: typed events, which a role can number to append them exactly once. */
-import { HivemindError, type Numbering } from '@hivemind/base'
+import { HivemindError, type Numbering, sharedSequenceText } from '@hivemind/base'
 import * as z from 'zod'
 import { errorFrom } from '../errors.ts'
 import { type EventType, isEventType, type NewPayloadOf } from '../kinds/event-type.ts'
-import { describeIssue } from '../manifest/manifest.ts'
+import { describeIssue, holdersCount, type Manifest } from '../manifest/manifest.ts'
 import type { LogPosition, RoleFact } from '../state/state.ts'
 import type { SendRequest } from './requests.ts'
 import type { ProposeAll, WriteOptions } from './writes.ts'
@@ -11,7 +11,9 @@ import type { ProposeAll, WriteOptions } from './writes.ts'
 export interface AppendOptions extends WriteOptions {
   /**
    * Numbers the events of this type from 1, without gaps. An event takes effect only once under its number, so the call
-   * can be repeated after any error. Each node of a role for every node has its own numbers.
+   * can be repeated after any error. Each node of a role for every node has its own numbers. A single
+   * elected holder shares them with its successors, so it must keep a pending event in storage that they can read.
+   * A role with several elected holders cannot use them.
    */
   readonly sequence?: number | undefined
 }
@@ -25,7 +27,8 @@ export interface Appends {
   /**
    * Append an event of a type that the role lists in `events` or in `proposes`.
    *
-   * @throws {HivemindError} HIVE_EVENT_INVALID, HIVE_EVENT_FORBIDDEN, HIVE_EVENT_GAP; otherwise as `propose`
+   * @throws {HivemindError} HIVE_EVENT_INVALID, HIVE_EVENT_FORBIDDEN, HIVE_EVENT_GAP, HIVE_EVENT_HOLDERS;
+   *   otherwise as `propose`
    */
   readonly append: <Of extends EventType>(
     type: Of,
@@ -69,12 +72,24 @@ function numberingOf({ sequence, ...others }: AppendOptions): Numbering | undefi
   throw new RangeError(`append: expected a sequence number from 1, found ${sequence}`)
 }
 
-export const makeAppends = (proposeAll: ProposeAll, request: SendRequest): Appends => ({
+type Holding = Pick<Manifest, 'name' | 'holders'>
+
+/** @throws {HivemindError} HIVE_EVENT_HOLDERS */
+function requireOwnSeries({ name, holders }: Holding): void {
+  const count = holdersCount(holders)
+  if (count > 1) throw new HivemindError(errorFrom('HIVE_EVENT_HOLDERS', sharedSequenceText(name, count)))
+}
+
+export const makeAppends = (role: Holding, proposeAll: ProposeAll, request: SendRequest): Appends => ({
   async append(type, payload, options = {}) {
     const event: NumberedEvent = { ...eventFact(type, payload), once: numberingOf(options) }
+    if (event.once !== undefined) requireOwnSeries(role)
     const [{ position, error } = {}] = await proposeAll([event], options)
     if (position === undefined) throw error
     return 'repeated' in position ? { repeated: true } : { repeated: false, position }
   },
-  lastSequence: async of => (await request(SEQUENCE_REQUEST, { type: requireEventType(of).type })) as number
+  async lastSequence(of) {
+    requireOwnSeries(role)
+    return (await request(SEQUENCE_REQUEST, { type: requireEventType(of).type })) as number
+  }
 })

@@ -72,7 +72,7 @@ export function makeContext(role: Role, host: RunnerHost, call: Call): Context<u
       return fence()
     },
     proposeAll,
-    ...makeAppends(async (...writes) => await untilAborted(proposeAll(...writes), signal), request),
+    ...makeAppends(role.manifest, async (...writes) => await untilAborted(proposeAll(...writes), signal), request),
     refresh: makeRefresh(request, signal),
     silentMs: makeSilence(request, signal),
     ...makeSecretReader(role.manifest, request),

@@ -59,3 +59,18 @@ t.test('a sequence number takes effect once, and only after its predecessor', as
   t.strictSame(cluster.appended(USED), [{ n: 1 }, { n: 2 }])
   t.throws(() => cluster.append('used', { n: 'x' }), { code: 'HIVE_EVENT_INVALID' })
 })
+
+t.test('a role with several elected holders can append, but cannot use sequence numbers', async t => {
+  const asks = {
+    last: defineAsk(z.unknown(), async (_, { lastSequence }) => await lastSequence(USED)),
+    report: defineAsk(z.int().nullable(), async (sequence, { append }) => {
+      await append(USED, { n: 1 }, { sequence: sequence ?? undefined })
+    })
+  }
+  const cluster = harness(defineRole({ ...BASE, holders: 2, asks })).grant()
+  const refusal = { code: 'HIVE_EVENT_HOLDERS', message: /its 2 holders .* set holders to 'one' or 'every'/ }
+  await t.rejects(cluster.ask('last'), refusal)
+  await t.rejects(cluster.ask('report', 1), refusal)
+  await cluster.ask('report', null)
+  t.strictSame(cluster.appended(USED), [{ n: 1 }])
+})
