@@ -11,7 +11,7 @@ import { DataDirectory } from '../../packages/node/agent/src/storage/data-direct
 import { clearQuarantine, readQuarantine, writeQuarantine } from '../../packages/node/agent/src/storage/rejoin.ts'
 import { Directories } from '../../packages/roles/hypervisor/src/hypervisor/os/directories.ts'
 import { HostKey } from '../../packages/roles/ssh-proxy/src/ssh-proxy/sshd/host-key.ts'
-import { lastRunsOf } from '../../packages/sdk/role/src/runner/last-runs.ts'
+import { lastRunsOf } from '../../packages/sdk/role/src/runner/timers/last-runs.ts'
 import { Cleanup, unavailable } from '../support/cleanup.ts'
 import { Image, imagesUnavailable } from './disk-image.ts'
 

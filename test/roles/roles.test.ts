@@ -70,18 +70,25 @@ t.test('one member holds the role, another one takes over when it fails, and the
   export const role = defineRole({
     name: 'lead', version: '1.0.0', holders: 'one', proposes: { events: ['led'] }, config: z.object({}),
     select: () => 0,
+    schedules: { bill: { cron: '@yearly', catchUp: true, run () { throw new Error('no database') } } },
     async reconcile (_view, { propose, self, fence }) {
       await propose({ type: 'event-appended', body: { event: 'led', payload: { by: self.name, fence } } })
     }
   })`
   )
   const { client } = fleet.agent('a')
+  const lastRun = { kind: 'role-schedule', name: 'lead.bill', definition: { lastRun: '2019-06-01T00:00:00.000Z' } }
+  await client.call('resource-create', { body: lastRun })
   await client.call('role-enable', { body: { source: { type: 'path', at }, members: ['c', 'd'] } })
   const led = async (): Promise<{ by: string; fence: number }[]> =>
     (await client.log.read({ type: 'led' })).items.map(({ payload }) => payload as never)
   await until('the first holder', async () => (await led()).length === 1)
   const [first] = await led()
   if (first === undefined) throw new Error('the role has no holder')
+  await until('the failed run to count as past', async () => {
+    const { item } = await client.call('resource-show', { params: { name: 'role-schedule/lead.bill' } })
+    return item.version > 1
+  })
   await fleet.kill(first.by)
   await until('the second holder', async () => (await led()).length === 2)
   const [, second] = await led()
@@ -99,6 +106,21 @@ t.test('one member holds the role, another one takes over when it fails, and the
     async () => (await fleet.agent(first.by).client.status()).health === 'healthy'
   )
   t.match((await shown('a', 'lead')).holding, [{ name: second?.by }], 'the new holder keeps the role')
+})
+
+t.test('the next holder reports the scheduled run that failed on the first, until the remedy is followed', async t => {
+  const { client } = fleet.agent('a')
+  const holder = (await shown('a', 'lead')).holding[0]?.name
+  const problems = async () => (await client.call('problem-list')).items.filter(({ object }) => object === 'role/lead')
+  const problem = await until('the problem on the new holder', async () =>
+    (await problems()).find(({ type, nodes }) => type === 'schedule-failed' && nodes.join() === holder)
+  )
+  t.match(problem.cause, /schedules\.bill failed \d+ times from 2020-01-01T00:00:00Z/)
+  let output = ''
+  for (const { command } of problem.steps ?? [])
+    if (command !== undefined) output += ok(await fleet.run('a', command.slice(1))).stdout
+  t.match(output, 'no database (scheduled for 2020-01-01T00:00:00.000Z)')
+  await until('the end of the problem', async () => (await problems()).length === 0)
 })
 
 t.test('a new member waits for the capabilities that its roles need, and reports what is missing', async t => {

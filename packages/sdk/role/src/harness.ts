@@ -25,6 +25,7 @@ import type { LoggedEvent } from './definition/consumers.ts'
 import type { Role } from './definition/definition.ts'
 import type { ReleaseReason } from './definition/hooks.ts'
 import { LOSSES_ASK, limitLosses, type ProposedChange } from './definition/losses.ts'
+import type { DueTimes } from './definition/timed-work.ts'
 import { errorFrom, errorOf } from './errors.ts'
 import { traceErrors } from './failures/tracing.ts'
 import {
@@ -213,10 +214,11 @@ export class Harness {
    * Run an entry of `every` or `schedules` now, by a name such as `schedules.noon`. A harness never starts them by
    * itself.
    *
+   * @param due - the times that a schedule gets; by default it is due now
    * @throws what it throws
    */
-  async run(name: string): Promise<void> {
-    await this.#runner.run(name)
+  async run(name: string, due?: Partial<DueTimes>): Promise<void> {
+    await this.#runner.run(name, due)
   }
 
   /** Until when it would sleep if nothing disturbed it; 0 if it would stay awake. */

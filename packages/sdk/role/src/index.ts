@@ -75,6 +75,7 @@ export {
 export type { Action, ReleaseReason, ResourceVerdict, ResourceWrite, Sleep } from './definition/hooks.ts'
 export type { ProposedChange } from './definition/losses.ts'
 export type { ProgramInput } from './definition/program.ts'
+export type { ScheduleContext } from './definition/timed-work.ts'
 export {
   defineEvent,
   type EventType,

@@ -28,11 +28,12 @@ import { ToldAge } from './protocol/state-age.ts'
 import { interrupted } from './runner/actions.ts'
 import { undeclaredIn } from './runner/ask-checks.ts'
 import { AskServer } from './runner/ask-server.ts'
-import { lastRunsOf } from './runner/last-runs.ts'
 import { Lease } from './runner/lease.ts'
 import { loadRole, provideSdk } from './runner/module-loader.ts'
 import { Runner } from './runner/runner.ts'
 import { chooseSettings, waitUntilUsable } from './runner/settings-check.ts'
+import { failedRunsOf } from './runner/timers/failed-runs.ts'
+import { lastRunsOf } from './runner/timers/last-runs.ts'
 import type { Cluster, LogPosition, RoleFact, Self } from './state/state.ts'
 import { useStrippedCode } from './stripped-code.ts'
 
@@ -187,7 +188,8 @@ class RoleMain {
       publish: (topic, facts) => this.#send({ type: 'publish', topic, facts: { ...facts } }),
       observe: seen => this.#send({ type: 'observe', seen: { ...seen } }),
       request: async (...request) => await traced(this.#request(...request)),
-      lastRuns: lastRunsOf(role.manifest, process.cwd())
+      lastRuns: lastRunsOf(role.manifest, process.cwd()),
+      failedRuns: failedRunsOf(role.manifest, process.cwd())
     })
   }
 

@@ -37,6 +37,7 @@ export { type Asker, missingRight, PERMISSIONS } from './manifest/permissions.ts
 export { DEFAULT_LIMITS, type ProcessLimits, processLimits } from './manifest/process-limits.ts'
 export { type Metric, parseMetrics, type RoleMetrics } from './monitoring/metrics.ts'
 export { oneLine, parseNodeProblems, parseProblems } from './monitoring/problems.ts'
+export { type FailureRecord, SCHEDULE_FAILED } from './monitoring/schedule-problem.ts'
 export { ADMISSION, type Admission, type AdmissionInput } from './protocol/admission.ts'
 export { clockOffsetOf } from './protocol/agent-clock.ts'
 export { bootMs } from './protocol/boot-clock.ts'

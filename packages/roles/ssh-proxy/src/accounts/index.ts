@@ -43,7 +43,14 @@ export const role = defineRole({
     months: { ms: 5_000, run: recordMonths },
     compaction: { ms: 60_000, run: compactUsage }
   },
-  schedules: { noon: { cron: '0 12 * * *', catchUp: true, run: checkAll } },
+  schedules: {
+    noon: {
+      cron: '0 12 * * *',
+      catchUp: true,
+      // `every.usage` repeats this check and reports its errors, so a failure here leaves no work for an admin.
+      run: async context => await checkAll(context).catch(error => context.log('warn', `noon check failed: ${error}`))
+    }
+  },
   problems: ({ view }) => usageProblems(view.usage.reportHealth()),
   metrics: ({ view }) => userMetrics(view.users, steadyNow()),
   asks: userAsks,

@@ -45,6 +45,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' no-holder': {"about":["role"],"reporter":"voter","impact":"outage","hidesOthers":true},
   ' role-failing': {"about":["role"],"reporter":"own-node","impact":"outage","hidesOthers":true},
   ' role-not-ready': {"about":["role"],"reporter":"own-node","impact":"outage","hidesOthers":true},
+  ' schedule-failed': {"about":["role"],"reporter":"own-node"},
   ' role-looping': {"about":["role"],"reporter":"own-node"},
   ' update-stopped': {"about":["role"],"reporter":"voter"},
   ' upgrade-unfinished': {"about":["cluster","role"],"reporter":"own-node"},

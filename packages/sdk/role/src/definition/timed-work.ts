@@ -13,6 +13,16 @@ export interface Interval<Config, View = unknown> {
   readonly run: (context: Context<Config, View>) => Promise<void> | void
 }
 
+/** The times that a run of a schedule stands for. */
+export interface DueTimes {
+  /** When the run was due, however late it starts. A run that repeats an interrupted one gets the same time. */
+  readonly scheduledAt: Date
+  /** Later times that had passed too when the run started, at most 1,000. They get no run of their own. */
+  readonly alsoDue: readonly Date[]
+}
+
+export interface ScheduleContext<Config, View = unknown> extends Context<Config, View>, DueTimes {}
+
 /** Runs at the times of a cron expression, on each node that holds the role. It never overlaps itself. */
 export interface Schedule<Config, View = unknown> {
   /** Such as `30 2 * * *` or `@daily`, as `hivemind cron add` takes it. */
@@ -22,10 +32,10 @@ export interface Schedule<Config, View = unknown> {
   /**
    * Whether it runs once as soon as possible when it was due while no node held the role, or when a run was
    * interrupted; false by default. When it was last due is remembered by the cluster, or by each node if every node
-   * holds the role.
+   * holds the role. A run that throws is not retried, and stays a problem until a person removes its record.
    */
   readonly catchUp?: boolean
-  readonly run: (context: Context<Config, View>) => Promise<void> | void
+  readonly run: (context: ScheduleContext<Config, View>) => Promise<void> | void
 }
 
 /** An entry of `every` or `schedules`, as the runner uses it. */
@@ -39,6 +49,7 @@ export interface TimedWork {
         readonly timeZone: string
         readonly catchUp: boolean
       }
+  /** A schedule needs a `ScheduleContext`. */
   readonly run: (context: Context<unknown>) => Promise<void>
 }
 
@@ -61,7 +72,7 @@ export function timedWorkOf<Config, View>(
     ...Object.entries(schedules).map(([name, { cron, timeZone = 'UTC', catchUp = false, run }]) => ({
       name: `schedules.${name}`,
       when: { cron, timeZone, catchUp },
-      run: run as TimedWork['run']
+      run: run as unknown as TimedWork['run']
     }))
   ]
   const invalid = work.find(({ name }) => !NAME.test(keyOf(name)))
@@ -89,5 +100,5 @@ export async function scheduleProblem(work: readonly TimedWork[]): Promise<Error
   return null
 }
 
-/** Kind of the resources that remember the last runs of a role with a limited number of holders. */
+/** Kind of the resources that remember the last runs and the failed runs of a role with a limited number of holders. */
 export const LAST_RUN_KIND = 'role-schedule'

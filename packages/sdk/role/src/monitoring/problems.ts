@@ -6,6 +6,7 @@
 import { defineProblem, MORE_PROBLEMS, type ProblemFields, problemFactory, remedyText, type Step } from '@hivemind/base'
 import * as z from 'zod'
 import { describeIssue } from '../manifest/manifest.ts'
+import { SCHEDULE_FAILED } from './schedule-problem.ts'
 
 /** Worst first. */
 const SEVERITIES = ['critical', 'warning', 'info'] as const
@@ -108,6 +109,7 @@ const bySeverity = (one: Pick<Problem, 'severity'>, other: Pick<Problem, 'severi
 /** Makes the problems that the SDK adds to those of a role. */
 export const sdkProblem = problemFactory({
   'more-problems': MORE_PROBLEMS,
+  'schedule-failed': SCHEDULE_FAILED,
   'role-failing': defineProblem({
     about: ['role'],
     severity: 'critical',
@@ -137,12 +139,13 @@ export function readProblems(role: string, given: unknown): readonly CheckedProb
 /** What the agent is told. If some problems are invalid, a last entry says why, and the valid ones still count. */
 export type ProblemReport = ReadonlyArray<CheckedProblem | { readonly unknown: string }>
 
-export function reportProblems(role: string, given: unknown): ProblemReport {
+/** @param added - those of the SDK, which count towards the same limit */
+export function reportProblems(role: string, given: unknown, added: readonly Problem[] = []): ProblemReport {
   try {
-    return readProblems(role, given)
+    return readProblems(role, Array.isArray(given) ? [...given, ...added] : given)
   } catch (error) {
     if (!Array.isArray(given)) throw error
     const valid = given.filter(one => problem.safeParse(one).success)
-    return [...readProblems(role, valid), { unknown: (error as Error).message }]
+    return [...readProblems(role, [...valid, ...added]), { unknown: (error as Error).message }]
   }
 }

@@ -17,8 +17,9 @@ import type { WithDefaults } from '../kinds/defaults.ts'
 import type { StateAge } from '../protocol/messages.ts'
 import { type AskTerms, AUDITED_MAX, type Origin } from '../protocol/messages.ts'
 import type { Cluster, LogPosition, ResourceRow, RoleFact, Self } from '../state/state.ts'
-import type { LastRuns } from './last-runs.ts'
 import type { Lease } from './lease.ts'
+import type { FailedRuns } from './timers/failed-runs.ts'
+import type { LastRuns } from './timers/last-runs.ts'
 
 export type RunnerEvent =
   | { readonly type: 'reconciled'; readonly index: number; readonly ready: boolean }
@@ -49,6 +50,7 @@ export interface RunnerHost {
   readonly failed?: (error: unknown, tries: number) => void
   /** Absent in the test harness, where intervals and schedules run only on request. */
   readonly lastRuns?: LastRuns
+  readonly failedRuns?: FailedRuns
   /** Backoff: the first retry comes after this time, each further one after twice as long, up to `retryMsMax`. */
   readonly retryMs?: number
   readonly retryMsMax?: number

@@ -9,6 +9,7 @@ import { backoffMs } from '@hivemind/base'
 import type { Context } from '../context/context.ts'
 import type { Role } from '../definition/definition.ts'
 import type { ReleaseReason, ResourceVerdict, ResourceWrite } from '../definition/hooks.ts'
+import type { DueTimes } from '../definition/timed-work.ts'
 import { roleError } from '../errors.ts'
 import { errorReport, traceOf } from '../failures/error-report.ts'
 import { failureEvent } from '../failures/log-entry.ts'
@@ -42,7 +43,7 @@ import {
   type RunnerInput
 } from './host.ts'
 import { type EnabledKinds, hasRetiredFields, refusalByKinds } from './kind-checks.ts'
-import { Alarm, Timetable } from './timetable.ts'
+import { Alarm, Timetable } from './timers/timetable.ts'
 
 const RETRY_MS = 100
 const RETRY_MS_MAX = 10_000
@@ -417,9 +418,9 @@ export class Runner {
   }
 
   /** Run an entry of `every` or `schedules` now. @throws what it throws */
-  async run(name: string): Promise<void> {
+  async run(name: string, due?: Partial<DueTimes>): Promise<void> {
     if (this.#input === null) throw roleError('HIVE_ROLE_ELSEWHERE', 'the role does not work now')
-    await this.#timetable.run(name, this.#context(this.#input, this.#abortController.signal))
+    await this.#timetable.run(name, this.#context(this.#input, this.#abortController.signal), due)
   }
 
   /** @returns null while it has no view. @throws what the role's function throws, or when its result is invalid */
@@ -438,7 +439,7 @@ export class Runner {
       manifest: { name }
     } = this.#role
     return await this.#collect(async context => [
-      ...reportProblems(name, (await problems?.(context)) ?? []),
+      ...reportProblems(name, (await problems?.(context)) ?? [], await this.#timetable.problems(name, context)),
       ...(this.#unansweredChecks > UNANSWERED_CHECKS_MAX ? [{ unknown: 'its function health does not return' }] : [])
     ])
   }

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { harness } from '../../src/harness.ts'
 import { clockOffsetOf, followAgentClock, steadyNow } from '../../src/protocol/agent-clock.ts'
-import { Alarm } from '../../src/runner/timetable.ts'
+import { Alarm } from '../../src/runner/timers/timetable.ts'
 import { greeter } from '../fixtures/roles.ts'
 
 t.test('a role reconciles again at the earliest time that it asked for', async t => {

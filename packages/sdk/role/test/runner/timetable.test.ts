@@ -5,8 +5,8 @@ import { defineRole } from '../../src/definition/definition.ts'
 import { scheduleProblem, type TimedWork, timedWorkOf } from '../../src/definition/timed-work.ts'
 import { harness } from '../../src/harness.ts'
 import type { RunnerEvent } from '../../src/runner/host.ts'
-import type { LastRuns } from '../../src/runner/last-runs.ts'
-import { Timetable } from '../../src/runner/timetable.ts'
+import type { LastRuns } from '../../src/runner/timers/last-runs.ts'
+import { Timetable } from '../../src/runner/timers/timetable.ts'
 
 const HOUR = 3_600_000
 const EVERY_SECOND = '* * * * * *'

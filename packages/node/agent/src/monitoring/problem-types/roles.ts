@@ -1,6 +1,7 @@
 /** The types of problems that agents find with roles. Pure. */
 import { defineProblem, hivemind, type Step, step } from '@hivemind/base'
 import { roleToEnable } from '@hivemind/catalogue'
+import { SCHEDULE_FAILED } from '@hivemind/role/protocol'
 import { countText } from './cluster.ts'
 
 export interface RecentUpdate {
@@ -151,6 +152,8 @@ export const ROLE_TYPES = {
     cause: faultText,
     remedy: faultSteps
   }),
+
+  'schedule-failed': SCHEDULE_FAILED,
 
   'role-looping': defineProblem({
     about: ['role'],

@@ -1,12 +1,15 @@
 /** The timers of a role: its intervals (`every`), its `schedules`, and the alarm that `context.again` sets. */
 
-import type { Context } from '../context/context.ts'
-import { keyOf, type TimedWork } from '../definition/timed-work.ts'
-import { roleError } from '../errors.ts'
-import { type Trace, traceOf } from '../failures/error-report.ts'
-import { steadyNow } from '../protocol/agent-clock.ts'
-import { messageOf } from '../source-location.ts'
-import type { RunnerEvent, RunnerHost } from './host.ts'
+import { wallMs } from '@hivemind/base'
+import type { Context } from '../../context/context.ts'
+import { type DueTimes, keyOf, type TimedWork } from '../../definition/timed-work.ts'
+import { roleError } from '../../errors.ts'
+import { type Trace, traceOf } from '../../failures/error-report.ts'
+import { type Problem, sdkProblem } from '../../monitoring/problems.ts'
+import { steadyNow } from '../../protocol/agent-clock.ts'
+import { messageOf } from '../../source-location.ts'
+import type { RunnerEvent, RunnerHost } from '../host.ts'
+import type { FailedRuns } from './failed-runs.ts'
 import { type LastRuns, REPEATED_MS } from './last-runs.ts'
 
 /** A timer waits at most that long, so that it also follows steps of the clock that are too small to be told. */
@@ -18,13 +21,15 @@ const RETRY_MS = 10_000
 /** Intervals begin on a grid, so that their runs coincide. Waking up costs an idle process more than most runs do. */
 const GRID_MS = 1_000
 
+type TimetableHost = Pick<RunnerHost, 'emit' | 'lastRuns' | 'failedRuns'>
+
 export class Timetable {
   readonly #work: readonly TimedWork[]
-  readonly #options: Pick<RunnerHost, 'emit' | 'lastRuns'>
+  readonly #options: TimetableHost
   #ended = Promise.resolve()
   #timers: readonly Timer[] = []
 
-  constructor(work: readonly TimedWork[], options: Pick<RunnerHost, 'emit' | 'lastRuns'>) {
+  constructor(work: readonly TimedWork[], options: TimetableHost) {
     this.#work = work
     this.#options = options
   }
@@ -35,9 +40,9 @@ export class Timetable {
    * @param context - makes the context of one run
    */
   start(context: () => Context<unknown>, signal: AbortSignal): void {
-    const { emit, lastRuns } = this.#options
+    const { emit, lastRuns, failedRuns } = this.#options
     if (lastRuns === undefined) return
-    const options = { context, signal, lastRuns, emit, wakeUps: new WakeUps(signal) }
+    const options = { context, signal, lastRuns, failedRuns, emit, wakeUps: new WakeUps(signal) }
     this.#ended = this.#ended.then(async () => {
       this.#timers = this.#work.map(work => new Timer(work, options))
       await Promise.all(this.#timers.map(async timer => await timer.run()))
@@ -58,13 +63,27 @@ export class Timetable {
     return this.#ended
   }
 
+  /** The problem about failed runs, which may be those of an earlier process, version or holder. */
+  async problems(role: string, context: Context<unknown>): Promise<readonly Problem[]> {
+    if (!this.#work.some(({ when }) => 'catchUp' in when && when.catchUp)) return []
+    const record = await this.#options.failedRuns?.read(context)
+    return record ? [sdkProblem('schedule-failed', `role/${role}`, { role, ...record })] : []
+  }
+
   /** Run something now. @param name - its place in the definition. @throws what it throws */
-  async run(name: string, context: Context<unknown>): Promise<void> {
+  async run(name: string, context: Context<unknown>, due: Partial<DueTimes> = {}): Promise<void> {
     const work = this.#work.find(work => work.name === name)
     const known = this.#work.map(({ name }) => name).join(', ') || 'nothing'
     if (work === undefined) throw roleError('HIVE_ROLE_ASK', `the role has no ${name}; at times it runs ${known}`)
-    await work.run(context)
+    const { scheduledAt = new Date(), alsoDue = [] } = due
+    await work.run('ms' in work.when ? context : withTimes(context, { scheduledAt, alsoDue }))
   }
+}
+
+/** Other runs share the context, so this copies it. Its getters must stay getters, and the role may change a Date. */
+function withTimes(context: Context<unknown>, due: DueTimes): Context<unknown> {
+  const copy: Context<unknown> = Object.create(Object.prototype, Object.getOwnPropertyDescriptors(context))
+  return Object.assign(copy, structuredClone(due))
 }
 
 /** Lets all that wait for the same moment share one timer. */
@@ -112,6 +131,7 @@ interface TimerOptions {
   readonly context: () => Context<unknown>
   readonly signal: AbortSignal
   readonly lastRuns: LastRuns
+  readonly failedRuns: FailedRuns | undefined
   readonly emit: (event: RunnerEvent) => void
 }
 
@@ -142,14 +162,14 @@ class Timer {
     const gridMs = Math.min(ms, GRID_MS)
     let dueMs = Math.ceil((performance.now() + ms) / gridMs) * gridMs
     while (await this.#options.wakeUps.at(dueMs)) {
-      await this.#runOnce()
+      await this.#runOnce(this.#options.context())
       dueMs += Math.max(1, Math.ceil((performance.now() - dueMs) / ms)) * ms
     }
   }
 
   async #runScheduled({ cron, timeZone, catchUp }: Exclude<TimedWork['when'], { readonly ms: number }>): Promise<void> {
     const { context, lastRuns, signal } = this.#options
-    const { parseSchedule } = await import('../cron/schedule.ts')
+    const { parseSchedule, timesBetween } = await import('../../cron/schedule.ts')
     const schedule = parseSchedule(cron, timeZone)
     const name = keyOf(this.#work.name)
     let after = catchUp ? await lastRuns.read(name, context()) : steadyNow()
@@ -160,27 +180,45 @@ class Timer {
       if (dueMs > now) await this.#pause(Math.min(dueMs - now, TIMER_MS_MAX))
       else if (!catchUp && now - dueMs > LATE_MS) after = now
       else {
-        await this.#runOnce()
+        const alsoDue = timesBetween(schedule, wallMs(dueMs), now).map(ms => new Date(ms))
+        const due = { scheduledAt: new Date(dueMs), alsoDue }
+        const note = catchUp ? ` (scheduled for ${due.scheduledAt.toISOString()})` : ''
+        const hasFailed = !(await this.#runOnce(withTimes(context(), due), note))
+        // The failure is recorded before the run counts as past, so that a crash in between only repeats the run.
+        if (catchUp && hasFailed) await this.#recordFailure(name, due)
         after = catchUp ? now : steadyNow()
         if (catchUp && !signal.aborted) await lastRuns.write(name, now, context())
       }
     }
   }
 
-  async #runOnce(): Promise<void> {
-    this.isRunning = true
-    await this.#attempt(async () => await this.#work.run(this.#options.context()))
-    this.isRunning = false
+  /** The record takes the place of the failure in the role's status, so that removing it leaves no problem behind. */
+  async #recordFailure(name: string, { scheduledAt, alsoDue }: DueTimes): Promise<void> {
+    const { context, failedRuns } = this.#options
+    if (failedRuns === undefined) return
+    await failedRuns.add(name, [scheduledAt, ...alsoDue], context())
+    this.#report(null)
   }
 
-  /** @returns true if it succeeded, or if the role was revoked so that no retry is needed */
-  async #attempt(run: () => Promise<void>): Promise<boolean> {
+  /** @returns as `#attempt` */
+  async #runOnce(context: Context<unknown>, note = ''): Promise<boolean> {
+    this.isRunning = true
+    const isSettled = await this.#attempt(async () => await this.#work.run(context), note)
+    this.isRunning = false
+    return isSettled
+  }
+
+  /**
+   * @param note - follows the message of an error
+   * @returns true if it succeeded, or if the role was revoked so that no retry is needed
+   */
+  async #attempt(run: () => Promise<void>, note = ''): Promise<boolean> {
     try {
       await run()
       this.#report(null)
       return true
     } catch (error) {
-      this.#report(messageOf(error).slice(0, 1_000), traceOf(error))
+      this.#report(messageOf(error).slice(0, 1_000) + note, traceOf(error))
       return this.#options.signal.aborted
     }
   }

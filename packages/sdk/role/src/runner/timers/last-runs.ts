@@ -2,11 +2,11 @@
 
 import { closeSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { Context } from '../context/context.ts'
-import { LAST_RUN_KIND } from '../definition/timed-work.ts'
-import type { Manifest } from '../manifest/manifest.ts'
-import { steadyNow } from '../protocol/agent-clock.ts'
-import type { ResourceRow } from '../state/state.ts'
+import type { Context } from '../../context/context.ts'
+import { LAST_RUN_KIND } from '../../definition/timed-work.ts'
+import type { Manifest } from '../../manifest/manifest.ts'
+import { steadyNow } from '../../protocol/agent-clock.ts'
+import type { ResourceRow } from '../../state/state.ts'
 
 /** When the clock is set back by less, times that come again are skipped, as cron(8) does. */
 export const REPEATED_MS = 3 * 3_600_000
@@ -63,16 +63,8 @@ class LocalRuns implements LastRuns {
     return now
   }
 
-  /** The file is synced, because a power cut is a usual reason for a missed run. */
   async write(schedule: string, atMs: number): Promise<void> {
-    writeFileSync(`${this.#path}.new`, JSON.stringify({ ...this.#load(), [schedule]: atMs }), { flush: true })
-    renameSync(`${this.#path}.new`, this.#path)
-    const directory = openSync(dirname(this.#path), 'r')
-    try {
-      fsyncSync(directory)
-    } finally {
-      closeSync(directory)
-    }
+    replaceSynced(this.#path, JSON.stringify({ ...this.#load(), [schedule]: atMs }))
   }
 
   #load(): Record<string, number> {
@@ -82,5 +74,17 @@ class LocalRuns implements LastRuns {
     } catch {
       return {}
     }
+  }
+}
+
+/** The file is synced, because a power cut is a usual reason for a missed run. */
+export function replaceSynced(path: string, text: string): void {
+  writeFileSync(`${path}.new`, text, { flush: true })
+  renameSync(`${path}.new`, path)
+  const directory = openSync(dirname(path), 'r')
+  try {
+    fsyncSync(directory)
+  } finally {
+    closeSync(directory)
   }
 }
