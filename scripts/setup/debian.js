@@ -33,7 +33,7 @@ export const QUICK_PACKAGES = words(`
  * - Virtual machines: qemu, ovmf, genisoimage, and a kernel.
  * - Workloads: postgresql, mariadb, python3-django with gunicorn and haproxy, python3-grpcio, ruby-sinatra with puma,
  *   and their database drivers.
- * - Other parties: unbound (a resolver), prometheus, docker-registry.
+ * - Other parties: unbound (a resolver), pgbouncer (a connection pooler), prometheus, docker-registry.
  * - Clients and tools: ansible-core, skopeo, chromium, iputils-ping, knot-dnsutils, tcpdump, bind9-dnsutils and jq
  *   (examples of the manual), fish and zsh (completion scripts), rsync, acl and attr (exact copies).
  * - Faults: xfsprogs (power cuts, full disks), faketime and gcc (wrong clocks), strace (failing syncs).
@@ -44,7 +44,7 @@ export const LONG_PACKAGES = [
   KERNEL,
   ...words(`
   qemu-system-x86 qemu-utils ovmf genisoimage
-  postgresql mariadb-server-core mariadb-client-core
+  postgresql pgbouncer mariadb-server-core mariadb-client-core
   python3-django gunicorn haproxy python3-grpcio python3-psycopg2 ruby-sinatra ruby-sqlite3 puma
   unbound prometheus docker-registry
   ansible-core skopeo chromium iputils-ping knot-dnsutils tcpdump bind9-dnsutils jq fish zsh rsync acl attr

@@ -13,7 +13,7 @@ has_service() { [ -e "/lib/systemd/system/$1.service" ]; }
 
 # Debian starts these when it installs them. One that is there already is the developer's, and stays as it is.
 absent=()
-for service in docker-registry haproxy knot nginx postgresql prometheus ssh unbound; do
+for service in docker-registry haproxy knot nginx pgbouncer postgresql prometheus ssh unbound; do
   has_service "$service" || absent+=("$service")
 done
 

@@ -1,7 +1,7 @@
 /** Debian's PostgreSQL with an empty database of its own, and sessions of psql. Starts processes, as root. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -11,7 +11,7 @@ import { until } from '../support/fleet.ts'
 const VERSIONS = '/usr/lib/postgresql'
 const BIN = join(VERSIONS, existsSync(VERSIONS) ? (readdirSync(VERSIONS).sort().at(-1) ?? '') : '', 'bin')
 /** It refuses to run as root. */
-const AS_POSTGRES = ['--reuid', 'postgres', '--regid', 'postgres', '--clear-groups']
+export const AS_POSTGRES = ['--reuid', 'postgres', '--regid', 'postgres', '--clear-groups']
 const run = promisify(execFile)
 
 export const postgresUnavailable = (): string | false => !existsSync(join(BIN, 'postgres')) && 'needs postgresql'
@@ -67,6 +67,24 @@ export class Postgres {
     const server = [join(BIN, 'postgres'), '-D', 'data', '-k', '', '-p', '5432', '-h', hosts.join()]
     this.#child = spawn('setpriv', [...AS_POSTGRES, ...server], { cwd: this.#directory, stdio: 'ignore' })
     await until('PostgreSQL', async () => await query(hosts[0], 5_432, 'select 1'))
+  }
+
+  /** Refuse that user without TLS. @returns the file with the certificate of a new, private authority */
+  async requireTls(host: string, user: string): Promise<string> {
+    const cwd = join(this.#directory, 'data')
+    const create = async (name: string, ...more: string[]): Promise<unknown> => {
+      const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', `${name}.key`]
+      const words = ['openssl', 'req', '-x509', ...key, '-subj', `/CN=${name}`, '-out', `${name}.crt`, ...more]
+      return await run('setpriv', [...AS_POSTGRES, ...words], { cwd })
+    }
+    await create('ca')
+    await create('server', '-CA', 'ca.crt', '-CAkey', 'ca.key', '-addext', `subjectAltName=IP:${host}`)
+    const rules = join(cwd, 'pg_hba.conf')
+    writeFileSync(rules, `hostnossl all ${user} all reject\n${readFileSync(rules, 'utf8')}`)
+    await query(host, 5_432, 'ALTER SYSTEM SET ssl = on')
+    await query(host, 5_432, 'SELECT pg_reload_conf()')
+    await until('TLS', async () => (await query(host, 5_432, 'SHOW ssl')) === 'on')
+    return join(cwd, 'ca.crt')
   }
 
   /** End the server without a checkpoint, so that it recovers from its log at the next start. */

@@ -10,7 +10,7 @@ import { auditBooks, auditMeters, auditNodes, untilLogged } from './audit.ts'
 import { EXAMPLES } from './deployment.ts'
 
 /** When billing sends this, its charges are inserted and their invoices are in the log. */
-const ADVANCE = 'UPDATE hivemind_consumers SET position'
+const ADVANCE = 'hivemind_consumers SET position'
 
 /** Kill an agent until the log has its failure and the work is done. Then wait until the log has its return. */
 async function whileFailed(stage: Stage, name: string, work?: () => Promise<void>): Promise<void> {

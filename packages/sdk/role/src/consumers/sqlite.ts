@@ -1,13 +1,15 @@
 /** `inSqlite`: a consumer that applies each event exactly once to an SQLite file. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ConsumedEvents, ConsumerContext } from '../definition/consumers.ts'
+import { guardTransaction } from './sqlite-guard.ts'
 import {
-  CREATE_TABLE,
+  COLUMNS,
   type EventHandler,
   type SqlValue,
   type StoredConsumer,
   type StoreOptions,
   storedConsumer,
+  TABLE,
   type Transact
 } from './store.ts'
 
@@ -18,6 +20,7 @@ export interface SqliteDatabase {
   close(): unknown
 }
 
+const TABLE_NAME = `main.${TABLE}`
 const LOCK_MS = 30_000
 const RETRY_MS = 10
 
@@ -37,43 +40,36 @@ export function inSqlite<
   applyEvent: EventHandler<Database, Events, Config, View>,
   options: StoreOptions<Database> = {}
 ): StoredConsumer<Database, Events, Config, View> {
-  const transact: Transact<Database, Config, View> = async (context, work) => {
+  const transact: Transact<Database, Config, View> = async (context, _expectsRow, work) => {
     const db = await open(context)
     try {
       db.exec('PRAGMA busy_timeout = 0')
       await whenUnlocked(db, 'BEGIN IMMEDIATE', context.signal)
       if (db.prepare("SELECT 1 FROM pragma_database_list WHERE name = 'main' AND file != ''").get() === undefined)
         throw new TypeError('inSqlite: expected a database in a file, because one in memory forgets its position')
-      db.exec(`${CREATE_TABLE}; ${options.setup ?? ''}`)
-      const result = await work({
-        sql: db,
-        lock: (select, key) => db.prepare(withQuestionMarks(select)).get(key),
-        run: (statement, values) => db.prepare(withQuestionMarks(statement)).run(...values)
-      })
+      db.exec(`CREATE TABLE IF NOT EXISTS ${TABLE_NAME} ${COLUMNS}; ${options.setup ?? ''}`)
+      const firstRow = (statement: string, ...values: SqlValue[]): unknown =>
+        db.prepare(withQuestionMarks(statement)).get(...values)
+      const result = await guardTransaction(db, requireOpen =>
+        work({
+          sql: db,
+          table: { dialect: 'sqlite' },
+          tableName: TABLE_NAME,
+          lock: firstRow,
+          run: (statement, values) => [firstRow(statement, ...values)].filter(row => row !== undefined),
+          requireOpen
+        })
+      )
       await whenUnlocked(db, 'COMMIT', context.signal)
       return result
     } finally {
       db.close() // This rolls back what was not committed.
     }
   }
-  return storedConsumer(
-    transact,
-    events,
-    async (event, db, context) => {
-      await applyEvent(event, db, context)
-      requireTransaction(db)
-    },
-    options
-  )
+  return storedConsumer(transact, events, applyEvent, options)
 }
 
 const withQuestionMarks = (statement: string): string => statement.replace(/\$\d/g, '?')
-
-/** SQLite rolls back by itself on some errors, such as a full disk. A handler that catches one must not go on. */
-function requireTransaction(db: SqliteDatabase): void {
-  if ('isTransaction' in db && db.isTransaction === false)
-    throw new Error('the transaction has ended inside the handler; only the store may commit or roll back')
-}
 
 /** SQLite's own wait would block this process, in which another consumer may be holding the lock. */
 async function whenUnlocked(db: SqliteDatabase, statement: string, signal: AbortSignal): Promise<void> {

@@ -8,17 +8,14 @@
 import { HivemindError } from '@hivemind/base'
 import type { ApplyContext, ConsumedEvents, Consumer, ConsumerContext, EventOf } from '../definition/consumers.ts'
 import { manifestError } from '../manifest/manifest.ts'
+import type { StoreTable } from '../protocol/consumers.ts'
+import type { ResumeContext } from './resume-terms.ts'
 
 export const TABLE = 'hivemind_consumers'
 
-export const CREATE_TABLE = `CREATE TABLE IF NOT EXISTS ${TABLE} (
-  consumer text PRIMARY KEY, cluster text NOT NULL, lineage text NOT NULL, fence bigint NOT NULL,
-  position text, follow_up text)`
-
-const SELECT = `SELECT cluster, lineage, fence, position, follow_up FROM ${TABLE} WHERE consumer = $1`
-const INSERT = `INSERT INTO ${TABLE} (consumer, cluster, lineage, fence, position) VALUES ($1, $2, $3, $4, $5)`
-const TAKE_OVER = `UPDATE ${TABLE} SET lineage = $1, fence = $2 WHERE consumer = $3`
-const ADVANCE = `UPDATE ${TABLE} SET position = $1, follow_up = $2 WHERE consumer = $3`
+export const COLUMNS =
+  '(consumer text PRIMARY KEY, cluster text NOT NULL, lineage text NOT NULL, fence bigint NOT NULL, ' +
+  'position text, follow_up text)'
 
 interface Row {
   readonly cluster: string
@@ -35,16 +32,35 @@ export type SqlValue = string | number | null
 export interface Transaction<Sql> {
   /** What the team's code gets. */
   readonly sql: Sql
+  readonly table: StoreTable
+  /** The table with its schema, as SQL, so that the team's code cannot redirect the store's statements. */
+  readonly tableName: string
   /** Read a row, and lock it until the transaction ends. */
   readonly lock: (select: string, key: string) => unknown
-  readonly run: (statement: string, values: SqlValue[]) => unknown
+  /** @returns the rows of the statement */
+  readonly run: (statement: string, values: SqlValue[]) => Promise<readonly unknown[]> | readonly unknown[]
+  /** @throws {Error} if the team's code has ended the transaction, or has tried to */
+  readonly requireOpen: () => Promise<void> | void
+  /** @throws {MisplacedPosition} if another schema may have the consumer's row */
+  readonly requireNoRowElsewhere?: () => Promise<void>
 }
 
-/** Runs the work in a transaction, and commits unless it throws. The tables exist by then. */
+/**
+ * Runs the work in a transaction, and commits unless it throws. The tables exist by then.
+ *
+ * @param expectsRow - the consumer has had a row, so no table may be created while another schema may have that row
+ */
 export type Transact<Sql, Config, View> = <Result>(
   context: ConsumerContext<Config, View>,
+  expectsRow: boolean,
   work: (transaction: Transaction<Sql>) => Promise<Result>
 ) => Promise<Result>
+
+export const transactionControlError = (): TypeError =>
+  new TypeError(
+    'the handler sent BEGIN, COMMIT or ROLLBACK, but only the store may end its transaction, so the batch was ' +
+      'rolled back. To undo work, throw an error or use SAVEPOINT'
+  )
 
 /** Applies one event, inside the transaction that also stores its position. */
 export type EventHandler<Sql, Events extends ConsumedEvents, Config = unknown, View = unknown> = (
@@ -54,7 +70,7 @@ export type EventHandler<Sql, Events extends ConsumedEvents, Config = unknown, V
 ) => unknown
 
 export interface StoreOptions<Sql> extends Pick<Consumer, 'from'> {
-  /** SQL that creates the team's tables. It runs on each new connection, so write it with `IF NOT EXISTS`. */
+  /** SQL that creates the team's tables. It runs on each new connection, so keep it quick, with `IF NOT EXISTS`. */
   readonly setup?: string
   /** Read the position that an earlier, hand-written `resume` has stored. It is used while the store has none. */
   readonly initialPosition?: (sql: Sql) => Promise<string | null> | string | null
@@ -83,43 +99,77 @@ export function storedConsumer<Sql, Events extends ConsumedEvents, Config, View>
     recheck: true,
     startsEmpty: initialPosition === undefined,
 
-    resume: async context =>
-      await transact(context, async transaction => {
-        const { consumer, cluster, lineage, fence } = context
+    resume: async (context: ResumeContext<Config, View>) =>
+      await transact(context, context.hasApplied === true, async transaction => {
+        const { consumer, lineage, fence } = context
+        context.reportTable?.(transaction.table)
         const row = await lockRow(transaction, context)
-        if (row === undefined) {
-          const position = initialPosition === undefined ? null : await initialPosition(transaction.sql)
-          if (position === undefined) throw new TypeError('initialPosition must return a position or null')
-          await transaction.run(INSERT, [consumer, cluster.id, lineage, fence, position])
-          return position
+        if (row === undefined) return await insertRow(transaction, context, initialPosition)
+        if (row.lineage !== lineage || Number(row.fence) !== fence) {
+          const takeOver = `UPDATE ${transaction.tableName} SET lineage = $1, fence = $2 WHERE consumer = $3`
+          await writeRow(transaction, takeOver, [lineage, fence, consumer], row.position)
         }
-        if (row.lineage !== lineage || Number(row.fence) !== fence)
-          await transaction.run(TAKE_OVER, [lineage, fence, consumer])
         return { position: row.position, followUp: row.follow_up }
       }),
 
     apply: async (batch, context) =>
-      await transact(context, async transaction => {
+      await transact(context, true, async transaction => {
         requirePrevious(await lockRow(transaction, context), context)
         let position = context.previous
         for (const event of batch) {
           context.signal.throwIfAborted()
           await applyEvent(event, transaction.sql, context)
+          await transaction.requireOpen()
           context.progress()
           position = event.position
         }
-        await transaction.run(ADVANCE, [position, await context.flush(), context.consumer])
+        const advance = `UPDATE ${transaction.tableName} SET position = $1, follow_up = $2 WHERE consumer = $3`
+        await writeRow(transaction, advance, [position, await context.flush(), context.consumer], position)
       })
   }
   return Object.assign(applyEvent.bind(null), parts)
 }
 
+/** @returns the position at which the consumer starts */
+async function insertRow<Sql>(
+  transaction: Transaction<Sql>,
+  { consumer, cluster, lineage, fence, hasApplied }: ResumeContext,
+  initialPosition: StoreOptions<Sql>['initialPosition']
+): Promise<string | null> {
+  if (hasApplied) await transaction.requireNoRowElsewhere?.()
+  const position = initialPosition === undefined ? null : await initialPosition(transaction.sql)
+  if (position === undefined) throw new TypeError('initialPosition must return a position or null')
+  await transaction.requireOpen()
+  // A conflict usually means that the row is hidden from this account, which `writeRow` explains.
+  const insert = `INSERT INTO ${transaction.tableName} (consumer, cluster, lineage, fence, position)
+    VALUES ($1, $2, $3, $4, $5) ON CONFLICT DO NOTHING`
+  await writeRow(transaction, insert, [consumer, cluster.id, lineage, fence, position], position)
+  return position
+}
+
+/** Row-level security or a trigger can discard a write without an error. The work would then be applied again. */
+async function writeRow(
+  { run, tableName }: Transaction<unknown>,
+  statement: string,
+  values: SqlValue[],
+  position: string | null
+): Promise<void> {
+  const rows = (await run(`${statement} RETURNING position`, values)) as ReadonlyArray<Pick<Row, 'position'>>
+  if (rows.length === 1 && rows[0]?.position === position) return
+  const found = rows.length === 1 ? 'stored another position' : `changed ${rows.length} rows instead of one`
+  throw new Error(
+    `the store's write to ${tableName} ${found}, so the transaction was rolled back. ` +
+      'Check that table for row-level security, triggers and duplicate rows'
+  )
+}
+
 /** @throws {Error} if the row belongs to another cluster or to a later holder */
 async function lockRow(
-  { lock }: Transaction<unknown>,
+  { lock, tableName }: Transaction<unknown>,
   { consumer, cluster, lineage, fence }: ConsumerContext
 ): Promise<Row | undefined> {
-  const row = (await lock(SELECT, consumer)) as Row | undefined
+  const select = `SELECT cluster, lineage, fence, position, follow_up FROM ${tableName} WHERE consumer = $1`
+  const row = (await lock(select, consumer)) as Row | undefined
   if (row !== undefined && row.cluster !== cluster.id) {
     throw new Error(
       `another cluster (${row.cluster}) keeps the position of ${consumer} in this database. ` +

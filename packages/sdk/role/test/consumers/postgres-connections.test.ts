@@ -4,7 +4,7 @@ import t, { type Test } from 'tap'
 import { inPostgres, type PostgresSql } from '../../src/consumers/postgres.ts'
 import { EVENTS, holder } from './store-calls.ts'
 
-const ROW = { cluster: 'C1', lineage: '0', fence: 9, position: null, follow_up: null }
+const ROW = { cluster: 'C1', lineage: '0', fence: 9, position: null, follow_up: null, schema: 'public', isUsed: true }
 
 class FakeClient extends EventEmitter {
   readonly statements: string[] = []
@@ -15,10 +15,10 @@ class FakeClient extends EventEmitter {
     this.isEnded = true
   }
 
-  async query(text: string): Promise<{ rows: unknown[] }> {
+  async query(text: string, values?: unknown[]): Promise<{ rows: unknown[]; command: string }> {
     this.statements.push(text)
     if (text === 'WRONG') throw new Error('syntax error')
-    return { rows: [ROW] }
+    return { rows: [text.includes('SET position') ? { position: values?.[0] } : ROW], command: 'SELECT' }
   }
 }
 
@@ -88,4 +88,12 @@ t.test('a handler can neither end its transaction nor use it afterwards', async 
   const { apply, transactions } = makeStore(t)
   await apply(null, 1)
   await t.rejects(async () => await transactions[0]?.query('BOOK'), /has ended/)
+})
+
+t.test('a batch costs four round trips beside those of its handler', async t => {
+  const { resume, apply, clients } = makeStore(t)
+  await resume()
+  const before = clients[0]?.statements.length
+  await apply(null, 1, 2, 3)
+  t.equal(clients[0]?.statements.slice(before).filter(text => text !== 'BOOK').length, 4)
 })

@@ -3,13 +3,14 @@
  */
 import type { Test } from 'tap'
 import * as z from 'zod'
+import type { ResumeContext } from '../../src/consumers/resume-terms.ts'
 import { type ApplyContext, type Consumer, defineEvent } from '../../src/index.ts'
 
 export const EVENTS = [defineEvent('used', { n: z.int() })] as const
 export type Store = Consumer<unknown, typeof EVENTS>
 
 /** The holder of a store. The position of an event is its number. */
-export function holder(t: Test, store: Store, fence: number, over: Partial<ApplyContext> = {}) {
+export function holder(t: Test, store: Store, fence: number, over: Partial<ApplyContext & ResumeContext> = {}) {
   const revocation = new AbortController()
   t.teardown(() => revocation.abort())
   const context = {
