@@ -18,7 +18,8 @@ export const role = defineRole({
     host: z.string(),
     port: z.int().default(5432),
     user: z.string().default('billing'),
-    database: z.string().default('billing')
+    database: z.string().default('billing'),
+    ca: z.string().min(1).optional().describe('Require TLS, and trust this certificate authority (PEM).')
   }),
   secrets: ['billing-password'],
   events: [USAGE, INVOICED],
@@ -26,7 +27,12 @@ export const role = defineRole({
 
   consumes: {
     usage: inPostgres(
-      async ({ config, secret }) => new pg.Client({ ...config, password: await secret('billing-password') }),
+      async ({ config: { ca, ...server }, secret }) =>
+        new pg.Client({
+          ...server,
+          ssl: ca === undefined ? undefined : { ca },
+          password: await secret('billing-password')
+        }),
       [USAGE],
       async (event, sql, context) => {
         const { node, connections } = event.payload

@@ -32,7 +32,8 @@ export const role = defineRole({
     host: z.string(),
     port: z.int().default(5432),
     user: z.string().default('inventory'),
-    database: z.string().default('inventory')
+    database: z.string().default('inventory'),
+    ca: z.string().min(1).optional().describe('Require TLS, and trust this certificate authority (PEM).')
   }),
   secrets: ['inventory-password'],
   events: [FOUND],
@@ -59,7 +60,12 @@ export const role = defineRole({
 
   consumes: {
     nodes: inPostgres(
-      async ({ config, secret }) => new pg.Client({ ...config, password: await secret('inventory-password') }),
+      async ({ config: { ca, ...server }, secret }) =>
+        new pg.Client({
+          ...server,
+          ssl: ca === undefined ? undefined : { ca },
+          password: await secret('inventory-password')
+        }),
       [FOUND, NODE_JOINED, NODE_FAILED, NODE_RETURNED, NODE_LEFT],
       async (event, sql) => {
         const { id, name } = event.payload

@@ -1,8 +1,8 @@
 /** Runs the unit tests of the examples that need PostgreSQL, in a network namespace. */
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { runSystem } from '../../../test/support/cleanup.ts'
 import { enterOwnNetwork, networkUnavailable } from '../../../test/support/host-network.ts'
-import { Postgres, postgresUnavailable } from '../../../test/traffic/postgres.ts'
+import { Postgres, postgresUnavailable, query } from '../../../test/traffic/postgres.ts'
 import { unitTestFailure } from '../../testing/example-projects.ts'
 
 const skip = networkUnavailable() || postgresUnavailable()
@@ -14,6 +14,15 @@ t.test('copies of accounting and provisioning pass their tests', { skip }, async
   t.teardown(() => postgres.stop())
   runSystem('ip', 'link', 'set', 'lo', 'up')
   await postgres.start([env.PGHOST])
-  const folder = t.testdir()
-  for (const name of ['accounting', 'provisioning'] as const) t.equal(unitTestFailure(name, folder, env), null, name)
+  const passes = (t: Test, env: NodeJS.ProcessEnv): void => {
+    const folder = t.testdir()
+    for (const name of ['accounting', 'provisioning'] as const) t.equal(unitTestFailure(name, folder, env), null, name)
+  }
+
+  t.test('they connect without TLS', async t => passes(t, env))
+
+  t.test('they connect to a server that requires TLS and has a private certificate authority', async t => {
+    await query(env.PGHOST, 5_432, 'CREATE ROLE team LOGIN CREATEDB')
+    passes(t, { ...env, PGUSER: 'team', PGSSLROOTCERT: await postgres.requireTls(env.PGHOST, 'team') })
+  })
 })
