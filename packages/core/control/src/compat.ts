@@ -12,6 +12,7 @@ import { declaresRights } from './access/protected-kinds.ts'
 import type { Draft, RoleSource, RoleSpec } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
 import { namesReplaced, returnsUse, setsTags } from './members/join-tokens.ts'
+import { textFields } from './registry/schema.ts'
 import { hasSelector } from './roles/placement.ts'
 import { changesSetting } from './settings.ts'
 import type { Control } from './state.ts'
@@ -92,6 +93,13 @@ const needsSdk =
   (entry: Content): boolean =>
     manifestsIn(entry).some(({ sdk }) => sdk === release)
 
+/** Whether a kind or a type of events has the format for text. Members of 0.1.7 would refuse its schema. */
+function declaresText(entry: Content): boolean {
+  const ofRoles = manifestsIn(entry).flatMap(({ kinds, events }) => [kinds, events?.declares].flat())
+  const declarations = entry.type === 'kind-defined' ? [entry.body] : ofRoles
+  return declarations.some(one => textFields(Object(one).schema).length > 0)
+}
+
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
   readonly name: string
@@ -118,6 +126,7 @@ export const ADDITIONS: readonly Addition[] = [
   TASK_FAILOVER,
   ...NEW_CAPABILITIES.map(({ name, since, capabilities }) => ({ name, since, isIn: performsAny(capabilities) })),
   { name: 'a role with defineEvent, a store or a short definition', since: '0.1.7', isIn: concernsEventContracts },
+  { name: 'a schema with text()', since: '0.1.8', isIn: declaresText },
   { name: 'a role that uses new features of the SDK', since: '0.1.8', isIn: needsSdk('0.1.8') }
 ]
 

@@ -372,6 +372,8 @@ export interface Schema {
   readonly enum?: readonly unknown[]
   readonly minLength?: number
   readonly maxLength?: number
+  /** The string has no NUL and no lone surrogate. Since 0.1.8. */
+  readonly format?: 'storable-text'
   readonly minimum?: number
   readonly maximum?: number
   readonly minItems?: number

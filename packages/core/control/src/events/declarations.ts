@@ -4,6 +4,8 @@
  * Pure. Consumers may read an event long after it was appended, so a schema only ever gets wider: a new version must
  * accept what the earlier ones did, and a rollback leaves the wider schema in force. A declaration outlasts its role,
  * or anybody could append restricted events while the role is disabled.
+ *
+ * The `format` of a string is the exception. Like `needs`, it follows the latest declaration in both directions.
  */
 import { type ErrorDetails, fingerprint, fingerprintText, type Index, LIMITS } from '@hivemind/base'
 import type { Change } from '../effect.ts'
@@ -11,7 +13,7 @@ import type { EntryBodies, RoleSpec } from '../entries/envelope.ts'
 import type { EventTypeSpec } from '../entries/events.ts'
 import { errorOf } from '../errors.ts'
 import { schemaProblem } from '../registry/schema.ts'
-import { keepFields, narrowingOf } from '../registry/schema-versions.ts'
+import { keepFields, narrowingOf, withFormatsOf } from '../registry/schema-versions.ts'
 import { definition } from '../registry/shape.ts'
 import type { Control, EventType, Schema } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
@@ -25,6 +27,10 @@ const VERSIONS_MAX = 16
 export const declaredBy = (spec: Declaring | undefined): readonly EventTypeSpec[] => spec?.events?.declares ?? []
 
 const versionOf = ({ schema }: EventTypeSpec): string => fingerprintText(fingerprint(schema))
+
+/** Whether a type has, or recently had, exactly this declared schema. */
+export const wasDeclared = (type: EventType | undefined, spec: EventTypeSpec): boolean =>
+  type?.versions.includes(versionOf(spec)) === true
 
 export function checkRoleEvents(control: EventTypeTable, role: string, spec: Declaring): ErrorDetails | null {
   const declared = declaredBy(spec)
@@ -56,10 +62,12 @@ function checkDeclaration({ eventTypes }: EventTypeTable, role: string, spec: Ev
   return errorOf('HIVE_EVENT_TYPE_NARROWED', `the new schema of ${type} does not accept all earlier events: ${flaw}`)
 }
 
-const schemaAfter = (before: EventType | undefined, spec: EventTypeSpec): Schema =>
-  before?.versions.includes(versionOf(spec))
-    ? before.schema
-    : keepFields(before?.schema, spec.schema as unknown as Schema)
+function schemaAfter(before: EventType | undefined, spec: EventTypeSpec): Schema {
+  const declared = spec.schema as unknown as Schema
+  return before !== undefined && wasDeclared(before, spec)
+    ? withFormatsOf(before.schema, declared)
+    : keepFields(before?.schema, declared)
+}
 
 /** Store the declarations of a role. An entry that enables several roles may have some that conflict by then. */
 export function declareRoleEvents(control: Control, role: string, declaring: Declaring, index: Index): void {

@@ -20,12 +20,31 @@ export function keepFields(present: Schema | undefined, next: Schema): Schema {
   return { ...next, properties: { ...next.properties, ...Object.fromEntries(kept) } }
 }
 
+/** The present schema, in which the fields that the declared one also has get their `format` from there. */
+export function withFormatsOf(present: Schema, declared: Schema | undefined): Schema {
+  if (declared?.type !== present.type) return present
+  const { format: _replaced, ...rest } = present
+  const { items, properties } = present
+  const fields = new Map(Object.entries(declared.properties ?? {}))
+  return {
+    ...rest,
+    ...(declared.format && { format: declared.format }),
+    ...(items && { items: withFormatsOf(items, declared.items) }),
+    ...(properties && {
+      properties: Object.fromEntries(
+        Object.entries(properties).map(([name, field]) => [name, withFormatsOf(field, fields.get(name))])
+      )
+    })
+  }
+}
+
 const LOWER_BOUNDS = ['minimum', 'minLength', 'minItems'] as const
 const UPPER_BOUNDS = ['maximum', 'maxLength', 'maxItems'] as const
 
 /**
  * How the next schema refuses a value that the present one accepts; null if it refuses none. A new optional field does
- * not count, although a producer may have sent an unknown field of that name.
+ * not count, although a producer may have sent an unknown field of that name. Neither does a new `format`, because
+ * the SDK repairs the strings of earlier events for its consumers.
  */
 export function narrowingOf(present: Schema, next: Schema, path: string): string | null {
   if (next.type !== present.type && !(present.type === 'integer' && next.type === 'number'))

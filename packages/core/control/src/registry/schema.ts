@@ -3,7 +3,7 @@
  *
  * Pure. The keywords are a subset of JSON Schema 2020-12 that needs no library and no regular expressions: all
  * replicas, in all releases, must come to the same result. One keyword is our own: a field with `key: "ip"` claims the
- * unique key `ip-` plus its value.
+ * unique key `ip-` plus its value. So is the only `format`, which excludes NUL and lone surrogates from a string.
  *
  * The leader runs these checks between two heartbeats, for hundreds of values at once. So their work grows with the
  * size of a value, and never with its product with the size of the schema. Their messages quote only a part of either.
@@ -26,6 +26,8 @@ export interface Mismatch {
   readonly expected: string
 }
 
+export const TEXT_FORMAT = 'storable-text'
+
 const LEVELS_MAX = 8
 /** Characters after which a message ends a list of values or fields. */
 const LISTED_MAX = 200
@@ -47,7 +49,12 @@ const COUNT: Keyword = [isCount, 'a whole number from 0']
 const NUMBER: Keyword = [isNumber, 'a number']
 const KEY_FAMILY: Keyword = [value => typeof value === 'string' && FAMILY.test(value), 'the family of a key, as ip']
 const KEYWORDS: Readonly<Record<Schema['type'], Readonly<Record<string, Keyword>>>> = {
-  string: { minLength: COUNT, maxLength: COUNT, key: KEY_FAMILY },
+  string: {
+    minLength: COUNT,
+    maxLength: COUNT,
+    key: KEY_FAMILY,
+    format: [value => value === TEXT_FORMAT, TEXT_FORMAT]
+  },
   integer: { minimum: NUMBER, maximum: NUMBER, key: KEY_FAMILY },
   number: { minimum: NUMBER, maximum: NUMBER },
   boolean: {},
@@ -108,6 +115,17 @@ export function keyFields(schema: Schema, path = ''): string {
     .sort()
     .map(name => keyFields(properties[name] as Schema, `${path}.${name}`))
   return own + (items === undefined ? '' : keyFields(items, `${path}[]`)) + inside.join('')
+}
+
+/** The paths of the fields with the format for text. The schema may not have been checked yet. */
+export function textFields(schema: unknown, path = ''): string[] {
+  if (!isObject(schema)) return []
+  const { format, items, properties } = schema
+  return [
+    ...(format === TEXT_FORMAT ? [path] : []),
+    ...textFields(items, `${path}[]`),
+    ...Object.entries(Object(properties)).flatMap(([name, field]) => textFields(field, `${path}.${name}`))
+  ]
 }
 
 /** What the checks need of a schema, in a form that they need not search. */
@@ -218,6 +236,8 @@ function expectationOf(schema: Schema, found: unknown): string | null {
   const { type } = schema
   if (!isOfType(type, found)) return type === 'integer' ? 'a whole number' : `a value of type ${type}`
   if (schema.enum !== undefined && !lookupOf(schema).values.has(found)) return lookupOf(schema).choice
+  if (schema.format !== undefined && (!isText(found) || (found as string).includes('\0')))
+    return 'text without NUL characters or lone surrogates'
   return outOfBounds(schema, found)
 }
 
