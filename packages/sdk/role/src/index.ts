@@ -87,6 +87,7 @@ export {
   type PayloadOf
 } from './kinds/event-type.ts'
 export { type DefinitionOf, defineKind, type InputOf, type Kind } from './kinds/kind.ts'
+export { text } from './kinds/text.ts'
 export type { ResourceOf } from './kinds/typed-rows.ts'
 export type { Manifest } from './manifest/manifest.ts'
 export { type NeedsOfRoles, portProblem, type RolePort, type SystemPackages } from './manifest/node-needs.ts'

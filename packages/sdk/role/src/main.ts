@@ -9,6 +9,7 @@ import { Socket, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
 import { ADDRESS_ATTEMPT_MS, type ErrorDetails } from '@hivemind/base'
 import { receivedTopics } from './definition/asks.ts'
 import type { Role } from './definition/definition.ts'
+import { disagreementsIn } from './definition/disagreements.ts'
 import { varyingDefaultIn } from './definition/varying-defaults.ts'
 import { refusalError } from './errors.ts'
 import { logEntry } from './failures/log-entry.ts'
@@ -165,6 +166,7 @@ class RoleMain {
       undeclared: undeclaredIn(role),
       missingPackages: this.#missingPackages(),
       flaw,
+      disagreements: begin.proposed && disagreementsIn(role),
       stallMs: role.stallMs,
       sleep: role.sleep && { ignores: role.sleep.ignores ?? {} }
     }

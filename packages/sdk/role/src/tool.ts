@@ -7,6 +7,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { type ErrorDetails, EXIT, HivemindError } from '@hivemind/base'
+import { disagreementsIn } from './definition/disagreements.ts'
 import { varyingDefaultIn } from './definition/varying-defaults.ts'
 import { errorOf } from './errors.ts'
 import { type Finding, failedCheck } from './failures/finding.ts'
@@ -53,6 +54,10 @@ async function testRole(path: string): Promise<object | ErrorDetails> {
     const flaw = await varyingDefaultIn(role)
     if (flaw !== undefined)
       findings.push({ check: 'its defaults are constant', sample: 0, ok: false, reason: flaw, details: flaw })
+    for (const { type, problem } of disagreementsIn(role)) {
+      const check = `it can read every ${type} that the cluster accepts`
+      findings.push({ check, sample: 0, ok: false, reason: problem, details: problem })
+    }
     return { name, version, holders, degraded, findings, undeclared: undeclaredIn(role) }
   } catch (error) {
     process.removeAllListeners('uncaughtException') // This one is not the role's.

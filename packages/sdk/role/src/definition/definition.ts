@@ -6,6 +6,7 @@ import { errorOf } from '../errors.ts'
 import { defaultsOf } from '../kinds/defaults.ts'
 import type { EventType } from '../kinds/event-type.ts'
 import type { Kind } from '../kinds/kind.ts'
+import { usesText } from '../kinds/text.ts'
 import type { WatchedRow } from '../kinds/typed-rows.ts'
 import {
   describeIssue,
@@ -344,6 +345,7 @@ export function defineRole<
   const converted = { schedules, events, eventTypes, publishes, actionsByName, templates, consumers }
   const manifest = manifestOf(rest, converted, eventTypes.size > 0 || needsLaterSdk(definition, consumers))
   const kinds = typedKinds(rest)
+  if (usesText(kinds, eventTypes)) manifest.sdk = '0.1.8'
   const checkByKinds = checkingKinds(kinds, checkResource as Role['checkResource'])
   const checks = checksOf({ checkConfig, checkResource: checkByKinds, initialConfig, losses })
   const ownAsks = lossesAsk(checks, schema, defaultsOf(manifest.kinds))

@@ -7,6 +7,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type * as z from 'zod'
+import { fieldsOf } from '../kinds/fields.ts'
 import type { Role } from './definition.ts'
 
 /** 400 days, an hour, a minute and a second, so that every part of a date changes. */
@@ -35,27 +36,15 @@ export async function varyingDefaultIn({ manifest, typedKinds, typedEvents }: Ro
   )
 }
 
-/** @param outer - the schemas that contain this one, to end a recursion */
-function defaultsIn(schema: z.core.$ZodType, path: string, outer: readonly unknown[] = []): Default[] {
-  if (outer.includes(schema)) return []
-  const { def } = (schema as z.core.$ZodTypes)._zod
-  const below = (inner: z.core.$ZodType, step = ''): Default[] => defaultsIn(inner, path + step, [...outer, schema])
-  switch (def.type) {
-    case 'default':
-    case 'prefault':
-      return [{ path, read: () => def.defaultValue }, ...below(def.innerType)]
-    case 'optional':
-    case 'nonoptional':
-    case 'readonly':
-      return below(def.innerType)
-    case 'array':
-      return below(def.element, '[]')
-    case 'object':
-      return Object.entries(def.shape).flatMap(([name, field]) => below(field, `.${name}`))
-    default:
-      return []
-  }
-}
+const defaultsIn = (schema: z.core.$ZodType, name: string): Default[] =>
+  fieldsOf(schema, name).flatMap(
+    ({
+      path,
+      schema: {
+        _zod: { def }
+      }
+    }) => (def.type === 'default' || def.type === 'prefault' ? { path, read: () => def.defaultValue } : [])
+  )
 
 /** The work is synchronous, so no other code sees that clock. */
 function withLaterClock<Result>(work: () => Result): Result {

@@ -2,23 +2,19 @@
  * Turns a kind or a type of events into the subset of JSON Schema that the log checks. Whatever else zod can check is
  * refused, because the log would accept values that the role cannot read.
  *
- * `_zod.def` is zod's interface for libraries (https://zod.dev/packages/core). The schemas may come from another copy
- * of zod, so nothing here uses `instanceof`.
+ * The result for a given schema must never change, or an enabled role would differ from its entry in the log after an
+ * upgrade. Where it is wider than the zod schema, definition/disagreements.ts reports that.
  */
 import { HivemindError } from '@hivemind/base'
 import * as z from 'zod'
 import { manifestError } from '../manifest/manifest.ts'
 import type { EventType } from './event-type.ts'
+import { checksOf, fieldsOf } from './fields.ts'
 import type { Kind } from './kind.ts'
+import { TEXT_FORMAT } from './text.ts'
 
 type JsonSchema = z.core.JSONSchema.JSONSchema
 export type LogSchema = Record<string, z.core.util.JSONType>
-
-interface Check {
-  readonly check?: string
-  readonly format?: string | null
-  readonly inclusive?: boolean
-}
 
 /** The limit of the log. It also ends a schema that contains itself. */
 const LEVELS_MAX = 8
@@ -77,6 +73,7 @@ export const logSchemaOf = ({ name, schema }: Kind): LogSchema => convert(KINDS,
 export const eventSchemaOf = ({ type, schema }: EventType): LogSchema => convert(EVENTS, type, schema)
 
 function convert(dialect: Dialect, name: string, schema: z.ZodType): LogSchema {
+  fieldsOf(schema, `${dialect.part}: ${name}`) // It refuses zod 3, whose schemas the next steps cannot read.
   refuseOtherChecks(dialect, schema, name, LEVELS_MAX)
   return inSubset(dialect, z.toJSONSchema(schema, { io: 'input' })) as LogSchema
 }
@@ -84,7 +81,7 @@ function convert(dialect: Dialect, name: string, schema: z.ZodType): LogSchema {
 function refuse({ part, subject, otherChecks }: Dialect, path: string, what: string): never {
   throw new HivemindError(
     manifestError(
-      `${part}: ${path} uses ${WRITTEN_NAMES[what] ?? what}, which the cluster cannot check. ${subject} may use string, ` +
+      `${part}: ${path} uses ${WRITTEN_NAMES[what] ?? what}, which the cluster cannot check. ${subject} may use string, text, ` +
         `int, number, boolean, enum, literal, array and object, with min, max, optional and default; check the rest in ${otherChecks}`
     )
   )
@@ -96,11 +93,6 @@ function refuseStrict({ part, strictProblem }: Dialect, path: string): never {
 
 const takesAnything = ({ _zod: { def } }: z.core.$ZodType): boolean => def.type === 'unknown' || def.type === 'any'
 
-function checksOf({ _zod: { def } }: z.core.$ZodType): readonly Check[] {
-  // A format such as z.url() or z.int() is its own first check.
-  return [...('check' in def ? [def as Check] : []), ...(def.checks ?? []).map(({ _zod }) => _zod.def)]
-}
-
 function refuseOtherChecks(dialect: Dialect, schema: z.core.$ZodType, path: string, levels: number): void {
   if (levels === 0) refuse(dialect, path, `more than ${LEVELS_MAX} levels`)
   const { def } = (schema as z.core.$ZodTypes)._zod
@@ -109,7 +101,7 @@ function refuseOtherChecks(dialect: Dialect, schema: z.core.$ZodType, path: stri
   const isWhole = checks.some(({ check, format }) => check === 'number_format' && format?.includes('int') === true)
   for (const { check = '', format, inclusive } of checks) {
     const isBound = (check === 'greater_than' || check === 'less_than') && (inclusive === true || isWhole)
-    if (!isBound && !LOGGED_CHECKS.has(check)) refuse(dialect, path, format ?? check)
+    if (!isBound && format !== TEXT_FORMAT && !LOGGED_CHECKS.has(check)) refuse(dialect, path, format ?? check)
   }
   switch (def.type) {
     case 'string':

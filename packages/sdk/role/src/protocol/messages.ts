@@ -240,6 +240,8 @@ export const fromRole = z.discriminatedUnion('type', [
     undeclared: z.array(text).optional(),
     /** Why this code is refused as a new version, although it may go on running; only with proposed settings. */
     flaw: text.optional(),
+    /** Types of which the cluster would accept events that its zod refuses; only with proposed settings. */
+    disagreements: z.array(z.object({ type: text, problem: text })).optional(),
     /** Memory and priority that its process needs. */
     limits: processLimits.optional(),
     /** What any node needs for it; only with proposed settings. */

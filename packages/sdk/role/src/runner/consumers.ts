@@ -14,6 +14,7 @@ import type { ApplyContext, Consumer, ConsumerContext, LoggedEvent } from '../de
 import type { Role } from '../definition/definition.ts'
 import { errorReport } from '../failures/error-report.ts'
 import type { EventType } from '../kinds/event-type.ts'
+import { readPayload } from '../kinds/text.ts'
 import { describeIssue } from '../manifest/manifest.ts'
 import {
   CONSUMER_ERROR_MAX,
@@ -85,8 +86,9 @@ async function resume({ consumer, context }: Setting, hasApplied: boolean): Prom
 async function apply(setting: Setting, call: ApplyCall): Promise<ConsumerOutcome> {
   const checked: LoggedEvent[] = []
   for (const event of call.events) {
-    const read = setting.consumer.events[event.type]?.safeParse(event.payload)
-    if (read === undefined) return failed(`the consumer does not declare the event ${event.type}`)
+    const schema = setting.consumer.events[event.type]
+    if (schema === undefined) return failed(`the consumer does not declare the event ${event.type}`)
+    const read = readPayload(schema, event.payload)
     const problem = read.success ? authorProblem(setting.role, call, event) : describeIssue(read.error)
     if (problem !== null) return { type: 'invalid', offset: checked.length, error: `${event.type}: ${problem}` }
     checked.push({ ...event, payload: read.data })

@@ -32,7 +32,7 @@ const packageJson = (name: string, sdk: string): string =>
         '@hivemind/role': `file:${sdk}`,
         '@types/node': '^24.0.0',
         typescript: '^5.9.0',
-        zod: '^4.0.0'
+        zod: '^4.5.0'
       }
     },
     null,
