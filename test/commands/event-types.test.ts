@@ -2,8 +2,9 @@
  * Goal: commands and the client show, check and remove declared types, and changes of roles say what they mean for
  * them. Method: a voter and a plain node.
  */
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { defineEvent } from '@hivemind/role'
 import t from 'tap'
 import * as z from 'zod'
@@ -20,7 +21,7 @@ function roleWith(name: string, parts: string, imports = ''): string {
   writeFileSync(
     join(directory, 'index.ts'),
     `${imports}
-    import { defineEvent, defineKind, defineRole, inSqlite } from '@hivemind/role'
+    import { defineEvent, defineKind, defineRole, inSqlite, text } from '@hivemind/role'
     import * as z from 'zod'
     const SOLD = defineEvent('shop/sold', { cents: z.int() }, { needs: 'admin' })
     export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'one', ${parts} })`
@@ -109,6 +110,43 @@ t.test('a varying default is refused in a new version, but not in the enabled on
   expectOk(await type(`role enable ${withDefault('0')} --in-place`))
   withDefault('Date.now()')
   t.match(await type('role update notes --config {}'), { code: 0 })
+})
+
+t.test('a zod that disagrees with the cluster is refused in a new declaration, and only warned of later', async t => {
+  const source = roleWith('greeter', "events: [defineEvent('greeted', { name: z.string().max(5) })]")
+  const link = join(source, 'node_modules', 'zod')
+  const installOldZod = () => symlinkSync(dirname(fileURLToPath(import.meta.resolve('zod-4.4'))), link)
+  const problem = /greeted\.name has a maximum length, and zod 4\.4\.\d+ counts .* Install zod 4\.5 or later/
+  mkdirSync(dirname(link))
+  installOldZod()
+  t.match(await type(`role test ${source}`), { code: 10, stdout: problem })
+  t.match(await type(`role enable ${source} --in-place`), { code: 2, stderr: problem })
+  rmSync(link)
+  expectOk(await type(`role enable ${source} --in-place`))
+  installOldZod()
+  for (const line of ['role update greeter', `role enable ${source} --in-place`])
+    t.match(expectOk(await type(`${line} --dry-run`)).stderr, /warning: this can stop a consumer .*greeted\.name/)
+})
+
+t.test('an existing type adopts text(), and its consumer gets past an earlier NUL', async t => {
+  const withName = (field: string): string =>
+    roleWith(
+      'visits',
+      `events: [VISITED, COUNTED], consumes: { all: { events: [VISITED], apply (events, { append }) {
+        for (const event of events) append(COUNTED, event.payload, { after: event })
+      } } }`,
+      `const VISITED = defineEvent('visited', { name: ${field} })
+      const COUNTED = defineEvent('counted', { name: text() })`
+    )
+  const visit = () => type('log append --type visited {"name":"a\\u0000"}')
+  expectOk(await type(`role enable ${withName('z.string()')}`))
+  expectOk(await visit())
+  expectOk(await type(`role update visits ${withName('text()')}`))
+  t.match(await visit(), { code: 2, stderr: /payload\.name of visited .* expected text without NUL/ })
+  const counted = async () => (await client.log.read({ type: 'counted' })).items.map(({ payload }) => payload)
+  await until('the follow-up', async () => (await counted()).length > 0)
+  t.strictSame(await counted(), [{ name: 'a\uFFFD' }])
+  t.match((await type('role update visits --rollback --dry-run')).stderr, /warning: this lets .* NUL .* visited\.name/)
 })
 
 t.test("an import from outside the role's folder is explained", async t => {

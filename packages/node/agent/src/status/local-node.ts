@@ -14,7 +14,7 @@ import type { ReadOptions } from '../history/row-reader.ts'
 import type { Matches, Search } from '../history/search-index.ts'
 import type { Monitor } from '../monitoring/monitor.ts'
 import type { Convergence } from '../roles/convergence/convergence.ts'
-import type { RoleDescription, RoleExamination } from '../roles/inspection/role-inspection.ts'
+import type { ProposedRole, RoleExamination } from '../roles/inspection/role-inspection.ts'
 import type { CheckTerms } from '../roles/inspection/shipped-kinds.ts'
 import type { CodeAccess } from '../roles/loader.ts'
 import type { LocalRoleStatus } from '../roles/process/local-status.ts'
@@ -133,7 +133,7 @@ export interface LocalNode {
     config: Readonly<Record<string, unknown>>,
     user?: string,
     runsHere?: boolean
-  ): Promise<RoleDescription>
+  ): Promise<ProposedRole>
   /** The same for an enabled role; `fits`: name and version match it. @throws {HivemindError} HIVE_ROLE_* */
   examineRole(role: Pick<Role, 'id' | 'version' | 'source' | 'config' | 'user' | 'members'>): Promise<RoleExamination>
   /** Archives with the code of roles. */

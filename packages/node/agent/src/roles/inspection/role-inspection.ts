@@ -14,6 +14,7 @@ import {
 } from '@hivemind/role/protocol'
 import { supportsInitialConfig } from '../../compat.ts'
 import type { Launch, RoleSources, Sourced } from '../code/role-sources.ts'
+import { reviewSchemas } from '../code/schema-agreement.ts'
 import { setProcessTimeout, threadStateOf } from '../process/hang-detector.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { detailsOf } from '../process/pending-calls.ts'
@@ -30,6 +31,11 @@ interface RoleInspectionOptions extends NodeServices {
 /** The manifest of a role and its configuration, as the entry that enables it holds them. */
 export interface RoleDescription extends RoleSpec {
   readonly name: string
+}
+
+export interface ProposedRole extends RoleDescription {
+  /** About its types of events. They are no part of the entry. */
+  readonly warnings?: readonly string[]
 }
 
 export interface RoleExamination extends RoleDescription {
@@ -75,11 +81,13 @@ export class RoleInspection {
     config: Readonly<Record<string, unknown>>,
     user?: string,
     runsHere = true
-  ): Promise<RoleDescription> {
+  ): Promise<ProposedRole> {
     const hello = await this.#load(source, config, user, runsHere)
     if (hello.flaw !== undefined && this.#isNewVersion(source, hello.manifest))
       throw new HivemindError(roleErrorOf('HIVE_ROLE_MANIFEST', hello.flaw))
-    return descriptionOf(hello)
+    const found = descriptionOf(hello)
+    const warnings = reviewSchemas(this.#options.control(), { ...found, source }, hello.disagreements ?? [])
+    return warnings.length === 0 ? found : { ...found, warnings }
   }
 
   /** New settings and a rollback bring no new version. Under `role dev`, each save does. */

@@ -204,7 +204,7 @@ async function describeRole(
   }
   requirePermission(call.caller, 'admin', 'loading the code of a role') // Reading its manifest runs it.
   const runsHere = member === call.node.view().self
-  const { name: role, ...manifest } = await call.node.describeRole(source, {}, undefined, runsHere)
+  const { name: role, warnings: _warnings, ...manifest } = await call.node.describeRole(source, {}, undefined, runsHere)
   const before = call.node.control().roles.get(role)
   return before === undefined
     ? withKeptFields(call.node.control(), { role, source, members: [member], from: 0, ...manifest })

@@ -65,7 +65,7 @@ export const handlers: HandlersOf<'roles'> = {
       describe(call, call.body, placement),
       isMissing ? describe(call, { source: { type: 'package', at: companion }, config: {} }, { members: [] }) : null
     ])
-    for (const fact of [first, second]) if (fact !== null) kindsToAdopt(call, fact)
+    for (const one of [first, second]) if (one !== null) kindsToAdopt(call, one.fact)
     const enabled = await enable(call, first)
     const adopts = [
       ...(enabled.role.adopts ?? []),
@@ -83,7 +83,12 @@ export const handlers: HandlersOf<'roles'> = {
     const from = role.revision
     const where = source ?? { ...role.source }
     const runsHere = runsOn(call.node.control(), role, call.node.view().self)
-    const { name, ...described } = await call.node.describeRole(where, config ?? role.config, role.user, runsHere)
+    const { name, warnings, ...described } = await call.node.describeRole(
+      where,
+      config ?? role.config,
+      role.user,
+      runsHere
+    )
     if (name !== role.id) {
       const message = `${where.packedFrom ?? where.at} is role ${name}, expected ${role.id}`
       const hint = `Correct the name in its code, or add it beside ${role.id}: hivemind role enable SOURCE.`
@@ -92,7 +97,7 @@ export const handlers: HandlersOf<'roles'> = {
     const manifest = forAllMembers(call.node.control(), name, where, described)
     const fact = withKeptFields(call.node.control(), { role: name, source: copySource(where), from, ...manifest })
     const { members, selector } = role
-    const warned = reviewEvents(call, { ...fact, members, ...(selector !== undefined && { selector }) })
+    const warned = reviewEvents(call, { ...fact, members, ...(selector !== undefined && { selector }) }, warnings)
     if (dryRun !== true) await requireCopies(call, where)
     const adopted = kindsToAdopt(call, fact)
     const written =
@@ -165,27 +170,28 @@ const workOf = ({ actions = [], consumes = [] }: RoleSpec) => ({
 })
 
 /** Compare a change with the state before it is written. @throws {HivemindError} HIVE_CONSUMER_POSITION */
-function reviewEvents({ node }: AnyCall, next: NextRole): Pick<ApiRole, 'warnings'> {
+function reviewEvents({ node }: AnyCall, next: NextRole, ofSchemas: readonly string[] = []): Pick<ApiRole, 'warnings'> {
   const error = replayError(node.control(), next)
   if (error !== null) throw new HivemindError(error)
-  return warningsField(eventWarnings(node.control(), next))
+  return warningsField([...eventWarnings(node.control(), next), ...ofSchemas])
 }
 
 const warningsField = (warnings: string[]): Pick<ApiRole, 'warnings'> => (warnings.length === 0 ? {} : { warnings })
 
 type EnableOptions = Pick<Call<'role-enable'>['body'], 'source' | 'config' | 'user'>
+type Described = { readonly fact: EntryBodies['role-enabled']; readonly warnings: readonly string[] | undefined }
 
 /** Load the code of a role, and make the entry that enables it from its manifest. */
 async function describe(
   { node }: Call<'role-enable'>,
   { source, config, user }: EnableOptions,
   placement: Placement
-): Promise<EntryBodies['role-enabled']> {
+): Promise<Described> {
   const runsHere = runsOn(node.control(), placement, node.view().self)
-  const { name: role, ...described } = await node.describeRole(source, config, user, runsHere)
+  const { name: role, warnings, ...described } = await node.describeRole(source, config, user, runsHere)
   const manifest = forAllMembers(node.control(), role, source, described)
   const from = node.control().roles.get(role)?.revision ?? 0
-  return withKeptFields(node.control(), {
+  const fact = withKeptFields(node.control(), {
     role,
     source: copySource(source),
     ...placement,
@@ -193,11 +199,12 @@ async function describe(
     from,
     ...manifest
   })
+  return { fact, warnings }
 }
 
-async function enable(call: Call<'role-enable'>, fact: EntryBodies['role-enabled']) {
+async function enable(call: Call<'role-enable'>, { fact, warnings }: Described) {
   const { dryRun, reason } = call.body
-  const warned = reviewEvents(call, fact)
+  const warned = reviewEvents(call, fact, warnings)
   if (dryRun !== true) await requireCopies(call, fact.source)
   const adopted = kindsToAdopt(call, fact)
   const written =
