@@ -1,11 +1,11 @@
 /** The events of accounting. Only roles may append them, so an operator cannot invent usage or an invoice. */
-import { defineEvent } from '@hivemind/role'
+import { defineEvent, text } from '@hivemind/role'
 import { z } from 'zod'
 
 export const USAGE = defineEvent(
   'usage.recorded',
   {
-    node: z.string(),
+    node: text(),
     connections: z.int().min(1).describe('Accepted since the previous report of this node.'),
     total: z.int().describe('The reading of the counter, for audits.')
   },
@@ -16,7 +16,7 @@ export const INVOICED = defineEvent(
   'invoice.created',
   {
     usage: z.int().describe('The log index of the usage event.'),
-    node: z.string(),
+    node: text(),
     cents: z.int()
   },
   { needs: 'role' }

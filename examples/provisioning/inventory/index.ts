@@ -6,7 +6,16 @@
  */
 
 import { HOST } from '@hivemind/example-provisioning'
-import { defineEvent, defineRole, inPostgres, NODE_FAILED, NODE_JOINED, NODE_LEFT, NODE_RETURNED } from '@hivemind/role'
+import {
+  defineEvent,
+  defineRole,
+  inPostgres,
+  NODE_FAILED,
+  NODE_JOINED,
+  NODE_LEFT,
+  NODE_RETURNED,
+  text
+} from '@hivemind/role'
 import pg from 'pg'
 import { z } from 'zod'
 import { ADD_HISTORY, ADD_IF_UNKNOWN, CREATE_TABLES, SET_STATE } from './tables.ts'
@@ -15,8 +24,8 @@ import { ADD_HISTORY, ADD_IF_UNKNOWN, CREATE_TABLES, SET_STATE } from './tables.
 const FOUND = defineEvent(
   'inventory.found',
   {
-    id: z.string(),
-    name: z.string(),
+    id: text(),
+    name: text(),
     state: z.enum(['up', 'down'])
   },
   { needs: 'role' }

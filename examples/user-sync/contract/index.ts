@@ -1,9 +1,9 @@
 /** The events with which admins change users, and the resources that hold the result. */
-import { defineEvent, defineKind } from '@hivemind/role'
+import { defineEvent, defineKind, text } from '@hivemind/role'
 import { z } from 'zod'
 
-const name = z.string().min(1).max(64)
-const publicKey = z.string().min(1).max(2_000)
+const name = text().min(1).max(64)
+const publicKey = text().min(1).max(2_000)
 
 export const ACCOUNT_SET = defineEvent('account.set', { name, publicKey }, { needs: 'admin' })
 export const ACCOUNT_REMOVED = defineEvent('account.removed', { name }, { needs: 'admin' })
