@@ -14,8 +14,10 @@ t.test('importing the client loads no validator', async t => {
     execFileSync(process.execPath, ['--conditions=hivemind-src', '--input-type=module', '-e', script], options)
   ) as string[]
   t.ok(loaded.some(url => url.endsWith('/client.ts')))
+  const root = new URL('../../../..', import.meta.url).href
+  const paths = loaded.map(url => url.replace(root, '/')) // The folders above the checkout may have any name.
   t.same(
-    loaded.filter(url => url.includes('node_modules') || /\/(contract|openapi|schemas|src\/routes)/.test(url)),
+    paths.filter(url => url.includes('node_modules') || /\/(contract|openapi|schemas|src\/routes)/.test(url)),
     []
   )
 })
