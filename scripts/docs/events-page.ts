@@ -17,6 +17,7 @@ const MEANINGS: Readonly<Record<EntryType, string>> = {
   'cluster-created': 'The cluster was created.',
   'cluster-recovered': 'The cluster was recovered, or restored from a backup.',
   'epoch-bumped': 'An admin increased the epoch.',
+  'upgrade-finished': 'An admin finished the upgrade to a release.',
   'setting-changed': 'A cluster setting was changed or reset.',
   'voter-wanted': 'A node was chosen to become a voter.',
   'voter-unwanted': 'A voter was chosen to become an ordinary member.',

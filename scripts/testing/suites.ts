@@ -148,7 +148,7 @@ export const ALWAYS_IN_GATE: readonly string[] = [
     upgrade/data-directories upgrade/previous-release limits/stored-json limits/low-space
     faults/failing-sync faults/frozen-disk faults/full-disk faults/full-disk-restart faults/full-disk-roles
     faults/partitions faults/power-cut faults/role-holders faults/stopped-leader faults/stuck-disk faults/wrong-clock
-    faults/mixed faults/calendar faults/consumers
+    faults/mixed faults/calendar faults/consumers consumers/changes consumers/each consumers/postgres-changes
   `)
 ]
 

@@ -45,7 +45,10 @@ t.test('a store that goes back while idle gets its events again, and no follow-u
   await use('2')
   await billing.through('2')
   goBack()
-  t.match((await problemOf(fleet, 'a', 'consumer-rewound', 'billing')).cause, /skipped: its store went back from entry/)
+  t.match(
+    (await problemOf(fleet, 'a', 'consumer-rewound', 'billing')).cause,
+    /its store went back, so it repeats entr(y|ies \d+ to) \d+/
+  )
   t.equal(await billing.through('2'), 'used 1, used 2')
   await use('3')
   t.equal(await mailer.through('3'), 'billed 1, billed 2, billed 3')

@@ -4,8 +4,10 @@
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
+import { index } from '@hivemind/base'
 import pg from 'pg'
 import t from 'tap'
+import { rewindSql } from '../../packages/node/agent/src/roles/consumers/replay-sql.ts'
 import { type EventHandler, inPostgres, type PostgresSql } from '../../packages/sdk/role/src/index.ts'
 import { checkProtocol, EVENTS, holder } from '../../packages/sdk/role/test/consumers/store-calls.ts'
 import { enterOwnNetwork, networkUnavailable } from '../support/host-network.ts'
@@ -31,6 +33,22 @@ t.test('the store keeps its promises against PostgreSQL', { skip }, async t => {
   t.beforeEach(() => psql('DROP TABLE IF EXISTS used, hivemind_consumers'))
 
   t.test('it books each event once', t => checkProtocol(t, storeOf(), booked))
+
+  t.test('the SQL for a replay moves one row backwards or fails, whatever its schema is called', async t => {
+    const schema = 'odd "$$" \\ é'
+    const table = `"${schema.replaceAll('"', '""')}".hivemind_consumers`
+    await psql(`CREATE SCHEMA "${schema.replaceAll('"', '""')}"; CREATE TABLE ${table} AS
+      SELECT 'billing/usage' AS consumer, 'c1' AS cluster, '100-aaaaaaaaaaaa' AS position`)
+    const rewind = (at: number, cluster = 'c1') => {
+      const place = { index: index(at), position: `${at}-bbbbbbbbbbbb` }
+      const terms = { table: { dialect: 'postgres', schema }, consumer: 'billing/usage', isInherited: false } as const
+      return psql(rewindSql({ ...terms, cluster, place }))
+    }
+    await t.rejects(rewind(100), /ERROR: +billing\/usage is not past entry 100/)
+    await t.rejects(rewind(99, 'another'), /ERROR: +billing\/usage is not past entry 99/)
+    await rewind(99)
+    t.equal(await psql(`SELECT position FROM ${table}`), '99-bbbbbbbbbbbb')
+  })
 
   t.test('many consumers can create the tables at once', async t => {
     const found = await Promise.all([...'abcdef'].map(consumer => holder(t, storeOf(), 1, { consumer }).resume()))

@@ -1,7 +1,7 @@
 /**
  * Goal: no role with consumers is enabled while a member runs 0.1.5, and none with declared types while one runs 0.1.6.
- * Method: that release leads a real cluster, and the role is sent through either member, also with a copy of today's
- * SDK.
+ * Handovers begin with `upgrade finish`. Method: that release leads a real cluster, and the role is sent through either
+ * member, also with a copy of today's SDK.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -67,3 +67,41 @@ t.test('declared types and stores wait for the last member of 0.1.6, whose roles
   await order(fleet, 'b', 2)
   t.same(await ledger.through(2), [1, 2])
 })
+
+t.test(
+  'a consumer of 0.1.7 waits after the rollback of a rename, but only once the upgrade is finished',
+  { skip },
+  async t => {
+    const { hivemind = '' } = oldRelease(RELEASES['0.1.7']) ?? {}
+    const fleet = new Fleet({}, name => (name === 'a' ? { hivemind } : {}))
+    t.teardown(async () => await fleet.stop())
+    await fleet.init('a')
+    const type = async (line: string) => expectOk(await typeAt(fleet, 'a', line))
+    const ledger = new Ledger(fleet.directory, 'ledger')
+    await type(`role enable ${ledger.source}`)
+    await order(fleet, 'a', 1)
+    await ledger.through(1, 'copies')
+    await stopAgent(fleet, 'a')
+    await fleet.start('a')
+    const { client } = fleet.agent('a')
+    await until('the advice to finish', async () =>
+      (await client.call('problem-list')).items.some(({ type }) => type === 'upgrade-unfinished')
+    )
+
+    ledger.write(
+      '1.1.0',
+      "consumes: { renamed: { events: { 'shop.ordered': z.int() }, apply: all => book('copies', all) } }"
+    )
+    await type(`role update ledger ${ledger.source}`)
+    await order(fleet, 'a', 2)
+    await ledger.through(2, 'copies')
+    t.match((await type('role update ledger --rollback --dry-run')).stderr, 'first run: hivemind upgrade finish')
+    t.notMatch((await type('upgrade status')).stdout, '0.1.8 for', 'the way back to 0.1.7 is still open')
+
+    await type('upgrade finish')
+    const { stderr } = await type('role update ledger --rollback')
+    await type(/hivemind (role seek ledger copies .*)/.exec(stderr)?.[1] ?? '')
+    await order(fleet, 'a', 3)
+    t.strictSame(await ledger.through(3, 'copies'), [1, 2, 3])
+  }
+)

@@ -19,8 +19,8 @@ export const TASKS: readonly Mutant[] = [
     rows: ['T3', 'C1'],
     file: 'roles/roles.ts',
     bug: 'a replaced holder keeps its grant',
-    text: "  if (replaces !== '') drop(control, 'grants', grantKey(name, replaces as NodeId))\n",
-    becomes: "  if (replaces === 'nobody') drop(control, 'grants', grantKey(name, replaces as NodeId))\n"
+    text: '  if (replaced !== undefined) endGrant(control, replaced)\n',
+    becomes: "  if (replaced?.member === 'nobody') endGrant(control, replaced)\n"
   },
   {
     id: 'control-attempt-begins-twice',

@@ -100,6 +100,10 @@ function declaresText(entry: Content): boolean {
   return declarations.some(one => textFields(Object(one).schema).length > 0)
 }
 
+/** Whether an entry gives a role a consumer that takes one event at a time. Members of 0.1.7 would drop that field. */
+const hasSingleConsumer = (entry: Content): boolean =>
+  manifestsIn(entry).some(({ consumes }) => Array.isArray(consumes) && consumes.some(spec => spec?.each !== undefined))
+
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
   readonly name: string
@@ -127,7 +131,9 @@ export const ADDITIONS: readonly Addition[] = [
   ...NEW_CAPABILITIES.map(({ name, since, capabilities }) => ({ name, since, isIn: performsAny(capabilities) })),
   { name: 'a role with defineEvent, a store or a short definition', since: '0.1.7', isIn: concernsEventContracts },
   { name: 'a schema with text()', since: '0.1.8', isIn: declaresText },
-  { name: 'a role that uses new features of the SDK', since: '0.1.8', isIn: needsSdk('0.1.8') }
+  { name: 'a role that uses new features of the SDK', since: '0.1.8', isIn: needsSdk('0.1.8') },
+  { name: 'finishing the upgrade', since: '0.1.8', isIn: ({ type }) => type === 'upgrade-finished' },
+  { name: 'a consumer with each', since: '0.1.8', isIn: hasSingleConsumer }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

@@ -143,6 +143,8 @@ export function checkEntry(control: Control, entry: KnownEnvelope): ErrorDetails
       return checkConsumerCheckpointed(control, entry.body)
     case 'consumer-moved':
       return checkConsumerMoved(control, entry.body)
+    case 'upgrade-finished':
+      return null
     case 'event-type-removed':
       return checkEventTypeRemoved(control, entry.body)
     default:

@@ -244,6 +244,23 @@ export interface Consumer {
   readonly isUnconfirmed: boolean
   /** A version of it has had a store of the SDK, in which a later one can continue. */
   readonly hadSdkStore?: true
+  /** Since 0.1.8: present from the change that removes it until it works again (roles/handovers.ts). */
+  readonly retirement?: Retirement
+  /** Since 0.1.8: the last grant that has ended (roles/grants.ts). */
+  readonly formerHolder?: Pick<Grant, 'member' | 'fence'> & { readonly endedIndex: Index }
+}
+
+export interface Retirement {
+  /** The last entry that the consumer may read. */
+  readonly index: Index
+  /** The types that it has consumed. */
+  readonly events: readonly string[]
+  /** The consumers that have since worked for any of those types. */
+  readonly successors: readonly string[]
+  /** The entry after which the first of them began; absent if it began at its own position, or at the oldest event. */
+  readonly takenOverAfter?: Index
+  /** It is back, and waits until an admin moves it. */
+  readonly isWaiting?: true
 }
 
 export interface EpochChange {

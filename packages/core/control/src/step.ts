@@ -10,6 +10,7 @@ import { applyClusterRecovered } from './cluster/recovery.ts'
 import { recordAdditions } from './compat.ts'
 import { applyCronAdded, applyCronPaused, applyCronRemoved, applyCronTicked } from './cron/jobs.ts'
 import type { Change, Outcome } from './effect.ts'
+import type { ConsumerBodies } from './entries/consumers.ts'
 import type { CronBodies } from './entries/cron.ts'
 import type { Envelope, KnownEnvelope } from './entries/envelope.ts'
 import type { ProcessBodies } from './entries/processes.ts'
@@ -200,10 +201,8 @@ function applyEntry(control: Control, entry: Exclude<KnownEnvelope, { type: 'joi
       return applyEntry(control, writtenEntry(entry))
     case 'event-appended':
       return applyEventAppended(control)
-    case 'consumer-checkpointed':
-      return applyConsumerCheckpointed(control, entry.body)
-    case 'consumer-moved':
-      return applyConsumerMoved(control, entry.body, at)
+    case 'upgrade-finished':
+      return [] // `recordAdditions` has noted its release.
     case 'event-type-removed':
       return applyEventTypeRemoved(control, entry.body)
     default:
@@ -212,11 +211,15 @@ function applyEntry(control: Control, entry: Exclude<KnownEnvelope, { type: 'joi
 }
 
 type Work = KnownEnvelope & {
-  readonly type: keyof TaskBodies | keyof CronBodies | keyof ProcessBodies | keyof SecretBodies
+  readonly type: keyof ConsumerBodies | keyof TaskBodies | keyof CronBodies | keyof ProcessBodies | keyof SecretBodies
 }
 
 function applyWorkEntry(control: Control, entry: Work, at: Index): readonly Change[] {
   switch (entry.type) {
+    case 'consumer-checkpointed':
+      return applyConsumerCheckpointed(control, entry.body)
+    case 'consumer-moved':
+      return applyConsumerMoved(control, entry.body, at)
     case 'task-added':
       return applyTaskAdded(control, entry, at)
     case 'task-begun':

@@ -96,6 +96,7 @@ export const SHAPES: { readonly [Type in EntryType]: Shape } = {
   'member-tagged': { member: shape.id, put: registry.tags, drop: listOf(registry.tagKey, LIMITS.resourceTagsMax) },
   'setting-changed': { key: shape.identifier, value: either(exactly(null), shape.bounded(256)) },
   'epoch-bumped': { from: whole(1), absent: either(exactly(undefined), listOf(shape.id, LIMITS.membersMax)) },
+  'upgrade-finished': { release: shape.bounded(64) },
   'member-readmitted': { member: shape.id, since: whole(1) },
   'cluster-recovered': {
     how: oneOf('recovery', 'restore'),

@@ -205,6 +205,7 @@ const STANDARD: Answers = {
   'convergence-wait': () => ({ items: [] }),
   'config-list': () => ({ items: [] }),
   'cron-list': () => ({ items: [] }),
+  'role-backlogs': () => ({ items: [] }),
   'role-list': () => ({ items: [] }),
   'member-list': () => ({ items: [member('a', { condition: 'self' }), member('b')] }),
   'service-list': () => ({ items: [], complete: true }),

@@ -281,6 +281,7 @@ export const answers: Answers = {
   'key-claim': () => ({ item: { ...PLACE, key: 'ip-1', holder: 'job' } }),
   'key-release': () => ({ item: { ...PLACE, key: 'ip-1', holder: 'job' } }),
   'broadcast-send': () => ({ item: { topic: 'purge', peers: 3 } }),
+  'upgrade-finish': () => ({ item: PLACE }),
   'epoch-bump': () => ({ item: { ...PLACE, epoch: 4 } }),
   'config-list': () => ({
     items: [

@@ -63,7 +63,15 @@ export {
   unmetInput
 } from './definition/asks.ts'
 export type { CommandInput } from './definition/commands.ts'
-export type { ApplyContext, Consumer, ConsumerContext, EventOf, LoggedEvent, Stored } from './definition/consumers.ts'
+export type {
+  ApplyContext,
+  Consumer,
+  ConsumerContext,
+  EachConsumer,
+  EventOf,
+  LoggedEvent,
+  Stored
+} from './definition/consumers.ts'
 export {
   type ConfigCheck,
   defineRole,

@@ -42,7 +42,13 @@ export { type FailureRecord, SCHEDULE_FAILED } from './monitoring/schedule-probl
 export { ADMISSION, type Admission, type AdmissionInput } from './protocol/admission.ts'
 export { clockOffsetOf } from './protocol/agent-clock.ts'
 export { bootMs } from './protocol/boot-clock.ts'
-export type { ConsumerCall, ConsumerOutcome, Restriction, StoreTable } from './protocol/consumers.ts'
+export {
+  type ConsumerCall,
+  type ConsumerOutcome,
+  type Restriction,
+  type StoreTable,
+  storeTable
+} from './protocol/consumers.ts'
 export * from './protocol/messages.ts'
 export { NdjsonStream } from './protocol/ndjson.ts'
 export * from './protocol/progress.ts'

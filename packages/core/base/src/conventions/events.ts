@@ -50,3 +50,15 @@ export const gapText = (type: string, once: Numbering, [last]: Ordinal = BEFORE_
 export const sharedSequenceText = (role: string, holders: number): string =>
   `role ${role} cannot use sequence or lastSequence, because its ${holders} holders would share one series and drop ` +
   "each other's events as repeated; set holders to 'one' or 'every', or append without a sequence"
+
+/** Events in a range of log entries. The range is complete, but a long one was not counted to its end. */
+export interface EventSpan {
+  readonly count: number
+  readonly first: number
+  readonly last: number
+}
+
+export function eventSpanText({ count, first, last }: EventSpan): string {
+  const entries = first === last ? `entry ${first}` : `entries ${first} to ${last}`
+  return count === 0 ? `any events in ${entries}` : `at least ${count} event${count === 1 ? '' : 's'} (${entries})`
+}

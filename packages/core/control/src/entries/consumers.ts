@@ -13,6 +13,8 @@ export interface ConsumerSpec {
   readonly rechecks?: true | undefined
   /** Since 0.1.7: present for a store of the SDK, and false if that takes over the position of an earlier version. */
   readonly startsEmpty?: boolean | undefined
+  /** Since 0.1.8: it gets the events of one entry at a time. */
+  readonly each?: true | undefined
 }
 
 /** How far a consumer has come. No event between `applied` and `scanned` is left to deliver. */

@@ -203,6 +203,8 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
   'setting-changed': { readonly key: string; readonly value: string | null }
   /** `from` keeps a repeated command from bumping the epoch twice. The members in `absent` are shut out. */
   'epoch-bumped': { readonly from: Epoch; readonly absent?: readonly NodeId[] }
+  /** Since 0.1.8: an admin gives up the way back to the releases before that one. */
+  'upgrade-finished': { readonly release: string }
   /** An admin approves a member that is shut out. `since` keeps a delayed approval from undoing a later bump. */
   'member-readmitted': { readonly member: NodeId; readonly since: Epoch }
   /**

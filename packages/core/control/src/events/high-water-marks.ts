@@ -7,7 +7,9 @@
  */
 import {
   type ErrorDetails,
+  followUpSeries,
   gapText,
+  type Index,
   type NodeId,
   ordinalOf,
   seriesOf,
@@ -61,7 +63,7 @@ export function checkNumberCounts(control: Tables, { role, once }: Wrote): Error
 /** Only what a manifest names can have a mark, which limits their number. */
 export function checkNumbering(
   control: Control,
-  { role, fact, once }: Wrote,
+  { role, member, fact, once }: Wrote,
   { proposes, consumes = [] }: RoleSpec
 ): ErrorDetails | null {
   if (once === undefined || !mayNumber(control, role)) return null
@@ -74,10 +76,13 @@ export function checkNumbering(
       `role ${role} numbers the event ${fact.body.event}, and does not list it by name`
     )
   }
-  if (!consumes.some(({ name }) => name === once.consumer))
+  const [source] = once.ordinal
+  // A consumer that an update removes still finishes the events from before its retirement.
+  const record = control.consumers.get(`${role}/${once.consumer}/${ownerOf(control, role, member)}`)
+  const isFinishing = record?.retirement !== undefined && source <= record.retirement.index
+  if (!isFinishing && !consumes.some(({ name }) => name === once.consumer))
     return errorOf('HIVE_CONSUMER_UNKNOWN', `role ${role} has no consumer "${once.consumer}"`)
   // A source in the future would suppress the follow-ups of all events until then.
-  const [source] = once.ordinal
   if (source <= control.appliedIndex) return null
   return errorOf(
     'HIVE_CONSUMER_POSITION',
@@ -100,4 +105,23 @@ export function advanceMark(control: Control, { role, member, fact, once }: Wrot
     index: control.appliedIndex
   })
   return null
+}
+
+interface Inheritance {
+  readonly role: string
+  readonly member: NodeId | ''
+  /** The names of the two consumers. */
+  readonly from: string
+  readonly to: string
+  /** The last entry that the successor does not read. */
+  readonly through: Index
+}
+
+/** A successor continues the series of its predecessor, so that a replay of that one's events repeats no follow-ups. */
+export function inheritFollowUps(control: Control, { role, member, from, to, through }: Inheritance): void {
+  const [inherited, id] = [from, to].map(name => `${role}/${member}/${followUpSeries(name)}`) as [string, string]
+  const mark = control.marks.get(inherited)
+  const own = control.marks.get(id)?.ordinal[0] ?? 0
+  if (mark !== undefined && mark.ordinal[0] > own && mark.ordinal[0] <= through)
+    put(control, 'marks', id, { ...mark, id })
 }

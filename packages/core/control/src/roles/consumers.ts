@@ -13,6 +13,7 @@ import type { EntryBodies } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import type { Consumer, Control, Role } from '../state.ts'
 import { put } from '../state-hash.ts'
+import { endWait } from './handovers.ts'
 import { runsOn } from './placement.ts'
 import { fenceOf } from './roles.ts'
 
@@ -101,12 +102,19 @@ function checkReached({ appliedIndex }: Control, index: Index | null): ErrorDeta
   return errorOf('HIVE_CONSUMER_POSITION', `entry ${index} is beyond the end of the log, which is ${appliedIndex}`)
 }
 
+/** It only moves the consumer forward, over entries that the former holder could have passed under its grant. */
+function isLastOfFormerHolder(record: Consumer | undefined, { member, fence, scanned }: Checkpointed): boolean {
+  if (record?.formerHolder?.member !== member || record.formerHolder.fence !== fence || scanned === null) return false
+  return scanned > (record.checkpoint.scanned ?? 0) && scanned < record.formerHolder.endedIndex
+}
+
 /** A checkpoint names its fence and the last move, so that a late one undoes neither a successor's work nor a move. */
 export function checkConsumerCheckpointed(control: Control, body: Checkpointed): ErrorDetails | null {
   const { role, consumer, member, fence, movedIndex, scanned } = body
-  if (control.roles.get(role)?.holders !== 1 || fenceOf(control, role, member) !== fence)
-    return errorOf('HIVE_ROLE_FENCED', `${member} is not the only holder of role ${role} with fence ${fence}`)
   const record = control.consumers.get(keyOf(role, consumer))
+  const holds = control.roles.get(role)?.holders === 1 && fenceOf(control, role, member) === fence
+  if (!holds && !isLastOfFormerHolder(record, body))
+    return errorOf('HIVE_ROLE_FENCED', `${member} is not the only holder of role ${role} with fence ${fence}`)
   if (record === undefined) return unknown(role, consumer)
   if (record.movedIndex === movedIndex) return checkReached(control, scanned)
   const found = `consumer ${consumer} was moved by entry ${record.movedIndex}, and the checkpoint follows ${movedIndex}`
@@ -132,7 +140,10 @@ export function applyConsumerMoved(
   const move = { movedIndex: index, target, isUnconfirmed: false, ...(skips && { skips }) }
   for (const { skips: _earlier, ...record } of [...control.consumers.values()]) {
     const isMeant = record.role === role && record.name === consumer && (member === '' || record.member === member)
-    if (isMeant) put(control, 'consumers', record.id, { ...record, ...move })
+    if (!isMeant) continue
+    put(control, 'consumers', record.id, { ...record, ...move })
+    // To confirm a restore says nothing about the work of its successors.
+    if (target !== null || !record.isUnconfirmed) endWait(control, { ...record, ...move }, target)
   }
   return []
 }

@@ -9,7 +9,7 @@ import type { Change } from '../effect.ts'
 import type { Draft } from '../entries/envelope.ts'
 import { check, either, exactly } from '../entries/shape.ts'
 import type { Control, Member, Role } from '../state.ts'
-import { drop } from '../state-hash.ts'
+import { endGrant } from './grants.ts'
 
 /** Without a selector, an empty list stands for all members; with one, for those that it selects. */
 export type Placement = Pick<Role, 'members' | 'selector'>
@@ -50,7 +50,7 @@ export const runsOn = ({ members }: Members, role: Placement, member: NodeId): b
 export function moveRoles(control: Control, before: Member, after: Member): readonly Change[] {
   const moved = [...control.roles.values()].filter(role => mayRunOn(role, before) !== mayRunOn(role, after))
   for (const grant of [...control.grants.values()])
-    if (grant.member === after.id && moved.some(({ id }) => id === grant.role)) drop(control, 'grants', grant.id)
+    if (grant.member === after.id && moved.some(({ id }) => id === grant.role)) endGrant(control, grant)
   return moved.length === 0 ? [] : [{ type: 'roles-changed' }]
 }
 

@@ -20,6 +20,8 @@ import { checkRoleEvents, declareRoleEvents, type EventTypeTable } from '../even
 import { checkNumbering } from '../events/high-water-marks.ts'
 import { type Control, type Grant, isUnreachable, type Role } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
+import { endGrant } from './grants.ts'
+import { handOver, putRole } from './handovers.ts'
 import { checkRoleKinds, defineRoleKinds, type KindTables } from './kinds.ts'
 import { runsOn } from './placement.ts'
 import { copySource, previousVersion } from './source.ts'
@@ -161,16 +163,16 @@ export function applyRoleEnabled(
     changedAt: at,
     grantedIndex: control.roles.get(id)?.grantedIndex ?? index
   }
-  put(control, 'roles', id, role)
+  putRole(control, role)
   defineRoleKinds(control, id, role.kinds, index, at)
   declareRoleEvents(control, id, role, index)
   const kept = role.holders
   for (const [place, grant] of grantsOf(control, id)
     .filter(({ member }) => runsOn(control, role, member))
     .entries()) {
-    if (place >= kept) drop(control, 'grants', grant.id)
+    if (place >= kept) endGrant(control, grant)
   }
-  for (const grant of grantsOf(control, id)) if (!runsOn(control, role, grant.member)) drop(control, 'grants', grant.id)
+  for (const grant of grantsOf(control, id)) if (!runsOn(control, role, grant.member)) endGrant(control, grant)
   return [{ type: 'roles-changed' }]
 }
 
@@ -241,13 +243,14 @@ export const copySpec = ({
       })
 })
 
-const copyConsumer = ({ name, events, from, resumes, rechecks, startsEmpty }: ConsumerSpec): ConsumerSpec => ({
+const copyConsumer = ({ name, events, from, resumes, rechecks, startsEmpty, each }: ConsumerSpec): ConsumerSpec => ({
   name,
   events: [...events],
   from,
   resumes,
   ...(rechecks && { rechecks }),
-  ...(startsEmpty !== undefined && { startsEmpty })
+  ...(startsEmpty !== undefined && { startsEmpty }),
+  ...(each && { each })
 })
 
 const copyEvents = ({ declares, imports }: RoleEvents): RoleEvents => ({
@@ -299,7 +302,8 @@ export function checkRoleDisabled(control: Control, { role, from }: EntryBodies[
 }
 
 export function applyRoleDisabled(control: Control, { body }: EnvelopeOf<'role-disabled'>): readonly Change[] {
-  for (const { id } of grantsOf(control, body.role)) drop(control, 'grants', id)
+  for (const grant of grantsOf(control, body.role)) endGrant(control, grant)
+  handOver(control, body.role, control.roles.get(body.role), undefined)
   drop(control, 'roles', body.role)
   return [{ type: 'roles-changed' }]
 }
@@ -331,7 +335,8 @@ export function applyRoleGranted(
   const { role: name, member, replaces } = body
   const role = control.roles.get(name)
   if (role === undefined) return []
-  if (replaces !== '') drop(control, 'grants', grantKey(name, replaces as NodeId))
+  const replaced = control.grants.get(grantKey(name, replaces as NodeId))
+  if (replaced !== undefined) endGrant(control, replaced)
   const id = grantKey(name, member)
   put(control, 'grants', id, { id, role: name, member, fence: index, at })
   put(control, 'roles', name, { ...role, grantedIndex: index })

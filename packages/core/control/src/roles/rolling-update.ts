@@ -14,7 +14,7 @@ import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import { declareRoleEvents } from '../events/declarations.ts'
 import type { Control, Role, RoleUpdate } from '../state.ts'
-import { put } from '../state-hash.ts'
+import { putRole } from './handovers.ts'
 import { defineRoleKinds } from './kinds.ts'
 import { checkManifest, copySpec, fenceOf, holdersOf } from './roles.ts'
 import { copySource, previousVersion } from './source.ts'
@@ -64,10 +64,10 @@ export function applyRoleUpdateBegun(
 /** Give the next holder its turn; when none is left, finish the update. */
 function nextTurn(control: Control, role: Role, update: RoleUpdate, index: Index, at: WallMs): readonly Change[] {
   const [turn = ''] = holdersLeft(control, role, update)
-  if (turn !== '') put(control, 'roles', role.id, { ...role, update: { ...update, turn, failed: null } })
+  if (turn !== '') putRole(control, { ...role, update: { ...update, turn, failed: null } })
   else {
     const { update: _over, previous: _previous, consumes: _consumes, events: _events, sdk: _sdk, ...rest } = role
-    put(control, 'roles', role.id, {
+    putRole(control, {
       ...rest,
       ...update.to,
       ...previousVersion(role, update.to.source),
@@ -102,7 +102,7 @@ export function applyRoleUpdateReported(
   const { update } = role
   const { member, problem } = body
   if (problem === '') return nextTurn(control, role, { ...update, done: [...update.done, member], turn: '' }, index, at)
-  put(control, 'roles', role.id, { ...role, update: { ...update, turn: '', failed: { member, problem } } })
+  putRole(control, { ...role, update: { ...update, turn: '', failed: { member, problem } } })
   return [{ type: 'roles-changed' }]
 }
 
@@ -130,7 +130,7 @@ export function applyRoleUpdateDecided(
   if (role === null) return []
   if (body.go) return nextTurn(control, role, { ...role.update, turn: '' }, index, at)
   const { update: _over, ...rest } = role
-  put(control, 'roles', role.id, rest)
+  putRole(control, rest)
   defineRoleKinds(control, role.id, rest.kinds, index, at) // Except where newer resources do not match them.
   declareRoleEvents(control, role.id, rest, index)
   return [{ type: 'roles-changed' }]

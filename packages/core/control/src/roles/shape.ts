@@ -70,14 +70,17 @@ const kinds: Check = either(
 
 const optionalFields = either(exactly(undefined), items(named(NAMES.kindField)))
 
+const consumedTypes = listOf(either(event, events.nodeType), LIMITS.roleWordsMax, 1)
+
 const consumer = shaped(
   {
     name,
-    events: listOf(either(event, events.nodeType), LIMITS.roleWordsMax, 1),
+    events: consumedTypes,
     from: oneOf('now', 'oldest'),
     resumes: shape.flag,
     rechecks: shape.marked,
-    startsEmpty: either(exactly(undefined), shape.flag)
+    startsEmpty: either(exactly(undefined), shape.flag),
+    each: shape.marked
   },
   'a consumer'
 )
@@ -227,6 +230,17 @@ export const consumerMoved: Shape = {
   target: place,
   skips: shape.marked
 }
+const retirement = shaped(
+  {
+    index: whole(1),
+    events: consumedTypes,
+    successors: listOf(name),
+    takenOverAfter: either(exactly(undefined), whole(0)),
+    isWaiting: shape.marked
+  },
+  'a retirement'
+)
+const formerHolder = shaped({ member: shape.id, fence: whole(1), endedIndex: whole(1) }, 'a former holder')
 export const storedConsumer = shaped(
   {
     id: shape.bounded(256),
@@ -240,7 +254,9 @@ export const storedConsumer = shaped(
     skips: shape.marked,
     recoveries: listOf(whole(1)),
     isUnconfirmed: shape.flag,
-    hadSdkStore: shape.marked
+    hadSdkStore: shape.marked,
+    retirement: either(exactly(undefined), retirement),
+    formerHolder: either(exactly(undefined), formerHolder)
   },
   'a consumer'
 )

@@ -114,6 +114,7 @@ const TYPES: Readonly<Record<EntryType, 'yes' | 'no' | 'own'>> = {
   'event-appended': 'yes',
   'consumer-checkpointed': 'yes',
   'consumer-moved': 'no',
+  'upgrade-finished': 'no',
   'event-type-removed': 'no'
 }
 

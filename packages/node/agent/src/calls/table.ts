@@ -145,6 +145,11 @@ const keys = record({ keys: strings })
 /** `index` is what the caller has applied, so that the voter knows as much. */
 const secretOfRole = { role: string, name: string, index: count }
 
+/** A role may have retired consumers beside its present ones. */
+export const BACKLOGS_MAX = 4 * LIMITS.roleConsumersMax
+const eventSpan = nullable(record({ count, first: count, last: count }))
+const consumerWait = record({ error: string, offer: optional(count) })
+
 export const CALLS = {
   // Members and their network
   forward: { from: anyMember, ...WRAPPED },
@@ -262,6 +267,18 @@ export const CALLS = {
     ...ROLE,
     input: record({ role: string, withPrograms: optional(flag) }),
     output: nullable(object())
+  },
+  /** It tells no more than the log does, which every member may read. */
+  'role-backlogs': {
+    from: anyMember,
+    ...ROLE,
+    since: '0.1.8',
+    input: record({
+      role: string,
+      holders: count,
+      consumers: listOf(record({ name: string, events: listOf(string, LIMITS.roleWordsMax) }), BACKLOGS_MAX)
+    }),
+    output: listOf(record({ name: string, unread: eventSpan, skipped: eventSpan, wait: nullable(consumerWait) }))
   },
   /** The latest messages, or the withheld errors with `subjects`. Both may show such things as the URLs of clients. */
   'role-messages': {

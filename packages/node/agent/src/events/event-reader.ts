@@ -6,7 +6,7 @@
  * while a voter that could have the entry is silent.
  */
 import { API_TIMES, errorOf } from '@hivemind/api'
-import { HivemindError, type Index } from '@hivemind/base'
+import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
 import type { Kernel } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'
 import type { PeerCalls } from '../calls/peer-calls.ts'
@@ -95,7 +95,7 @@ export class EventReader {
 
   /** @throws {HivemindError} HIVE_LOG_COMPACTED, also for a wanted event whose outcome nobody has recorded */
   async read(query: EventQuery, options?: ReadOptions): Promise<EventBatch> {
-    const end = this.#options.applied()
+    const end = toIndex(Math.min(this.#options.applied(), options?.through ?? Infinity))
     return await hereOrThere(
       () => this.#local.read(query, end, options),
       () => this.#voters.batches(query, end)

@@ -30,6 +30,8 @@ export interface EventQuery {
 export interface ReadOptions {
   /** The events are for a role, so most payloads need no parsing here. Such events must not be copied by spreading. */
   readonly isForRole?: boolean
+  /** The last entry to consider, if that is not the end of the log. */
+  readonly through?: number
 }
 
 /** The next read continues after `scanned`. A batch can be empty although the log goes on. */

@@ -84,12 +84,13 @@ export class ConsumerWatch {
   }
 }
 
-const faultOf = (role: string, node: string, { name, entry, error, skipTo }: ConsumerStatus): ConsumerFault => ({
+const faultOf = (role: string, node: string, { name, entry, error, skipTo, offer }: ConsumerStatus): ConsumerFault => ({
   role,
   consumer: name,
   node,
   entry,
   canSkip: skipTo !== null,
+  ...(offer !== undefined && { offer }),
   why: oneLine(error, ERROR_MAX)
 })
 
@@ -106,9 +107,12 @@ export function obstacleFinding(role: string, node: string, status: ConsumerStat
       return finding('consumer-failing', object, { ...fault, hangs: true }, { afterMs: 0 })
     case 'unconfirmed':
       return finding('consumer-unconfirmed', object, fault)
+    case 'replaced':
+      return finding('consumer-replaced', object, fault)
     case 'invalid':
     case 'compacted':
     case 'lost':
+    case 'misplaced':
       return finding('consumer-stopped', object, { ...fault, reason: status.state })
     case 'starting':
     case 'running':
@@ -116,7 +120,14 @@ export function obstacleFinding(role: string, node: string, status: ConsumerStat
   }
 }
 
-const STOPS: ReadonlySet<ConsumerStatus['state']> = new Set(['unconfirmed', 'invalid', 'compacted', 'lost'])
+const STOPS: ReadonlySet<ConsumerStatus['state']> = new Set([
+  'unconfirmed',
+  'replaced',
+  'invalid',
+  'compacted',
+  'lost',
+  'misplaced'
+])
 
 /** Failures can come and go, but a stop cannot. So a change from or to a stop ends the earlier problem for certain. */
 function supersedes(latest: ConsumerStatus, earlier: ConsumerStatus): boolean {

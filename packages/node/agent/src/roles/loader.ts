@@ -245,6 +245,7 @@ export class RoleLoader {
       'role-ask-with-terms': ask,
       'role-ask-with-scope': ask,
       'node-progress': sharedQuestion(() => progressOf(kernel, async () => (await this.#loading)?.progress() ?? [])),
+      'role-backlogs': async (...call) => await (await roles())['role-backlogs'](...call),
       'role-commands': async (...call) => await (await roles())['role-commands'](...call),
       'role-facts': async (...call) => await (await roles())['role-facts'](...call),
       'role-messages': async (...call) => await (await roles())['role-messages'](...call),

@@ -4,7 +4,7 @@
  */
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
-import type { Control, Role, RoleSpec } from '@hivemind/control'
+import { type Control, type Role, type RoleSpec, recordsHandovers } from '@hivemind/control'
 import {
   LIST_METRICS,
   LIST_PROBLEMS,
@@ -44,7 +44,7 @@ const EXCERPT_MAX = 340
 export class RoleReports {
   readonly #node: string
   readonly #roles: ReadonlyMap<string, ReportingRole>
-  readonly #control: () => Pick<Control, 'roles' | 'members'>
+  readonly #control: () => Pick<Control, 'roles' | 'members' | 'releases'>
   readonly #options: ReportOptions
   readonly #crashLoopOf: (role: string) => CrashLoop | null
   /**
@@ -201,7 +201,7 @@ export const loopFindings = (role: string, node: string, loop: string): readonly
  * @param loaded - the manifest of its code; null while that is unknown
  */
 export function upgradeFindings(
-  { roles, members }: Pick<Control, 'roles' | 'members'>,
+  { roles, members, releases }: Pick<Control, 'roles' | 'members' | 'releases'>,
   name: string,
   loaded: RoleSpec | null
 ): readonly Finding[] {
@@ -209,6 +209,7 @@ export function upgradeFindings(
   if (role === undefined || role.update !== undefined || loaded === null) return []
   const isOld =
     shippedRoleOf(name, role.source) !== undefined && changedParts(loaded, role).some(part => part !== 'config')
-  if (!isOld || [...members.values()].some(({ version }) => version !== VERSION)) return []
+  const lacksHandovers = role.consumes !== undefined && !recordsHandovers({ releases })
+  if (!(isOld || lacksHandovers) || [...members.values()].some(({ version }) => version !== VERSION)) return []
   return [finding('upgrade-unfinished', `role/${name}`, { roles: [name], version: VERSION })]
 }

@@ -18,6 +18,7 @@ import {
 import { HostNames } from '../addresses/host-names.ts'
 import { RoleCode } from './code/role-code.ts'
 import { RoleSources, type Sourced } from './code/role-sources.ts'
+import type { Backlog, BacklogQuestion } from './consumers/backlog.ts'
 import { withCrashLoop } from './footprint/program-exits.ts'
 import type { ProgramOutput } from './footprint/programs.ts'
 import { RoleFootprint } from './footprint/role-footprint.ts'
@@ -228,6 +229,12 @@ export class Roles {
     const status = this.#supervisors.get(name)?.localStatus(withErrors)
     if (status === undefined) return null
     return { ...withCrashLoop(status, this.#footprint.crashLoopOf(name)), missingSecrets: this.#secrets.missing(name) }
+  }
+
+  /** What the consumers of a role have not read. This node need not hold the role. */
+  async backlogs(question: BacklogQuestion): Promise<Backlog[]> {
+    const { findBacklogs } = await import('./consumers/backlog.ts')
+    return await findBacklogs(this.#node, question, this.localStatus(question.role)?.consumers ?? [])
   }
 
   async progress(): Promise<readonly HeldRoleProgress[]> {

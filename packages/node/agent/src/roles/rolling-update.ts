@@ -8,7 +8,7 @@
  * balancer ejected during its restart delays the update by up to 35 seconds.
  */
 import { LIMITS, type NodeId } from '@hivemind/base'
-import { type Control, type EntryBodies, holdersOf, type Role, roleAt } from '@hivemind/control'
+import { type Control, consumerAt, type EntryBodies, holdersOf, type Role, roleAt } from '@hivemind/control'
 import {
   ADMISSION,
   type Admission,
@@ -45,6 +45,8 @@ interface Turn {
   regression?: RegressionCheck | null
   /** The admission check, which begins when the new version is ready. */
   trial?: AdmissionTrial
+  /** Whether the wait for the consumers that the new version lacks is over. */
+  hasDrained?: boolean
 }
 
 /** A new version that is not ready by then has failed. */
@@ -54,6 +56,7 @@ const CRASHES_MAX = 3
 const REPORT_MS = 10_000
 /** After a failed attempt, the old version may still be starting. It gets this long, so that it can be compared. */
 const RETURN_MS_MAX = 10_000
+const DRAIN_MS_MAX = 10_000
 const PROBLEMS_MS = 3_000
 
 export class RollingUpdate {
@@ -69,7 +72,11 @@ export class RollingUpdate {
     this.#time = new RunningTime(reconcilesEveryMs)
   }
 
-  /** The version that this node should run now. On its turn, the old one stays until it has told its problems. */
+  /**
+   * The version that this node should run now.
+   *
+   * On its turn, the old one stays until it has told its problems, and the consumers that retire have caught up.
+   */
   versionToRun(role: Role, supervised: SupervisedRole | undefined): Role {
     const { id, update } = role
     const next = roleAt(role, this.#options.self.id)
@@ -81,7 +88,18 @@ export class RollingUpdate {
       if (status.state === 'ready') turn.regression = new RegressionCheck(problemsOf(supervised))
     }
     turn.regression ??= null
-    return turn.regression?.needsOldVersion === true ? role : next
+    turn.hasDrained ||= this.#time.ms - turn.beganMs >= DRAIN_MS_MAX || !this.#isDraining(role, supervised)
+    return turn.regression?.needsOldVersion === true || !turn.hasDrained ? role : next
+  }
+
+  /** The successor of a consumer begins after its retirement, so it would never get the events that are left. */
+  #isDraining(role: Role, supervised: SupervisedRole | undefined): boolean {
+    const { control, self } = this.#options
+    if (role.consumes === undefined) return false
+    return (supervised?.localStatus().consumers ?? []).some(({ name, state, index }) => {
+      const retirement = consumerAt(control(), role, name, self.id)?.retirement
+      return (state === 'running' || state === 'starting') && (index ?? 0) < (retirement?.index ?? 0)
+    })
   }
 
   #turnOf(role: string, revision: number): Turn {

@@ -86,6 +86,7 @@ export type Applied = Readonly<
     | 'secrets'
     | 'secretKeys'
     | 'settings'
+    | 'releases'
   >
 >
 

@@ -117,6 +117,8 @@ async function actionOf(entry: Entry, object: string, history: History): Promise
       return `${entry.body.go ? 'resumed' : 'aborted'} the update of the role ${entry.body.role}`
     case 'consumer-moved':
       return `moved the consumer ${entry.body.consumer} of the role ${entry.body.role}`
+    case 'upgrade-finished':
+      return `finished the upgrade to ${entry.body.release}`
     case 'event-type-removed':
       return `removed the declaration of the event type ${entry.body.type}`
     case 'secret-set':

@@ -70,6 +70,7 @@ const EXPECTED: { readonly [Name in CallName]: readonly [Input<Name>, member: un
   'role-commands': [{ role }, SERVED, BAD_ASK],
   'role-facts': [{ role, topic: 'stock' }, SERVED, BAD_ASK],
   'role-status': [{ role }, SERVED, BAD_ASK],
+  'role-backlogs': [{ role, holders: 1, consumers: [] }, SERVED, BAD_ASK],
   'role-messages': [{ role, count: 1, sinceMs: 0 }, null, BAD_ASK],
   'role-restart': [{ role, author: 'person:ann' }, DENIED, BAD_ASK],
   'node-progress': [null, SERVED],
@@ -201,6 +202,7 @@ t.test('no call about secrets or code, and none with a token, passes through a v
       'role-commands',
       'role-facts',
       'role-status',
+      'role-backlogs',
       'role-messages',
       'role-restart',
       'node-progress'

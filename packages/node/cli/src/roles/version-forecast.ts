@@ -53,10 +53,15 @@ function consumersLosingCode(
   version: string,
   next: NonNullable<NextVersion['consumers']>
 ): string[] {
+  const added = next.filter(({ name }) => !consumes.some(one => one.name === name))
   return consumes.flatMap(({ name, events }) => {
     const successor = next.find(one => one.name === name)
-    if (successor === undefined)
-      return [`stops the consumer ${name}, which ${role} ${version} lacks; its position is kept for that name`]
+    if (successor === undefined) {
+      const heirs = added.filter(one => one.events.some(type => events.includes(type))).map(one => one.name)
+      return heirs.length === 0
+        ? [`stops the consumer ${name}, which ${role} ${version} lacks; its position is kept for that name`]
+        : [`replaces the consumer ${name} of ${role} with ${heirs.join(', ')}, which does not inherit its position`]
+    }
     const skipped = events.filter(type => !successor.events.includes(type))
     return skipped.length === 0 ? [] : [`makes the consumer ${name} of ${role} skip the events ${skipped.join(', ')}`]
   })

@@ -23,6 +23,7 @@ t.test('upgrade finish updates changed shipped roles, but not the role of a team
   const { exit, asked } = await withAgent(t, cluster, ['upgrade', 'finish'])
   t.equal(exit, 0)
   t.same(updated(asked), ['nginx', 'fleet'])
+  t.equal(asked.at(-1)?.route, 'upgrade-finish')
 })
 
 t.test('a dry run only names the outdated roles', async t => {
@@ -30,6 +31,7 @@ t.test('a dry run only names the outdated roles', async t => {
   t.match(out, /would update nginx, fleet/)
   t.match(err, /warning: this restarts nginx, fleet .* no node can go back/)
   t.same(updated(asked), [])
+  t.notOk(asked.some(({ route }) => route === 'upgrade-finish'))
 })
 
 t.test('nothing changes while a node runs an older release', async t => {

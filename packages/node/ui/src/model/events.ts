@@ -113,6 +113,8 @@ function phraseOf(type: string, body: unknown, { object = '', member }: Entry, n
     case 'role-enabled':
     case 'role-disabled':
       return { object: role, text: `was ${type.slice('role-'.length)}` }
+    case 'upgrade-finished':
+      return { text: `the upgrade to ${textAt(body, 'release')} was finished` }
     case 'event-type-removed':
       return { text: `the declaration of ${textAt(body, 'type')} was removed` }
     case 'role-granted':

@@ -72,7 +72,9 @@ const STATES: Readonly<Record<Exclude<Tone, 'idle'>, readonly string[]>> = {
     'down',
     'stalled',
     'unconfirmed',
-    'compacted'
+    'compacted',
+    'misplaced',
+    'replaced'
   ]
 }
 const TONES = new Map(Object.entries(STATES).flatMap(([tone, states]) => states.map(state => [state, tone as Tone])))

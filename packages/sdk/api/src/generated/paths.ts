@@ -132,6 +132,8 @@ export const PATHS = {
   'event-type-list': get('/v1/event-types'),
   'event-type-show': get('/v1/event-types/{type}'),
   'event-type-remove': remove('/v1/event-types/{type}'),
+  'upgrade-finish': post('/v1/upgrade/finish'),
+  'role-backlogs': get('/v1/roles/{name}/backlogs'),
 } as const satisfies Record<string, RoutePath>
 
 export type RouteName = keyof typeof PATHS

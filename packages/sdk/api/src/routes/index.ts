@@ -13,6 +13,7 @@ import { routes as joins } from './cluster/joins.ts'
 import { routes as log } from './cluster/log.ts'
 import { routes as members } from './cluster/members.ts'
 import { routes as state } from './cluster/state.ts'
+import { routes as upgrade } from './cluster/upgrade.ts'
 import { routes as changes } from './monitoring/changes.ts'
 import { routes as debug } from './monitoring/debug.ts'
 import { routes as health } from './monitoring/health.ts'
@@ -52,6 +53,7 @@ type AllRoutes =
   & typeof log
   & typeof members
   & typeof state
+  & typeof upgrade
   & typeof changes
   & typeof debug
   & typeof health
@@ -99,6 +101,7 @@ export const ROUTES: AllRoutes = {
   ...signOn,
   ...https,
   ...epoch,
+  ...upgrade,
   ...config,
   ...log,
   ...why,

@@ -83,19 +83,55 @@ export interface Consumer<Config = unknown, Events = EventSchemas, View = unknow
   ) => unknown
 }
 
-/** Consumers as the runner uses them. */
-export type Consumers = Readonly<Record<string, Consumer>>
-export type GivenConsumers = Readonly<Record<string, Omit<Consumer, 'events'> & { readonly events: ConsumedEvents }>>
+/** A consumer without a store, for effects that cannot be undone. */
+export interface EachConsumer<Config = unknown, Events = EventSchemas, View = unknown>
+  extends Pick<Consumer<Config, Events, View>, 'events' | 'from'> {
+  /**
+   * Handle one event. It is done when this has returned and its follow-ups are in the log. An error, an update or an
+   * orderly stop repeats only this event; a crash repeats those since the last checkpoint.
+   */
+  readonly each: (event: EventOf<Events>, context: ApplyContext<Config, View>) => unknown
+  readonly apply?: never
+  readonly resume?: never
+  readonly recheck?: never
+  readonly startsEmpty?: never
+}
 
-/** Give each consumer its schemas by type. `manifestConsumers` reports whatever else a list may contain. */
-export const withSchemas = (given: GivenConsumers): Consumers =>
-  Object.fromEntries(
-    Object.entries(given).map(([name, consumer]) => {
-      const listed: unknown = consumer?.events
-      if (!Array.isArray(listed)) return [name, consumer as Consumer]
-      return [name, { ...consumer, events: Object.fromEntries(listed.map(one => [one?.type, one?.schema])) }]
-    })
-  )
+export type AnyConsumer<Config = unknown, Events = EventSchemas, View = unknown> =
+  | (Consumer<Config, Events, View> & { readonly each?: never })
+  | EachConsumer<Config, Events, View>
+
+/** A consumer as the runner uses it. One with `each` has got an `apply` that calls it. */
+export type PreparedConsumer = Consumer & Partial<Pick<EachConsumer, 'each'>>
+export type Consumers = Readonly<Record<string, PreparedConsumer>>
+export type GivenConsumers = Readonly<Record<string, { readonly events: ConsumedEvents }>>
+
+/**
+ * Give each consumer its schemas by type, and an `apply`. `manifestConsumers` reports whatever else is wrong with it.
+ *
+ * @throws {HivemindError} HIVE_ROLE_MANIFEST
+ */
+export const prepareConsumers = (given: GivenConsumers): Consumers =>
+  Object.fromEntries(Object.entries(given).map(([name, consumer]) => [name, withApply(name, withSchemas(consumer))]))
+
+function withSchemas(consumer: GivenConsumers[string]): PreparedConsumer {
+  const listed: unknown = consumer?.events
+  if (!Array.isArray(listed)) return consumer as PreparedConsumer
+  return { ...consumer, events: Object.fromEntries(listed.map(one => [one?.type, one?.schema])) } as PreparedConsumer
+}
+
+function withApply(name: string, consumer: PreparedConsumer): PreparedConsumer {
+  const each = consumer?.each
+  if (each === undefined) return consumer
+  if (typeof each !== 'function' || (consumer.apply ?? consumer.resume) !== undefined)
+    throw new HivemindError(manifestError(`consumes.${name}.each: expected a function, and neither apply nor resume`))
+  return {
+    ...consumer,
+    async apply(events, context) {
+      for (const event of events) await each(event, context)
+    }
+  }
+}
 
 /**
  * The consumers as the manifest has them. Agents up to 0.1.5 refuse a manifest with this field, which keeps them from
@@ -110,14 +146,15 @@ export function manifestConsumers(
   const consumes = Object.entries(consumers).map(([name, consumer]) => {
     const problem = consumerProblem(Object(consumer))
     if (problem !== null) throw new HivemindError(manifestError(`consumes.${name}.${problem}`))
-    const { events, from = 'now' as const, resume, recheck, startsEmpty } = consumer
+    const { events, from = 'now' as const, resume, recheck, startsEmpty, each } = consumer
     return {
       name,
       events: Object.keys(events),
       from,
       resumes: resume !== undefined,
       ...(recheck && { rechecks: recheck }),
-      ...(startsEmpty !== undefined && { startsEmpty })
+      ...(startsEmpty !== undefined && { startsEmpty }),
+      ...(each !== undefined && { each: true as const })
     }
   })
   if (consumes.length === 0) return {}
@@ -129,11 +166,11 @@ export function manifestConsumers(
   return { consumes }
 }
 
-function consumerProblem(consumer: Consumer): string | null {
-  const { events, from: _from, startsEmpty: _startsEmpty, resume, recheck, apply, ...others } = consumer
+function consumerProblem(consumer: PreparedConsumer): string | null {
+  const { events, from: _from, startsEmpty: _startsEmpty, resume, recheck, apply, each: _each, ...others } = consumer
   const [unknown] = Object.keys(others)
-  if (unknown !== undefined) return `${unknown}: expected only events, from, resume, recheck and apply`
-  if (typeof apply !== 'function') return 'apply: expected a function'
+  if (unknown !== undefined) return `${unknown}: expected only events, from, resume, recheck, apply and each`
+  if (typeof apply !== 'function') return 'apply: expected a function, or each in its place'
   if (resume !== undefined && typeof resume !== 'function') return 'resume: expected a function'
   if (recheck && resume === undefined) return 'recheck: expected it beside resume'
   const schemas = Object.values(events ?? {})

@@ -28,12 +28,12 @@ import type { StateTracker } from '../state/state-tracker.ts'
 import { type Ask, broadcastsOf, type Receive } from './asks.ts'
 import { type CommandInput, type RoleCommand, readCommands } from './commands.ts'
 import {
-  type Consumer,
+  type AnyConsumer,
   type Consumers,
   type EventSchemas,
   type GivenConsumers,
   manifestConsumers,
-  withSchemas
+  prepareConsumers
 } from './consumers.ts'
 import { manifestEvents, typedEvents } from './events.ts'
 import {
@@ -194,7 +194,7 @@ export interface RoleDefinition<
   /** Types from `defineEvent` that it declares to the cluster, which then checks every append. It may append them. */
   readonly events?: readonly EventType[]
   /** Durable consumers of events, by name. They start after the first `reconcile`, and run in parallel with it. */
-  readonly consumes?: { readonly [Name in keyof Events]: Consumer<z.output<Schema>, Events[Name], NoInfer<View>> }
+  readonly consumes?: { readonly [Name in keyof Events]: AnyConsumer<z.output<Schema>, Events[Name], NoInfer<View>> }
   /** Actions for tasks, by name. An action runs in parallel with `reconcile`. */
   readonly actions?: { readonly [Name in keyof Actions]: Action<z.output<Schema>, Actions[Name], NoInfer<View>> }
   /**
@@ -340,7 +340,7 @@ export function defineRole<
   const actionsByName = new Map(Object.entries(actions ?? {}) as Array<[string, AnyAction]>)
   const { templates, ...programs } = separatePrograms(processes, definition)
   const givenConsumers = (consumes ?? {}) as GivenConsumers
-  const consumers = withSchemas(givenConsumers)
+  const consumers = prepareConsumers(givenConsumers)
   const eventTypes = typedEvents({ ...definition, consumes: givenConsumers })
   const converted = { schedules, events, eventTypes, publishes, actionsByName, templates, consumers }
   const manifest = manifestOf(rest, converted, eventTypes.size > 0 || needsLaterSdk(definition, consumers))
@@ -442,7 +442,9 @@ function needsLaterSdk({ config, select, track, reconcile, events }: Parts, cons
   return (
     [config, track ?? select, reconcile].includes(undefined) ||
     events !== undefined ||
-    Object.values(consumers).some(one => 'recheck' in one || Object.keys(one.events).some(isNodeEventType))
+    Object.values(consumers).some(
+      one => 'recheck' in one || 'each' in one || Object.keys(one.events).some(isNodeEventType)
+    )
   )
 }
 

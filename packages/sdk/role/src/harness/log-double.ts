@@ -61,7 +61,9 @@ export class LogDouble {
     this.#applied.set(consumer, after)
     const schemas = this.#consumers[consumer]?.events ?? {}
     const events = this.#events.filter(({ index, type }) => index > after && Object.hasOwn(schemas, type))
-    await this.#apply(delivery, after, events)
+    const isSingle = this.#consumers[consumer]?.each !== undefined
+    for (const batch of isSingle ? Map.groupBy(events, ({ index }) => index).values() : [events])
+      await this.#apply(delivery, this.#applied.get(consumer) ?? after, batch)
     return structuredClone(events)
   }
 

@@ -95,7 +95,8 @@ export const manifest = z.strictObject({
         from: z.enum(['now', 'oldest']),
         resumes: z.boolean(),
         rechecks: z.literal(true).optional(),
-        startsEmpty: z.boolean().optional()
+        startsEmpty: z.boolean().optional(),
+        each: z.literal(true).optional()
       })
     )
     .min(1)

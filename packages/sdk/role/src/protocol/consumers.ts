@@ -38,7 +38,7 @@ export const storedPosition = z
   .nullable()
 
 /** Where one of the SDK's stores has found `hivemind_consumers`. The name of the schema is not quoted. */
-const storeTable = z.object({ dialect: z.enum(['postgres', 'sqlite']), schema: z.string().max(256).optional() })
+export const storeTable = z.object({ dialect: z.enum(['postgres', 'sqlite']), schema: z.string().max(256).optional() })
 export type StoreTable = z.output<typeof storeTable>
 
 export const consumerOutcome = z.discriminatedUnion('type', [

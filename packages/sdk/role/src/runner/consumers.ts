@@ -5,12 +5,13 @@
 import { inspect } from 'node:util'
 import { isAsStrict } from '@hivemind/base'
 import * as z from 'zod'
+import { handleOnce } from '../consumers/each.ts'
 import { FollowUps } from '../consumers/follow-ups.ts'
 import { isMisplaced, type ResumeContext } from '../consumers/resume-terms.ts'
 import { type AppendOptions, eventFact, FOLLOW_UP_REQUEST } from '../context/appends.ts'
 import type { Context } from '../context/context.ts'
 import { untilAborted } from '../context/writes.ts'
-import type { ApplyContext, Consumer, ConsumerContext, LoggedEvent } from '../definition/consumers.ts'
+import type { ApplyContext, ConsumerContext, LoggedEvent, PreparedConsumer } from '../definition/consumers.ts'
 import type { Role } from '../definition/definition.ts'
 import { errorReport } from '../failures/error-report.ts'
 import type { EventType } from '../kinds/event-type.ts'
@@ -32,7 +33,7 @@ type Batch = [LoggedEvent, ...LoggedEvent[]]
 interface Setting {
   readonly role: Role
   readonly host: Pick<RunnerHost, 'request'>
-  readonly consumer: Consumer
+  readonly consumer: PreparedConsumer
   readonly context: ConsumerContext
 }
 
@@ -112,8 +113,8 @@ function authorProblem(role: Role, { restrictions }: ApplyCall, { type, index }:
 async function applyBatch(setting: Setting, call: ApplyCall, events: Batch): Promise<void> {
   const { role, host, consumer, context } = setting
   const followUps = new FollowUps(call.consumer, call.events)
-  const send = async (): Promise<void> =>
-    await untilAborted(followUps.send(context.proposeAll, context.progress), context.signal)
+  const send = async (queued = followUps): Promise<void> =>
+    await untilAborted(queued.send(context.proposeAll, context.progress), context.signal)
   const flush = async (): Promise<string | null> => {
     await send()
     if (role.manifest.proposes.events.length === 0) return null
@@ -121,11 +122,18 @@ async function applyBatch(setting: Setting, call: ApplyCall, events: Batch): Pro
     return (await host.request(FOLLOW_UP_REQUEST, input, context.fence)) as string | null
   }
   const terms = { previous: call.previous ?? null, append: queueingAppend(setting, followUps), flush }
-  try {
-    await consumer.apply(events, Object.assign(context, terms))
-  } finally {
-    followUps.close()
+  const runHandler = async (): Promise<FollowUps> => {
+    try {
+      await consumer.apply(events, Object.assign(context, terms))
+    } finally {
+      followUps.close()
+    }
+    context.signal.throwIfAborted() // A function that obeys its signal may return before its work is done.
+    return followUps
   }
+  if (consumer.each !== undefined)
+    return await handleOnce(host, { consumer: call.consumer, position: events[0].position, runHandler, send })
+  await runHandler()
   if (!followUps.hasUnsent) return
   await send()
   if (consumer.resume !== undefined)

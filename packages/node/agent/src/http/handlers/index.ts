@@ -14,6 +14,7 @@ import { handlers as joins } from './cluster/joins.ts'
 import { handlers as log } from './cluster/log.ts'
 import { handlers as members } from './cluster/members.ts'
 import { handlers as state } from './cluster/state.ts'
+import { handlers as upgrade } from './cluster/upgrade.ts'
 import { handlers as changes } from './monitoring/changes.ts'
 import { handlers as debug } from './monitoring/debug.ts'
 import { handlers as health } from './monitoring/health.ts'
@@ -54,6 +55,7 @@ export const HANDLERS: Handlers = {
   ...log,
   ...members,
   ...state,
+  ...upgrade,
   ...changes,
   ...debug,
   ...health,

@@ -9,10 +9,12 @@ export interface ConsumerFault {
   readonly entry: number | null
   /** Whether `role seek --to next` has something to skip. */
   readonly canSkip: boolean
+  /** The entry at which an admin can let it go on. */
+  readonly offer?: number
   readonly why: string
 }
 
-type Stop = ConsumerFault & { readonly reason: 'invalid' | 'compacted' | 'lost' }
+type Stop = ConsumerFault & { readonly reason: 'invalid' | 'compacted' | 'lost' | 'misplaced' }
 
 const subject = ({ role, consumer }: ConsumerFault): string => `consumer ${consumer} of role ${role}`
 
@@ -21,7 +23,7 @@ const faultText = (fault: ConsumerFault, verb: string): string =>
   (fault.why === '' ? '' : `: ${fault.why}`)
 
 /** It names the node, because the other holders of a role for every node may be at other entries. */
-const seekStep = (text: string, { role, consumer, node }: ConsumerFault, target: 'next' | 'oldest'): Step =>
+const seekStep = (text: string, { role, consumer, node }: ConsumerFault, target: 'next' | 'oldest' | number): Step =>
   step(text, hivemind`role seek ${role} ${consumer} --to ${target} --node ${node}`)
 
 const eventSteps = ({ entry }: ConsumerFault): readonly Step[] =>
@@ -63,6 +65,14 @@ function stopSteps(stop: Stop): readonly Step[] {
           ? seekStep('To keep that work, and continue with the events since the restore: ', stop, 'next')
           : seekStep('To keep that work, and add all events of this log: ', stop, 'oldest')
       ]
+    case 'misplaced':
+      return [
+        step(
+          "Give the role's database account access to that schema, and put the schema first in its search_path. " +
+            'The consumer then continues by itself.'
+        ),
+        seekStep('Only if its tables are meant to start empty, apply its events again: ', stop, stop.offer ?? 'oldest')
+      ]
   }
 }
 
@@ -84,8 +94,9 @@ export const CONSUMER_TYPES = {
     afterMs: 0,
     meaning:
       'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) cannot go on, because a payload fails its ' +
-      'schema, an event is older than the restriction of its type, its next events were compacted, or its position is from a lost history.',
-    advice: 'Correct the schema, or move the consumer with `role seek`.',
+      'schema, an event is older than the restriction of its type, its next events were compacted, its position is from ' +
+      'a lost history, or its database account no longer sees that position.',
+    advice: 'Correct the schema or the database, or move the consumer with `role seek`.',
     cause: (stop: Stop) => faultText(stop, 'has stopped'),
     remedy: stopSteps
   }),
@@ -103,6 +114,22 @@ export const CONSUMER_TYPES = {
       step('If the original cluster still uses the same store, as in a drill, let it wait.'),
       step('Otherwise let it take over the store: ', hivemind`role seek ${role} ${consumer} --to stored`)
     ]
+  }),
+
+  'consumer-replaced': defineProblem({
+    about: ['role'],
+    reporter: 'own-node',
+    severity: 'critical',
+    afterMs: 0,
+    meaning:
+      'A consumer [has come back](../how-to/events.md#rename-or-roll-back-a-consumer) after another one has ' +
+      'applied its events, for example in the rollback of a rename. It waits, because it would apply them again.',
+    advice: 'Run the `role seek` command that the problem shows.',
+    cause: (fault: ConsumerFault) => faultText(fault, 'waits for an admin'),
+    remedy: fault =>
+      fault.offer === undefined
+        ? [seekStep('Continue where it had stopped: ', fault, 'next')]
+        : [seekStep('Continue after the work of its replacement: ', fault, fault.offer)]
   }),
 
   'consumer-behind': defineProblem({
@@ -133,15 +160,14 @@ export const CONSUMER_TYPES = {
     severity: 'warning',
     afterMs: 0,
     meaning:
-      'The store of a consumer has lost work, for example in a database failover, so the consumer applies ' +
-      'those events again. The warning ends after 15 minutes.',
-    advice: 'Find out why the database went back, and whether it has lost other data.',
-    cause: (fault: ConsumerFault) =>
-      faultText(fault, 'has had to replay events, perhaps also some that an admin has skipped'),
-    remedy: ({ role }) => [
-      step('The consumer repairs its own data by itself (', hivemind`role show ${role}`, ').'),
-      step('An event that was skipped before gets no follow-ups in a replay.'),
-      step('Find out why the database went back, and whether it has lost other data.')
+      'The position in the store of a consumer went back, because of a replay or a database failover, so the ' +
+      'consumer applies those events again. The warning ends after 15 minutes.',
+    advice: 'Make sure that the rows of the repeated entries were gone, and delete duplicates otherwise.',
+    cause: (fault: ConsumerFault) => faultText(fault, 'applies events again'),
+    remedy: () => [
+      step('This is harmless only if the rows that it had written for those entries were gone. Check for duplicates.'),
+      step('The replay includes entries that an admin has skipped, and appends no follow-ups.'),
+      step('Unless you have moved the position yourself, find out why the database went back, and what else it lost.')
     ]
   }),
 

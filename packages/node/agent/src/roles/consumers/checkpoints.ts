@@ -3,14 +3,14 @@
  * this node for a role on every node. A checkpoint that is late or missing only makes events come again.
  */
 import { mkdir, readFile } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { dirname, join } from 'node:path'
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
 import { type Checkpoint, type Consumer, type HighWaterMark, isCheckpoint } from '@hivemind/control'
 import { replaceFile } from '@hivemind/system'
 import { draftOf, proposeDraft } from '../../calls/drafts.ts'
 import type { Events } from '../../events/event-reader.ts'
 import { readPosition } from '../../history/position.ts'
-import type { NodeServices } from '../process/node-services.ts'
+import { type NodeServices, roleDirectory } from '../process/node-services.ts'
 import { checkpointDelayMs, retryDelayMs, type Standing } from './decisions.ts'
 
 const PROPOSAL_MS = 10_000
@@ -36,10 +36,14 @@ export async function standingOf(events: Pick<Events, 'check'>, position: string
 }
 
 export const loggedCheckpoints = (
-  { self, request }: Pick<NodeServices, 'self' | 'request'>,
+  { self, request, control, catchUp }: Pick<NodeServices, 'self' | 'request' | 'control' | 'catchUp'>,
   fence: Index
 ): CheckpointStore => ({
-  read: async record => record.checkpoint,
+  async read(record) {
+    if (record.formerHolder === undefined) return record.checkpoint
+    await catchUp(PROPOSAL_MS) // The former holder may have written its last checkpoint just now.
+    return (control().consumers.get(record.id) ?? record).checkpoint
+  },
   async write({ role, name: consumer }, checkpoint) {
     const body = { role, consumer, member: self.id, fence, ...checkpoint }
     const draft = draftOf('consumer-checkpointed', body, { actor: `role:${role}@${self.name}`, reason: '' })
@@ -47,6 +51,11 @@ export const loggedCheckpoints = (
     if (result.type === 'refused') throw new HivemindError(result.error)
   }
 })
+
+export const checkpointPath = (
+  node: Pick<NodeServices, 'dataDirectory'>,
+  { role, name }: Pick<Consumer, 'role' | 'name'>
+): string => join(roleDirectory(node, '.checkpoints'), `${role}.${name}`)
 
 interface CheckpointFile {
   /** The ID of the record. A node that was reset has another one. */
@@ -146,8 +155,14 @@ export class CheckpointWriter {
 
   /** Try once to write what is not due yet. Never rejects. */
   async flush(record: Consumer, present: Checkpoint): Promise<void> {
+    while (this.#writing !== null) await this.#writing
+    // The last checkpoint of a retired consumer shows that it has left nothing unread.
+    const isLast = record.retirement !== undefined && (present.scanned ?? 0) > (this.#written?.scanned ?? Infinity)
+    if (this.#delayMs(record, present) === null && !isLast) return
+    this.#writing = this.#write(record, present).then(() => {
+      this.#writing = null
+    })
     await this.#writing
-    if (this.#delayMs(record, present) !== null) await this.#write(record, present)
   }
 
   #delayMs(record: Consumer, present: Checkpoint): number | null {

@@ -2,7 +2,7 @@
  * The decisions of a durable consumer: where it goes on, how a failing batch is narrowed, and when its checkpoint is
  * written. Pure.
  */
-import { backoffMs, type Index } from '@hivemind/base'
+import { backoffMs, type Index, index as toIndex } from '@hivemind/base'
 import type { Checkpoint, Consumer } from '@hivemind/control'
 import type { EventBatch } from '../../events/local-events.ts'
 import { readPosition } from '../../history/position.ts'
@@ -15,10 +15,21 @@ const CHECKPOINT_MS = 3_000
 /** A checkpoint is itself an ignored entry, so one for each of those would never let the log rest. */
 const IGNORED_ENTRIES_MAX = 1_000
 
-/** What holds a consumer up. Only `failing` is retried; the others last until a move, or the role's next start. */
-export interface Obstacle extends Pick<ConsumerStatus, 'entry' | 'error' | 'skipTo'> {
-  readonly state: 'failing' | 'invalid' | 'compacted' | 'lost'
+/** What holds a consumer up. */
+export interface Obstacle extends Pick<ConsumerStatus, 'entry' | 'error' | 'skipTo' | 'offer'> {
+  readonly state: 'failing' | 'invalid' | 'compacted' | 'lost' | 'misplaced' | 'replaced'
 }
+
+/** A repair of the database can end these. The others last until a move, or the role's next start. */
+export const isRetried = ({ state }: Obstacle): boolean => state === 'failing' || state === 'misplaced'
+
+/**
+ * The last entry that a consumer may read. Later events belong to its successor, or to the next holder.
+ *
+ * @param fence - of this holder
+ */
+export const lastAllowed = ({ retirement, formerHolder }: Consumer, fence: Index): number =>
+  Math.min(retirement?.index ?? Infinity, formerHolder?.fence === fence ? formerHolder.endedIndex - 1 : Infinity)
 
 /** What the log says about a position. */
 export type Standing =
@@ -33,8 +44,21 @@ export interface Situation {
   readonly applied: string | null
 }
 
-const pendingTarget = ({ record, checkpoint }: Situation): Index | null =>
+const pendingTarget = ({ record, checkpoint }: Pick<Situation, 'record' | 'checkpoint'>): Index | null =>
   record.movedIndex > checkpoint.movedIndex && !record.skips ? record.target : null
+
+/** Whether its store should have a position. An admin who moves it to an entry accepts an empty one. */
+export const expectsPosition = (record: Situation['record'], checkpoint: Checkpoint): boolean =>
+  checkpoint.applied !== null && pendingTarget({ record, checkpoint }) === null
+
+/** To confirm an empty store, an admin moves the consumer to where it once started. */
+export const misplacement = ({ start }: Situation['record'], error: string): Obstacle => ({
+  state: 'misplaced',
+  entry: null,
+  error,
+  skipTo: null,
+  ...(start !== null && { offer: start + 1 })
+})
 
 /** What a checkpoint has scanned or skipped counts only for a store that has the same last event. */
 const trustedScan = ({ checkpoint, applied }: Situation): Index | null =>
@@ -54,7 +78,9 @@ export function positionToCheck(situation: Situation): string | null {
 export function startOf(situation: Situation, standing: Standing | null): Index | 'oldest' | Obstacle {
   const target = pendingTarget(situation)
   // A store that is beyond the target wins. A holder may have followed the move, and crashed before its checkpoint.
-  if (target !== null) return standing?.state === 'kept' && standing.index > target ? standing.index : target
+  if (target !== null && standing?.state === 'kept' && standing.index > target)
+    return toIndex(Math.max(standing.index, trustedScan(situation) ?? 0))
+  if (target !== null) return target
   if (standing === null) return trustedScan(situation) ?? situation.record.start ?? 'oldest'
   if (standing.state === 'kept') return standing.index
   const { state, index: entry, error } = standing
@@ -74,13 +100,15 @@ export const lostFollowUps = (stored: Index, followUp: string): Obstacle => ({
 })
 
 /**
- * How the store has lost work that the consumer has done; null if it has not, or if an admin has asked for a replay.
+ * The entries that are repeated because the store has gone back; null if it has not, or if a move explains that.
+ *
+ * @param after - the entry after which the consumer goes on
  */
-export function rewindOf(situation: Situation): string | null {
+export function rewindOf(situation: Situation, after: number): string | null {
   const { applied, checkpoint } = situation
   const [stored = 0, reached = 0] = [applied, checkpoint.applied].map(position => readPosition(position ?? '')?.index)
   if (!reliesOnStore(situation) || stored >= reached) return null
-  return `its store went back from entry ${reached} to ${stored === 0 ? 'the start' : `entry ${stored}`}`
+  return `its store went back, so it repeats ${after + 1 >= reached ? 'entry' : `entries ${after + 1} to`} ${reached}`
 }
 
 /**

@@ -6,7 +6,7 @@
  * checkpoints.
  */
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
-import type { Checkpoint, Consumer, ConsumerSpec } from '@hivemind/control'
+import type { Checkpoint, Consumer, ConsumerSpec, Retirement } from '@hivemind/control'
 import type { ConsumerOutcome } from '@hivemind/role/protocol'
 import type { Events } from '../../events/event-reader.ts'
 import type { EventBatch, LoggedEvent } from '../../events/local-events.ts'
@@ -16,7 +16,11 @@ import {
   BATCH,
   type BatchFailure,
   batchLimit,
+  expectsPosition,
+  isRetried,
+  lastAllowed,
   lostFollowUps,
+  misplacement,
   type Narrowing,
   type Obstacle,
   onlyEntryOf,
@@ -41,7 +45,7 @@ export interface ConsumingRole {
   /** Whether it sleeps, and nothing has woken it yet. */
   readonly isAsleep: () => boolean
   readonly wake: () => void
-  readonly resume: () => Promise<CallOutcome>
+  readonly resume: (hasApplied: boolean) => Promise<CallOutcome>
   readonly apply: (events: readonly LoggedEvent[], previous: string | null) => Promise<CallOutcome>
 }
 
@@ -51,6 +55,9 @@ export interface DeliveryOptions {
   readonly checkpoints: CheckpointStore
   readonly record: () => Consumer | undefined
   readonly isLatecomer: (record: Consumer) => boolean
+  /** Where it can go on after its successors. */
+  readonly waitOf: (record: Consumer, retirement: Retirement) => Promise<Obstacle>
+  readonly fence: Index
   /** The last entry that can be read. */
   readonly end: () => Index
   readonly nowMs: () => number
@@ -82,6 +89,7 @@ export class Delivery {
   #retryAtMs = 0
   #recheckAtMs = 0
   #rewind: { readonly text: string; readonly untilMs: number } | null = null
+  #table: ConsumerStatus['table']
   #isWorking = false
   #isClosed = false
 
@@ -124,7 +132,17 @@ export class Delivery {
     const checkpointError = this.#writer.lastingError(this.#options.nowMs())
     const rewind = this.#rewind !== null &&
       this.#options.nowMs() < this.#rewind.untilMs && { rewind: this.#rewind.text }
-    const known = { name: this.#spec.name, position, index, lag, checkpointError, move: this.#move, ...rewind }
+    const table = this.#table && { table: this.#table }
+    const known = {
+      name: this.#spec.name,
+      position,
+      index,
+      lag,
+      checkpointError,
+      move: this.#move,
+      ...rewind,
+      ...table
+    }
     if (this.#awaitsAdmin(record)) return { ...known, ...NO_OBSTACLE, state: 'unconfirmed' }
     if (this.#obstacle !== null) return { ...known, ...this.#obstacle }
     return { ...known, ...NO_OBSTACLE, state: this.#after !== null && this.#hasRole() ? 'running' : 'starting' }
@@ -150,12 +168,25 @@ export class Delivery {
   #nextStep(): Promise<void> | null {
     const record = this.#options.record()
     if (record === undefined || !this.#mayWork(record)) return null
+    const isDue = this.#options.nowMs() >= this.#retryAtMs
+    if (record.retirement?.isWaiting) return isDue ? this.#wait(record, record.retirement) : null
     if (this.#isOutdated(record)) return this.#begin(record)
-    const hasStopped = this.#obstacle !== null && this.#obstacle.state !== 'failing'
-    if (hasStopped || this.#options.nowMs() < this.#retryAtMs) return null
+    if (!isDue || (this.#obstacle !== null && !isRetried(this.#obstacle))) return null
     if (this.#after === null) return this.#begin(record)
     if (this.#spec.rechecks && this.#options.nowMs() >= this.#recheckAtMs) return this.#recheck()
-    return this.#after < this.#options.end() ? this.#deliver(this.#after) : null
+    return this.#after < this.#end() ? this.#deliver(this.#after) : null
+  }
+
+  #end(): number {
+    const { record, end, fence } = this.#options
+    const present = record()
+    return present === undefined ? 0 : Math.min(end(), lastAllowed(present, fence))
+  }
+
+  /** It looks again from time to time, because the last checkpoint of a successor may be late. */
+  async #wait(record: Consumer, retirement: Retirement): Promise<void> {
+    this.#holdUp(await this.#options.waitOf(record, retirement))
+    this.#backOff()
   }
 
   #mayWork(record: Consumer): boolean {
@@ -188,7 +219,7 @@ export class Delivery {
       const situation = { record, checkpoint, resumes, applied: outcome.position }
       const scanned = await this.#startOf(situation, outcome.followUp ?? null)
       if (typeof scanned === 'object') return this.#holdUp(scanned)
-      this.#reportRewind(rewindOf(situation))
+      this.#reportRewind(rewindOf(situation, scanned))
       const movedIndex = toIndex(Math.max(record.movedIndex, checkpoint.movedIndex))
       this.#progress = { applied: outcome.position, scanned, movedIndex }
       this.#after = scanned
@@ -216,7 +247,7 @@ export class Delivery {
   #reportRewind(text: string | null): void {
     if (text === null) return
     this.#rewind = { text, untilMs: this.#options.nowMs() + REWIND_SHOWN_MS }
-    this.#options.warn(`${text}, so the events since then are delivered again, perhaps also skipped ones`)
+    this.#options.warn(text)
   }
 
   /** Without events, no commit would notice that the store was replaced by an older copy. */
@@ -230,13 +261,14 @@ export class Delivery {
   async #resume(): Promise<CallOutcome> {
     const record = this.#options.record()
     if (record === undefined || !this.#mayWork(record)) return { type: 'interrupted' }
-    const outcome = await this.#options.role.resume()
+    const outcome = await this.#options.role.resume(expectsPosition(record, this.#progress ?? record.checkpoint))
+    if (outcome.type === 'resumed') this.#table = outcome.table
     this.#recheckAtMs = this.#options.nowMs() + RECHECK_MS
     return outcome
   }
 
   async #deliver(after: Index): Promise<void> {
-    const { role, end } = this.#options
+    const { role } = this.#options
     const read = (await this.#ahead) ?? (await this.#read(after))
     this.#ahead = null
     const record = this.#options.record()
@@ -250,7 +282,7 @@ export class Delivery {
     if (events.length === 0) return this.#advance(batch)
     if (role.session() === null) return role.wake()
     const applying = role.apply(events, this.#progress?.applied ?? null)
-    if (scanned < end()) this.#ahead = this.#read(scanned).catch(() => null) // An error comes again in its turn.
+    if (scanned < this.#end()) this.#ahead = this.#read(scanned).catch(() => null) // An error comes again in its turn.
     const outcome = await applying
     this.#recheckAtMs = this.#options.nowMs() + RECHECK_MS
     if (outcome.type === 'applied') this.#advance(batch)
@@ -258,9 +290,9 @@ export class Delivery {
   }
 
   async #read(after: Index): Promise<EventBatch> {
-    const limit = batchLimit(this.#narrowing, after)
+    const limit = this.#spec.each ? 1 : batchLimit(this.#narrowing, after)
     const query = { after, types: this.#spec.events, limit, bytesMax: BATCH.bytesMax }
-    return await this.#options.events.read(query, { isForRole: true })
+    return await this.#options.events.read(query, { isForRole: true, through: this.#end() })
   }
 
   #advance({ events, scanned: { index: scanned } }: EventBatch): void {
@@ -277,10 +309,11 @@ export class Delivery {
   }
 
   #failResume(outcome: CallOutcome): void {
-    this.#holdUp(
-      'error' in outcome ? { ...NO_OBSTACLE, state: 'failing', error: `resume: ${outcome.error}` } : null,
-      outcome
-    )
+    const record = this.#options.record()
+    if (outcome.type === 'misplaced' && record !== undefined) this.#holdUp(misplacement(record, outcome.error))
+    else if ('error' in outcome)
+      this.#holdUp({ ...NO_OBSTACLE, state: 'failing', error: `resume: ${outcome.error}` }, outcome)
+    else this.#holdUp(null)
     this.#backOff()
   }
 

@@ -37,6 +37,7 @@ export class ConsumerLoader {
 
   /** The role takes no more calls. */
   endSession(): void {
+    if (this.#isInSession) this.#loaded?.interrupt()
     this.#isInSession = false
   }
 

@@ -2,7 +2,6 @@
  * The consumers of one role on this node. It keeps a `Delivery` for each, carries their calls to the role's process,
  * and notices a call that hangs. The supervisor loads this file only for a role that consumes.
  */
-import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { followUpSeries, type Index } from '@hivemind/base'
 import {
@@ -17,8 +16,9 @@ import {
 import type { ConsumerCall, FromAgent, FromRole, Restriction } from '@hivemind/role/protocol'
 import { failureFields } from '../process/failure-fields.ts'
 import { type ConsumerStatus, STALLED_MS } from '../process/local-status.ts'
-import { type NodeServices, roleDirectory } from '../process/node-services.ts'
-import { localCheckpoints, loggedCheckpoints } from './checkpoints.ts'
+import type { NodeServices } from '../process/node-services.ts'
+import { Scanner } from './backlog.ts'
+import { checkpointPath, localCheckpoints, loggedCheckpoints } from './checkpoints.ts'
 import { onlyEntryOf } from './decisions.ts'
 import { type CallOutcome, type ConsumingRole, Delivery } from './delivery.ts'
 
@@ -62,6 +62,8 @@ export class RoleConsumers {
   readonly #calls = new Map<string, RunningCall>()
   readonly #unsubscribe: () => void
   #terms: ConsumerTerms
+  /** Ends when the consumers that a new version has removed have written their last checkpoints. */
+  #removals: Promise<unknown> = Promise.resolve()
   #hasStopped = false
 
   constructor(node: NodeServices, host: ConsumerHost, terms: ConsumerTerms) {
@@ -91,7 +93,7 @@ export class RoleConsumers {
       if (isSameGrant && consumes.some(spec => spec.name === name)) continue
       this.#deliveries.delete(name)
       delivery.close()
-      if (isSameGrant) void delivery.flush()
+      if (isSameGrant) this.#removals = Promise.all([this.#removals, delivery.flush()]).then(() => null)
     }
     for (const spec of consumes) (this.#deliveries.get(spec.name) ?? this.#addDelivery(spec)).update(spec)
     for (const [name, call] of this.#calls) this.#checkProgress(name, call)
@@ -124,15 +126,23 @@ export class RoleConsumers {
   async stop(): Promise<void> {
     if (this.#hasStopped) return
     this.#hasStopped = true
+    this.#unsubscribe()
+    for (const delivery of this.#deliveries.values()) delivery.close()
+    await Promise.race([this.#flush([...this.#deliveries.keys()]), delay(FLUSH_MS, null, { ref: false })])
+  }
+
+  /** The role was told to stop working. A slow `each` may outlast the lease, so its checkpoint does not wait for it. */
+  interrupt(): void {
+    void this.#flush([...this.#deliveries.keys()].filter(name => this.#specOf(name)?.each))
+  }
+
+  async #flush(names: readonly string[]): Promise<void> {
     const { self, control, degraded } = this.#node
     const { role, fence } = this.#terms
-    const deliveries = [...this.#deliveries.values()]
-    this.#unsubscribe()
-    for (const delivery of deliveries) delivery.close()
-    const mayWrite = role.holders === 0 || (!degraded() && fenceOf(control(), role.id, self.id) === fence)
-    if (!mayWrite) return
-    const flushed = Promise.all(deliveries.map(async delivery => await delivery.flush()))
-    await Promise.race([flushed, delay(FLUSH_MS, null, { ref: false })])
+    const mayLog = (name: string): boolean =>
+      fenceOf(control(), role.id, self.id) === fence || this.#recordOf(name)?.formerHolder?.fence === fence
+    const writable = names.filter(name => role.holders === 0 || (!degraded() && mayLog(name)))
+    await Promise.all(writable.map(async name => await this.#deliveries.get(name)?.flush()))
   }
 
   #addDelivery(spec: ConsumerSpec): Delivery {
@@ -140,7 +150,7 @@ export class RoleConsumers {
     const { role, fence } = this.#terms
     const { name } = spec
     const about = () => ({ consumer: name, lineage: String(control().lineage) })
-    const file = join(roleDirectory(this.#node, '.checkpoints'), `${role.id}.${name}`)
+    const file = checkpointPath(this.#node, { role: role.id, name })
     const followUps = {
       mark: () => highWaterMark(control(), role.id, self.id, followUpSeries(name)),
       mayRepeat: () => this.#specOf(name)?.resumes === false
@@ -148,17 +158,22 @@ export class RoleConsumers {
     const delivery = new Delivery(
       {
         events,
+        fence,
         nowMs: this.#host.nowMs,
         end: () => appliedIndex.value,
         record: () => consumerAt(control(), role, name, self.id),
         isLatecomer: record => isLatecomer(control(), record),
+        waitOf: async (record, retirement) => {
+          await this.#removals
+          return await new Scanner(this.#node, role).waitOf(record, retirement)
+        },
         checkpoints:
           role.holders === 0 ? localCheckpoints(file, events, followUps) : loggedCheckpoints(this.#node, fence),
         warn: (message, stack) =>
           log.warn({ role: role.id, ...failureFields({ stack }) }, `consumer ${name}: ${message}`),
         role: {
           ...this.#host,
-          resume: async () => await this.#call({ type: 'resume', ...about() }, null),
+          resume: async hasApplied => await this.#call({ type: 'resume', ...about(), hasApplied }, null),
           apply: async (batch, previous) =>
             await this.#call(
               { type: 'apply', ...about(), events: batch, previous, restrictions: this.#restrictionsOf(name) },

@@ -1,6 +1,7 @@
 /** The status of a role on this node, as `hivemind role show` lists it, and the progress reports behind it. */
+import type { RoleConsumer } from '@hivemind/api'
 import type { Index } from '@hivemind/base'
-import type { FromRole } from '@hivemind/role/protocol'
+import type { FromRole, StoreTable } from '@hivemind/role/protocol'
 
 /** A `reconcile` or a consumer without progress is a problem after this time, whatever limit the role declares. */
 export const STALLED_MS = 60_000
@@ -15,8 +16,10 @@ export interface ConsumerStatus {
    * - `unconfirmed`: it waits for an admin after a restore or a recovery.
    * - `invalid`, `compacted`, `lost`: it has stopped, because a payload fails its schema, because the log no longer has
    *   the next entry, or because its position is not in this history.
+   * - `misplaced`: it has stopped, because its position may be in a schema that its store no longer uses.
+   * - `replaced`: it waits for an admin, because another consumer has worked in its place.
    */
-  readonly state: 'starting' | 'running' | 'failing' | 'stalled' | 'unconfirmed' | 'invalid' | 'compacted' | 'lost'
+  readonly state: RoleConsumer['state']
   /** The position of the last event that it has applied; null before the first. */
   readonly position: string | null
   /** The last entry that it has applied or passed, and the entries of any type after it; null while unknown. */
@@ -32,6 +35,10 @@ export interface ConsumerStatus {
   readonly rewind?: string
   /** The entry after which `role seek --to next` goes on; null if there is nothing to skip. */
   readonly skipTo: number | null
+  /** The entry at which an admin can let it go on, if its problem offers one. Since 0.1.8. */
+  readonly offer?: number | undefined
+  /** Where one of the SDK's stores keeps its position. Since 0.1.8. */
+  readonly table?: StoreTable | undefined
   /** The last move that it has tried to follow, and the entry after which it went on; null if it could not. */
   readonly move: { readonly index: number; readonly after: number | null }
 }

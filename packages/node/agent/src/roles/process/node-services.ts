@@ -77,5 +77,5 @@ export interface NodeServices {
 }
 
 /** The working directory of a role. Names that begin with a dot are the agent's own records about roles. */
-export const roleDirectory = ({ dataDirectory }: NodeServices, name: string): string =>
+export const roleDirectory = ({ dataDirectory }: Pick<NodeServices, 'dataDirectory'>, name: string): string =>
   join(dataDirectory, 'roles', name)

@@ -38,6 +38,7 @@ interface LocalRoles {
   askStandby(role: string, ask: string, input: unknown, deadlineMs: number): Promise<unknown>
   restart(role: string): void
   localStatus(role: string, withErrors: boolean): LocalRoleStatus | null
+  backlogs(question: Input<'role-backlogs'>): Promise<Output<'role-backlogs'>>
   programOutput(role: string): readonly ProgramOutput[]
 }
 
@@ -108,6 +109,7 @@ function commandsHandler({ roles, control }: RoleReachOptions): Handlers['role-c
 export const roleCallHandlers = (options: RoleReachOptions): RoleHandlers => ({
   'role-ask': limitedAskHandler(options),
   'role-commands': commandsHandler(options),
+  'role-backlogs': async question => await (await options.roles()).backlogs(question),
   'role-messages': async query => await options.messages.read(query),
 
   async 'role-restart'({ role }) {

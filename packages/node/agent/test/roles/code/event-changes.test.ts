@@ -2,7 +2,8 @@
 import { type EventAuthor, index, nodeId } from '@hivemind/base'
 import { type Consumer, type ConsumerSpec, declaredBy, type EventType, type Role } from '@hivemind/control'
 import t from 'tap'
-import { eventWarnings, type NextRole, replayError } from '../../../src/roles/code/event-changes.ts'
+import { type NextRole, replayError } from '../../../src/roles/code/consumer-changes.ts'
+import { eventWarnings } from '../../../src/roles/code/event-changes.ts'
 import { applied, MANIFEST } from '../../http/fixtures/applied.ts'
 
 const VOTER = nodeId('12D3KooWa')

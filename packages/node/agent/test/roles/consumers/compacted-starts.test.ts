@@ -36,6 +36,8 @@ async function stateOn(log: MemoryLog, node: string, applied: string | null = nu
       events: log,
       end: () => log.applied.value,
       isLatecomer: (record: Consumer) => isLatecomer(log.control, record),
+      waitOf: () => Promise.reject(new Error('it has no successor')),
+      fence: index(1),
       nowMs: () => 0,
       warn() {},
       checkpoints: { read: async ({ checkpoint }) => ({ ...checkpoint, applied }), async write() {} },

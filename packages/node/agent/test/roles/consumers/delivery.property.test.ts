@@ -5,7 +5,7 @@
  * replaced by older copies, the last time when no further event comes.
  */
 import { setImmediate as settle } from 'node:timers/promises'
-import { draw, type Index, nodeId, prng, type RandomSource } from '@hivemind/base'
+import { draw, type Index, nodeId, prng, type RandomSource, index as toIndex } from '@hivemind/base'
 import t from 'tap'
 import type { LoggedEvent } from '../../../src/events/local-events.ts'
 import { type CallOutcome, Delivery } from '../../../src/roles/consumers/delivery.ts'
@@ -110,6 +110,8 @@ class Model {
         nowMs: () => this.#nowMs,
         warn() {},
         isLatecomer: () => false,
+        waitOf: () => Promise.reject(new Error('it has no successor')),
+        fence: toIndex(1),
         events: {
           check: position => log.check(position),
           first: () => log.first(),

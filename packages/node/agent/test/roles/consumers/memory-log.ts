@@ -11,7 +11,7 @@ import {
   step
 } from '@hivemind/control'
 import { draftOf } from '../../../src/calls/drafts.ts'
-import type { EventBatch, EventQuery, LoggedEvent } from '../../../src/events/local-events.ts'
+import type { EventBatch, EventQuery, LoggedEvent, ReadOptions } from '../../../src/events/local-events.ts'
 import { type Place, positionOf, readPosition } from '../../../src/history/position.ts'
 import { AppliedIndex } from '../../../src/storage/applied-index.ts'
 import { MANIFEST } from '../../http/fixtures/applied.ts'
@@ -84,10 +84,12 @@ export class MemoryLog {
     throw new HivemindError(errorOf('HIVE_LOG_HISTORY_LOST', `${position} is lost`))
   }
 
-  async read({ after, types, limit }: EventQuery): Promise<EventBatch> {
+  async read({ after, types, limit }: EventQuery, { through = Infinity }: ReadOptions = {}): Promise<EventBatch> {
     this.reads++
     if (after < this.compactedThrough) throw new HivemindError(errorOf('HIVE_LOG_COMPACTED', 'it is compacted'))
-    const events = this.events.filter(event => event.index > after && types.includes(event.type)).slice(0, limit)
-    return { events, scanned: placeAt(events[limit - 1]?.index ?? this.applied.value) }
+    const events = this.events
+      .filter(event => event.index > after && event.index <= through && types.includes(event.type))
+      .slice(0, limit)
+    return { events, scanned: placeAt(events[limit - 1]?.index ?? Math.min(through, this.applied.value)) }
   }
 }

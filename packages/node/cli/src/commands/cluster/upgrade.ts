@@ -15,6 +15,7 @@ import {
 } from '@hivemind/command/output'
 import { followUpdate, outdatedRoles } from '@hivemind/command/roles'
 import { groupByVersion, planUpgrade, type UpgradePlan } from '../../cluster/upgrade-plan.ts'
+import { lacksRoute } from '../../compat.ts'
 
 export const upgradeStatus = defineCommand({
   name: 'upgrade status',
@@ -201,6 +202,7 @@ export const upgradeFinish = defineCommand({
       const exit = dryRun ? EXIT.ok : await followUpdate(context, name, undefined)
       if (exit !== EXIT.ok) return exit
     }
+    if (!dryRun) await recordFinish(client, version, reason)
     const done = dryRun
       ? `would update ${roles.join(', ')} (dry run: nothing was changed)`
       : `updated ${roles.join(', ')}`
@@ -213,6 +215,15 @@ export const upgradeFinish = defineCommand({
     return EXIT.ok
   }
 })
+
+/** Features of the agent itself wait for this entry. Agents of earlier releases have none. */
+async function recordFinish(client: Client, version: string, reason: string): Promise<void> {
+  const { neededReleases = [] } = await client.status()
+  if (neededReleases.some(needed => needed.version === version)) return
+  await client.call('upgrade-finish', { body: { reason } }).catch((error: unknown) => {
+    if (!lacksRoute(error)) throw error
+  })
+}
 
 /** @throws {HivemindError} HIVE_CLI_MIXED_RELEASES, since an older node could not run the updated roles */
 function commonVersion(members: readonly Member[]): string {

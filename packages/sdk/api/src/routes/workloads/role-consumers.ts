@@ -1,11 +1,42 @@
-/** The route that moves a durable consumer of a role to another place in the log. */
+/** The routes for the durable consumers of a role: show what they have not read, and move them in the log. */
 import * as z from 'zod'
-import { one, written } from '../../schemas/envelope.ts'
-import { reason } from '../../schemas/primitive.ts'
+import { list, one, written } from '../../schemas/envelope.ts'
+import { count, reason } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { byRole, roleName } from './roles.ts'
 
 const entry = z.int().min(1)
+
+const eventSpan = z
+  .object({
+    count: count.meta({ description: 'A lower bound, because a long range is not read to its end.' }),
+    first: entry,
+    last: entry
+  })
+  .meta({ id: 'EventSpan' })
+
+const consumerBacklog = z
+  .object({
+    consumer: z.string(),
+    node: z.string(),
+    unread: eventSpan.nullable().meta({ description: 'Only with `unread`: the events that it has yet to read.' }),
+    skipped: eventSpan.nullable().meta({ description: 'The events between its position and its first successor.' }),
+    successors: z.array(z.string()).meta({ description: 'The consumers that have worked in its place.' }),
+    changedIndex: entry.nullable().meta({ description: 'When it was removed or replaced; null if it works.' }),
+    wait: z
+      .object({ reason: z.string(), offer: entry.nullable() })
+      .nullable()
+      .meta({ description: 'Set while it waits for an admin. Seek to `offer`, or to `next` if that is null.' })
+  })
+  .meta({ id: 'ConsumerBacklog' })
+export type ConsumerBacklog = z.output<typeof consumerBacklog>
+
+const replay = z.object({
+  storedThrough: entry.meta({ description: 'The store has the work for the events up to this entry.' }),
+  position: z.string().meta({ description: 'The position that the store must get for the replay.' }),
+  dialect: z.enum(['postgres', 'sqlite']).optional(),
+  sql: z.string().optional().meta({ description: "For the SDK's stores: moves the position, or fails." })
+})
 
 const consumerMoved = written
   .extend({
@@ -20,6 +51,7 @@ const consumerMoved = written
         followedUpThrough: entry.optional().meta({
           description: 'After a move backwards: events up to this entry get no follow-ups again. Since 0.1.7.'
         }),
+        replay: replay.optional().meta({ description: 'Set if its store has refused to go back. Since 0.1.8.' }),
         problem: z.string().meta({ description: 'Why it has not gone on; otherwise empty.' }),
         remedy: z.string().meta({ description: 'What to do about that; empty if nothing needs to be done.' })
       })
@@ -28,6 +60,22 @@ const consumerMoved = written
   .meta({ id: 'ConsumerMoved' })
 
 export const routes = {
+  'role-backlogs': {
+    about: 'List what the consumers of a role have left unread, also those that an update has removed.',
+    method: 'GET',
+    path: '/v1/roles/{name}/backlogs',
+    permission: 'viewer',
+    params: byRole,
+    query: z.strictObject({
+      unread: z
+        .enum(['true', 'false'])
+        .optional()
+        .meta({ description: 'Also count the unread events of the consumers that work.' })
+    }),
+    response: list('ConsumerBacklogList', consumerBacklog),
+    errors: ['HIVE_NOT_FOUND']
+  },
+
   'role-seek': {
     about: 'Move a consumer of a role in the log, and wait until the holders have followed.',
     method: 'POST',

@@ -56,7 +56,18 @@ export const byRole = z.strictObject({ name: roleName })
 const roleConsumer = z
   .object({
     name: z.string(),
-    state: z.enum(['starting', 'running', 'failing', 'stalled', 'unconfirmed', 'invalid', 'compacted', 'lost']),
+    state: z.enum([
+      'starting',
+      'running',
+      'failing',
+      'stalled',
+      'unconfirmed',
+      'invalid',
+      'compacted',
+      'lost',
+      'misplaced',
+      'replaced'
+    ]),
     position: z
       .string()
       .nullable()

@@ -1,7 +1,8 @@
-/** The handler that moves a consumer. The move is an entry of the log, so a holder that is away follows it later. */
+/** The handlers for consumers. A move is an entry of the log, so a holder that is away follows it later. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { followUpSeries, HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
 import {
+  type Consumer,
   type ConsumerSpec,
   declaredConsumers,
   errorOf,
@@ -10,10 +11,14 @@ import {
   isUnreachable,
   type Role
 } from '@hivemind/control'
+import { storeTable } from '@hivemind/role/protocol'
+import { readPosition } from '../../../history/position.ts'
 import { obstacleFinding } from '../../../roles/consumer-findings.ts'
+import { rewindSql } from '../../../roles/consumers/replay-sql.ts'
 import type { ConsumerStatus, LocalRoleStatus } from '../../../roles/process/local-status.ts'
-import { type Call, type HandlersOf, one } from '../../call/call.ts'
+import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
+import { backlogsOf } from './consumer-backlogs.ts'
 import { chooseHolder } from './role-holders.ts'
 import { requireRole } from './roles.ts'
 
@@ -22,6 +27,8 @@ interface Followed {
   readonly from: number | null
   readonly problem: string
   readonly remedy: string
+  /** Present if it has gone on. */
+  readonly status?: ConsumerStatus
 }
 interface Move {
   readonly target: Index
@@ -38,6 +45,23 @@ const STATUS_MS = 2_000
 const WAITING_SHARE = 0.7
 
 export const handlers: HandlersOf<'role-consumers'> = {
+  async 'role-backlogs'(call) {
+    if (!call.node.control().roles.has(call.params.name)) await catchUp(call)
+    const role = requireRole(call, call.params.name)
+    const retired = [...call.node.control().consumers.values()].filter(one => one.role === role.id && one.retirement)
+    const working = call.query.unread === 'true' ? (role.consumes ?? []) : []
+    const types = new Map<string, readonly string[]>([
+      ...retired.map(({ name }) => [name, []] as const),
+      ...working.map(one => [one.name, one.events] as const)
+    ])
+    const consumers = [...types].map(([name, events]) => ({ name, events }))
+    return list(
+      call,
+      'ConsumerBacklogList',
+      await backlogsOf(call, { role: role.id, holders: role.holders, consumers })
+    )
+  },
+
   async 'role-seek'(call) {
     const {
       node,
@@ -51,24 +75,83 @@ export const handlers: HandlersOf<'role-consumers'> = {
     const chosen = named === undefined ? null : await chooseHolder(call, role, named, '--node')
     const move = to === 'next' ? await pastObstacle(call, role, spec) : { target: await targetOf(call, role, spec, to) }
     const { target } = move
-    const member = role.holders === 0 ? (chosen?.id ?? '') : ''
-    const entry = draft(call, 'consumer-moved', { role: name, consumer, member, ...move }, { reason })
-    const written = await proposeOne(call, entry)
+    const member: NodeId | '' = role.holders === 0 ? (chosen?.id ?? '') : ''
+    const holders = (): Holder[] =>
+      [...node.control().members.values()].filter(({ id }) =>
+        member === '' ? fenceOf(node.control(), name, id) !== null : id === member
+      )
+    const replayAfter = to === 'oldest' || typeof to === 'number' ? target : null
+    const isInherited = replayAfter !== null && (await repeatsPredecessor(call, role, spec, replayAfter, holders()))
+    const body = { role: name, consumer, member, ...(isInherited ? { target: null } : move) }
+    const written = await proposeOne(call, draft(call, 'consumer-moved', body, { reason }))
     await waitForApplied(call, written.index)
-    const holders = [...node.control().members.values()].filter(({ id }) =>
-      member === '' ? fenceOf(node.control(), name, id) !== null : id === member
-    )
     const nodes = await Promise.all(
-      holders.map(async holder => {
+      holders().map(async holder => {
         // The mark is read first, because the consumer raises it as soon as it goes on.
         const mark = highWaterMark(node.control(), name, holder.id, followUpSeries(consumer))?.ordinal[0] ?? 0
-        const followed = await whenFollowed(call, holder, written.index, untilMs)
+        const { status, ...followed } = await whenFollowed(call, holder, written.index, untilMs)
         const isReplay = (followed.from ?? (target ?? mark) + 1) <= mark
-        return { node: holder.name, ...followed, ...(isReplay && { followedUpThrough: mark }) }
+        const isRefused = replayAfter !== null && status !== undefined && (status.move.after ?? 0) > replayAfter
+        const advice = isRefused && { replay: await replayOf(call, role, holder, status, replayAfter, isInherited) }
+        return { node: holder.name, ...followed, ...(isReplay && { followedUpThrough: mark }), ...advice }
       })
     )
     return one(call, 'ConsumerMoved', { ...written, from: target === null ? null : target + 1, nodes }, 'linearizable')
   }
+}
+
+/**
+ * Whether a replay would repeat what another consumer has applied in this one's place. The position in the store does
+ * not show that work, so the store would not refuse.
+ *
+ * @throws {HivemindError} HIVE_CONSUMER_POSITION if the consumer still waits after that other one
+ */
+async function repeatsPredecessor(
+  call: Seek,
+  role: Role,
+  { name, startsEmpty }: ConsumerSpec,
+  after: Index,
+  holders: readonly Holder[]
+): Promise<boolean> {
+  if (startsEmpty === undefined) return false
+  const records = [...call.node.control().consumers.values()].filter(record => record.role === role.id)
+  const found = holders.map(async ({ id, name: node }) => {
+    const isRelated = ({ name: other, member, retirement }: Consumer): boolean =>
+      (member === '' || member === id) &&
+      retirement !== undefined &&
+      (other === name || (retirement.successors.includes(name) && after < retirement.index))
+    if (!records.some(isRelated)) return false
+    const { state, index = null, offer = 0, error } = (await statusOn(call, id)) ?? {}
+    if (state !== 'replaced') return index !== null && index > after
+    if (after + 1 >= offer) return false
+    const message = `consumer ${name} would apply entries ${after + 1} to ${offer - 1} a second time: ${error}`
+    const hint =
+      `Continue after them: hivemind role seek ${role.id} ${name} --to ${offer} --node ${node}. If the other ` +
+      'consumer wrote to other tables, use --to stored instead.'
+    throw new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
+  })
+  return (await Promise.all(found)).includes(true)
+}
+
+/** What the team must do to replay the events after an entry, since the store has refused to go back. */
+async function replayOf(
+  { node, body }: Seek,
+  role: Role,
+  holder: Holder,
+  { table, position: stored, move }: ConsumerStatus,
+  after: Index,
+  mayBeInherited: boolean
+) {
+  const position = await node.events.positionAt(after)
+  const storedIndex = readPosition(stored ?? '')?.index ?? 0
+  const isInherited = mayBeInherited && storedIndex <= after
+  const found = { storedThrough: isInherited ? (move.after ?? 0) : storedIndex, position }
+  const checked = storeTable.safeParse(table).data
+  if (checked === undefined) return found
+  const consumer = [role.id, body.consumer, ...(role.holders === 0 ? [holder.id] : [])].join('/')
+  const place = { index: after, position }
+  const sql = rewindSql({ table: checked, consumer, cluster: node.view().cluster?.id ?? '', place, isInherited })
+  return { ...found, dialect: checked.dialect, sql }
 }
 
 function requireConsumer(role: Role, name: string): ConsumerSpec {
@@ -112,7 +195,7 @@ async function pastObstacle(call: Seek, role: Role, { rechecks }: ConsumerSpec):
   const { state = 'starting', skipTo = null } = (await statusOn(call, holder.id)) ?? {}
   if (state === 'compacted') return { target: (await call.node.events.oldest()).index }
   if (skipTo !== null && Number.isSafeInteger(skipTo) && skipTo >= 0)
-    return { target: toIndex(skipTo), ...(rechecks && state !== 'lost' && { skips: true }) }
+    return { target: toIndex(skipTo), ...(rechecks && state !== 'lost' && state !== 'replaced' && { skips: true }) }
   throw impossible(role, `consumer ${consumer} is ${state} on ${holder.name}, and no single entry holds it up`)
 }
 
@@ -131,7 +214,7 @@ async function whenFollowed(call: Seek, { id, name }: Holder, movedIndex: number
   while (performance.now() < untilMs && !call.stopping.aborted && !isUnreachable(call.node.control(), id)) {
     const status = await statusOn(call, id).catch(() => undefined)
     if (status !== undefined && status.move.index >= movedIndex) {
-      if (status.move.after !== null) return { from: status.move.after + 1, problem: '', remedy: '' }
+      if (status.move.after !== null) return { from: status.move.after + 1, problem: '', remedy: '', status }
       const obstacle = obstacleFinding(call.params.name, name, status)
       if (obstacle !== null && status.error !== '')
         return { from: null, problem: status.error, remedy: obstacle.remedy }

@@ -22,13 +22,15 @@ import {
 } from '@hivemind/control'
 import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
-import { entryTypeWarnings, eventWarnings, type NextRole, replayError } from '../../../roles/code/event-changes.ts'
+import { type NextRole, replayError } from '../../../roles/code/consumer-changes.ts'
+import { entryTypeWarnings, eventWarnings } from '../../../roles/code/event-changes.ts'
 import { changedParts } from '../../../roles/code/manifest-changes.ts'
 import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
+import { warnOfBacklogs } from './consumer-backlogs.ts'
 import { adoptKinds, asEnabled, kindsToAdopt, withKeptFields, withoutKinds } from './kind-adoption.ts'
 import { requireCopies } from './role-code.ts'
 import { mayReadOutput, replyOfVoter, withUpdateError } from './role-errors.ts'
@@ -97,7 +99,7 @@ export const handlers: HandlersOf<'roles'> = {
     const manifest = forAllMembers(call.node.control(), name, where, described)
     const fact = withKeptFields(call.node.control(), { role: name, source: copySource(where), from, ...manifest })
     const { members, selector } = role
-    const warned = reviewEvents(call, { ...fact, members, ...(selector !== undefined && { selector }) }, warnings)
+    const warned = await reviewEvents(call, { ...fact, members, ...(selector !== undefined && { selector }) }, warnings)
     if (dryRun !== true) await requireCopies(call, where)
     const adopted = kindsToAdopt(call, fact)
     const written =
@@ -170,10 +172,15 @@ const workOf = ({ actions = [], consumes = [] }: RoleSpec) => ({
 })
 
 /** Compare a change with the state before it is written. @throws {HivemindError} HIVE_CONSUMER_POSITION */
-function reviewEvents({ node }: AnyCall, next: NextRole, ofSchemas: readonly string[] = []): Pick<ApiRole, 'warnings'> {
+async function reviewEvents(
+  call: AnyCall,
+  next: NextRole,
+  ofSchemas: readonly string[] = []
+): Promise<Pick<ApiRole, 'warnings'>> {
+  const { node } = call
   const error = replayError(node.control(), next)
   if (error !== null) throw new HivemindError(error)
-  return warningsField([...eventWarnings(node.control(), next), ...ofSchemas])
+  return warningsField([...eventWarnings(node.control(), next), ...ofSchemas, ...(await warnOfBacklogs(call, next))])
 }
 
 const warningsField = (warnings: string[]): Pick<ApiRole, 'warnings'> => (warnings.length === 0 ? {} : { warnings })
@@ -204,7 +211,7 @@ async function describe(
 
 async function enable(call: Call<'role-enable'>, { fact, warnings }: Described) {
   const { dryRun, reason } = call.body
-  const warned = reviewEvents(call, fact, warnings)
+  const warned = await reviewEvents(call, fact, warnings)
   if (dryRun !== true) await requireCopies(call, fact.source)
   const adopted = kindsToAdopt(call, fact)
   const written =
@@ -245,7 +252,7 @@ async function moveRole(call: Call<'role-update'>, placement: Placement) {
       errorFromCode('HIVE_ROLE_UPDATING', `role ${name} is being updated to ${update.to.version}`)
     )
   const entry = draft(call, 'role-enabled', withPlacement(call, role, placement), { reason })
-  const warned = reviewEvents(call, entry.body)
+  const warned = await reviewEvents(call, entry.body)
   const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
   await waitForApplied(call, written.index)
   const { selector } = placement

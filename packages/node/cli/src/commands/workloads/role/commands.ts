@@ -1,6 +1,6 @@
 /** `hivemind role`: enables, updates, inspects and asks roles, and helps to write a new one. */
 import { resolve } from 'node:path'
-import type { Client, Role, RoleNode } from '@hivemind/api'
+import type { Client, ConsumerBacklog, Role, RoleNode } from '@hivemind/api'
 import { EXIT, HivemindError, shellWord } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { defineCommand, usageError } from '@hivemind/command'
@@ -24,6 +24,7 @@ import { knowsProblems } from '../../../compat.ts'
 import { jobsLosingRole } from '../../../roles/cron-forecast.ts'
 import { isChosen, mayRunOn, type Node } from '../../../roles/departures.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
+import { backlogsOf, reportHandovers, skippedText, unreadByDisabling } from '../../../roles/handovers.ts'
 import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption, isSameOrigin } from '../../../roles/source.ts'
 import { type NextVersion, settingsLosingValue, workLosingCode } from '../../../roles/version-forecast.ts'
@@ -81,18 +82,24 @@ export const roleShow = defineCommand({
       const shown = resultOf(reply, style =>
         [roleText(style, role), ...nodesText(style, showsNodes ? nodes : [])].join('\n')
       )
-      return withConsumers(shown, role, nodes)
+      return withConsumers(shown, role, nodes, role.consumes === undefined ? [] : await backlogsOf(client, name))
     })
   }
 })
 
-function withConsumers(shown: Result, role: Role, nodes: readonly RoleNode[]): Result {
+function withConsumers(
+  shown: Result,
+  role: Role,
+  nodes: readonly RoleNode[],
+  backlogs: readonly ConsumerBacklog[] = []
+): Result {
   const consumers = consumerRows(role, nodes)
   if (consumers.length === 0) return shown
+  const skipped = backlogs.flatMap(skippedText).map(line => `\nnote: ${line}`)
   return {
     ...shown,
     item: { ...role, consumers },
-    text: style => `${shown.text(style)}\n\n${consumersTable(consumers, style)}`
+    text: style => `${shown.text(style)}\n\n${consumersTable(consumers, style)}${skipped.join('')}`
   }
 }
 
@@ -210,6 +217,7 @@ export const roleEnable = defineCommand({
       )
     if (options.detach) return EXIT.ok
     const code = await awaitReady(context, role, options.wait)
+    if (role.consumers?.length) await reportHandovers(context, role.name, reply.item.index - 1)
     if (code !== EXIT.ok || role.companion === undefined) return code
     return await awaitReady(context, { name: role.companion, revision: 1 }, options.wait)
   }
@@ -237,7 +245,8 @@ export const roleDisable = defineCommand({
       const isEligible = (node: Node): boolean =>
         on !== undefined && node.id !== on && node.name !== on.toLowerCase() && mayRunOn(role, node)
       await announce(context, await forecastRole(context, role, { isEligible, namesNodes: true }), { yes: true })
-      if (on === undefined) await announce(context, await jobsLosingRole(client, name), { yes: true })
+      const stopped = on === undefined ? [jobsLosingRole(client, name), unreadByDisabling(client, role)] : []
+      await announce(context, (await Promise.all(stopped)).flat(), { yes: true })
     }
     await confirm(context, yes, name, [action, ...losses].join(', and '))
     for (const loss of yes ? losses : []) context.progress.print(`warning: this will ${loss}`)
@@ -348,7 +357,10 @@ export const roleUpdate = defineCommand({
       const { version, revision } = reply.item.role
       showWritten(context, reply, `updating ${name} to ${version}, revision ${revision}`)
     }
-    return detach || abort || dryRun ? EXIT.ok : await followUpdate(context, name, wait)
+    if (detach || dryRun) return EXIT.ok
+    const code = abort ? EXIT.ok : await followUpdate(context, name, wait)
+    await reportHandovers(context, name, role.changedIndex)
+    return code
   }
 })
 

@@ -13,17 +13,44 @@ function readPlace(text: string | undefined): Place {
   throw usageError(`--to needs ${PLACES.join(', ')} or the index of an entry`)
 }
 
+interface Replay {
+  readonly storedThrough: number
+  readonly position: string
+  readonly dialect?: 'postgres' | 'sqlite' | undefined
+  readonly sql?: string | undefined
+}
+
 interface Outcome {
   readonly node: string
   readonly from: number | null
   readonly problem: string
   readonly remedy: string
+  readonly replay?: Replay | undefined
 }
 
-function outcomeText({ node, from, problem, remedy }: Outcome, isAhead: boolean): string {
+function outcomeText({ node, from, problem, remedy, replay }: Outcome, isAhead: boolean): string {
   if (from === null) return `has not gone on at ${node}: ${problem}\n${remedy}`.trimEnd()
-  if (isAhead) return `was not moved back on ${node}: its store already has the events up to entry ${from - 1}`
-  return `goes on from entry ${from} on ${node}`
+  if (!isAhead) return `goes on from entry ${from} on ${node}`
+  return `was not moved back on ${node}: its store already has the events up to entry ${replay?.storedThrough ?? from - 1}`
+}
+
+/** It leaves out the COMMIT, so that pasting it alone repeats nothing. */
+function replayAdvice(first: number, holders: readonly Outcome[]): string {
+  const moves = holders.flatMap(({ node, replay }) => {
+    const place = holders.length > 1 ? ` for ${node}` : ''
+    if (replay?.sql === undefined)
+      return `1. Begin a transaction in its store${place}, and set its position to ${replay?.position ?? `that of entry ${first - 1}`}.`
+    const [begin, shell] = replay.dialect === 'sqlite' ? ['BEGIN IMMEDIATE;', ', with sqlite3 -bail'] : ['BEGIN;', '']
+    return [`1. Run this in its database${place}${shell}:`, '', begin, replay.sql, '']
+  })
+  return [
+    `error: a store gets no event twice. To replay the events from entry ${first}:`,
+    ...moves,
+    `2. In the same transaction, undo all work for the events from entry ${first} until now, and not only the wrong`,
+    '   part. Whatever remains will be written a second time.',
+    '3. Commit. The consumer then replays those events by itself, so do not seek again.',
+    'A replay appends no follow-ups, not even for events that were skipped. To correct one, append a new event.'
+  ].join('\n')
 }
 
 export const roleSeek = defineCommand({
@@ -33,9 +60,9 @@ export const roleSeek = defineCommand({
     '"next" skips the entry that holds the consumer up, or goes from a lost history to the beginning of the ' +
     'new one. "oldest" is the oldest kept event, "end" skips all events so far, and an index is the first entry to ' +
     'deliver. "stored" goes on at the position that the role\'s store has. After a restore or a recovery, any of ' +
-    'them lets the consumer take over that store. A consumer with a store never gets an event twice, so reset the ' +
-    'store before you move it back; otherwise the command exits with 6. It exits with 10 if a holder has not gone ' +
-    'on. It needs the permission admin.',
+    'them lets the consumer take over that store. A consumer with a store never gets an event twice. If you move it ' +
+    'back, the command prints the SQL for a replay instead, and exits with 6. It exits with 10 if a holder has not ' +
+    'gone on. It needs the permission admin.',
   examples: [
     'hivemind role seek ledger orders --to next --reason "the order was a test"',
     'hivemind role seek ledger orders --to stored',
@@ -59,7 +86,7 @@ export const roleSeek = defineCommand({
     })
     const { from: wanted, nodes } = reply.item
     const isReplay = to === 'oldest' || typeof to === 'number'
-    const ahead = nodes.filter(({ from }) => isReplay && from !== null && from !== wanted)
+    const ahead = nodes.filter(({ from }) => isReplay && from !== null && from > (wanted ?? 0))
     const lines = nodes.map(holder => `${consumer} ${outcomeText(holder, ahead.includes(holder))}`)
     for (const { node: holder, followedUpThrough: through } of nodes) {
       if (through === undefined) continue
@@ -74,7 +101,7 @@ export const roleSeek = defineCommand({
     // The index of the move is left out, because it would read as a success.
     context.output.show(resultOf(reply, () => lines.join('\n')))
     if (ahead.length === 0) return EXIT.partial
-    context.progress.print('error: a store gets no event twice; to replay its events, reset it first, and seek again')
+    context.progress.print(replayAdvice(wanted ?? 1, ahead))
     return EXIT.conflict
   }
 })

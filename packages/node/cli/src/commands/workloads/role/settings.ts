@@ -152,7 +152,9 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   await confirm(context, resets.length === 0, role?.name ?? '', resets.join('; and '))
   const reply = dryRun && tried !== null ? tried : await write(false)
   // A script enables a new role without a trial, which would load its code a second time.
-  await announce(context, reply.item.role.warnings?.filter(one => !foreseen.includes(one)) ?? [], { yes: true })
+  const said = foreseen.map(withoutNumbers)
+  const unsaid = reply.item.role.warnings?.filter(one => !said.includes(withoutNumbers(one)))
+  await announce(context, unsaid ?? [], { yes: true })
   const lost = lostBy(reply.item.role)
   for (const [key, value] of lost)
     context.progress.hint(
@@ -166,6 +168,9 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
     )
   return reply
 }
+
+/** The backlog of a consumer changes between the trial and the write. */
+const withoutNumbers = (warning: string): string => warning.replace(/at least \d+ events? \(.*?\)/, 'events')
 
 function warnOfReset({ progress }: Context, role: string, keys: readonly string[]): void {
   progress.print(`warning: these settings of ${role} were reset: ${keys.join(', ')}`)

@@ -1,0 +1,147 @@
+/**
+ * Handovers between the consumers of a role, as when an update renames one and a rollback brings it back.
+ *
+ * A consumer *retires* when its node changes to a version without it. One that begins to work for the same types of
+ * events is its *successor*. The retired consumer reads nothing after its retirement, and a new successor nothing
+ * before it, so no event reaches both. A consumer that returns after a successor waits for an admin.
+ *
+ * Pure. Members of 0.1.7 record none of this, so it begins only when they can no longer come back.
+ */
+import { type Index, isOlder, type NodeId } from '@hivemind/base'
+import type { ConsumerSpec } from '../entries/consumers.ts'
+import { inheritFollowUps } from '../events/high-water-marks.ts'
+import { type Consumer, type Control, isUnreachable, type Retirement, type Role } from '../state.ts'
+import { put } from '../state-hash.ts'
+import { runsOn } from './placement.ts'
+
+const SINCE = '0.1.8'
+
+type Owner = NodeId | ''
+type Subscriber = Pick<ConsumerSpec, 'name' | 'events'>
+
+/** The records of one role that one holder follows, by their name. */
+interface Site {
+  readonly control: Control
+  readonly role: string
+  readonly member: Owner
+  readonly records: Map<string, Consumer>
+}
+
+export const recordsHandovers = ({ releases }: Pick<Control, 'releases'>): boolean => releases.has(SINCE)
+
+export const shareEvents = (one: Pick<Subscriber, 'events'>, other: Pick<Subscriber, 'events'>): boolean =>
+  one.events.some(type => other.events.includes(type))
+
+/** Store a role, and record which consumers retire or begin to work with that change. */
+export function putRole(control: Control, role: Role): void {
+  const before = control.roles.get(role.id)
+  put(control, 'roles', role.id, role)
+  handOver(control, role.id, before, role)
+}
+
+/** @param after - undefined if the role was disabled */
+export function handOver(control: Control, role: string, before: Role | undefined, after: Role | undefined): void {
+  if (![before, after].some(one => one?.consumes ?? one?.update?.to.consumes)) return
+  // A cluster that has never had a consumer may be new, and then has no upgrade to finish.
+  const isFirst = control.consumers.size === 0 && !recordsHandovers(control)
+  if (isFirst && ![...control.members.values()].some(({ version }) => isOlder(version, SINCE)))
+    put(control, 'releases', SINCE, { id: SINCE, addition: 'the first consumer', index: control.appliedIndex })
+  if (!recordsHandovers(control)) return
+  const records = [...control.consumers.values()].filter(record => record.role === role)
+  for (const [member, own] of Map.groupBy(records, record => record.member)) {
+    const site = { control, role, member, records: new Map(own.map(record => [record.name, record])) }
+    const [was, is] = [runningAt(before, member), runningAt(after, member)]
+    const leaving = was.filter(({ name }) => !is.some(other => other.name === name))
+    const working = leaving.filter(({ name }) => site.records.get(name)?.retirement === undefined)
+    for (const spec of leaving) retire(site, spec)
+    if (after === undefined || (member !== '' && !runsOn(control, after, member))) continue
+    for (const spec of is.filter(({ name }) => !was.some(other => other.name === name))) {
+      if (isNew(site.records.get(spec.name), before)) begin(site, spec)
+      else comeBack(site, spec, working)
+    }
+  }
+}
+
+/** The consumers that follow the records of a node, or the shared records of a role with one holder. */
+function runningAt(role: Role | undefined, member: Owner): readonly ConsumerSpec[] {
+  if (role === undefined || (role.holders === 0) === (member === '')) return []
+  const { update } = role
+  const isUpdated = member === '' ? update?.turn !== '' : update?.turn === member || update?.done.includes(member)
+  return (isUpdated && update !== undefined ? update.to : role).consumes ?? []
+}
+
+/** The records of a new consumer are created when its update begins, which may be long before a node has its turn. */
+const isNew = (record: Consumer | undefined, before: Role | undefined): boolean =>
+  record === undefined ||
+  (record.retirement === undefined && record.checkpoint.movedIndex > (before?.changedIndex ?? Infinity))
+
+function store({ control, records }: Site, record: Consumer): void {
+  records.set(record.name, record)
+  put(control, 'consumers', record.id, record)
+}
+
+const retirementOf = ({ control }: Site, { events }: Subscriber): Retirement => ({
+  index: control.appliedIndex,
+  events: [...events],
+  successors: []
+})
+
+/** A consumer that has only waited since its return keeps its earlier retirement. */
+function retire(site: Site, spec: Subscriber): void {
+  const record = site.records.get(spec.name)
+  if (record === undefined) return
+  const { isWaiting: _over, ...retirement } = record.retirement ?? retirementOf(site, spec)
+  store(site, { ...record, retirement })
+}
+
+function begin(site: Site, spec: ConsumerSpec): void {
+  const { control, member } = site
+  const record = site.records.get(spec.name)
+  if (record === undefined) return succeed(site, spec, spec.from === 'now' ? control.appliedIndex : null)
+  // The predecessor has gone on reading until this node's turn, unless the node has missed the whole update.
+  const hasOverlap = predecessorsOf(site, spec).length > 0 && (member === '' || !isUnreachable(control, member))
+  if (!hasOverlap || record.start === null) return succeed(site, spec, record.start)
+  const start = control.appliedIndex
+  store(site, { ...record, start, checkpoint: { ...record.checkpoint, scanned: start } })
+  succeed(site, spec, start)
+}
+
+/** @param leaving - the consumers that have worked until now. They count even if they began before it retired. */
+function comeBack(site: Site, spec: Subscriber, leaving: readonly Subscriber[]): void {
+  const found = site.records.get(spec.name)
+  if (found === undefined) return
+  const { retirement = retirementOf(site, spec), ...record } = found
+  const replacing = leaving.filter(other => shareEvents(other, spec)).map(({ name }) => name)
+  const successors = [...new Set([...retirement.successors, ...replacing])]
+  if (successors.length > 0)
+    return store(site, { ...record, retirement: { ...retirement, successors, isWaiting: true } })
+  store(site, record)
+  succeed(site, spec, null)
+}
+
+const predecessorsOf = ({ records }: Site, spec: Subscriber): Array<readonly [Consumer, Retirement]> =>
+  [...records.values()].flatMap(record => {
+    const { name, retirement } = record
+    return name !== spec.name && retirement !== undefined && shareEvents(retirement, spec) ? [[record, retirement]] : []
+  })
+
+/** @param after - the entry after which the successor begins; null if that is its own position or the oldest event */
+function succeed(site: Site, spec: Subscriber, after: Index | null): void {
+  for (const [record, retirement] of predecessorsOf(site, spec)) {
+    const successors = [...new Set([...retirement.successors, spec.name])]
+    const isFirst = retirement.successors.length === 0 && after !== null
+    store(site, { ...record, retirement: { ...retirement, successors, ...(isFirst && { takenOverAfter: after }) } })
+    if (after !== null) inheritFollowUps(site.control, { ...site, from: record.name, to: spec.name, through: after })
+  }
+}
+
+/** An admin has told a waiting consumer where to go on. */
+export function endWait(control: Control, waiting: Consumer, after: Index | null): void {
+  const { retirement, ...record } = waiting
+  if (retirement?.isWaiting !== true) return
+  const { role, member, name } = record
+  const own = [...control.consumers.values()].filter(other => other.role === role && other.member === member)
+  const site = { control, role, member, records: new Map(own.map(other => [other.name, other])) }
+  store(site, record)
+  succeed(site, { name, events: retirement.events }, after)
+}

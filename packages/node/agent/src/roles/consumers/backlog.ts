@@ -1,0 +1,129 @@
+/**
+ * What the consumers of a role have not read, as one node knows it: before a change, to say what is at stake, and after
+ * a handover (control/src/roles/handovers.ts), to name the entries that were skipped.
+ */
+import { type EventSpan, eventSpanText, HivemindError, type Index, index as toIndex } from '@hivemind/base'
+import { type Checkpoint, type Consumer, consumerAt, type Retirement, type Role } from '@hivemind/control'
+import { readPosition } from '../../history/position.ts'
+import type { ConsumerStatus } from '../process/local-status.ts'
+import type { NodeServices } from '../process/node-services.ts'
+import { checkpointPath, localCheckpoints } from './checkpoints.ts'
+import { BATCH, type Obstacle, skippedEntry } from './decisions.ts'
+
+export type BacklogNode = Pick<NodeServices, 'self' | 'control' | 'events' | 'appliedIndex' | 'dataDirectory'>
+
+export interface BacklogQuestion {
+  readonly role: string
+  readonly holders: number
+  /** `events` has the types to count as unread, and is empty if only handovers matter. */
+  readonly consumers: ReadonlyArray<{ readonly name: string; readonly events: readonly string[] }>
+}
+
+export interface Backlog {
+  readonly name: string
+  /** The events after its position. */
+  readonly unread: EventSpan | null
+  /** The events between its position and the start of its successor. */
+  readonly skipped: EventSpan | null
+  /** Why it waits for an admin, and the entry at which it can go on. */
+  readonly wait: Pick<Obstacle, 'error' | 'offer'> | null
+}
+
+/** A count is only a lower bound, so a long backlog need not be read to its end. */
+const READS_MAX = 16
+const QUESTION_MS = 1_000
+
+/** @param running - the consumers that work on this node, which are further than their checkpoints */
+export async function findBacklogs(
+  node: BacklogNode,
+  { role, holders, consumers }: BacklogQuestion,
+  running: readonly ConsumerStatus[]
+): Promise<Backlog[]> {
+  const scanner = new Scanner(node, { id: role, holders })
+  const backlogs: Backlog[] = []
+  for (const { name, events } of consumers) {
+    const record = scanner.recordOf(name)
+    if (record === undefined) continue
+    const { retirement } = record
+    const after = running.find(one => one.name === name)?.index ?? (await scanner.checkpointOf(record)).scanned ?? 0
+    const wait = retirement?.isWaiting ? await scanner.waitOf(record, retirement) : null
+    backlogs.push({
+      name,
+      unread: await scanner.count(record, events, after, node.appliedIndex.value),
+      skipped: await scanner.count(record, retirement?.events ?? [], after, retirement?.takenOverAfter ?? 0),
+      wait: wait && { error: wait.error, offer: wait.offer }
+    })
+  }
+  return backlogs
+}
+
+/** Reads the checkpoints and the events of one role, for a limited time. */
+export class Scanner {
+  readonly #node: BacklogNode
+  readonly #role: Pick<Role, 'id' | 'holders'>
+  readonly #untilMs = performance.now() + QUESTION_MS
+
+  constructor(node: BacklogNode, role: Pick<Role, 'id' | 'holders'>) {
+    this.#node = node
+    this.#role = role
+  }
+
+  recordOf(name: string): Consumer | undefined {
+    return consumerAt(this.#node.control(), this.#role, name, this.#node.self.id)
+  }
+
+  async checkpointOf(record: Consumer): Promise<Checkpoint> {
+    if (record.member === '') return record.checkpoint
+    return await localCheckpoints(checkpointPath(this.#node, record), this.#node.events).read(record)
+  }
+
+  /** @returns null if there are none, or if the log no longer has those entries */
+  async count(record: Consumer, types: readonly string[], after: number, through: number): Promise<EventSpan | null> {
+    if (types.length === 0) return null
+    const indexes: number[] = []
+    let scanned: Index = toIndex(after)
+    try {
+      for (let reads = 0; scanned < through && reads < READS_MAX && performance.now() < this.#untilMs; reads++) {
+        const query = { after: scanned, types, limit: BATCH.eventsMax, bytesMax: BATCH.bytesMax }
+        const batch = await this.#node.events.read(query, { isForRole: true, through })
+        indexes.push(...batch.events.map(({ index }) => index).filter(index => index !== skippedEntry(record)))
+        scanned = batch.scanned.index
+      }
+    } catch (error) {
+      if (error instanceof HivemindError && error.code === 'HIVE_LOG_COMPACTED') return null
+      throw error
+    }
+    const last = scanned < through ? through : indexes.at(-1)
+    return last === undefined ? null : { count: indexes.length, first: indexes[0] ?? scanned + 1, last }
+  }
+
+  /** Where a consumer that is back can go on, so that it repeats nothing that its successors have applied. */
+  async waitOf(record: Consumer, { events, successors }: Retirement): Promise<Obstacle> {
+    const records = successors.flatMap(name => this.recordOf(name) ?? [])
+    const [own = 0, ...reached]: number[] = await Promise.all(
+      [record, ...records].map(async one => (await this.checkpointOf(one)).scanned ?? 0)
+    )
+    const scanned = Math.max(own, ...reached)
+    const latest = records[reached.indexOf(scanned)] ?? records.at(-1) ?? record
+    const applied = readPosition((await this.checkpointOf(latest)).applied ?? '')?.index ?? 0
+    const skipTo = applied > own ? scanned : own
+    // Its last checkpoint is missing if its node has failed meanwhile.
+    const doubtful = await this.count(latest, events, scanned, latest.retirement?.index ?? 0)
+    const covered = records.flatMap(one => this.#typesOf(one))
+    const uncovered = skipTo > own ? events.filter(type => !covered.includes(type)) : []
+    const error = [
+      applied > own
+        ? `${latest.name} has replaced it up to entry ${scanned}`
+        : `${latest.name} has replaced it, but has recorded no work`,
+      ...(doubtful === null ? [] : [`${eventSpanText(doubtful)} may be repeated, if ${latest.name} was interrupted`]),
+      ...(uncovered.length === 0 ? [] : [`no other consumer has read ${uncovered.join(', ')} since entry ${own}`])
+    ].join('; ')
+    return { state: 'replaced', entry: null, error, skipTo, ...(skipTo > own && { offer: skipTo + 1 }) }
+  }
+
+  #typesOf({ name, retirement }: Consumer): readonly string[] {
+    const { consumes = [], update } = this.#node.control().roles.get(this.#role.id) ?? {}
+    const running = [...(update?.to.consumes ?? []), ...consumes].find(spec => spec.name === name)
+    return retirement?.events ?? running?.events ?? []
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * Goal: a team replays, renames and rolls back a consumer, follows what the commands print, and nothing is lost or
+ * doubled without being named. Method: a real agent, and a role that bills into SQLite and appends invoices.
+ */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import t from 'tap'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { typeAt } from './ledger.ts'
+import { problemOf } from './recorder.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+const type = (line: string) => typeAt(fleet, 'a', line)
+const file = join(fleet.directory, 'billing.db')
+/** The index of each usage so far. */
+const used: number[] = []
+let releases = 0
+
+/** Write a version, whose handler is slower than the traffic below. @returns its folder */
+function release(consumer: string, statement = ''): string {
+  const source = join(fleet.directory, `billing-${++releases}`)
+  mkdirSync(source)
+  writeFileSync(
+    join(source, 'index.ts'),
+    `
+import { DatabaseSync } from 'node:sqlite'
+import { setTimeout as pause } from 'node:timers/promises'
+import { defineEvent, defineRole, inSqlite } from '@hivemind/role'
+import { z } from 'zod'
+const USED = defineEvent('used', { cents: z.int() })
+const INVOICED = defineEvent('invoiced', { usage: z.int() })
+export const role = defineRole({
+  name: 'billing', version: '1.${releases}.0', holders: 'one', events: [USED, INVOICED],
+  consumes: {
+    ${consumer}: inSqlite(() => new DatabaseSync(${JSON.stringify(file)}), [USED], async (event, db, context) => {
+      ${statement}
+      await pause(5)
+      db.prepare('INSERT INTO charges VALUES (?)').run(event.index)
+      context.append(INVOICED, { usage: event.index }, { after: event })
+    }, { setup: 'CREATE TABLE IF NOT EXISTS charges (usage INTEGER)' })
+  }
+})`
+  )
+  return source
+}
+
+async function use(cents = 1): Promise<number> {
+  const { index } = await fleet.agent('a').client.log.append({ type: 'used', payload: { cents } })
+  used.push(index)
+  return index
+}
+
+async function underTraffic<Result>(work: Promise<Result>): Promise<Result> {
+  let isOver = false
+  const ended = work.finally(() => {
+    isOver = true
+  })
+  while (!isOver) await use()
+  return await ended
+}
+
+function inDatabase<Result>(work: (db: DatabaseSync) => Result): Result {
+  using db = new DatabaseSync(file, { timeout: 30_000 })
+  return work(db)
+}
+
+/** The usage of each charge and of each invoice, once a new usage has both. */
+async function books(): Promise<{ charges: unknown[]; invoices: unknown[] }> {
+  const last = await use()
+  const charges = await until('the last charge', () => {
+    const found = inDatabase(db => db.prepare('SELECT usage FROM charges ORDER BY usage').all()).map(
+      row => row['usage']
+    )
+    return found.includes(last) && found
+  })
+  const { items } = JSON.parse(expectOk(await type('log tail --type invoiced -n 5000 -o json')).stdout)
+  return { charges, invoices: items.map(({ payload }: { payload: { usage: number } }) => payload.usage) }
+}
+
+const bookedOnce = () => ({ charges: used, invoices: used })
+
+/** Ask for a replay. @returns the SQL that the refusal prints */
+async function replaySql(consumer: string, from: number): Promise<string> {
+  const { code, stderr } = await type(`role seek billing ${consumer} --to ${from}`)
+  const [sql] = /^BEGIN IMMEDIATE;.*?\n\n/ms.exec(stderr) ?? []
+  if (code !== 6 || sql === undefined) throw new Error(`the replay was not refused with SQL: ${stderr}`)
+  return sql
+}
+
+const replay = (sql: string, from: number): void =>
+  inDatabase(db => db.exec(`${sql} DELETE FROM charges WHERE usage >= ${from}; COMMIT`))
+
+await fleet.init('a')
+expectOk(await type(`role enable ${release('usage')}`))
+
+t.test('the printed SQL replays from an entry, and doubles neither a row nor a follow-up', async t => {
+  const [, from = 0] = [await use(), await use(), await use()]
+  await books()
+  const sql = await replaySql('usage', from)
+  const twice = `${sql} ${sql.replace('BEGIN IMMEDIATE;', '')}`
+  t.throws(() => replay(twice, from), /billing\/usage is not past entry/, 'it only moves the position backwards')
+  const reached = used.at(-1)
+  replay(sql, from)
+  t.strictSame(await books(), bookedOnce())
+  t.match((await problemOf(fleet, 'a', 'consumer-rewound', 'billing')).cause, `repeats entries ${from} to ${reached}`)
+})
+
+t.test('a rename under traffic skips and repeats nothing', async t => {
+  const { stderr } = expectOk(await underTraffic(type(`role update billing ${release('charges')}`)))
+  t.match(stderr, 'replaces the consumer usage of billing with charges')
+  t.notMatch(stderr, 'stopped before')
+  t.strictSame(await books(), bookedOnce())
+})
+
+t.test('after a rollback, the former consumer waits, and is offered the entry after its replacement', async t => {
+  const replaced = used.at(-1)
+  const { stderr } = expectOk(await underTraffic(type('role update billing --rollback')))
+  t.match(stderr, /brings back the consumer usage, which charges had replaced; it waits .* at least \d+ events/)
+  const [, command = ''] = /To continue, run: hivemind (.*)/.exec(stderr) ?? []
+  t.match((await problemOf(fleet, 'a', 'consumer-replaced', 'billing')).remedy, command)
+  t.match(await type(`role seek billing usage --to ${replaced}`), { code: 6, stderr: 'a second time' })
+  expectOk(await type(command))
+  t.strictSame(await books(), bookedOnce())
+})
+
+t.test('a replay of what a predecessor has applied needs the SQL too, and repeats no follow-up', async t => {
+  const from = used.at(-2) ?? 0
+  expectOk(await type(`role update billing ${release('bills', "if (event.payload.cents < 0) throw new Error('no')")}`))
+  replay(await replaySql('bills', from), from)
+  t.strictSame(await books(), bookedOnce())
+})
+
+t.test('the rename of a stuck consumer names the events that it skips, before and afterwards', async t => {
+  const skipped = [await use(-1), await use(), await use()]
+  await problemOf(fleet, 'a', 'consumer-failing', 'billing')
+  const events = `at least 3 events (entries ${skipped[0]} to ${skipped[2]})`
+  const update = `role update billing ${release('repaired')}`
+  t.match((await type(`${update} --dry-run`)).stderr, `still has ${events} to read, and repaired gets only later ones`)
+  const named = `the consumer bills on a stopped before ${events}`
+  t.match(expectOk(await type(update)).stderr, named)
+  t.match((await type('role show billing')).stdout, named)
+  used.splice(-skipped.length)
+  t.strictSame(await books(), bookedOnce())
+})
+
+t.test('a role that is enabled again says what its consumer has missed', async t => {
+  expectOk(await type('role disable billing --yes'))
+  const missed = await use()
+  const { stderr } = expectOk(await type(`role enable ${release('repaired')}`))
+  t.match(stderr, `brings back the consumer repaired, which then applies at least 1 event (entry ${missed})`)
+  t.strictSame(await books(), bookedOnce())
+})

@@ -1,0 +1,93 @@
+/**
+ * Goal: a mailer with `each` sends at most the mail in hand twice, whatever an admin does meanwhile. Method: a voter
+ * and a plain member, and a role that writes each mail into a file. One mail hangs until the role is told to stop.
+ */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { typeAt } from './ledger.ts'
+import { problemOf } from './recorder.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+const type = async (line: string) => expectOk(await typeAt(fleet, 'a', line))
+const outbox = join(fleet.directory, 'outbox')
+const source = join(fleet.directory, 'mailer.ts')
+const sent = (): string[] => (existsSync(outbox) ? readFileSync(outbox, 'utf8').trim().split('\n') : [])
+
+writeFileSync(
+  source,
+  `
+import { once } from 'node:events'
+import { appendFileSync, readFileSync } from 'node:fs'
+import { defineEvent, defineRole } from '@hivemind/role'
+import { z } from 'zod'
+const SIGNED_UP = defineEvent('signed-up', { to: z.string() })
+const WELCOMED = defineEvent('welcomed', { to: z.string() })
+export const role = defineRole({
+  name: 'mailer', version: '1.0.0', holders: 'one', events: [SIGNED_UP, WELCOMED],
+  config: z.object({ sender: z.string().default('') }),
+  consumes: {
+    welcome: {
+      events: [SIGNED_UP],
+      async each (event, context) {
+        const { to } = event.payload
+        if (to === 'bad') throw new Error('no such mailbox')
+        appendFileSync(${JSON.stringify(outbox)}, to + '\\n')
+        const isFirstTry = readFileSync(${JSON.stringify(outbox)}, 'utf8').split(to).length === 2
+        if (to.startsWith('slow') && isFirstTry) await once(context.signal, 'abort')
+        context.append(WELCOMED, { to }, { after: event })
+      }
+    }
+  }
+})`
+)
+
+/** Append sign-ups at once, and wait until the mailer hangs at the slow one. */
+async function signUp(recipients: readonly string[]): Promise<void> {
+  const { log } = fleet.agent('a').client
+  await Promise.all(recipients.map(to => log.append({ type: 'signed-up', payload: { to } })))
+  const slow = recipients.find(to => to.startsWith('slow'))
+  await until(`the mail to ${slow}`, () => sent().at(-1) === slow)
+}
+
+/** The recipients of the latest follow-ups, once they end with that one. */
+const welcomed = (last: string, count: number) =>
+  until(`the follow-up for ${last}`, async () => {
+    const { items } = JSON.parse((await type(`log tail --type welcomed -n ${count} -o json`)).stdout)
+    const recipients = items.map(({ payload }: { payload: { to: string } }) => payload.to)
+    return recipients.at(-1) === last && recipients
+  })
+
+const withSlowTwice = (recipients: readonly string[]) =>
+  recipients.flatMap(to => (to.startsWith('slow') ? [to, to] : to))
+
+await fleet.init('a')
+await fleet.join('b', 'a')
+await type(`role enable ${source} --on b`)
+
+t.test('one bad address among 100, and an update, repeat one mail and no follow-up', async t => {
+  const all = Array.from({ length: 100 }, (_, at) => ({ 30: 'slow-update', 60: 'bad' })[at] ?? `user-${at}`)
+  const good = all.filter(to => to !== 'bad')
+  await signUp(all)
+  await type('role update mailer --set sender=shop')
+  await problemOf(fleet, 'a', 'consumer-failing', 'mailer')
+  await type('role seek mailer welcome --to next')
+  t.strictSame(await welcomed('user-99', 200), good)
+  t.strictSame(sent(), withSlowTwice(good))
+})
+
+for (const [change, ...commands] of [
+  ['moved', 'role update mailer --on a --yes'],
+  ['disabled', 'role disable mailer --yes', `role enable ${source} --on b`]
+]) {
+  t.test(`a role that is ${change} repeats only the mail in hand`, async t => {
+    const recipients = ['first', 'second', 'slow', 'last'].map(name => `${name}-${change}`)
+    const before = sent().length
+    await signUp(recipients)
+    for (const command of commands) await type(command)
+    t.strictSame(await welcomed(`last-${change}`, recipients.length), recipients)
+    t.strictSame(sent().slice(before), withSlowTwice(recipients))
+  })
+}
