@@ -16,7 +16,7 @@ import { tortureStandbys } from './torture/applications/standbys.ts'
 import { CALENDAR_BUGS } from './torture/calendar/planted.ts'
 import { tortureCalendar } from './torture/calendar/run.ts'
 import { tortureClusters } from './torture/clusters/run.ts'
-import { CONSUMER_FAULTS } from './torture/consumers/faults.ts'
+import { CONSUMER_FAULTS, TEAM_FAULTS } from './torture/consumers/faults.ts'
 import { CONSUMER_BUGS } from './torture/consumers/planted.ts'
 import { type ConsumerPlan, tortureConsumers } from './torture/consumers/run.ts'
 import { FAULTS } from './torture/faults.ts'
@@ -79,9 +79,11 @@ const USAGE = `usage: npm run torture -- [--minutes N] [--faults LIST] [--cycles
   --calendar    instead: the clocks of a whole site pass 14 months, in which a person only answers alerts.
                 Its --planted takes all, 1 for an expired certificate, or 2 for the lost usage of a removed proxy
   --consumers   instead: roles apply events to PostgreSQL and run tasks for --minutes (default 15). Its --faults are
-${wrapped(CONSUMER_FAULTS)}.
+${wrapped(CONSUMER_FAULTS)},
+                or team for all changes of the team.
                 Its --planted takes all, 1 for an early checkpoint, 2 and 3 for ignored fences,
-                4 for a missing high-water mark, or 5 for a store that does not check its previous position
+                4 for a missing high-water mark, 5 for a store that does not check its previous position,
+                6 for a replay from the start, 7 and 8 for silent handovers, or 9 for a store that overlooks its table
   --short       only the first weeks of the calendar, or each fault of --consumers once
   --entries N   instead: fill three voters with N entries of 256 bytes, compact, and add a voter
   --tasks N     instead: run a queue of N tasks while the leader and targets are killed about 100 times
@@ -203,7 +205,7 @@ function mixedPlan(): Plan {
 }
 
 function consumerPlan(): ConsumerPlan {
-  const names = values.faults?.split(',') ?? CONSUMER_FAULTS
+  const names = values.faults?.split(',').flatMap(name => (name === 'team' ? TEAM_FAULTS : name)) ?? CONSUMER_FAULTS
   const faults = names.map(name => CONSUMER_FAULTS.find(known => known === name) ?? misused())
   return { seed: seedOf(), minutes: values.short === true ? 0 : whole(values.minutes, 15), faults }
 }

@@ -3,8 +3,20 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { draw } from '@hivemind/base'
 import { until } from '../../../test/support/until.ts'
 import { EXAMPLE_FAULTS } from './examples/faults.ts'
-import { CONSUMING_ROLES, LOOPBACK, NODES } from './site.ts'
-import { type Fault, killed, move, type Outage, othersThan, pick, senderOf, successorOf } from './stage.ts'
+import { CONSUMING_ROLES, NODES } from './site.ts'
+import {
+  cutOff,
+  type Fault,
+  killed,
+  move,
+  type Outage,
+  othersThan,
+  pick,
+  restartDatabase,
+  senderOf,
+  successorOf
+} from './stage.ts'
+import { TEAM_CHANGES } from './team/changes.ts'
 
 const ELECTED_ROLES = ['ledger', 'mailer'] as const
 const BOOKING = 'select book('
@@ -28,19 +40,6 @@ const frozen: Outage = async ({ network }, node, meanwhile) => {
   const pids = network.processesOf(node)
   signalAll(pids, 'SIGSTOP')
   await meanwhile().finally(() => signalAll(pids, 'SIGCONT'))
-}
-
-const cutOff: Outage = async ({ network }, node, meanwhile) => {
-  network.cut(
-    othersThan(node).flatMap(
-      other =>
-        [
-          [node, other],
-          [other, node]
-        ] as const
-    )
-  )
-  await meanwhile().finally(() => network.cut([]))
 }
 
 const ofHolder =
@@ -83,14 +82,6 @@ const updateRole: Fault = async ({ site, chance }) => {
     return false
   })
   return name
-}
-
-const restartDatabase: Fault = async ({ site, chance }) => {
-  const downMs = draw(chance, 2_000)
-  await site.postgres.crash()
-  await pause(downMs)
-  await site.postgres.serve([LOOPBACK])
-  return `after ${downMs} ms`
 }
 
 const loseAnswer: Fault = async ({ site }) => {
@@ -155,8 +146,10 @@ export const FAULT_BY_NAME = {
   'booking-late': delayBooking,
   'apply-killed': killDuringApply,
   'entries-refused': refuseEntries,
-  ...EXAMPLE_FAULTS
+  ...EXAMPLE_FAULTS,
+  ...TEAM_CHANGES
 } as const
 
 export type ConsumerFault = keyof typeof FAULT_BY_NAME
 export const CONSUMER_FAULTS = Object.keys(FAULT_BY_NAME) as readonly ConsumerFault[]
+export const TEAM_FAULTS = Object.keys(TEAM_CHANGES) as readonly ConsumerFault[]

@@ -57,5 +57,41 @@ export const CONSUMER_BUGS: readonly Trial[] = [
     becomes: "if (row === undefined || row.position === '')",
     prepare: runWith('database-rewound'),
     finding: /^VIOLATION .* missing charge /
+  },
+  {
+    id: 'agent-replay-resets-position',
+    bug: 'the advice for a replay resets the position, instead of moving it',
+    file: 'roles/consumers/replay-sql.ts',
+    text: 'literal(place.position)',
+    becomes: "'NULL'",
+    prepare: runWith('replayed'),
+    finding: /^VIOLATION .* repeated charge /
+  },
+  {
+    id: 'control-replaced-consumer-continues',
+    bug: 'a consumer that a rollback brings back does not wait for an admin',
+    file: 'roles/handovers.ts',
+    text: 'if (successors.length > 0)',
+    becomes: 'if (successors.length < 0)',
+    prepare: runWith('rename-rolled-back'),
+    finding: /^VIOLATION .* repeated (charge|invoice) /
+  },
+  {
+    id: 'agent-skipped-entries-unnamed',
+    bug: 'a rename does not name the entries that it skips',
+    file: 'roles/consumers/backlog.ts',
+    text: 'retirement?.takenOverAfter ?? 0',
+    becomes: '0',
+    prepare: runWith('stuck-renamed'),
+    finding: /^VIOLATION .* missing (charge|invoice) /
+  },
+  {
+    id: 'role-hidden-position-overlooked',
+    bug: 'a store that no longer sees its table starts without a position',
+    file: 'consumers/postgres-tables.ts',
+    text: 'others.length === 0 ||',
+    becomes: 'others.length >= 0 ||',
+    prepare: runWith('access-revoked'),
+    finding: /^VIOLATION .* repeated charge /
   }
 ]

@@ -1,6 +1,6 @@
 /**
- * `npm run torture -- --consumers`: roles apply events and run tasks through rounds of faults. After each fault they
- * get minutes to catch up, and all that they have done is compared with the log.
+ * `npm run torture -- --consumers`: roles apply events and run tasks through rounds of faults and of a team's changes.
+ * After each, they get minutes to catch up, and all that they have done is compared with the log.
  *
  * Needs root, and a network of its own (`enterOwnNetwork`).
  */
@@ -19,6 +19,7 @@ import { Deployment, EXAMPLES } from './examples/deployment.ts'
 import { type ConsumerFault, FAULT_BY_NAME } from './faults.ts'
 import { CONSUMERS, CONSUMING_ROLES, NODES, Site } from './site.ts'
 import type { Stage } from './stage.ts'
+import { Team } from './team/team.ts'
 import { Workload } from './workload.ts'
 
 export interface ConsumerPlan {
@@ -71,7 +72,7 @@ class ConsumerRun {
 
   /** @throws {Error} if something is missing in the end */
   async finish(): Promise<void> {
-    const { site, workload } = this.#stage
+    const { site, examples, workload } = this.#stage
     await until('every log to be compacted', async () => {
       await pause(POLL_MS)
       await this.#noteCompactions()
@@ -97,6 +98,7 @@ class ConsumerRun {
     if (ran === 0 || ran < workload.acceptedTasks) throw new Error(`${ran} of ${workload.acceptedTasks} tasks ran`)
     if (workload.answers.acknowledged.size === 0) throw new Error('no event was acknowledged')
     throwFirst(workload.expected.answerErrors(workload.answers))
+    this.#say(`excused: ${workload.laws.excusedText(await examples.books())}`)
   }
 
   report(): void {
@@ -170,8 +172,8 @@ function throwFirst([violation]: readonly string[]): void {
   if (violation !== undefined) throw new Error(violation)
 }
 
-/** @returns a folder with the log of each agent, and the state of its roles */
-async function keepEvidence(site: Site): Promise<string> {
+/** @returns a folder with the log of each agent, the state of its roles, and what the team has typed and read */
+async function keepEvidence(site: Site, team: Team): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'hivemind-consumers-'))
   const names = [...CONSUMING_ROLES, ...EXAMPLES.flatMap(({ elected, onEveryNode }) => [elected, onEveryNode])]
   for (const { name, dataDir } of site.fleet.agents.values()) {
@@ -179,6 +181,7 @@ async function keepEvidence(site: Site): Promise<string> {
     const roles = await Promise.all(names.map(role => site.role(role, name).catch(String)))
     writeFileSync(join(folder, `${name}-roles.json`), JSON.stringify(roles, null, 2))
   }
+  writeFileSync(join(folder, 'team.log'), team.transcript.join('\n'))
   return folder
 }
 
@@ -190,7 +193,8 @@ export async function tortureConsumers(say: Say, plan: ConsumerPlan): Promise<re
   const site = new Site(cleanup)
   const workload = new Workload(site)
   const examples = new Deployment(site)
-  const run = new ConsumerRun(say, { site, examples, workload, chance: { prng: prng(plan.seed) } })
+  const team = new Team(site, examples, workload.laws)
+  const run = new ConsumerRun(say, { site, examples, workload, team, chance: { prng: prng(plan.seed) } })
   try {
     await site.start()
     await examples.start()
@@ -202,7 +206,7 @@ export async function tortureConsumers(say: Say, plan: ConsumerPlan): Promise<re
   } catch (error) {
     const violation = error instanceof Error ? error.message : String(error)
     say(`VIOLATION with seed ${plan.seed}: ${violation}`)
-    say(`the logs of the agents are in ${await keepEvidence(site)}`)
+    say(`the logs of the agents are in ${await keepEvidence(site, team)}`)
     return [violation]
   } finally {
     run.report()

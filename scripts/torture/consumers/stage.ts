@@ -4,13 +4,15 @@ import { draw, type RandomSource } from '@hivemind/base'
 import { until } from '../../../test/support/until.ts'
 import type { HeldStatement } from './database-proxy.ts'
 import type { Deployment } from './examples/deployment.ts'
-import { NODES, type Site } from './site.ts'
+import { LOOPBACK, NODES, type Site } from './site.ts'
+import type { Team } from './team/team.ts'
 import type { Workload } from './workload.ts'
 
 export interface Stage {
   readonly site: Site
   readonly examples: Deployment
   readonly workload: Workload
+  readonly team: Team
   readonly chance: RandomSource
 }
 
@@ -32,6 +34,33 @@ export const killed: Outage = async ({ fleet }, node, meanwhile) => {
   await fleet.kill(node)
   await meanwhile()
   await fleet.start(node)
+}
+
+const cutFrom =
+  (hostsOf: (node: string) => readonly string[]): Outage =>
+  async ({ network }, node, meanwhile) => {
+    network.cut(
+      hostsOf(node).flatMap(
+        other =>
+          [
+            [node, other],
+            [other, node]
+          ] as const
+      )
+    )
+    await meanwhile().finally(() => network.cut([]))
+  }
+
+/** The node still reaches the database. */
+export const cutOff = cutFrom(othersThan)
+export const unplugged = cutFrom(node => [...othersThan(node), 'db'])
+
+export const restartDatabase: Fault = async ({ site, chance }) => {
+  const downMs = draw(chance, 2_000)
+  await site.postgres.crash()
+  await pause(downMs)
+  await site.postgres.serve([LOOPBACK])
+  return `after ${downMs} ms`
 }
 
 /** Wait until a role works on another node. */

@@ -101,6 +101,11 @@ export class Workload {
     })
   }
 
+  /** The entry of a role's last checkpoint, in the part of the log that was read. */
+  checkpointOf(role: string): number {
+    return this.#checkpoints.get(role) ?? 0
+  }
+
   /** The index through which all consumers have applied their events. */
   async slowestIndex(): Promise<number> {
     const numbers = await Promise.all(CONSUMERS.map(consumer => this.#site.lastApplied(consumer)))
@@ -147,7 +152,7 @@ export class Workload {
   /** Consumers do not hold back compaction, so this waits for them. A compacted position is then always a fault. */
   async #fill(client: Client): Promise<void> {
     await this.readLog(client)
-    const checkpoints = CHECKPOINTED_ROLES.map(role => this.#checkpoints.get(role) ?? 0)
+    const checkpoints = CHECKPOINTED_ROLES.map(role => this.checkpointOf(role))
     const neededIndex = Math.min(await this.slowestIndex(), ...checkpoints)
     if (this.#paused.has('fillers') || this.readIndex - neededIndex > RETAINED_ENTRIES / 2) return
     await client.call('log-append', { body: { events: FILLERS } }, DEADLINE)

@@ -40,18 +40,23 @@ export class Deployment {
     const type = async (words: readonly string[], input = ''): Promise<unknown> =>
       expectOk(await fleet.run(NODES[0], words, { input }))
     for (const { name, elected, onEveryNode } of EXAMPLES) {
-      const folder = copyExample(name, fleet.directory)
+      copyExample(name, fleet.directory)
       const database = [this.billing, this.inventory].find(one => one.name === elected)
       if (database !== undefined) {
         await database.create()
         await type(['secret', 'set', `${elected}-password`, '--roles', elected], database.password)
       }
       const settings = database === undefined ? [] : ['--set', `host=${network.ip('db')}`]
-      await type(['role', 'enable', join(folder, elected), '--on', NODES.join(), ...settings])
-      await type(['role', 'enable', join(folder, onEveryNode)])
+      await type(['role', 'enable', this.folderOf(name, elected), '--on', NODES.join(), ...settings])
+      await type(['role', 'enable', this.folderOf(name, onEveryNode)])
     }
     for (const [command = '', ...words] of HOSTS.map(host => network.prefix(host)))
       spawn(command, [...words, process.execPath, '-e', SERVICE], { stdio: 'ignore' }).unref() // It ends with its host.
+  }
+
+  /** The copy of a role's source from which it was enabled. */
+  folderOf(example: string, role: string): string {
+    return join(this.#site.fleet.directory, example, role)
   }
 
   /** Give each meter a connection to count. */
@@ -82,9 +87,16 @@ export class Deployment {
     return Number(/^Tcp:(?: -?\d+){5} (\d+)/m.exec(counters)?.[1])
   }
 
+  /** A store that has lost sight of its tables would create new ones, so the charges of every schema count. */
   async books(): Promise<Books> {
+    const tables = await this.billing.query<{ name: string }>(
+      "select oid::regclass::text as name from pg_class where relname = 'charges' order by oid"
+    )
+    const charges = tables.map(({ name }) =>
+      this.billing.query<Charge>(`select usage::int, node, cents::int from ${name} order by id`)
+    )
     return {
-      charges: await this.billing.query<Charge>('select usage::int, node, cents::int from charges order by id'),
+      charges: (await Promise.all(charges)).flat(),
       history: await this.inventory.query<NodeChange>('select node, event from node_history order by id')
     }
   }

@@ -5,12 +5,12 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { expectOk } from '../../../../test/support/fleet.ts'
 import { until } from '../../../../test/support/until.ts'
 import { NODES, SPARE_HOST } from '../site.ts'
-import { type Fault, killed, move, othersThan, pick, type Stage, senderOf, successorOf } from '../stage.ts'
-import { auditBooks, auditMeters, auditNodes, untilLogged } from './audit.ts'
+import { type Fault, killed, move, othersThan, pick, type Stage, senderOf, successorOf, unplugged } from '../stage.ts'
+import { auditBooks, auditMeters, auditNodes, billAnotherReport, untilLogged } from './audit.ts'
 import { EXAMPLES } from './deployment.ts'
 
 /** When billing sends this, its charges are inserted and their invoices are in the log. */
-const ADVANCE = 'hivemind_consumers SET position'
+export const ADVANCE = 'hivemind_consumers SET position'
 
 /** Kill an agent until the log has its failure and the work is done. Then wait until the log has its return. */
 async function whileFailed(stage: Stage, name: string, work?: () => Promise<void>): Promise<void> {
@@ -23,14 +23,6 @@ async function whileFailed(stage: Stage, name: string, work?: () => Promise<void
     untilLogged(stage, `${event} of ${name}`, () => laws.history.findLast(({ node }) => node === id)?.event === event)
   await killed(site, name, () => logged('node:failed').then(work))
   await logged('node:returned')
-}
-
-async function billAnotherReport(stage: Stage): Promise<void> {
-  const { charges } = stage.workload.laws
-  await stage.workload.readLeadersLog()
-  const before = charges.length
-  await untilLogged(stage, 'another report', () => charges.length > before)
-  await auditBooks(stage)
 }
 
 /** The next batch meets the older copy, so only the check of the previous position can notice the loss. */
@@ -78,23 +70,15 @@ const loseLink: Fault = async ({ site, examples }) => {
   const statement = await site.proxy.hold(ADVANCE, 'billing')
   const node = senderOf(site, statement)
   const startMs = performance.now()
-  site.network.cut(
-    [...othersThan(node), 'db'].flatMap(
-      other =>
-        [
-          [node, other],
-          [other, node]
-        ] as const
-    )
-  )
   const locking = await site.query(`select from pg_stat_activity
     where datname = 'billing' and state = 'idle in transaction' and backend_xid is not null`)
   const before = (await examples.books()).charges.length
-  await until(`a charge by the successor of ${node}`, async () => {
-    await pause(500)
-    return (await examples.books()).charges.length > before
-  })
-  site.network.cut([])
+  await unplugged(site, node, () =>
+    until(`a charge by the successor of ${node}`, async () => {
+      await pause(500)
+      return (await examples.books()).charges.length > before
+    })
+  )
   statement.drop()
   const seconds = Math.round((performance.now() - startMs) / 1_000)
   return locking.length > 0 ? `billing went on without ${node} after ${seconds} s` : null

@@ -1,6 +1,7 @@
 /** Works out from the log what the three examples must have done, and compares that with what they did. Pure. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Entry } from '../checker.ts'
+import { Excuses, type NamedEntries } from './excuses.ts'
 
 export interface Charge {
   readonly usage: number
@@ -50,6 +51,7 @@ export class ExampleLaws implements Books {
   readonly #users = new Map<string, User>()
   readonly #nodeByRequest = new Map<string, string>()
   readonly #meterErrors: string[] = []
+  readonly #excuses = { charge: new Excuses(), invoice: new Excuses() }
   #hasInventory = false
 
   get users(): User[] {
@@ -66,16 +68,53 @@ export class ExampleLaws implements Books {
     else if (this.#hasInventory) this.#addNodeChange(type, payload as AboutNode)
   }
 
+  excuse(named: NamedEntries): void {
+    for (const excuses of Object.values(this.#excuses)) excuses.add(named)
+  }
+
+  /** A replay appends no follow-ups, so the invoices stay as they are. */
+  noteReplay(entry: number): void {
+    this.#excuses.charge.endAt(entry)
+  }
+
+  /** Whether the books have come as far as so many reports. */
+  hasCharged({ charges }: Books, reports: number): boolean {
+    const { charge: excuses } = this.#excuses
+    const due = excuses.withoutSkipped(this.charges.slice(0, reports), charges)
+    return excuses.withoutRepeated(charges).length >= due.length
+  }
+
   /** A role may be behind, but it must have made no mistake so far. Read the log after the books. */
   errors({ charges, history }: Books): string[] {
-    const lacksInvoice = charges.length > this.invoices.length
+    const [charged = 0, invoiced = 0] = [charges, this.invoices].map(
+      rows => new Set(rows.filter(row => !this.#excuses.invoice.covers('skipped', row)).map(({ usage }) => usage)).size
+    )
     return [
       ...this.#meterErrors,
-      ...prefixErrors('charge', charges, this.charges),
-      ...prefixErrors('invoice', this.invoices, this.charges),
+      ...this.#billingErrors('charge', charges),
+      ...this.#billingErrors('invoice', this.invoices),
       ...prefixErrors('inventory row', history, this.history),
-      ...(lacksInvoice ? [`${charges.length} charges have ${this.invoices.length} invoices`] : [])
+      ...(charged > invoiced ? [`${charged} charges have ${invoiced} invoices`] : [])
     ]
+  }
+
+  /** How many reports were named, and how many rows have needed that excuse. */
+  excusedText({ charges }: Books): string {
+    const named = (as: NamedEntries['as']): number =>
+      this.charges.filter(row => this.#excuses.invoice.covers(as, row)).length
+    const used = (noun: 'charge' | 'invoice', rows: readonly Charge[]): string => {
+      const absent = this.charges.length - this.#excuses[noun].withoutSkipped(this.charges, rows).length
+      return `${absent} ${noun}s are missing and ${rows.length - this.#excuses[noun].withoutRepeated(rows).length} doubled`
+    }
+    return (
+      `of ${this.charges.length} usage events, ${named('skipped')} were named as skipped and ${named('repeated')} as ` +
+      `repeated; ${used('charge', charges)}, ${used('invoice', this.invoices)}`
+    )
+  }
+
+  #billingErrors(noun: 'charge' | 'invoice', found: readonly Charge[]): string[] {
+    const excuses = this.#excuses[noun]
+    return prefixErrors(noun, excuses.withoutRepeated(found), excuses.withoutSkipped(this.charges, found))
   }
 
   /** A report that is lost or repeated breaks the chain of readings. */

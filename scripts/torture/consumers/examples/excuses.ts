@@ -1,0 +1,43 @@
+/** The entries that a rename or a rollback has named as skipped or repeated, and what that excuses. Pure. */
+import { isDeepStrictEqual } from 'node:util'
+
+export interface NamedEntries {
+  readonly as: 'skipped' | 'repeated'
+  readonly first: number
+  readonly last: number
+}
+
+interface Row {
+  readonly usage: number
+}
+
+export class Excuses {
+  #named: readonly NamedEntries[] = []
+
+  add(named: NamedEntries): void {
+    this.#named = [...this.#named, named]
+  }
+
+  /** A replay writes each row from its first entry on exactly once, whatever has happened to that row before. */
+  endAt(entry: number): void {
+    this.#named = this.#named.map(named => ({ ...named, last: Math.min(named.last, entry - 1) }))
+  }
+
+  covers(as: NamedEntries['as'], { usage }: Row): boolean {
+    return this.#named.some(named => named.as === as && named.first <= usage && usage <= named.last)
+  }
+
+  /** Leave out one exact copy of each row that was named as repeated. */
+  withoutRepeated<Found extends Row>(found: readonly Found[]): Found[] {
+    return found.filter((row, at) => {
+      if (!this.covers('repeated', row)) return true
+      return found.slice(0, at).filter(earlier => isDeepStrictEqual(earlier, row)).length !== 1
+    })
+  }
+
+  /** Leave out the rows that were named as skipped, and that are indeed absent. */
+  withoutSkipped<Expected extends Row>(expected: readonly Expected[], found: readonly Row[]): Expected[] {
+    const present = new Set(found.map(({ usage }) => usage))
+    return expected.filter(row => present.has(row.usage) || !this.covers('skipped', row))
+  }
+}
