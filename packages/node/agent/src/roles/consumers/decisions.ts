@@ -196,6 +196,8 @@ export function checkpointDelayMs(written: Checkpoint, present: Checkpoint): num
   if (present.scanned === null) return null
   // Until these are written, the next holder would make the decision again, perhaps with another result.
   if (written.scanned === null || present.movedIndex !== written.movedIndex) return 0
+  // Until this is written, the next holder takes the consumer for a new one, and accepts a store without its position.
+  if (written.applied === null && present.applied !== null) return 0
   const hasProgressed = present.applied !== written.applied || present.scanned - written.scanned >= IGNORED_ENTRIES_MAX
   return hasProgressed ? CHECKPOINT_MS : null
 }

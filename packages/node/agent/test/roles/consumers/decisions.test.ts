@@ -88,4 +88,5 @@ t.test('a checkpoint follows an event, a move, or a thousand ignored entries', a
     [null, 3_000, 3_000, 0]
   )
   t.equal(checkpointDelayMs(checkpoint(null, null), checkpoint(null, 0)), 0)
+  t.equal(checkpointDelayMs(checkpoint(null, 5), checkpoint('10', 10)), 0, 'the first applied event is written at once')
 })
