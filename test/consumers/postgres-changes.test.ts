@@ -128,6 +128,9 @@ function testHandlers(t: Test, port: number): void {
     await t.rejects(holder(t, storeOf(variant), 1, { hasApplied: true }).resume(), error)
     t.equal(await tablesIn('billing'), '')
     await psql('GRANT ALL ON SCHEMA public TO PUBLIC')
+    await t.rejects(resume(), /setup would create the empty table billing.used, which hides public.used/)
+    t.equal(await tablesIn('billing'), '')
+    await psql('ALTER TABLE used SET SCHEMA billing')
     t.strictSame(await resume(), AT_1)
   })
 }

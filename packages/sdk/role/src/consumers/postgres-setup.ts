@@ -2,7 +2,7 @@
 import type { ConsumerContext } from '../definition/consumers.ts'
 import { messageOf } from '../source-location.ts'
 import { codeOf, type PostgresConnection, QUERY_CANCELED, STATEMENT_MS } from './postgres-connection.ts'
-import { findMisplaced, listTables, quoteName, tableIn } from './postgres-tables.ts'
+import { EmptyCopy, findMisplaced, listTables, quoteName, refuseEmptyCopies, tableIn } from './postgres-tables.ts'
 import { CLOSE_GUARD, OPEN_GUARD } from './postgres-transaction.ts'
 import { COLUMNS, TABLE } from './store.ts'
 
@@ -44,7 +44,11 @@ export class PostgresSetup {
       if (!(await this.#revealsRow(connection, context))) throw misplaced
     } else {
       if (!tables.some(({ isUsed }) => isUsed)) await createTable(connection, account)
-      await this.#runStatements(connection, context).catch(error => skipOrThrow(error, account, context))
+      const setUp = async (): Promise<void> => await this.#runStatements(connection, context)
+      const isChecked = expectsRow && this.#statements !== undefined
+      await (isChecked ? refuseEmptyCopies(connection, setUp) : setUp()).catch(error =>
+        skipOrThrow(error, account, context)
+      )
     }
     await connection.query('COMMIT') // After a skipped `setup`, this rolls back.
   }
@@ -98,6 +102,7 @@ async function createTable(connection: PostgresConnection, { name, schema }: Acc
  * an admin for its tables, and the handler's own error names any that is missing.
  */
 function skipOrThrow(cause: unknown, { mayCreate }: Account, context: ConsumerContext): void {
+  if (cause instanceof EmptyCopy) throw cause
   if (codeOf(cause) === INSUFFICIENT_PRIVILEGE && !mayCreate) {
     context.log(
       'warn',

@@ -71,3 +71,37 @@ function whyUnreadable({ mayUseSchema, maySelect, hasRowSecurity }: PositionTabl
   if (!maySelect) return `the account lacks the SELECT privilege on its ${TABLE} table`
   return hasRowSecurity ? `row-level security may hide rows of its ${TABLE} table` : null
 }
+
+/** Tables in other schemas that have the name of one beside the store's table. */
+const LIST_NAMESAKES = `SELECT c.oid::text AS id, format('%I.%I', nspname, c.relname) AS name,
+    format('%I.%I', ${USED_SCHEMA}, c.relname) AS hidden, pg_table_is_visible(c.oid) AS "isVisible"
+  FROM ${CATALOG} WHERE c.relkind IN ('r', 'p') AND relpersistence <> 't' AND nspname <> ${USED_SCHEMA}
+    AND relname IN (SELECT relname FROM ${CATALOG} WHERE nspname = ${USED_SCHEMA})`
+
+interface Namesake {
+  readonly id: string
+  readonly name: string
+  readonly hidden: string
+  readonly isVisible: boolean
+}
+
+/**
+ * `CREATE TABLE IF NOT EXISTS` looks only in the first schema of the search path. If an account gains an earlier one,
+ * the consumer would keep its position, and go on in empty copies of its tables.
+ */
+export async function refuseEmptyCopies(connection: PostgresConnection, setup: () => Promise<void>): Promise<void> {
+  const before = new Set((await connection.rows<Namesake>(LIST_NAMESAKES)).map(({ id }) => id))
+  await setup()
+  const after = await connection.rows<Namesake>(LIST_NAMESAKES)
+  const copy = after.find(({ id, isVisible }) => isVisible && !before.has(id))
+  if (copy !== undefined) throw new EmptyCopy(copy)
+}
+
+export class EmptyCopy extends Error {
+  constructor({ name, hidden }: Namesake) {
+    super(
+      `setup would create the empty table ${name}, which hides ${hidden}. Put the schema of the existing table ` +
+        "first in the account's search_path, or move the table with ALTER TABLE ... SET SCHEMA"
+    )
+  }
+}
