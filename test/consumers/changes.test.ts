@@ -2,9 +2,10 @@
  * Goal: a team replays, renames and rolls back a consumer, follows what the commands print, and nothing is lost or
  * doubled without being named. Method: a real agent, and a role that bills into SQLite and appends invoices.
  */
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { typeAt } from './ledger.ts'
@@ -14,11 +15,14 @@ const fleet = new Fleet()
 t.teardown(() => fleet.stop())
 const type = (line: string) => typeAt(fleet, 'a', line)
 const file = join(fleet.directory, 'billing.db')
+/** The handler waits while this file exists. */
+const brake = join(fleet.directory, 'brake')
 /** The index of each usage so far. */
 const used: number[] = []
 let releases = 0
+const TRAFFIC_MS = 20
 
-/** Write a version, whose handler is slower than the traffic below. @returns its folder */
+/** Write a version. @returns its folder */
 function release(consumer: string, statement = ''): string {
   const source = join(fleet.directory, `billing-${++releases}`)
   mkdirSync(source)
@@ -36,7 +40,7 @@ export const role = defineRole({
   consumes: {
     ${consumer}: inSqlite(() => new DatabaseSync(${JSON.stringify(file)}), [USED], async (event, db, context) => {
       ${statement}
-      await pause(5)
+      while (process.getBuiltinModule('fs').existsSync(${JSON.stringify(brake)})) await pause(10)
       db.prepare('INSERT INTO charges VALUES (?)').run(event.index)
       context.append(INVOICED, { usage: event.index }, { after: event })
     }, { setup: 'CREATE TABLE IF NOT EXISTS charges (usage INTEGER)' })
@@ -57,7 +61,7 @@ async function underTraffic<Result>(work: Promise<Result>): Promise<Result> {
   const ended = work.finally(() => {
     isOver = true
   })
-  while (!isOver) await use()
+  while (!isOver) await Promise.all([use(), pause(TRAFFIC_MS)])
   return await ended
 }
 
@@ -107,8 +111,15 @@ t.test('the printed SQL replays from an entry, and doubles neither a row nor a f
   t.match((await problemOf(fleet, 'a', 'consumer-rewound', 'billing')).cause, `repeats entries ${from} to ${reached}`)
 })
 
-t.test('a rename under traffic skips and repeats nothing', async t => {
-  const { stderr } = expectOk(await underTraffic(type(`role update billing ${release('charges')}`)))
+t.test('a rename under traffic waits for the old consumer, and skips and repeats nothing', async t => {
+  writeFileSync(brake, '')
+  const updating = underTraffic(type(`role update billing ${release('charges')}`))
+  const { client } = fleet.agent('a')
+  await until('the update', async () => (await client.call('role-show', { params: { name: 'billing' } })).item.update)
+  const before = used.length
+  await until('events after its beginning', () => used.length > before + 20)
+  rmSync(brake)
+  const { stderr } = expectOk(await updating)
   t.match(stderr, 'replaces the consumer usage of billing with charges')
   t.notMatch(stderr, 'stopped before')
   t.strictSame(await books(), bookedOnce())

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { Ledger, order, stopAgent, typeAt } from '../consumers/ledger.ts'
 import { Recorder } from '../consumers/recorder.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { expectOk, Fleet, HIVEMIND, run, until } from '../support/fleet.ts'
 import { oldRelease, RELEASES } from '../support/old-release.ts'
 
 const SDK = new URL('../../packages/sdk/role/dist/index.js', import.meta.url).href
@@ -76,13 +76,16 @@ t.test(
     const fleet = new Fleet({}, name => (name === 'a' ? { hivemind } : {}))
     t.teardown(async () => await fleet.stop())
     await fleet.init('a')
-    const type = async (line: string) => expectOk(await typeAt(fleet, 'a', line))
+    let cli = hivemind
+    const type = async (line: string) =>
+      expectOk(await run([...line.split(' '), '--data-dir', fleet.agent('a').dataDir], cli))
     const ledger = new Ledger(fleet.directory, 'ledger')
     await type(`role enable ${ledger.source}`)
     await order(fleet, 'a', 1)
     await ledger.through(1, 'copies')
     await stopAgent(fleet, 'a')
     await fleet.start('a')
+    cli = HIVEMIND
     const { client } = fleet.agent('a')
     await until('the advice to finish', async () =>
       (await client.call('problem-list')).items.some(({ type }) => type === 'upgrade-unfinished')

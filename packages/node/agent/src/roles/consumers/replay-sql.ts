@@ -23,7 +23,7 @@ const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`
 /** The name comes from another node. With Unicode escapes, it can end neither its quotes nor the `DO` block. */
 function identifier(name: string): string {
   const escaped = name.replace(
-    /[^\w -]/gu,
+    /["$\\\p{C}]/gu,
     letter => `\\+${(letter.codePointAt(0) ?? 0).toString(16).padStart(6, '0')}`
   )
   return escaped === name ? `"${name}"` : `U&"${escaped}"`

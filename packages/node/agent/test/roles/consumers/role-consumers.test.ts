@@ -254,3 +254,37 @@ t.test('a seek ends a stalled call of a role that declares no limit', async t =>
   await pass(0)
   t.equal(kills.length, 1)
 })
+
+t.test('a store whose position is out of sight is asked again, until it is back or an admin accepts that', async t => {
+  const { log, world, consumers, calls, pass, answer, sell } = await makeHolder(new MemoryLog(true))
+  const misplaced = { type: 'misplaced', error: 'it is in another schema' } as const
+  await answer({ type: 'resumed', position: null })
+  await sell()
+  await answer()
+  world.session = 2
+  await pass(0)
+  await answer(misplaced)
+  t.hasStrict(consumers.status(), [{ state: 'misplaced', offer: (log.record.start ?? 0) + 1 }])
+  await pass(10_000)
+  await answer(misplaced)
+  log.move(log.record.start ?? 0)
+  await settle()
+  t.strictSame(
+    calls.flatMap(call => (call.type === 'resume' ? [call.hasApplied] : [])),
+    [false, true, true, false]
+  )
+})
+
+t.test('a seek that the store refuses does not undo an earlier skip', async t => {
+  const { log, answer, sell, got } = await makeHolder(new MemoryLog(true))
+  await answer({ type: 'resumed', position: null })
+  const applied = await sell()
+  await answer()
+  const stored = { type: 'resumed', position: await log.positionAt(applied) } as const
+  for (const target of [log.append('sold'), applied - 1]) {
+    log.move(target)
+    await settle()
+    await answer(stored)
+  }
+  t.strictSame(got(), ['resume', [applied], 'resume', 'resume'])
+})
