@@ -8,7 +8,7 @@ import type { ErrorDetails, EventAuthor, NodeId } from '@hivemind/base'
 import type { Draft, EntryBodies } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import { mismatchIn, shown } from '../registry/schema.ts'
-import { roleAt } from '../roles/roles.ts'
+import { writingVersion } from '../roles/roles.ts'
 import type { Control, EventType } from '../state.ts'
 import { eventIn } from './events.ts'
 
@@ -45,11 +45,13 @@ function checkAuthor(
   return errorOf('HIVE_EVENT_FORBIDDEN', `${declared.id} ${rule}, and ${found}`)
 }
 
-function unfitRole({ roles, voters }: Control, declared: EventType, wrote: EntryBodies['role-wrote']): string | null {
+function unfitRole(control: Control, declared: EventType, wrote: EntryBodies['role-wrote']): string | null {
+  const { roles, voters } = control
   const role = roles.get(wrote.role)
   if (role === undefined) return `role ${wrote.role} is not enabled`
   if (declared.restriction?.needs === 'role') {
-    const isListed = role.id === declared.role || roleAt(role, wrote.member).proposes.events.includes(declared.id)
+    const isListed =
+      role.id === declared.role || writingVersion(control, role, wrote).proposes.events.includes(declared.id)
     return isListed ? null : `role ${role.id} does not list it by name in proposes.events`
   }
   if (role.id !== declared.role) return `role ${role.id} is not its owner, ${declared.role}`

@@ -19,7 +19,7 @@ import {
 import type { EntryBodies, RoleSpec } from '../entries/envelope.ts'
 import type { HighWaterMark } from '../entries/events.ts'
 import { errorOf } from '../errors.ts'
-import type { Control } from '../state.ts'
+import type { Control, Retirement } from '../state.ts'
 import { put } from '../state-hash.ts'
 import { numbering } from './shape.ts'
 
@@ -63,7 +63,7 @@ export function checkNumberCounts(control: Tables, { role, once }: Wrote): Error
 /** Only what a manifest names can have a mark, which limits their number. */
 export function checkNumbering(
   control: Control,
-  { role, member, fact, once }: Wrote,
+  { role, fact, once }: Wrote,
   { proposes, consumes = [] }: RoleSpec
 ): ErrorDetails | null {
   if (once === undefined || !mayNumber(control, role)) return null
@@ -76,13 +76,10 @@ export function checkNumbering(
       `role ${role} numbers the event ${fact.body.event}, and does not list it by name`
     )
   }
-  const [source] = once.ordinal
-  // A consumer that an update removes still finishes the events from before its retirement.
-  const record = control.consumers.get(`${role}/${once.consumer}/${ownerOf(control, role, member)}`)
-  const isFinishing = record?.retirement !== undefined && source <= record.retirement.index
-  if (!isFinishing && !consumes.some(({ name }) => name === once.consumer))
+  if (!consumes.some(({ name }) => name === once.consumer))
     return errorOf('HIVE_CONSUMER_UNKNOWN', `role ${role} has no consumer "${once.consumer}"`)
   // A source in the future would suppress the follow-ups of all events until then.
+  const [source] = once.ordinal
   if (source <= control.appliedIndex) return null
   return errorOf(
     'HIVE_CONSUMER_POSITION',
@@ -90,8 +87,22 @@ export function checkNumbering(
   )
 }
 
+/** The retirement of the consumer whose follow-up this is, if its source is from before that. */
+export function retirementOfFollowUp(
+  control: Tables & Pick<Control, 'consumers'>,
+  { role, member, once }: Wrote
+): Retirement | undefined {
+  const { consumer } = Object(once) // Its shape is not checked yet.
+  if (once === undefined || typeof consumer !== 'string') return undefined
+  const { retirement } = control.consumers.get(`${role}/${consumer}/${ownerOf(control, role, member)}`) ?? {}
+  return retirement !== undefined && numbering.holds(once) && ordinalOf(once)[0] <= retirement.index
+    ? retirement
+    : undefined
+}
+
 /** Move the mark to a numbered event. @returns why the event has no effect; null if it has, or has no number */
-export function advanceMark(control: Control, { role, member, fact, once }: Wrote): ErrorDetails | 'repeated' | null {
+export function advanceMark(control: Control, wrote: Wrote): ErrorDetails | 'repeated' | null {
+  const { role, member, fact, once } = wrote
   if (once === undefined || fact.type !== 'event-appended' || !mayNumber(control, role)) return null
   const id = keyOf(control, role, member, seriesOf(fact.body.event, once))
   const mark = control.marks.get(id)?.ordinal
@@ -104,6 +115,7 @@ export function advanceMark(control: Control, { role, member, fact, once }: Wrot
     ordinal: [...ordinalOf(once)],
     index: control.appliedIndex
   })
+  if ('consumer' in once) passOnMark(control, wrote, once.consumer)
   return null
 }
 
@@ -124,4 +136,11 @@ export function inheritFollowUps(control: Control, { role, member, from, to, thr
   const own = control.marks.get(id)?.ordinal[0] ?? 0
   if (mark !== undefined && mark.ordinal[0] > own && mark.ordinal[0] <= through)
     put(control, 'marks', id, { ...mark, id })
+}
+
+function passOnMark(control: Control, wrote: Wrote, from: string): void {
+  const { successors = [], takenOverAfter: through } = retirementOfFollowUp(control, wrote) ?? {}
+  if (through === undefined) return
+  const member = ownerOf(control, wrote.role, wrote.member)
+  for (const to of successors) inheritFollowUps(control, { role: wrote.role, member, from, to, through })
 }

@@ -7,10 +7,10 @@
  *
  * Pure. Members of 0.1.7 record none of this, so it begins only when they can no longer come back.
  */
-import { type Index, isOlder, type NodeId } from '@hivemind/base'
+import type { Index, NodeId } from '@hivemind/base'
 import type { ConsumerSpec } from '../entries/consumers.ts'
 import { inheritFollowUps } from '../events/high-water-marks.ts'
-import { type Consumer, type Control, isUnreachable, type Retirement, type Role } from '../state.ts'
+import type { Consumer, Control, Retirement, Role } from '../state.ts'
 import { put } from '../state-hash.ts'
 import { runsOn } from './placement.ts'
 
@@ -41,23 +41,18 @@ export function putRole(control: Control, role: Role): void {
 
 /** @param after - undefined if the role was disabled */
 export function handOver(control: Control, role: string, before: Role | undefined, after: Role | undefined): void {
-  if (![before, after].some(one => one?.consumes ?? one?.update?.to.consumes)) return
-  // A cluster that has never had a consumer may be new, and then has no upgrade to finish.
-  const isFirst = control.consumers.size === 0 && !recordsHandovers(control)
-  if (isFirst && ![...control.members.values()].some(({ version }) => isOlder(version, SINCE)))
-    put(control, 'releases', SINCE, { id: SINCE, addition: 'the first consumer', index: control.appliedIndex })
   if (!recordsHandovers(control)) return
   const records = [...control.consumers.values()].filter(record => record.role === role)
   for (const [member, own] of Map.groupBy(records, record => record.member)) {
     const site = { control, role, member, records: new Map(own.map(record => [record.name, record])) }
     const [was, is] = [runningAt(before, member), runningAt(after, member)]
     const leaving = was.filter(({ name }) => !is.some(other => other.name === name))
-    const working = leaving.filter(({ name }) => site.records.get(name)?.retirement === undefined)
+    const working = leaving.filter(({ name }) => site.records.has(name) && !site.records.get(name)?.retirement)
     for (const spec of leaving) retire(site, spec)
-    if (after === undefined || (member !== '' && !runsOn(control, after, member))) continue
+    const isPlaced = after !== undefined && (member === '' || runsOn(control, after, member))
     for (const spec of is.filter(({ name }) => !was.some(other => other.name === name))) {
-      if (isNew(site.records.get(spec.name), before)) begin(site, spec)
-      else comeBack(site, spec, working)
+      if (!isNew(site.records.get(spec.name), before)) comeBack(site, spec, working)
+      else if (isPlaced) begin(site, spec)
     }
   }
 }
@@ -95,12 +90,11 @@ function retire(site: Site, spec: Subscriber): void {
 }
 
 function begin(site: Site, spec: ConsumerSpec): void {
-  const { control, member } = site
+  const { control } = site
   const record = site.records.get(spec.name)
   if (record === undefined) return succeed(site, spec, spec.from === 'now' ? control.appliedIndex : null)
-  // The predecessor has gone on reading until this node's turn, unless the node has missed the whole update.
-  const hasOverlap = predecessorsOf(site, spec).length > 0 && (member === '' || !isUnreachable(control, member))
-  if (!hasOverlap || record.start === null) return succeed(site, spec, record.start)
+  if (predecessorsOf(site, spec).length === 0 || record.start === null) return succeed(site, spec, record.start)
+  // The predecessor may have gone on reading until this node's turn.
   const start = control.appliedIndex
   store(site, { ...record, start, checkpoint: { ...record.checkpoint, scanned: start } })
   succeed(site, spec, start)

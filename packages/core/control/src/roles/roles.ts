@@ -17,7 +17,7 @@ import type { ProcessTemplate } from '../entries/processes.ts'
 import { OPTIONAL_LEVELS } from '../entries/protections.ts'
 import { errorOf } from '../errors.ts'
 import { checkRoleEvents, declareRoleEvents, type EventTypeTable } from '../events/declarations.ts'
-import { checkNumbering } from '../events/high-water-marks.ts'
+import { checkNumbering, retirementOfFollowUp } from '../events/high-water-marks.ts'
 import { type Control, type Grant, isUnreachable, type Role } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
 import { endGrant } from './grants.ts'
@@ -357,6 +357,10 @@ export function releaseRoles(control: Control, member: NodeId): void {
   }
 }
 
+/** The version whose manifest counts for a write. A consumer that an update removes finishes under the old one. */
+export const writingVersion = (control: Control, role: Role, wrote: EntryBodies['role-wrote']): Role =>
+  role.update !== undefined && retirementOfFollowUp(control, wrote) !== undefined ? role : roleAt(role, wrote.member)
+
 /** A role may write when the fence is valid and its manifest declares the write. */
 export function checkRoleWrote(control: Control, body: EntryBodies['role-wrote']): ErrorDetails | null {
   const { role: name, member, fence, fact: entry } = body
@@ -368,7 +372,7 @@ export function checkRoleWrote(control: Control, body: EntryBodies['role-wrote']
       `${member} writes for role ${name} with fence ${fence}, expected ${valid ?? 'none'}`
     )
   }
-  const running = roleAt(role, member)
+  const running = writingVersion(control, role, body)
   const [what, wanted, allowed] = neededPermission(control, entry, running.proposes)
   if (allowed.includes('*') || allowed.includes(wanted)) return checkNumbering(control, body, running)
   return errorOf(

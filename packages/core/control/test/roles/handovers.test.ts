@@ -95,6 +95,26 @@ t.test('in a role for every node, the handover happens at the turn of each node'
   ])
 })
 
+t.test('a node that fails before its turn hands over where the update ends', async t => {
+  const control = cluster({ holders: 0 })
+  begin(control, CHARGES)
+  const accusers = [{ id: a, missed: 3, denied: 0, silentTicks: 9, connected: false }]
+  t.equal(apply(control, 'member-failed', { member: b, incarnation: 0, observers: 1, accusers }).error, null)
+  const ended = report(control)
+  t.strictSame(
+    [recordOf(control, 'usage', b)?.retirement?.index, recordOf(control, 'charges', b)?.start],
+    [ended, ended]
+  )
+})
+
+t.test('a consumer also comes back on a node that gets its role only later', async t => {
+  const control = cluster({ holders: 0 })
+  apply(control, 'role-disabled', { role: 'web', from: 1 })
+  for (const [from, members] of [[a], [a, b]].entries())
+    apply(control, 'role-enabled', enabling('web', { consumes: [USAGE], holders: 0, members, from }))
+  t.equal(recordOf(control, 'usage', b)?.retirement, undefined)
+})
+
 t.test('a consumer that returns after its successor waits until an admin moves it', async t => {
   const control = cluster()
   update(control, CHARGES)
@@ -145,16 +165,21 @@ t.test('nothing is recorded before the upgrade is finished, but a later rollback
   t.ok(isWaiting(control, 'usage'))
 })
 
-t.test('a retired consumer finishes its follow-ups, and its successor does not repeat them', async t => {
-  const control = cluster()
-  const source = control.appliedIndex
-  t.equal(followUp(control, 'usage', source - 1).error, null)
-  const at = begin(control, CHARGES)
-  t.equal(followUp(control, 'usage', source).error, null)
-  t.equal(followUp(control, 'usage', at + 1).error?.code, 'HIVE_CONSUMER_UNKNOWN')
-  t.equal(highWaterMark(control, 'web', a, 'consumer:charges')?.ordinal[0], source - 1)
-  t.not(followUp(control, 'charges', source - 1).repeats, null)
-})
+t.test(
+  'a retired consumer finishes its follow-ups under its own version, and its successor inherits their mark',
+  async t => {
+    const control = cluster()
+    const source = control.appliedIndex
+    t.equal(followUp(control, 'usage', source - 1).error, null)
+    const proposes = { events: [], resources: [], keys: [] }
+    const next = enabling('web', { from: 1, consumes: [CHARGES], proposes, sdk: '0.1.7' })
+    const at = apply(control, 'role-update-begun', next).index
+    t.equal(highWaterMark(control, 'web', a, 'consumer:charges')?.ordinal[0], source - 1)
+    t.equal(followUp(control, 'usage', source).error, null)
+    t.equal(followUp(control, 'usage', at + 1).error?.code, 'HIVE_ROLE_UNDECLARED')
+    t.equal(highWaterMark(control, 'web', a, 'consumer:charges')?.ordinal[0], source)
+  }
+)
 
 t.test('once the upgrade is finished, a former holder can move a checkpoint forward, within its own grant', async t => {
   for (const isFinished of [true, false]) {

@@ -7,10 +7,12 @@ import {
   type ConsumerSpec,
   type Control,
   errorOf,
+  isUnreachable,
   type Placement,
   type Retirement,
   type RoleSpec,
   recordsHandovers,
+  runsOn,
   shareEvents
 } from '@hivemind/control'
 
@@ -111,7 +113,7 @@ export function leavingAndReturning(
 
 /** @param unread - by consumer, what it has not read; absent for nothing */
 export function backlogWarnings(
-  control: Tables & Pick<Control, 'releases'>,
+  control: Tables & Pick<Control, 'releases' | 'members' | 'failures'>,
   next: NextRole,
   unread: ReadonlyMap<string, EventSpan>
 ): string[] {
@@ -124,6 +126,9 @@ export function backlogWarnings(
   const fresh = arriving.filter(spec => !returning.includes(spec))
   return [
     ...working.flatMap(spec => leavingWarning(spec, fresh, unread.get(spec.name))),
+    ...working
+      .filter(spec => namesSharing(fresh, spec).length > 0)
+      .flatMap(spec => absenceWarning(control, next, spec)),
     ...returning.flatMap(spec => {
       const earlier = retirementsOf(control, next.role, spec.name).flatMap(({ successors }) => successors)
       const successors = [...new Set([...earlier, ...namesSharing(working, spec)])]
@@ -149,6 +154,22 @@ function leavingWarning(spec: ConsumerSpec, fresh: readonly ConsumerSpec[], unre
   return [
     `${found}, and ${skipping.join(', ')} gets only later ones; to skip none, keep the name ${spec.name} until ` +
       'it has caught up'
+  ]
+}
+
+function absenceWarning(
+  control: Pick<Control, 'members' | 'failures'>,
+  next: NextRole,
+  { name }: ConsumerSpec
+): string[] {
+  if (next.holders !== 0) return []
+  const absent = [...control.members.values()].filter(
+    ({ id }) => runsOn(control, next, id) && isUnreachable(control, id)
+  )
+  if (absent.length === 0) return []
+  const nodes = absent.length > 1 ? `${absent[0]?.name} and ${absent.length - 1} more` : absent[0]?.name
+  return [
+    `skips the events that the consumer ${name} has not read on unreachable nodes (${nodes}); wait for their return`
   ]
 }
 

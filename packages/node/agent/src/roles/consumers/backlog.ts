@@ -29,6 +29,16 @@ export interface Backlog {
   readonly wait: Pick<Obstacle, 'error' | 'offer'> | null
 }
 
+/** How far a consumer has come with some types of events. */
+interface Progress {
+  readonly record: Consumer
+  readonly types: readonly string[]
+  readonly applied: number
+  readonly scanned: number
+}
+
+const namesOf = (consumers: readonly Progress[]): string => consumers.map(({ record }) => record.name).join(', ')
+
 /** A count is only a lower bound, so a long backlog need not be read to its end. */
 const READS_MAX = 16
 const QUESTION_MS = 1_000
@@ -77,7 +87,7 @@ export class Scanner {
     return await localCheckpoints(checkpointPath(this.#node, record), this.#node.events).read(record)
   }
 
-  /** @returns null if there are none, or if the log no longer has those entries */
+  /** @returns null if there are none */
   async count(record: Consumer, types: readonly string[], after: number, through: number): Promise<EventSpan | null> {
     if (types.length === 0) return null
     const indexes: number[] = []
@@ -90,8 +100,7 @@ export class Scanner {
         scanned = batch.scanned.index
       }
     } catch (error) {
-      if (error instanceof HivemindError && error.code === 'HIVE_LOG_COMPACTED') return null
-      throw error
+      if (!(error instanceof HivemindError) || error.code !== 'HIVE_LOG_COMPACTED') throw error
     }
     const last = scanned < through ? through : indexes.at(-1)
     return last === undefined ? null : { count: indexes.length, first: indexes[0] ?? scanned + 1, last }
@@ -99,26 +108,46 @@ export class Scanner {
 
   /** Where a consumer that is back can go on, so that it repeats nothing that its successors have applied. */
   async waitOf(record: Consumer, { events, successors }: Retirement): Promise<Obstacle> {
+    const own = await this.#progressOf(record, events)
     const records = successors.flatMap(name => this.recordOf(name) ?? [])
-    const [own = 0, ...reached]: number[] = await Promise.all(
-      [record, ...records].map(async one => (await this.checkpointOf(one)).scanned ?? 0)
-    )
-    const scanned = Math.max(own, ...reached)
-    const latest = records[reached.indexOf(scanned)] ?? records.at(-1) ?? record
-    const applied = readPosition((await this.checkpointOf(latest)).applied ?? '')?.index ?? 0
-    const skipTo = applied > own ? scanned : own
-    // Its last checkpoint is missing if its node has failed meanwhile.
-    const doubtful = await this.count(latest, events, scanned, latest.retirement?.index ?? 0)
-    const covered = records.flatMap(one => this.#typesOf(one))
-    const uncovered = skipTo > own ? events.filter(type => !covered.includes(type)) : []
+    const others = await Promise.all(records.map(async one => await this.#progressOf(one, events)))
+    const worked = others.filter(({ applied }) => applied > own.scanned)
+    const skipTo = Math.max(own.scanned, ...worked.map(({ scanned }) => scanned))
+    // A checkpoint is behind if its consumer was stuck, but also if its node has failed.
+    const repeated = await this.#countAll(others, skipTo, Infinity)
+    const skipped = await this.#countAll([own, ...others], 0, skipTo)
+    const uncovered = events.filter(type => worked.length > 0 && !others.some(({ types }) => types.includes(type)))
     const error = [
-      applied > own
-        ? `${latest.name} has replaced it up to entry ${scanned}`
-        : `${latest.name} has replaced it, but has recorded no work`,
-      ...(doubtful === null ? [] : [`${eventSpanText(doubtful)} may be repeated, if ${latest.name} was interrupted`]),
-      ...(uncovered.length === 0 ? [] : [`no other consumer has read ${uncovered.join(', ')} since entry ${own}`])
+      worked.length > 0
+        ? `${namesOf(worked)} has replaced it up to entry ${skipTo}`
+        : `${successors.join(', ')} has replaced it, but has recorded no work`,
+      ...(repeated === null ? [] : [`${eventSpanText(repeated)} may be repeated, if that work was interrupted`]),
+      ...(skipped === null ? [] : [`${eventSpanText(skipped)} before that stay unread`]),
+      ...(uncovered.length === 0 ? [] : [`nobody has read ${uncovered.join(', ')} since entry ${own.scanned}`])
     ].join('; ')
-    return { state: 'replaced', entry: null, error, skipTo, ...(skipTo > own && { offer: skipTo + 1 }) }
+    return { state: 'replaced', entry: null, error, skipTo, ...(worked.length > 0 && { offer: skipTo + 1 }) }
+  }
+
+  async #progressOf(record: Consumer, wanted: readonly string[]): Promise<Progress> {
+    const { applied, scanned } = await this.checkpointOf(record)
+    const types = this.#typesOf(record).filter(type => wanted.includes(type))
+    return { record, types, applied: readPosition(applied ?? '')?.index ?? 0, scanned: scanned ?? 0 }
+  }
+
+  /** The events in a range that consumers have not passed before they retired. */
+  async #countAll(consumers: readonly Progress[], after: number, through: number): Promise<EventSpan | null> {
+    const spans: EventSpan[] = []
+    for (const { record, types, scanned } of consumers) {
+      const last = Math.min(through, record.retirement?.index ?? 0)
+      const span = await this.count(record, types, Math.max(after, scanned), last)
+      if (span !== null) spans.push(span)
+    }
+    if (spans.length === 0) return null
+    return {
+      count: Math.max(...spans.map(({ count }) => count)),
+      first: Math.min(...spans.map(({ first }) => first)),
+      last: Math.max(...spans.map(({ last }) => last))
+    }
   }
 
   #typesOf({ name, retirement }: Consumer): readonly string[] {

@@ -288,3 +288,15 @@ t.test('a seek that the store refuses does not undo an earlier skip', async t =>
   }
   t.strictSame(got(), ['resume', [applied], 'resume', 'resume'])
 })
+
+t.test('a consumer that an update replaces gets the events before that update, and none after it', async t => {
+  const { log, answer, sell, got, role } = await makeHolder()
+  log.write('upgrade-finished', { release: '0.1.8' })
+  const [first, second] = [await sell(), await sell()]
+  const consumes = [{ ...log.spec, name: 'renamed' }]
+  log.write('role-update-begun', { ...role, role: role.id, from: role.revision, consumes })
+  await sell()
+  await answer()
+  await answer()
+  t.strictSame(got(), [[first], [second]])
+})

@@ -1,11 +1,13 @@
-/** Asks the holders of a role what its consumers have not read. */
+/** What handlers need for the handovers of consumers: above all, it asks the holders what is still unread. */
 import type { ConsumerBacklog } from '@hivemind/api'
 import { type EventSpan, HivemindError, type NodeId } from '@hivemind/base'
-import { consumerAt, holdersOf } from '@hivemind/control'
+import { consumerAt, everyoneRuns, holdersOf, recordsHandovers } from '@hivemind/control'
 import { oneLine } from '@hivemind/role/protocol'
 import { BACKLOGS_MAX, type Input, type Output } from '../../../calls/table.ts'
 import { backlogWarnings, leavingAndReturning, type NextRole } from '../../../roles/code/consumer-changes.ts'
+import { VERSION } from '../../../version.ts'
 import type { AnyCall } from '../../call/call.ts'
+import { draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 type Question = Input<'role-backlogs'>
 
@@ -67,4 +69,19 @@ export async function warnOfBacklogs(call: AnyCall, next: NextRole): Promise<str
   for (const { consumer, unread } of await backlogsOf(call, { role: next.role, holders: next.holders, consumers }))
     if (unread !== null && unread.count >= (largest.get(consumer)?.count ?? 0)) largest.set(consumer, unread)
   return backlogWarnings(call.node.control(), next, largest)
+}
+
+/**
+ * Handovers begin with `upgrade finish`, which nobody runs in a new cluster. So its first consumer writes that entry.
+ * If this fails, the role is enabled all the same, and `upgrade-unfinished` asks for the command.
+ */
+export async function beginHandovers(call: AnyCall): Promise<void> {
+  const control = call.node.control()
+  if (recordsHandovers(control) || !everyoneRuns(control, VERSION)) return
+  const entry = draft(call, 'upgrade-finished', { release: VERSION }, { reason: 'the cluster has its first consumer' })
+  try {
+    await waitForApplied(call, (await proposeOne(call, entry)).index)
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+  }
 }

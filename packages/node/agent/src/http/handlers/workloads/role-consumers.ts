@@ -122,8 +122,10 @@ async function repeatsPredecessor(
       (other === name || (retirement.successors.includes(name) && after < retirement.index))
     if (!records.some(isRelated)) return false
     const { state, index = null, offer = 0, error } = (await statusOn(call, id)) ?? {}
+    // The remedies of these states are such moves, for a store that lacks that work.
+    if (state === 'misplaced' || state === 'lost') return false
     if (state !== 'replaced') return index !== null && index > after
-    if (after + 1 >= offer) return false
+    if (!Number.isSafeInteger(offer) || after + 1 >= offer) return false
     const message = `consumer ${name} would apply entries ${after + 1} to ${offer - 1} a second time: ${error}`
     const hint =
       `Continue after them: hivemind role seek ${role.id} ${name} --to ${offer} --node ${node}. If the other ` +

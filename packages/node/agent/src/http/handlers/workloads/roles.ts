@@ -30,7 +30,7 @@ import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
-import { warnOfBacklogs } from './consumer-backlogs.ts'
+import { beginHandovers, warnOfBacklogs } from './consumer-backlogs.ts'
 import { adoptKinds, asEnabled, kindsToAdopt, withKeptFields, withoutKinds } from './kind-adoption.ts'
 import { requireCopies } from './role-code.ts'
 import { mayReadOutput, replyOfVoter, withUpdateError } from './role-errors.ts'
@@ -78,7 +78,7 @@ export const handlers: HandlersOf<'roles'> = {
   },
 
   async 'role-update'(call) {
-    const { source, config, nodes, reason, dryRun } = call.body
+    const { source, config, nodes } = call.body
     if (nodes !== undefined) return await moveRole(call, await choosePlacement(call, nodes))
     await catchUp(call)
     const role = requireRole(call, call.params.name)
@@ -100,17 +100,7 @@ export const handlers: HandlersOf<'roles'> = {
     const fact = withKeptFields(call.node.control(), { role: name, source: copySource(where), from, ...manifest })
     const { members, selector } = role
     const warned = await reviewEvents(call, { ...fact, members, ...(selector !== undefined && { selector }) }, warnings)
-    if (dryRun !== true) await requireCopies(call, where)
-    const adopted = kindsToAdopt(call, fact)
-    const written =
-      dryRun === true
-        ? await checkOne(call, draft(call, 'role-update-begun', withoutKinds(fact, adopted), { reason }))
-        : await adoptKinds(
-            call,
-            adopted,
-            async () => await proposeOne(call, draft(call, 'role-update-begun', fact, { reason }))
-          )
-    await waitForApplied(call, written.index)
+    const { written } = await writeVersion(call, 'role-update-begun', fact)
     const updated = {
       name,
       version: manifest.version,
@@ -209,20 +199,28 @@ async function describe(
   return { fact, warnings }
 }
 
-async function enable(call: Call<'role-enable'>, { fact, warnings }: Described) {
+/** Write the entry with a version of a role, or only try it. */
+async function writeVersion<Type extends 'role-enabled' | 'role-update-begun'>(
+  call: Call<'role-enable' | 'role-update'>,
+  type: Type,
+  fact: EntryBodies[Type]
+) {
   const { dryRun, reason } = call.body
-  const warned = await reviewEvents(call, fact, warnings)
   if (dryRun !== true) await requireCopies(call, fact.source)
   const adopted = kindsToAdopt(call, fact)
+  const bringsFirstConsumer = dryRun !== true && fact.consumes !== undefined && call.node.control().consumers.size === 0
   const written =
     dryRun === true
-      ? await checkOne(call, draft(call, 'role-enabled', withoutKinds(fact, adopted), { reason }))
-      : await adoptKinds(
-          call,
-          adopted,
-          async () => await proposeOne(call, draft(call, 'role-enabled', fact, { reason }))
-        )
+      ? await checkOne(call, draft(call, type, withoutKinds(fact, adopted), { reason }))
+      : await adoptKinds(call, adopted, async () => await proposeOne(call, draft(call, type, fact, { reason })))
   await waitForApplied(call, written.index)
+  if (bringsFirstConsumer) await beginHandovers(call)
+  return { written, adopted }
+}
+
+async function enable(call: Call<'role-enable'>, { fact, warnings }: Described) {
+  const warned = await reviewEvents(call, fact, warnings)
+  const { written, adopted } = await writeVersion(call, 'role-enabled', fact)
   const { role: name, version, from, selector, config } = fact
   return {
     ...written,

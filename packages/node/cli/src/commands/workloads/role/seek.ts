@@ -40,7 +40,10 @@ function replayAdvice(first: number, holders: readonly Outcome[]): string {
     const place = holders.length > 1 ? ` for ${node}` : ''
     if (replay?.sql === undefined)
       return `1. Begin a transaction in its store${place}, and set its position to ${replay?.position ?? `that of entry ${first - 1}`}.`
-    const [begin, shell] = replay.dialect === 'sqlite' ? ['BEGIN IMMEDIATE;', ', with sqlite3 -bail'] : ['BEGIN;', '']
+    const [begin, shell] =
+      replay.dialect === 'sqlite'
+        ? ['BEGIN IMMEDIATE;', ', with sqlite3 -bail']
+        : ['BEGIN;', ", with the role's own account"]
     return [`1. Run this in its database${place}${shell}:`, '', begin, replay.sql, '']
   })
   return [
