@@ -23,7 +23,7 @@ let releases = 0
 const TRAFFIC_MS = 20
 
 /** Write a version. @returns its folder */
-function release(consumer: string, statement = ''): string {
+function release(consumer: string, statement = '', sibling = ''): string {
   const source = join(fleet.directory, `billing-${++releases}`)
   mkdirSync(source)
   writeFileSync(
@@ -35,14 +35,16 @@ import { defineEvent, defineRole, inSqlite } from '@hivemind/role'
 import { z } from 'zod'
 const USED = defineEvent('used', { cents: z.int() })
 const INVOICED = defineEvent('invoiced', { usage: z.int() })
+const invoice = (event, context) => context.append(INVOICED, { usage: event.index }, { after: event })
 export const role = defineRole({
   name: 'billing', version: '1.${releases}.0', holders: 'one', events: [USED, INVOICED],
   consumes: {
+    ${sibling}
     ${consumer}: inSqlite(() => new DatabaseSync(${JSON.stringify(file)}), [USED], async (event, db, context) => {
       ${statement}
       while (process.getBuiltinModule('fs').existsSync(${JSON.stringify(brake)})) await pause(10)
       db.prepare('INSERT INTO charges VALUES (?)').run(event.index)
-      context.append(INVOICED, { usage: event.index }, { after: event })
+      invoice(event, context)
     }, { setup: 'CREATE TABLE IF NOT EXISTS charges (usage INTEGER)' })
   }
 })`
@@ -65,6 +67,18 @@ async function underTraffic<Result>(work: Promise<Result>): Promise<Result> {
   return await ended
 }
 
+/** Update under traffic, while the consumer has events from before and after that entry to read. @returns stderr */
+async function whileBehind(command: string): Promise<string> {
+  writeFileSync(brake, '')
+  const updating = underTraffic(type(command))
+  const { client } = fleet.agent('a')
+  await until('the update', async () => (await client.call('role-show', { params: { name: 'billing' } })).item.update)
+  const before = used.length
+  await until('events after its beginning', () => used.length > before + 20)
+  rmSync(brake)
+  return expectOk(await updating).stderr
+}
+
 function inDatabase<Result>(work: (db: DatabaseSync) => Result): Result {
   using db = new DatabaseSync(file, { timeout: 30_000 })
   return work(db)
@@ -79,8 +93,12 @@ async function books(): Promise<{ charges: unknown[]; invoices: unknown[] }> {
     )
     return found.includes(last) && found
   })
-  const { items } = JSON.parse(expectOk(await type('log tail --type invoiced -n 5000 -o json')).stdout)
-  return { charges, invoices: items.map(({ payload }: { payload: { usage: number } }) => payload.usage) }
+  const invoices = await until('the last invoice', async () => {
+    const { items } = JSON.parse(expectOk(await type('log tail --type invoiced -n 5000 -o json')).stdout)
+    const found: number[] = items.map(({ payload }: { payload: { usage: number } }) => payload.usage)
+    return found.includes(last) && found
+  })
+  return { charges, invoices: invoices.sort((one, other) => one - other) }
 }
 
 const bookedOnce = () => ({ charges: used, invoices: used })
@@ -112,14 +130,7 @@ t.test('the printed SQL replays from an entry, and doubles neither a row nor a f
 })
 
 t.test('a rename under traffic waits for the old consumer, and skips and repeats nothing', async t => {
-  writeFileSync(brake, '')
-  const updating = underTraffic(type(`role update billing ${release('charges')}`))
-  const { client } = fleet.agent('a')
-  await until('the update', async () => (await client.call('role-show', { params: { name: 'billing' } })).item.update)
-  const before = used.length
-  await until('events after its beginning', () => used.length > before + 20)
-  rmSync(brake)
-  const { stderr } = expectOk(await updating)
+  const stderr = await whileBehind(`role update billing ${release('charges')}`)
   t.match(stderr, 'replaces the consumer usage of billing with charges')
   t.notMatch(stderr, 'stopped before')
   t.strictSame(await books(), bookedOnce())
@@ -143,23 +154,46 @@ t.test('a replay of what a predecessor has applied needs the SQL too, and repeat
   t.strictSame(await books(), bookedOnce())
 })
 
-t.test('the rename of a stuck consumer names the events that it skips, before and afterwards', async t => {
+t.test('the rename of a stuck consumer names the events that it skips, and its advice recovers them', async t => {
   const skipped = [await use(-1), await use(), await use()]
   await problemOf(fleet, 'a', 'consumer-failing', 'billing')
   const events = `at least 3 events (entries ${skipped[0]} to ${skipped[2]})`
   const update = `role update billing ${release('repaired')}`
   t.match((await type(`${update} --dry-run`)).stderr, `still has ${events} to read, and repaired gets only later ones`)
-  const named = `the consumer bills on a stopped before ${events}`
+  const named = `the consumer bills stopped before ${events}`
   t.match(expectOk(await type(update)).stderr, named)
   t.match((await type('role show billing')).stdout, named)
-  used.splice(-skipped.length)
+  t.strictSame(
+    (await books()).charges,
+    used.filter(usage => !skipped.includes(usage))
+  )
+
+  writeFileSync(brake, '')
+  const { stderr } = expectOk(await type(`role update billing ${release('bills')}`))
+  const [finish = '', goOn = ''] = stderr.match(/role seek billing bills .*/g) ?? []
+  expectOk(await type(finish))
+  t.match(await type(goOn), { code: 6, stderr: 'still applying' })
+  rmSync(brake)
+  await until('the next wait', async () => (await type(goOn)).code === 0)
   t.strictSame(await books(), bookedOnce())
 })
 
-t.test('a role that is enabled again says what its consumer has missed', async t => {
+t.test('a role that is enabled again says what its consumer has missed, or what another name would skip', async t => {
   expectOk(await type('role disable billing --yes'))
-  const missed = await use()
-  const { stderr } = expectOk(await type(`role enable ${release('repaired')}`))
-  t.match(stderr, `brings back the consumer repaired, which then applies at least 1 event (entry ${missed})`)
+  const events = `at least 1 event (entry ${await use()})`
+  const tried = await type(`role enable ${release('other')} --dry-run`)
+  t.match(tried.stderr, `starts other after ${events} that the consumer bills has left unread`)
+  const { stderr } = expectOk(await type(`role enable ${release('bills')}`))
+  t.match(stderr, `brings back the consumer bills, which then applies ${events}`)
   t.strictSame(await books(), bookedOnce())
+})
+
+t.test('work moves to a new consumer and back at one entry, while the old one keeps its name', async t => {
+  const invoicer = 'invoices: { events: [USED], each: (event, context) => invoice(event, context) },'
+  const split = release('bills', 'const invoice = () => {}', invoicer)
+  await whileBehind(`role update billing ${split}`)
+  t.strictSame(await books(), bookedOnce())
+  await whileBehind('role update billing --rollback')
+  t.strictSame(await books(), bookedOnce())
+  t.match((await type(`role update billing ${split} --dry-run`)).stderr, 'if bills has done its work meanwhile')
 })

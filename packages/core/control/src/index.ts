@@ -72,7 +72,7 @@ export { addedFields, narrowingOf, withFormatsOf } from './registry/schema-versi
 export { KEY } from './registry/shape.ts'
 export { holderText, keysOf, nameKey } from './registry/unique-keys.ts'
 export { consumerAt, declaredConsumers, isLatecomer } from './roles/consumers.ts'
-export { recordsHandovers, shareEvents } from './roles/handovers.ts'
+export { lastOwnEntry, recordsHandovers, shareEvents } from './roles/handovers.ts'
 export { adoptedKind } from './roles/kind-adoption.ts'
 export { withDroppedFields } from './roles/kind-versions.ts'
 export { checkRoleKinds, isSameSchema } from './roles/kinds.ts'

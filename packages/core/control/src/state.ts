@@ -246,6 +246,8 @@ export interface Consumer {
   readonly hadSdkStore?: true
   /** Since 0.1.8: present from the change that removes it until it works again (roles/handovers.ts). */
   readonly retirement?: Retirement
+  /** Since 0.1.8: the last change that added or removed another consumer of its types. Its old code ends there. */
+  readonly switchedIndex?: Index
   /** Since 0.1.8: the last grant that has ended (roles/grants.ts). */
   readonly formerHolder?: Pick<Grant, 'member' | 'fence'> & { readonly endedIndex: Index }
 }
@@ -261,6 +263,8 @@ export interface Retirement {
   readonly takenOverAfter?: Index
   /** It is back, and waits until an admin moves it. */
   readonly isWaiting?: true
+  /** An admin has told it to apply the events that it had left, before it waits again. */
+  readonly isFinishing?: true
 }
 
 export interface EpochChange {

@@ -35,6 +35,14 @@ export class Excuses {
     })
   }
 
+  /** Rows that were named as skipped may be made up for later, so put those in their places. */
+  withLateInPlace<Found extends Row>(found: readonly Found[]): Found[] {
+    const rows = found.filter(row => !this.covers('skipped', row))
+    for (const late of found.filter(row => this.covers('skipped', row)))
+      rows.splice(rows.findLastIndex(({ usage }) => usage <= late.usage) + 1, 0, late)
+    return rows
+  }
+
   /** Leave out the rows that were named as skipped, and that are indeed absent. */
   withoutSkipped<Expected extends Row>(expected: readonly Expected[], found: readonly Row[]): Expected[] {
     const present = new Set(found.map(({ usage }) => usage))

@@ -114,7 +114,11 @@ export class ExampleLaws implements Books {
 
   #billingErrors(noun: 'charge' | 'invoice', found: readonly Charge[]): string[] {
     const excuses = this.#excuses[noun]
-    return prefixErrors(noun, excuses.withoutRepeated(found), excuses.withoutSkipped(this.charges, found))
+    return prefixErrors(
+      noun,
+      excuses.withLateInPlace(excuses.withoutRepeated(found)),
+      excuses.withoutSkipped(this.charges, found)
+    )
   }
 
   /** A report that is lost or repeated breaks the chain of readings. */

@@ -14,13 +14,18 @@ export const namedEntriesIn = (text: string): NamedEntries[] =>
     [...text.matchAll(words)].map(([, first, last = first]) => ({ as, first: Number(first), last: Number(last) }))
   )
 
-/** The words of the first `role seek` that the text spells out. */
-export const seekIn = (text: string): string[] | undefined =>
+/** Each `role seek` that the text spells out. */
+export const seeksIn = (text: string): string[] =>
   text
     .split('\n')
     .flatMap(line => commandsOf(line, { from: '', raises: [] }))
-    .find(command => /^role seek .* --to /.test(command))
-    ?.split(' ')
+    .filter(command => /^role seek .* --to /.test(command))
+
+/** The entries that the first seek of the advice would apply, unless the team has made up for them. */
+export function leftEntriesIn(text: string): readonly [number, number] | undefined {
+  const [, first, last = first] = new RegExp(`had itself left [^,]*?${SPAN}`).exec(text) ?? []
+  return first !== undefined && text.includes('apply them first') ? [Number(first), Number(last)] : undefined
+}
 
 export interface ReplayAdvice {
   /** It begins a transaction, and leaves it open. */

@@ -85,6 +85,26 @@ const renameStuck: Change = async (stage, risk) => {
   return `to ${team.running.consumer}`
 }
 
+/** The team follows the advice for the entries that the rename has skipped, and none may stay missing. */
+const recoverSkipped: Change = async (stage, risk) => {
+  const { team, examples, workload } = stage
+  const { consumer } = team.running
+  const known = team.named.length
+  await renameStuck(stage, step => step())
+  await recover(stage)
+  const skipped = team.named.slice(known).filter(({ as }) => as === 'skipped')
+  await risk(() => team.release({ consumer }))
+  await recover(stage)
+  const { charges, invoices } = workload.laws
+  const due = charges.filter(({ usage }) => skipped.some(({ first, last }) => first <= usage && usage <= last))
+  const books = await examples.books()
+  const missing = due.find(
+    ({ usage }) => ![books.charges, invoices].every(rows => rows.some(row => row.usage === usage))
+  )
+  if (missing !== undefined) throw new Error(`the skipped usage ${missing.usage} still lacks its charge or its invoice`)
+  return `${due.length} usage events by ${consumer}`
+}
+
 const repairFailing: Change = async (stage, risk) => {
   const { team, chance } = stage
   await getStuck(stage, team.running.consumer)
@@ -206,6 +226,7 @@ export const TEAM_CHANGES = {
   ...bothWays('renamed', rename, 'with a fault'),
   ...bothWays('rename-rolled-back', rollBackRename, 'with a fault'),
   ...bothWays('stuck-renamed', renameStuck, 'always'),
+  ...bothWays('skipped-recovered', recoverSkipped, 'always'),
   ...bothWays('stuck-rolled-back', rollBackFailingRename, 'always'),
   ...bothWays('sql-repaired', repairFailing, 'never'),
   ...bothWays('amounts-corrected', correctAmounts, 'never'),

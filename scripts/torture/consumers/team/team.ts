@@ -14,7 +14,7 @@ import type { Deployment } from '../examples/deployment.ts'
 import type { NamedEntries } from '../examples/excuses.ts'
 import type { ExampleLaws } from '../examples/laws.ts'
 import { NODES, type Site } from '../site.ts'
-import { namedEntriesIn, replayAdviceIn, schemaToOpenIn, seekIn } from './advice.ts'
+import { leftEntriesIn, namedEntriesIn, replayAdviceIn, schemaToOpenIn, seeksIn } from './advice.ts'
 import { FIRST_RELEASE, type Release, sourceOf } from './release.ts'
 
 interface Answer {
@@ -112,7 +112,7 @@ export class Team {
     for (const { type, cause, remedy } of problems) {
       this.#read(`${type}: ${cause}\n${remedy}`)
       const schema = schemaToOpenIn(cause, remedy)
-      if (type === 'consumer-replaced') await this.#seekAsTold(remedy)
+      if (type === 'consumer-replaced') await this.#seekAsTold(`${cause}\n${remedy}`)
       else if (schema !== undefined) await this.#open(schema)
       else if (type === 'consumer-stopped') throw new Error(`billing has stopped for good: ${cause}`)
     }
@@ -120,7 +120,7 @@ export class Team {
   }
 
   async #update(argument: string, next: Release): Promise<void> {
-    this.#followed.delete('seek')
+    for (const advice of this.#followed) if (advice.startsWith('role seek')) this.#followed.delete(advice)
     const text = await this.#persist(async () => {
       const answer = await this.#type(['role', 'update', 'billing', argument])
       if (answer.code === EXIT.ok) return answer.text
@@ -144,11 +144,22 @@ export class Team {
 
   /** If the command fails without better advice, the problem stays, and the team gets to read it again. */
   async #seekAsTold(advice: string): Promise<void> {
-    const words = seekIn(advice)
-    if (words === undefined || this.#followed.has('seek')) return
-    const { code, text } = await this.#type(words)
-    if (code === EXIT.ok || code === EXIT.partial) this.#followed.add('seek')
-    else if (seekIn(text)?.join() !== words.join()) await this.#seekAsTold(text)
+    const seeks = seeksIn(advice).slice((await this.#hasMadeUp(advice)) ? 1 : 0)
+    // The problem and the command differ in whether they name the node.
+    const keyOf = (command: string): string => command.replace(/ --node .*/, '')
+    const command = seeks.find(one => !this.#followed.has(keyOf(one)))
+    if (command === undefined) return
+    const { code, text } = await this.#type(command.split(' '))
+    if (code === EXIT.ok || code === EXIT.partial) this.#followed.add(keyOf(command))
+    else if (!seeksIn(text).includes(command)) await this.#seekAsTold(text)
+  }
+
+  /** A replay may have billed the events that a consumer had left. */
+  async #hasMadeUp(advice: string): Promise<boolean> {
+    const [first, last] = leftEntriesIn(advice) ?? []
+    if (first === undefined || last === undefined) return false
+    const { charges } = await until('the charges', () => this.#examples.books())
+    return charges.some(({ usage }) => first <= usage && usage <= last)
   }
 
   async #open(schema: string): Promise<void> {

@@ -45,5 +45,7 @@ export interface ConsumerBodies {
     readonly target: Index | null
     /** Since 0.1.7: it skips the target alone, and still gets earlier events that its store has lost meanwhile. */
     readonly skips?: true
+    /** Since 0.1.8: a consumer that waits after its successors only applies the events from before them. */
+    readonly finishes?: true
   }
 }

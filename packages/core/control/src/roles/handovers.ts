@@ -50,7 +50,9 @@ export function handOver(control: Control, role: string, before: Role | undefine
     const working = leaving.filter(({ name }) => site.records.has(name) && !site.records.get(name)?.retirement)
     for (const spec of leaving) retire(site, spec)
     const isPlaced = after !== undefined && (member === '' || runsOn(control, after, member))
-    for (const spec of is.filter(({ name }) => !was.some(other => other.name === name))) {
+    const arriving = is.filter(({ name }) => !was.some(other => other.name === name))
+    for (const spec of is.filter(one => !arriving.includes(one))) noteSwitch(site, spec, [...leaving, ...arriving])
+    for (const spec of arriving) {
       if (!isNew(site.records.get(spec.name), before)) comeBack(site, spec, working)
       else if (isPlaced) begin(site, spec)
     }
@@ -85,16 +87,25 @@ const retirementOf = ({ control }: Site, { events }: Subscriber): Retirement => 
 function retire(site: Site, spec: Subscriber): void {
   const record = site.records.get(spec.name)
   if (record === undefined) return
-  const { isWaiting: _over, ...retirement } = record.retirement ?? retirementOf(site, spec)
+  const { isWaiting: _waits, isFinishing: _finishes, ...retirement } = record.retirement ?? retirementOf(site, spec)
   store(site, { ...record, retirement })
+}
+
+/** Work may move between a consumer that stays and one that comes or goes, so both must change at the same entry. */
+function noteSwitch(site: Site, spec: Subscriber, changing: readonly Subscriber[]): void {
+  const record = site.records.get(spec.name)
+  if (record !== undefined && changing.some(other => shareEvents(other, spec)))
+    store(site, { ...record, switchedIndex: site.control.appliedIndex })
 }
 
 function begin(site: Site, spec: ConsumerSpec): void {
   const { control } = site
   const record = site.records.get(spec.name)
   if (record === undefined) return succeed(site, spec, spec.from === 'now' ? control.appliedIndex : null)
-  if (predecessorsOf(site, spec).length === 0 || record.start === null) return succeed(site, spec, record.start)
-  // The predecessor may have gone on reading until this node's turn.
+  const isSplit = [...site.records.values()].some(({ switchedIndex }) => switchedIndex === control.appliedIndex)
+  if ((predecessorsOf(site, spec).length === 0 && !isSplit) || record.start === null)
+    return succeed(site, spec, record.start)
+  // Its predecessor may have gone on reading until this node's turn.
   const start = control.appliedIndex
   store(site, { ...record, start, checkpoint: { ...record.checkpoint, scanned: start } })
   succeed(site, spec, start)
@@ -104,7 +115,8 @@ function begin(site: Site, spec: ConsumerSpec): void {
 function comeBack(site: Site, spec: Subscriber, leaving: readonly Subscriber[]): void {
   const found = site.records.get(spec.name)
   if (found === undefined) return
-  const { retirement = retirementOf(site, spec), ...record } = found
+  // Of one that retired before handovers were recorded, we know only that it still worked at its last move.
+  const { retirement = { ...retirementOf(site, spec), index: found.movedIndex }, ...record } = found
   const replacing = leaving.filter(other => shareEvents(other, spec)).map(({ name }) => name)
   const successors = [...new Set([...retirement.successors, ...replacing])]
   if (successors.length > 0)
@@ -127,6 +139,17 @@ function succeed(site: Site, spec: Subscriber, after: Index | null): void {
     store(site, { ...record, retirement: { ...retirement, successors, ...(isFirst && { takenOverAfter: after }) } })
     if (after !== null) inheritFollowUps(site.control, { ...site, from: record.name, to: spec.name, through: after })
   }
+}
+
+/** The last entry that no successor has read. */
+export const lastOwnEntry = ({ index, takenOverAfter = index }: Retirement): Index =>
+  takenOverAfter > index ? takenOverAfter : index
+
+/** An admin has told a waiting consumer to apply the events that nobody has read. */
+export function letFinish(control: Control, record: Consumer): void {
+  if (record.retirement?.isWaiting !== true) return
+  const retirement: Retirement = { ...record.retirement, index: lastOwnEntry(record.retirement), isFinishing: true }
+  put(control, 'consumers', record.id, { ...record, retirement })
 }
 
 /** An admin has told a waiting consumer where to go on. */

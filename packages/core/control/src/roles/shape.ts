@@ -228,7 +228,8 @@ export const consumerMoved: Shape = {
   consumer: name,
   member: memberOrAll,
   target: place,
-  skips: shape.marked
+  skips: shape.marked,
+  finishes: shape.marked
 }
 const retirement = shaped(
   {
@@ -236,7 +237,8 @@ const retirement = shaped(
     events: consumedTypes,
     successors: listOf(name),
     takenOverAfter: either(exactly(undefined), whole(0)),
-    isWaiting: shape.marked
+    isWaiting: shape.marked,
+    isFinishing: shape.marked
   },
   'a retirement'
 )
@@ -256,6 +258,7 @@ export const storedConsumer = shaped(
     isUnconfirmed: shape.flag,
     hadSdkStore: shape.marked,
     retirement: either(exactly(undefined), retirement),
+    switchedIndex: either(exactly(undefined), whole(1)),
     formerHolder: either(exactly(undefined), formerHolder)
   },
   'a consumer'

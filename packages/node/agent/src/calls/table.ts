@@ -148,7 +148,7 @@ const secretOfRole = { role: string, name: string, index: count }
 /** A role may have retired consumers beside its present ones. */
 export const BACKLOGS_MAX = 4 * LIMITS.roleConsumersMax
 const eventSpan = nullable(record({ count, first: count, last: count }))
-const consumerWait = record({ error: string, offer: optional(count) })
+const consumerWait = record({ error: string, offer: optional(count), unreadFrom: optional(count) })
 
 export const CALLS = {
   // Members and their network

@@ -55,7 +55,7 @@ export class ConsumerWatch {
     const movedIndex = this.#log.movedIndex(this.#role, name)
     const isOver = (): boolean =>
       this.#log.movedIndex(this.#role, name) !== movedIndex ||
-      this.#latest.some(latest => latest.name === name && supersedes(latest, status))
+      this.#latest.every(latest => latest.name !== name || supersedes(latest, status))
     return { ...found, isOver }
   }
 
@@ -84,13 +84,18 @@ export class ConsumerWatch {
   }
 }
 
-const faultOf = (role: string, node: string, { name, entry, error, skipTo, offer }: ConsumerStatus): ConsumerFault => ({
+const faultOf = (
+  role: string,
+  node: string,
+  { name, entry, error, skipTo, offer, unreadFrom }: ConsumerStatus
+): ConsumerFault => ({
   role,
   consumer: name,
   node,
   entry,
   canSkip: skipTo !== null,
   ...(offer !== undefined && { offer }),
+  ...(unreadFrom !== undefined && { unreadFrom }),
   why: oneLine(error, ERROR_MAX)
 })
 
@@ -132,7 +137,7 @@ const STOPS: ReadonlySet<ConsumerStatus['state']> = new Set([
 /** Failures can come and go, but a stop cannot. So a change from or to a stop ends the earlier problem for certain. */
 function supersedes(latest: ConsumerStatus, earlier: ConsumerStatus): boolean {
   if (latest.state === 'starting') return false
-  const hasChanged = latest.state !== earlier.state || latest.entry !== earlier.entry
+  const hasChanged = latest.state !== earlier.state || latest.entry !== earlier.entry || latest.offer !== earlier.offer
   return hasChanged && (STOPS.has(earlier.state) || STOPS.has(latest.state))
 }
 

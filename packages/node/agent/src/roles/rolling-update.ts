@@ -75,7 +75,7 @@ export class RollingUpdate {
   /**
    * The version that this node should run now.
    *
-   * On its turn, the old one stays until it has told its problems, and the consumers that retire have caught up.
+   * On its turn, the old one stays until it has told its problems, and the consumers that hand over have caught up.
    */
   versionToRun(role: Role, supervised: SupervisedRole | undefined): Role {
     const { id, update } = role
@@ -92,13 +92,13 @@ export class RollingUpdate {
     return turn.regression?.needsOldVersion === true || !turn.hasDrained ? role : next
   }
 
-  /** The successor of a consumer begins after its retirement, so it would never get the events that are left. */
+  /** A new consumer begins after this node's turn, so it would never get the events that the old ones have left. */
   #isDraining(role: Role, supervised: SupervisedRole | undefined): boolean {
     const { control, self } = this.#options
     if (role.consumes === undefined) return false
     return (supervised?.localStatus().consumers ?? []).some(({ name, state, index }) => {
-      const retirement = consumerAt(control(), role, name, self.id)?.retirement
-      return (state === 'running' || state === 'starting') && (index ?? 0) < (retirement?.index ?? 0)
+      const { retirement, switchedIndex = 0 } = consumerAt(control(), role, name, self.id) ?? {}
+      return (state === 'running' || state === 'starting') && (index ?? 0) < (retirement?.index ?? switchedIndex)
     })
   }
 

@@ -13,20 +13,29 @@ export async function backlogsOf(client: Client, name: string, unread = false): 
   }
 }
 
-export function skippedText({ consumer, node, skipped, successors }: ConsumerBacklog): string[] {
-  if (skipped === null) return []
+const subjectOf = ({ consumer, node }: ConsumerBacklog): string =>
+  `the consumer ${consumer}${node === null ? '' : ` on ${node}`}`
+
+/** A consumer that waits has these events in its own text. */
+export function skippedText(backlog: ConsumerBacklog): string[] {
+  const { consumer, skipped, successors, wait } = backlog
+  if (skipped === null || wait !== null) return []
   return [
-    `the consumer ${consumer} on ${node} stopped before ${eventSpanText(skipped)}, and ${successors[0]} began after ` +
-      'them. Check which of these events lack their effects, and append those again.'
+    `${subjectOf(backlog)} stopped before ${eventSpanText(skipped)}, and ${successors[0]} began after them. They ` +
+      'were skipped, unless it applied them just before a crash. To apply them, update the role so that the ' +
+      `consumer is called ${consumer} again, and follow the advice of that update.`
   ]
 }
 
-function waitText(role: string, { consumer, node, wait }: ConsumerBacklog): string[] {
+function waitText(role: string, backlog: ConsumerBacklog): string[] {
+  const { consumer, node, wait } = backlog
   if (wait === null) return []
-  return [
-    `the consumer ${consumer} on ${node} waits for an admin: ${wait.reason}. To continue, run: ` +
-      `hivemind role seek ${role} ${consumer} --to ${wait.offer ?? 'next'} --node ${shellWord(node)}`
-  ]
+  const seek = (to: number | string): string =>
+    `hivemind role seek ${role} ${consumer} --to ${to}${node === null ? '' : ` --node ${shellWord(node)}`}`
+  const lines = [`${subjectOf(backlog)} waits for an admin: ${wait.reason}.`]
+  if (wait.unreadFrom !== null)
+    lines.push(`  Unless you have made up for the events that it had left, apply them first: ${seek(wait.unreadFrom)}`)
+  return [[...lines, `  To continue, run: ${seek(wait.offer ?? 'next')}`].join('\n')]
 }
 
 /** @param sinceIndex - entries that were skipped by an earlier change have been reported already */
@@ -41,9 +50,9 @@ export async function reportHandovers(context: Context, role: string, sinceIndex
 /** What `role disable` leaves unread. The lines are for `announce`. */
 export async function unreadByDisabling(client: Client, { name, consumes }: Role): Promise<string[]> {
   if (consumes === undefined) return []
-  return (await backlogsOf(client, name, true)).flatMap(({ consumer, node, unread }) =>
-    unread === null
+  return (await backlogsOf(client, name, true)).flatMap(backlog =>
+    backlog.unread === null
       ? []
-      : `stops the consumer ${consumer} on ${node} while it still has ${eventSpanText(unread)} to read`
+      : `stops ${subjectOf(backlog)} while it still has ${eventSpanText(backlog.unread)} to read`
   )
 }

@@ -11,6 +11,8 @@ export interface ConsumerFault {
   readonly canSkip: boolean
   /** The entry at which an admin can let it go on. */
   readonly offer?: number
+  /** The first event that it had left before it was replaced. */
+  readonly unreadFrom?: number
   readonly why: string
 }
 
@@ -76,6 +78,15 @@ function stopSteps(stop: Stop): readonly Step[] {
   }
 }
 
+function returnSteps(fault: ConsumerFault): readonly Step[] {
+  const { offer, unreadFrom } = fault
+  if (offer === undefined) return [seekStep('Continue where it had stopped: ', fault, 'next')]
+  const continuation = seekStep('Continue after the work of its replacement: ', fault, offer)
+  if (unreadFrom === undefined) return [continuation]
+  const text = 'Unless you have made up for the events that it had left, apply them first. It then waits again: '
+  return [seekStep(text, fault, unreadFrom), continuation]
+}
+
 export const CONSUMER_TYPES = {
   'consumer-failing': defineProblem({
     about: ['role'],
@@ -126,10 +137,7 @@ export const CONSUMER_TYPES = {
       'applied its events, for example in the rollback of a rename. It waits, because it would apply them again.',
     advice: 'Run the `role seek` command that the problem shows.',
     cause: (fault: ConsumerFault) => faultText(fault, 'waits for an admin'),
-    remedy: fault =>
-      fault.offer === undefined
-        ? [seekStep('Continue where it had stopped: ', fault, 'next')]
-        : [seekStep('Continue after the work of its replacement: ', fault, fault.offer)]
+    remedy: returnSteps
   }),
 
   'consumer-behind': defineProblem({

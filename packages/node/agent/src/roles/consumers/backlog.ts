@@ -3,7 +3,7 @@
  * a handover (control/src/roles/handovers.ts), to name the entries that were skipped.
  */
 import { type EventSpan, eventSpanText, HivemindError, type Index, index as toIndex } from '@hivemind/base'
-import { type Checkpoint, type Consumer, consumerAt, type Retirement, type Role } from '@hivemind/control'
+import { type Checkpoint, type Consumer, consumerAt, lastOwnEntry, type Retirement, type Role } from '@hivemind/control'
 import { readPosition } from '../../history/position.ts'
 import type { ConsumerStatus } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
@@ -26,7 +26,7 @@ export interface Backlog {
   /** The events between its position and the start of its successor. */
   readonly skipped: EventSpan | null
   /** Why it waits for an admin, and the entry at which it can go on. */
-  readonly wait: Pick<Obstacle, 'error' | 'offer'> | null
+  readonly wait: Pick<Obstacle, 'error' | 'offer' | 'unreadFrom'> | null
 }
 
 /** How far a consumer has come with some types of events. */
@@ -61,7 +61,7 @@ export async function findBacklogs(
       name,
       unread: await scanner.count(record, events, after, node.appliedIndex.value),
       skipped: await scanner.count(record, retirement?.events ?? [], after, retirement?.takenOverAfter ?? 0),
-      wait: wait && { error: wait.error, offer: wait.offer }
+      wait: wait && { error: wait.error, offer: wait.offer, ...(wait.unreadFrom && { unreadFrom: wait.unreadFrom }) }
     })
   }
   return backlogs
@@ -107,7 +107,7 @@ export class Scanner {
   }
 
   /** Where a consumer that is back can go on, so that it repeats nothing that its successors have applied. */
-  async waitOf(record: Consumer, { events, successors }: Retirement): Promise<Obstacle> {
+  async waitOf(record: Consumer, { events, successors, takenOverAfter = 0 }: Retirement): Promise<Obstacle> {
     const own = await this.#progressOf(record, events)
     const records = successors.flatMap(name => this.recordOf(name) ?? [])
     const others = await Promise.all(records.map(async one => await this.#progressOf(one, events)))
@@ -115,17 +115,20 @@ export class Scanner {
     const skipTo = Math.max(own.scanned, ...worked.map(({ scanned }) => scanned))
     // A checkpoint is behind if its consumer was stuck, but also if its node has failed.
     const repeated = await this.#countAll(others, skipTo, Infinity)
-    const skipped = await this.#countAll([own, ...others], 0, skipTo)
+    const left = await this.count(record, events, own.scanned, Math.min(takenOverAfter, skipTo))
+    const skipped = await this.#countAll(others, 0, skipTo)
     const uncovered = events.filter(type => worked.length > 0 && !others.some(({ types }) => types.includes(type)))
     const error = [
       worked.length > 0
         ? `${namesOf(worked)} has replaced it up to entry ${skipTo}`
         : `${successors.join(', ')} has replaced it, but has recorded no work`,
+      ...(left === null ? [] : [`it had itself left ${eventSpanText(left)} unread`]),
       ...(repeated === null ? [] : [`${eventSpanText(repeated)} may be repeated, if that work was interrupted`]),
       ...(skipped === null ? [] : [`${eventSpanText(skipped)} before that stay unread`]),
       ...(uncovered.length === 0 ? [] : [`nobody has read ${uncovered.join(', ')} since entry ${own.scanned}`])
     ].join('; ')
-    return { state: 'replaced', entry: null, error, skipTo, ...(worked.length > 0 && { offer: skipTo + 1 }) }
+    const offers = { ...(worked.length > 0 && { offer: skipTo + 1 }), ...(left && { unreadFrom: left.first }) }
+    return { state: 'replaced', entry: null, error, skipTo, ...offers }
   }
 
   async #progressOf(record: Consumer, wanted: readonly string[]): Promise<Progress> {
@@ -138,7 +141,7 @@ export class Scanner {
   async #countAll(consumers: readonly Progress[], after: number, through: number): Promise<EventSpan | null> {
     const spans: EventSpan[] = []
     for (const { record, types, scanned } of consumers) {
-      const last = Math.min(through, record.retirement?.index ?? 0)
+      const last = Math.min(through, record.retirement === undefined ? 0 : lastOwnEntry(record.retirement))
       const span = await this.count(record, types, Math.max(after, scanned), last)
       if (span !== null) spans.push(span)
     }

@@ -16,20 +16,30 @@ const CHECKPOINT_MS = 3_000
 const IGNORED_ENTRIES_MAX = 1_000
 
 /** What holds a consumer up. */
-export interface Obstacle extends Pick<ConsumerStatus, 'entry' | 'error' | 'skipTo' | 'offer'> {
+export interface Obstacle extends Pick<ConsumerStatus, 'entry' | 'error' | 'skipTo' | 'offer' | 'unreadFrom'> {
   readonly state: 'failing' | 'invalid' | 'compacted' | 'lost' | 'misplaced' | 'replaced'
 }
 
 /** A repair of the database can end these. The others last until a move, or the role's next start. */
 export const isRetried = ({ state }: Obstacle): boolean => state === 'failing' || state === 'misplaced'
 
-/**
- * The last entry that a consumer may read. Later events belong to its successor, or to the next holder.
- *
- * @param fence - of this holder
- */
-export const lastAllowed = ({ retirement, formerHolder }: Consumer, fence: Index): number =>
-  Math.min(retirement?.index ?? Infinity, formerHolder?.fence === fence ? formerHolder.endedIndex - 1 : Infinity)
+/** The grant and the code with which a node runs a consumer. */
+export interface Tenure {
+  readonly fence: Index
+  /** Whether the log has given the node another version by now. */
+  readonly isOutdated: boolean
+}
+
+/** The last entry that a consumer may read. Later ones belong to its successor, next version or next holder. */
+export const lastAllowed = (
+  { retirement, switchedIndex, formerHolder }: Consumer,
+  { fence, isOutdated }: Tenure
+): number =>
+  Math.min(
+    retirement?.index ?? Infinity,
+    isOutdated ? (switchedIndex ?? Infinity) : Infinity,
+    formerHolder?.fence === fence ? formerHolder.endedIndex - 1 : Infinity
+  )
 
 /** What the log says about a position. */
 export type Standing =

@@ -33,6 +33,7 @@ import {
   skippedEntry,
   startAtOldest,
   startOf,
+  type Tenure,
   withoutSkipped
 } from './decisions.ts'
 
@@ -57,7 +58,7 @@ export interface DeliveryOptions {
   readonly isLatecomer: (record: Consumer) => boolean
   /** Where it can go on after its successors. */
   readonly waitOf: (record: Consumer, retirement: Retirement) => Promise<Obstacle>
-  readonly fence: Index
+  readonly tenure: () => Tenure
   /** The last entry that can be read. */
   readonly end: () => Index
   readonly nowMs: () => number
@@ -169,7 +170,8 @@ export class Delivery {
     const record = this.#options.record()
     if (record === undefined || !this.#mayWork(record)) return null
     const isDue = this.#options.nowMs() >= this.#retryAtMs
-    if (record.retirement?.isWaiting) return isDue ? this.#wait(record, record.retirement) : null
+    if (record.retirement?.isWaiting && !this.#isFinishing(record))
+      return isDue ? this.#wait(record, record.retirement) : null
     if (this.#isOutdated(record)) return this.#begin(record)
     if (!isDue || (this.#obstacle !== null && !isRetried(this.#obstacle))) return null
     if (this.#after === null) return this.#begin(record)
@@ -178,14 +180,20 @@ export class Delivery {
   }
 
   #end(): number {
-    const { record, end, fence } = this.#options
+    const { record, end, tenure } = this.#options
     const present = record()
-    return present === undefined ? 0 : Math.min(end(), lastAllowed(present, fence))
+    return present === undefined ? 0 : Math.min(end(), lastAllowed(present, tenure()))
+  }
+
+  #isFinishing({ retirement, movedIndex }: Consumer): boolean {
+    if (retirement?.isFinishing !== true) return false
+    return movedIndex !== this.#move.index || (this.#progress?.scanned ?? 0) < retirement.index
   }
 
   /** It looks again from time to time, because the last checkpoint of a successor may be late. */
   async #wait(record: Consumer, retirement: Retirement): Promise<void> {
-    this.#holdUp(await this.#options.waitOf(record, retirement))
+    await this.flush()
+    this.#holdUp(await this.#options.waitOf(this.#options.record() ?? record, retirement))
     this.#backOff()
   }
 

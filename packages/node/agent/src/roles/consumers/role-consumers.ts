@@ -11,7 +11,8 @@ import {
   fenceOf,
   highWaterMark,
   isLatecomer,
-  type Role
+  type Role,
+  roleAt
 } from '@hivemind/control'
 import type { ConsumerCall, FromAgent, FromRole, Restriction } from '@hivemind/role/protocol'
 import { failureFields } from '../process/failure-fields.ts'
@@ -158,7 +159,7 @@ export class RoleConsumers {
     const delivery = new Delivery(
       {
         events,
-        fence,
+        tenure: () => ({ fence, isOutdated: this.#isOutdated() }),
         nowMs: this.#host.nowMs,
         end: () => appliedIndex.value,
         record: () => consumerAt(control(), role, name, self.id),
@@ -185,6 +186,12 @@ export class RoleConsumers {
     )
     this.#deliveries.set(name, delivery)
     return delivery
+  }
+
+  #isOutdated(): boolean {
+    const { id, revision } = this.#terms.role
+    const role = this.#node.control().roles.get(id)
+    return role !== undefined && roleAt(role, this.#node.self.id).revision !== revision
   }
 
   #specOf(name: string): ConsumerSpec | undefined {

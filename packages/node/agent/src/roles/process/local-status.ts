@@ -37,6 +37,8 @@ export interface ConsumerStatus {
   readonly skipTo: number | null
   /** The entry at which an admin can let it go on, if its problem offers one. Since 0.1.8. */
   readonly offer?: number | undefined
+  /** While it is `replaced`: the first of the events that it had left, and that no successor has read. */
+  readonly unreadFrom?: number | undefined
   /** Where one of the SDK's stores keeps its position. Since 0.1.8. */
   readonly table?: StoreTable | undefined
   /** The last move that it has tried to follow, and the entry after which it went on; null if it could not. */

@@ -61,6 +61,16 @@ t.test('the offer names what a stuck half of a split has left, and what a crash 
   t.strictSame((await backlog())?.wait, { error, offer: sold + 1 })
 })
 
+t.test('the offer begins with the events that a rename has skipped', async t => {
+  const { log, release, pass, backlog } = makeRole()
+  const skipped = log.append('sold')
+  release(specOf('charges', 'sold', 'refunded'))
+  const sold = log.append('sold')
+  await pass('charges', sold)
+  release(ORDERS)
+  t.hasStrict((await backlog())?.wait, { unreadFrom: skipped, offer: sold + 1 })
+})
+
 t.test('the offer names the types that no successor has read', async t => {
   const { log, release, pass, backlog } = makeRole()
   release(specOf('charges', 'sold'))

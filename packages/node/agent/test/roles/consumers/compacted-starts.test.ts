@@ -37,7 +37,7 @@ async function stateOn(log: MemoryLog, node: string, applied: string | null = nu
       end: () => log.applied.value,
       isLatecomer: (record: Consumer) => isLatecomer(log.control, record),
       waitOf: () => Promise.reject(new Error('it has no successor')),
-      fence: index(1),
+      tenure: () => ({ fence: index(1), isOutdated: false }),
       nowMs: () => 0,
       warn() {},
       checkpoints: { read: async ({ checkpoint }) => ({ ...checkpoint, applied }), async write() {} },

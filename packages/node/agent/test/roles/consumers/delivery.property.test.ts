@@ -111,7 +111,7 @@ class Model {
         warn() {},
         isLatecomer: () => false,
         waitOf: () => Promise.reject(new Error('it has no successor')),
-        fence: toIndex(1),
+        tenure: () => ({ fence: toIndex(1), isOutdated: false }),
         events: {
           check: position => log.check(position),
           first: () => log.first(),

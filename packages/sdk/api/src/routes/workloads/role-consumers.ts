@@ -18,15 +18,19 @@ const eventSpan = z
 const consumerBacklog = z
   .object({
     consumer: z.string(),
-    node: z.string(),
+    node: z.string().nullable().meta({ description: 'Null in a role with one holder.' }),
     unread: eventSpan.nullable().meta({ description: 'Only with `unread`: the events that it has yet to read.' }),
     skipped: eventSpan.nullable().meta({ description: 'The events between its position and its first successor.' }),
     successors: z.array(z.string()).meta({ description: 'The consumers that have worked in its place.' }),
     changedIndex: entry.nullable().meta({ description: 'When it was removed or replaced; null if it works.' }),
     wait: z
-      .object({ reason: z.string(), offer: entry.nullable() })
+      .object({ reason: z.string(), offer: entry.nullable(), unreadFrom: entry.nullable() })
       .nullable()
-      .meta({ description: 'Set while it waits for an admin. Seek to `offer`, or to `next` if that is null.' })
+      .meta({
+        description:
+          'Set while it waits for an admin. Seek to `offer`, or to `next` if that is null. A seek to `unreadFrom` ' +
+          'first applies the events that it had left.'
+      })
   })
   .meta({ id: 'ConsumerBacklog' })
 export type ConsumerBacklog = z.output<typeof consumerBacklog>
@@ -40,7 +44,11 @@ const replay = z.object({
 
 const consumerMoved = written
   .extend({
-    from: entry.nullable().meta({ description: 'The entry at which it was told to go on; null for `stored`.' }),
+    from: entry
+      .nullable()
+      .meta({
+        description: 'The entry at which it was told to go on; null for `stored`, and if it waits again later.'
+      }),
     nodes: z.array(
       z.object({
         node: z.string(),

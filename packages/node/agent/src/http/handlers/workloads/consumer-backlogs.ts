@@ -4,7 +4,8 @@ import { type EventSpan, HivemindError, type NodeId } from '@hivemind/base'
 import { consumerAt, everyoneRuns, holdersOf, recordsHandovers } from '@hivemind/control'
 import { oneLine } from '@hivemind/role/protocol'
 import { BACKLOGS_MAX, type Input, type Output } from '../../../calls/table.ts'
-import { backlogWarnings, leavingAndReturning, type NextRole } from '../../../roles/code/consumer-changes.ts'
+import type { NextRole } from '../../../roles/code/consumer-changes.ts'
+import { backlogWarnings, consumersAtStake } from '../../../roles/code/handover-warnings.ts'
 import { VERSION } from '../../../version.ts'
 import type { AnyCall } from '../../call/call.ts'
 import { draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
@@ -20,11 +21,15 @@ export async function backlogsOf(call: AnyCall, question: Question): Promise<Con
   const { node } = call
   const role = node.control().roles.get(question.role)
   const holders = role === undefined ? [] : holdersOf(node.control(), role).slice(0, HOLDERS_MAX)
-  const answers = (await Promise.all(holders.map(async id => await ask(call, id, question)))).flat()
-  return answers.length > 0 ? answers : await ask(call, node.view().self, question)
+  const answers = (await Promise.all(holders.map(async id => await backlogsOn(call, id, question)))).flat()
+  return answers.length > 0 ? answers : await backlogsOn(call, node.view().self, question)
 }
 
-async function ask({ node, stopping }: AnyCall, id: NodeId, question: Question): Promise<ConsumerBacklog[]> {
+export async function backlogsOn(
+  { node, stopping }: AnyCall,
+  id: NodeId,
+  question: Question
+): Promise<ConsumerBacklog[]> {
   const reach = await node.roleReach()
   const consumers = question.consumers.slice(-BACKLOGS_MAX)
   let found: Output<'role-backlogs'> = []
@@ -48,12 +53,12 @@ async function ask({ node, stopping }: AnyCall, id: NodeId, question: Question):
     const { index = null, successors = [], takenOverAfter = 0 } = record?.retirement ?? {}
     return {
       consumer: name,
-      node: node.control().members.get(id)?.name ?? id,
+      node: question.holders === 0 ? (node.control().members.get(id)?.name ?? id) : null,
       unread: copySpan(unread),
       skipped: copySpan(skipped),
       successors: [...successors],
       changedIndex: index && Math.max(index, takenOverAfter),
-      wait: wait && { reason: oneLine(wait.error), offer: wait.offer ?? null }
+      wait: wait && { reason: oneLine(wait.error), offer: wait.offer ?? null, unreadFrom: wait.unreadFrom ?? null }
     }
   })
 }
@@ -63,8 +68,7 @@ const copySpan = (span: EventSpan | null): EventSpan | null =>
 
 /** What a change means for the consumers that it removes or brings back. Each warning completes "this ...". */
 export async function warnOfBacklogs(call: AnyCall, next: NextRole): Promise<string[]> {
-  const { leaving, returning } = leavingAndReturning(call.node.control(), next)
-  const consumers = [...leaving, ...returning].map(({ name, events }) => ({ name, events }))
+  const consumers = consumersAtStake(call.node.control(), next)
   const largest = new Map<string, EventSpan>()
   for (const { consumer, unread } of await backlogsOf(call, { role: next.role, holders: next.holders, consumers }))
     if (unread !== null && unread.count >= (largest.get(consumer)?.count ?? 0)) largest.set(consumer, unread)

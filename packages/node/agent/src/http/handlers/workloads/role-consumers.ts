@@ -2,7 +2,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { followUpSeries, HivemindError, type Index, type NodeId, index as toIndex } from '@hivemind/base'
 import {
-  type Consumer,
   type ConsumerSpec,
   declaredConsumers,
   errorOf,
@@ -21,6 +20,7 @@ import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-com
 import { backlogsOf } from './consumer-backlogs.ts'
 import { chooseHolder } from './role-holders.ts'
 import { requireRole } from './roles.ts'
+import { isFinishing, repeatsPredecessor, staysWaiting } from './seek-checks.ts'
 
 type Seek = Call<'role-seek'>
 interface Followed {
@@ -31,8 +31,10 @@ interface Followed {
   readonly status?: ConsumerStatus
 }
 interface Move {
-  readonly target: Index
+  readonly target: Index | null
   readonly skips?: true
+  /** It passes events that hold the consumer up, and does not end a wait. */
+  readonly isSkip?: boolean
 }
 interface Holder {
   readonly id: NodeId
@@ -73,16 +75,26 @@ export const handlers: HandlersOf<'role-consumers'> = {
     const role = requireRole(call, name)
     const spec = requireConsumer(role, consumer)
     const chosen = named === undefined ? null : await chooseHolder(call, role, named, '--node')
-    const move = to === 'next' ? await pastObstacle(call, role, spec) : { target: await targetOf(call, role, spec, to) }
+    const { isSkip = false, ...move }: Move =
+      to === 'next' ? await pastObstacle(call, role, spec) : { target: await targetOf(call, role, spec, to) }
     const { target } = move
     const member: NodeId | '' = role.holders === 0 ? (chosen?.id ?? '') : ''
     const holders = (): Holder[] =>
       [...node.control().members.values()].filter(({ id }) =>
         member === '' ? fenceOf(node.control(), name, id) !== null : id === member
       )
-    const replayAfter = to === 'oldest' || typeof to === 'number' ? target : null
-    const isInherited = replayAfter !== null && (await repeatsPredecessor(call, role, spec, replayAfter, holders()))
-    const body = { role: name, consumer, member, ...(isInherited ? { target: null } : move) }
+    const terms = { call, role, spec, holders: holders(), statusOn: async (id: NodeId) => await statusOn(call, id) }
+    const namedTarget = to === 'oldest' || typeof to === 'number' ? target : null
+    const finishes = namedTarget === null ? isSkip && isFinishing(terms) : await staysWaiting(terms, namedTarget)
+    const replayAfter = finishes ? null : namedTarget
+    const isInherited = replayAfter !== null && (await repeatsPredecessor(terms, replayAfter))
+    const body = {
+      role: name,
+      consumer,
+      member,
+      ...(isInherited ? { target: null } : move),
+      ...(finishes && { finishes })
+    }
     const written = await proposeOne(call, draft(call, 'consumer-moved', body, { reason }))
     await waitForApplied(call, written.index)
     const nodes = await Promise.all(
@@ -96,43 +108,13 @@ export const handlers: HandlersOf<'role-consumers'> = {
         return { node: holder.name, ...followed, ...(isReplay && { followedUpThrough: mark }), ...advice }
       })
     )
-    return one(call, 'ConsumerMoved', { ...written, from: target === null ? null : target + 1, nodes }, 'linearizable')
+    return one(
+      call,
+      'ConsumerMoved',
+      { ...written, from: target === null || finishes ? null : target + 1, nodes },
+      'linearizable'
+    )
   }
-}
-
-/**
- * Whether a replay would repeat what another consumer has applied in this one's place. The position in the store does
- * not show that work, so the store would not refuse.
- *
- * @throws {HivemindError} HIVE_CONSUMER_POSITION if the consumer still waits after that other one
- */
-async function repeatsPredecessor(
-  call: Seek,
-  role: Role,
-  { name, startsEmpty }: ConsumerSpec,
-  after: Index,
-  holders: readonly Holder[]
-): Promise<boolean> {
-  if (startsEmpty === undefined) return false
-  const records = [...call.node.control().consumers.values()].filter(record => record.role === role.id)
-  const found = holders.map(async ({ id, name: node }) => {
-    const isRelated = ({ name: other, member, retirement }: Consumer): boolean =>
-      (member === '' || member === id) &&
-      retirement !== undefined &&
-      (other === name || (retirement.successors.includes(name) && after < retirement.index))
-    if (!records.some(isRelated)) return false
-    const { state, index = null, offer = 0, error } = (await statusOn(call, id)) ?? {}
-    // The remedies of these states are such moves, for a store that lacks that work.
-    if (state === 'misplaced' || state === 'lost') return false
-    if (state !== 'replaced') return index !== null && index > after
-    if (!Number.isSafeInteger(offer) || after + 1 >= offer) return false
-    const message = `consumer ${name} would apply entries ${after + 1} to ${offer - 1} a second time: ${error}`
-    const hint =
-      `Continue after them: hivemind role seek ${role.id} ${name} --to ${offer} --node ${node}. If the other ` +
-      'consumer wrote to other tables, use --to stored instead.'
-    throw new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
-  })
-  return (await Promise.all(found)).includes(true)
 }
 
 /** What the team must do to replay the events after an entry, since the store has refused to go back. */
@@ -195,9 +177,10 @@ async function pastObstacle(call: Seek, role: Role, { rechecks }: ConsumerSpec):
   const { consumer, node: named } = call.body
   const holder = await chooseHolder(call, role, named, '--node')
   const { state = 'starting', skipTo = null } = (await statusOn(call, holder.id)) ?? {}
-  if (state === 'compacted') return { target: (await call.node.events.oldest()).index }
+  if (state === 'compacted') return { target: (await call.node.events.oldest()).index, isSkip: true }
+  const isSkip = state !== 'lost' && state !== 'replaced'
   if (skipTo !== null && Number.isSafeInteger(skipTo) && skipTo >= 0)
-    return { target: toIndex(skipTo), ...(rechecks && state !== 'lost' && state !== 'replaced' && { skips: true }) }
+    return { target: toIndex(skipTo), isSkip, ...(rechecks && isSkip && { skips: true }) }
   throw impossible(role, `consumer ${consumer} is ${state} on ${holder.name}, and no single entry holds it up`)
 }
 

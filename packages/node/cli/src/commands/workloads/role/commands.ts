@@ -95,7 +95,11 @@ function withConsumers(
 ): Result {
   const consumers = consumerRows(role, nodes)
   if (consumers.length === 0) return shown
-  const skipped = backlogs.flatMap(skippedText).map(line => `\nnote: ${line}`)
+  // Events that the log has dropped cannot be applied any more.
+  const skipped = backlogs
+    .filter(one => one.skipped?.count !== 0)
+    .flatMap(skippedText)
+    .map(line => `\nnote: ${line}`)
   return {
     ...shown,
     item: { ...role, consumers },

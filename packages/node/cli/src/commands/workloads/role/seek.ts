@@ -89,7 +89,7 @@ export const roleSeek = defineCommand({
     })
     const { from: wanted, nodes } = reply.item
     const isReplay = to === 'oldest' || typeof to === 'number'
-    const ahead = nodes.filter(({ from }) => isReplay && from !== null && from > (wanted ?? 0))
+    const ahead = nodes.filter(({ from }) => isReplay && from !== null && from > (wanted ?? Infinity))
     const lines = nodes.map(holder => `${consumer} ${outcomeText(holder, ahead.includes(holder))}`)
     for (const { node: holder, followedUpThrough: through } of nodes) {
       if (through === undefined) continue

@@ -1,0 +1,72 @@
+/** What a seek means for a consumer that has replaced another one, or that waits after its own replacement. */
+import { HivemindError, type Index, type NodeId } from '@hivemind/base'
+import { type Consumer, type ConsumerSpec, consumerAt, errorOf, lastOwnEntry, type Role } from '@hivemind/control'
+import type { ConsumerStatus } from '../../../roles/process/local-status.ts'
+import type { AnyCall } from '../../call/call.ts'
+import { backlogsOn } from './consumer-backlogs.ts'
+
+export interface SeekTerms {
+  readonly call: AnyCall
+  readonly role: Role
+  readonly spec: ConsumerSpec
+  readonly holders: ReadonlyArray<{ readonly id: NodeId; readonly name: string }>
+  readonly statusOn: (holder: NodeId) => Promise<ConsumerStatus | undefined>
+}
+
+const recordOn = ({ call, role, spec }: SeekTerms, holder: NodeId): Consumer | undefined =>
+  consumerAt(call.node.control(), role, spec.name, holder)
+
+/** Whether it is applying the events from before its replacement on some holder. */
+export const isFinishing = (terms: SeekTerms): boolean =>
+  terms.holders.some(({ id }) => recordOn(terms, id)?.retirement?.isFinishing)
+
+/**
+ * Whether a waiting consumer is sent to events from before its replacement, after which it must wait again.
+ *
+ * @throws {HivemindError} HIVE_CONSUMER_POSITION if it is sent into the work of its replacement, or away from events
+ * that it is just applying
+ */
+export async function staysWaiting(terms: SeekTerms, after: Index): Promise<boolean> {
+  const { call, role, spec } = terms
+  const question = { role: role.id, holders: role.holders, consumers: [{ name: spec.name, events: [] }] }
+  const found = terms.holders.map(async ({ id, name: node }) => {
+    const { retirement } = recordOn(terms, id) ?? {}
+    if (retirement?.isWaiting !== true) return false
+    const isOwn = after < lastOwnEntry(retirement)
+    if (!isOwn && retirement.isFinishing && (await terms.statusOn(id))?.state !== 'replaced')
+      throw stillFinishing(terms)
+    const { offer = null, reason = '' } = (await backlogsOn(call, id, question))[0]?.wait ?? {}
+    if (offer === null || after + 1 >= offer) return false
+    if (isOwn) return true
+    const message = `consumer ${spec.name} would apply entries ${after + 1} to ${offer - 1} a second time: ${reason}`
+    const hint = `Continue after them: hivemind role seek ${role.id} ${spec.name} --to ${offer} --node ${node}`
+    throw new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
+  })
+  return (await Promise.all(found)).includes(true)
+}
+
+function stillFinishing({ role, spec }: SeekTerms): HivemindError {
+  const message = `consumer ${spec.name} is still applying the events from before its replacement`
+  const hint = `Repeat this command when its state is "replaced" again: hivemind role show ${role.id}`
+  return new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
+}
+
+/**
+ * Whether a replay would repeat what another consumer has applied in this one's place. The position in the store does
+ * not show that work, so the store would not refuse.
+ */
+export async function repeatsPredecessor(terms: SeekTerms, after: Index): Promise<boolean> {
+  const { call, role, spec, holders, statusOn } = terms
+  if (spec.startsEmpty === undefined) return false
+  const predecessors = [...call.node.control().consumers.values()].filter(
+    ({ role: owner, retirement }) =>
+      owner === role.id && retirement?.successors.includes(spec.name) && after < retirement.index
+  )
+  const found = holders.map(async ({ id }) => {
+    if (!predecessors.some(({ member }) => member === '' || member === id)) return false
+    const { state, index = null } = (await statusOn(id)) ?? {}
+    // The remedies of the last two are such moves, for a store that lacks that work.
+    return index !== null && index > after && state !== 'replaced' && state !== 'misplaced' && state !== 'lost'
+  })
+  return (await Promise.all(found)).includes(true)
+}
