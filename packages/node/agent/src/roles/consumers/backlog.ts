@@ -107,7 +107,7 @@ export class Scanner {
   }
 
   /** Where a consumer that is back can go on, so that it repeats nothing that its successors have applied. */
-  async waitOf(record: Consumer, { events, successors, takenOverAfter = 0 }: Retirement): Promise<Obstacle> {
+  async waitOf(record: Consumer, { events, successors, takenOverAfter }: Retirement): Promise<Obstacle> {
     const own = await this.#progressOf(record, events)
     const records = successors.flatMap(name => this.recordOf(name) ?? [])
     const others = await Promise.all(records.map(async one => await this.#progressOf(one, events)))
@@ -115,7 +115,7 @@ export class Scanner {
     const skipTo = Math.max(own.scanned, ...worked.map(({ scanned }) => scanned))
     // A checkpoint is behind if its consumer was stuck, but also if its node has failed.
     const repeated = await this.#countAll(others, skipTo, Infinity)
-    const left = await this.count(record, events, own.scanned, Math.min(takenOverAfter, skipTo))
+    const left = await this.count(record, events, own.scanned, Math.min(takenOverAfter ?? 0, skipTo))
     const skipped = await this.#countAll(others, 0, skipTo)
     const uncovered = events.filter(type => worked.length > 0 && !others.some(({ types }) => types.includes(type)))
     const error = [
