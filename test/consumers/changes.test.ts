@@ -143,6 +143,7 @@ t.test('after a rollback, the former consumer waits, and is offered the entry af
   const [, command = ''] = /To continue, run: hivemind (.*)/.exec(stderr) ?? []
   t.match((await problemOf(fleet, 'a', 'consumer-replaced', 'billing')).remedy, command)
   t.match(await type(`role seek billing usage --to ${replaced}`), { code: 6, stderr: 'a second time' })
+  t.match(await type(`role update billing ${release('other')}`), { code: 6, stderr: 'Let usage continue first' })
   expectOk(await type(command))
   t.strictSame(await books(), bookedOnce())
 })
@@ -193,6 +194,11 @@ t.test('work moves to a new consumer and back at one entry, while the old one ke
   const split = release('bills', 'const invoice = () => {}', invoicer)
   await whileBehind(`role update billing ${split}`)
   t.strictSame(await books(), bookedOnce())
+  const again = await type(`role seek billing invoices --to ${used.at(-1)}`)
+  t.match(
+    again.stderr,
+    `makes invoices on a apply the events in entries ${used.at(-1)} to ${used.at(-1)} a second time`
+  )
   await whileBehind('role update billing --rollback')
   t.strictSame(await books(), bookedOnce())
   t.match((await type(`role update billing ${split} --dry-run`)).stderr, 'if bills has done its work meanwhile')

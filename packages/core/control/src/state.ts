@@ -259,7 +259,7 @@ export interface Retirement {
   readonly events: readonly string[]
   /** The consumers that have since worked for any of those types. */
   readonly successors: readonly string[]
-  /** The entry after which the first of them began; absent if it began at its own position, or at the oldest event. */
+  /** The entry after which another consumer has read its types; absent if that is unknown, or if none has. */
   readonly takenOverAfter?: Index
   /** It is back, and waits until an admin moves it. */
   readonly isWaiting?: true

@@ -5,7 +5,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { isDeepStrictEqual } from 'node:util'
 import type { ClusterProblem, Role } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
 import pg from 'pg'
@@ -179,7 +178,9 @@ export class Team {
   #read(text: string): void {
     if (!this.transcript.at(-1)?.endsWith(text)) this.#note(text)
     for (const named of namedEntriesIn(text)) {
-      if (this.named.some(known => isDeepStrictEqual(known, named))) continue
+      // A replay shortens a range that was named before.
+      if (this.named.some(({ as, first, last }) => as === named.as && first === named.first && last >= named.last))
+        continue
       this.named.push(named)
       this.#laws.excuse(named)
     }

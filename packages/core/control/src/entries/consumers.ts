@@ -47,5 +47,7 @@ export interface ConsumerBodies {
     readonly skips?: true
     /** Since 0.1.8: a consumer that waits after its successors only applies the events from before them. */
     readonly finishes?: true
+    /** Since 0.1.8: the admin wants a replay after this entry, which is before the consumer has taken over. */
+    readonly replaysAfter?: Index
   }
 }

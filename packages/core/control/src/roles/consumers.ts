@@ -13,7 +13,7 @@ import type { EntryBodies } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import type { Consumer, Control, Role } from '../state.ts'
 import { put } from '../state-hash.ts'
-import { endWait, letFinish } from './handovers.ts'
+import { endWait, letFinish, noteReplay } from './handovers.ts'
 import { runsOn } from './placement.ts'
 import { fenceOf } from './roles.ts'
 
@@ -134,7 +134,7 @@ export const checkConsumerMoved = (control: Control, { role, consumer, member, t
 
 export function applyConsumerMoved(
   control: Control,
-  { role, consumer, member, target, skips, finishes }: Moved,
+  { role, consumer, member, target, skips, finishes, replaysAfter }: Moved,
   index: Index
 ): readonly Change[] {
   const move = { movedIndex: index, target, isUnconfirmed: false, ...(skips && { skips }) }
@@ -142,6 +142,7 @@ export function applyConsumerMoved(
     const isMeant = record.role === role && record.name === consumer && (member === '' || record.member === member)
     if (!isMeant) continue
     put(control, 'consumers', record.id, { ...record, ...move })
+    if (replaysAfter !== undefined) noteReplay(control, record, replaysAfter)
     if (finishes) letFinish(control, { ...record, ...move })
     // To confirm a restore says nothing about the work of its successors.
     else if (target !== null || !record.isUnconfirmed) endWait(control, { ...record, ...move }, target)

@@ -48,10 +48,11 @@ export function handOver(control: Control, role: string, before: Role | undefine
     const [was, is] = [runningAt(before, member), runningAt(after, member)]
     const leaving = was.filter(({ name }) => !is.some(other => other.name === name))
     const working = leaving.filter(({ name }) => site.records.has(name) && !site.records.get(name)?.retirement)
-    for (const spec of leaving) retire(site, spec)
+    const kept = is.filter(({ name }) => was.some(other => other.name === name))
+    for (const spec of leaving) retire(site, spec, kept)
     const isPlaced = after !== undefined && (member === '' || runsOn(control, after, member))
-    const arriving = is.filter(({ name }) => !was.some(other => other.name === name))
-    for (const spec of is.filter(one => !arriving.includes(one))) noteSwitch(site, spec, [...leaving, ...arriving])
+    const arriving = is.filter(spec => !kept.includes(spec))
+    for (const spec of kept) noteSwitch(site, spec, [...leaving, ...arriving])
     for (const spec of arriving) {
       if (!isNew(site.records.get(spec.name), before)) comeBack(site, spec, working)
       else if (isPlaced) begin(site, spec)
@@ -84,11 +85,13 @@ const retirementOf = ({ control }: Site, { events }: Subscriber): Retirement => 
 })
 
 /** A consumer that has only waited since its return keeps its earlier retirement. */
-function retire(site: Site, spec: Subscriber): void {
+function retire(site: Site, spec: Subscriber, kept: readonly Subscriber[]): void {
   const record = site.records.get(spec.name)
   if (record === undefined) return
   const { isWaiting: _waits, isFinishing: _finishes, ...retirement } = record.retirement ?? retirementOf(site, spec)
-  store(site, { ...record, retirement })
+  // One that stays may do its work from here on, so later events do not count as skipped.
+  const isMerged = record.retirement === undefined && kept.some(other => shareEvents(other, spec))
+  store(site, { ...record, retirement: { ...retirement, ...(isMerged && { takenOverAfter: retirement.index }) } })
 }
 
 /** Work may move between a consumer that stays and one that comes or goes, so both must change at the same entry. */
@@ -125,25 +128,36 @@ function comeBack(site: Site, spec: Subscriber, leaving: readonly Subscriber[]):
   succeed(site, spec, null)
 }
 
+/** One that waits is back beside the consumer, as the other half of a merge is after a rollback. */
 const predecessorsOf = ({ records }: Site, spec: Subscriber): Array<readonly [Consumer, Retirement]> =>
   [...records.values()].flatMap(record => {
     const { name, retirement } = record
-    return name !== spec.name && retirement !== undefined && shareEvents(retirement, spec) ? [[record, retirement]] : []
+    if (name === spec.name || retirement === undefined || retirement.isWaiting) return []
+    return shareEvents(retirement, spec) ? [[record, retirement]] : []
   })
 
 /** @param after - the entry after which the successor begins; null if that is its own position or the oldest event */
 function succeed(site: Site, spec: Subscriber, after: Index | null): void {
   for (const [record, retirement] of predecessorsOf(site, spec)) {
     const successors = [...new Set([...retirement.successors, spec.name])]
-    const isFirst = retirement.successors.length === 0 && after !== null
+    const isFirst = retirement.successors.length === 0 && retirement.takenOverAfter === undefined && after !== null
     store(site, { ...record, retirement: { ...retirement, successors, ...(isFirst && { takenOverAfter: after }) } })
     if (after !== null) inheritFollowUps(site.control, { ...site, from: record.name, to: spec.name, through: after })
   }
 }
 
 /** The last entry that no successor has read. */
-export const lastOwnEntry = ({ index, takenOverAfter = index }: Retirement): Index =>
-  takenOverAfter > index ? takenOverAfter : index
+export const lastOwnEntry = ({ index, takenOverAfter }: Retirement): Index => takenOverAfter ?? index
+
+/** A consumer replays from before its handover, and so applies events that its predecessors had left. */
+export function noteReplay(control: Control, { role, member, name }: Consumer, after: Index): void {
+  for (const record of [...control.consumers.values()]) {
+    const { retirement } = record
+    if (record.role !== role || record.member !== member || !retirement?.successors.includes(name)) continue
+    if (after < (retirement.takenOverAfter ?? 0))
+      put(control, 'consumers', record.id, { ...record, retirement: { ...retirement, takenOverAfter: after } })
+  }
+}
 
 /** An admin has told a waiting consumer to apply the events that nobody has read. */
 export function letFinish(control: Control, record: Consumer): void {

@@ -229,11 +229,12 @@ export const consumerMoved: Shape = {
   member: memberOrAll,
   target: place,
   skips: shape.marked,
-  finishes: shape.marked
+  finishes: shape.marked,
+  replaysAfter: either(exactly(undefined), whole(0))
 }
 const retirement = shaped(
   {
-    index: whole(1),
+    index: whole(0),
     events: consumedTypes,
     successors: listOf(name),
     takenOverAfter: either(exactly(undefined), whole(0)),

@@ -127,6 +127,25 @@ t.test('a consumer that returns after its successor waits until an admin moves i
   t.ok(isWaiting(control, 'charges'))
 })
 
+t.test('after the rollback of a merge, one half does not count as the successor of the other', async t => {
+  const control = cluster()
+  const halves = [USAGE, { ...USAGE, name: 'invoices' }]
+  update(control, ...halves)
+  update(control, CHARGES)
+  move(control, 'usage', update(control, ...halves))
+  t.strictSame(recordOf(control, 'invoices')?.retirement?.successors, ['charges'])
+})
+
+t.test('events count as skipped neither after a merge into a consumer that stays, nor after a replay', async t => {
+  const control = cluster()
+  update(control, USAGE, CHARGES)
+  const merged = update(control, USAGE)
+  update(control, USAGE, { ...USAGE, name: 'fees' })
+  t.equal(recordOf(control, 'charges')?.retirement?.takenOverAfter, merged)
+  apply(control, 'consumer-moved', { role: 'web', consumer: 'fees', member: '', target: null, replaysAfter: index(3) })
+  t.equal(recordOf(control, 'charges')?.retirement?.takenOverAfter, 3)
+})
+
 t.test('a consumer that has only waited has replaced nobody', async t => {
   const control = cluster()
   for (const spec of [CHARGES, USAGE, CHARGES]) update(control, spec)

@@ -63,7 +63,8 @@ export class ConsumerWatch {
   #lagOf(status: ConsumerStatus, nowMs: number): Finding | null {
     const { name, state, lag } = status
     const { retainEntries } = this.#log
-    const isAtRisk = state !== 'compacted' && (lag ?? 0) >= retainEntries * RETAINED_SHARE
+    // The lag of a replaced consumer includes all that its successors have read.
+    const isAtRisk = state !== 'compacted' && state !== 'replaced' && (lag ?? 0) >= retainEntries * RETAINED_SHARE
     const isLate =
       (state === 'starting' || state === 'running') && this.#ends.get(name)?.some(end => isOverdue(end, nowMs)) === true
     if (!isAtRisk && !isLate) return null

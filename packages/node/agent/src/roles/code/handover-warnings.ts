@@ -2,10 +2,11 @@
  * Which events a version skips or repeats, because it adds, removes or brings back consumers. Each warning completes
  * "this ...". Pure.
  */
-import { type EventSpan, eventSpanText } from '@hivemind/base'
+import { type ErrorDetails, type EventSpan, eventSpanText } from '@hivemind/base'
 import {
   type ConsumerSpec,
   type Control,
+  errorOf,
   isUnreachable,
   type Retirement,
   recordsHandovers,
@@ -22,6 +23,8 @@ interface Cast {
   readonly kept: readonly Subscriber[]
   /** Without those that have only waited. */
   readonly leaving: readonly Subscriber[]
+  /** Those that it removes while they wait for an admin. */
+  readonly abandoned: readonly Subscriber[]
   readonly returning: readonly Subscriber[]
   /** New ones that begin at this change. */
   readonly fresh: readonly Subscriber[]
@@ -36,15 +39,18 @@ function castOf({ roles, consumers }: Tables, next: NextRole): Cast {
   const records = Map.groupBy(own, ({ name }) => name)
   const retirementsOf = (name: string): Retirement[] => records.get(name)?.flatMap(one => one.retirement ?? []) ?? []
   const arriving = (next.consumes ?? []).filter(({ name }) => consumerOf(present, name) === undefined)
+  const removed = (present?.consumes ?? []).filter(({ name }) => consumerOf(next, name) === undefined)
+  const isWaiting = ({ name }: Subscriber): boolean => retirementsOf(name).some(one => one.isWaiting)
   return {
     kept: (present?.consumes ?? []).filter(({ name }) => consumerOf(next, name) !== undefined),
-    leaving: (present?.consumes ?? []).filter(
-      ({ name }) => consumerOf(next, name) === undefined && !retirementsOf(name).some(({ isWaiting }) => isWaiting)
-    ),
+    leaving: removed.filter(spec => !isWaiting(spec)),
+    abandoned: removed.filter(isWaiting),
     returning: arriving.filter(({ name }) => records.has(name)),
     fresh: arriving.filter(({ name, from }) => !records.has(name) && from === 'now'),
     stopped: [...records.keys()].flatMap(name => {
-      const retirement = retirementsOf(name).find(({ successors }) => successors.length === 0)
+      const retirement = retirementsOf(name).find(
+        one => one.successors.length === 0 && one.takenOverAfter === undefined
+      )
       return retirement === undefined || consumerOf(next, name) !== undefined ? [] : { name, events: retirement.events }
     }),
     retirementsOf
@@ -56,6 +62,18 @@ const namesSharing = (specs: readonly Subscriber[], spec: Subscriber): string =>
     .filter(other => shareEvents(other, spec))
     .map(({ name }) => name)
     .join(', ')
+
+/** A consumer that waits has no position from which we could name the events that a new name would skip. */
+export function waitingError(control: Tables, next: NextRole): ErrorDetails | null {
+  const { abandoned, fresh } = castOf(control, next)
+  const waiting = abandoned.find(spec => namesSharing(fresh, spec) !== '')
+  if (waiting === undefined) return null
+  const message =
+    `consumer ${waiting.name} of ${next.role} waits for an admin, and ${namesSharing(fresh, waiting)} would skip ` +
+    'the events that have come meanwhile'
+  const hint = `Let ${waiting.name} continue first, as hivemind problems advises, and rename it afterwards.`
+  return errorOf('HIVE_CONSUMER_POSITION', message, { hint })
+}
 
 /** The consumers whose unread events the warnings need. */
 export function consumersAtStake(control: Tables, next: NextRole): Subscriber[] {

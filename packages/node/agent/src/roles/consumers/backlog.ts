@@ -56,11 +56,17 @@ export async function findBacklogs(
     if (record === undefined) continue
     const { retirement } = record
     const after = running.find(one => one.name === name)?.index ?? (await scanner.checkpointOf(record)).scanned ?? 0
-    const wait = retirement?.isWaiting ? await scanner.waitOf(record, retirement) : null
+    const isFinishing = retirement?.isFinishing && after < retirement.index
+    const wait = retirement?.isWaiting && !isFinishing ? await scanner.waitOf(record, retirement, after) : null
     backlogs.push({
       name,
       unread: await scanner.count(record, events, after, node.appliedIndex.value),
-      skipped: await scanner.count(record, retirement?.events ?? [], after, retirement?.takenOverAfter ?? 0),
+      skipped: await scanner.count(
+        record,
+        retirement?.successors.length && !isFinishing ? retirement.events : [],
+        after,
+        retirement?.takenOverAfter ?? 0
+      ),
       wait: wait && { error: wait.error, offer: wait.offer, ...(wait.unreadFrom && { unreadFrom: wait.unreadFrom }) }
     })
   }
@@ -106,17 +112,21 @@ export class Scanner {
     return last === undefined ? null : { count: indexes.length, first: indexes[0] ?? scanned + 1, last }
   }
 
-  /** Where a consumer that is back can go on, so that it repeats nothing that its successors have applied. */
-  async waitOf(record: Consumer, { events, successors, takenOverAfter }: Retirement): Promise<Obstacle> {
-    const own = await this.#progressOf(record, events)
+  /**
+   * Where a consumer that is back can go on, so that it repeats nothing that its successors have applied.
+   *
+   * @param reached - how far it is, if that may be further than its checkpoint
+   */
+  async waitOf(record: Consumer, { events, successors, takenOverAfter }: Retirement, reached = 0): Promise<Obstacle> {
+    const own = Math.max(reached, (await this.checkpointOf(record)).scanned ?? 0)
     const records = successors.flatMap(name => this.recordOf(name) ?? [])
     const others = await Promise.all(records.map(async one => await this.#progressOf(one, events)))
-    const worked = others.filter(({ applied }) => applied > own.scanned)
-    const skipTo = Math.max(own.scanned, ...worked.map(({ scanned }) => scanned))
+    const worked = others.filter(({ applied }) => applied > own)
+    const skipTo = Math.max(own, ...worked.map(({ scanned }) => scanned))
     // A checkpoint is behind if its consumer was stuck, but also if its node has failed.
-    const repeated = await this.#countAll(others, skipTo, Infinity)
-    const left = await this.count(record, events, own.scanned, Math.min(takenOverAfter ?? 0, skipTo))
-    const skipped = await this.#countAll(others, 0, skipTo)
+    const repeated = await this.#countAll(others, skipTo, ({ index }) => index)
+    const left = await this.count(record, events, own, Math.min(takenOverAfter ?? 0, skipTo))
+    const skipped = await this.#countAll(others, 0, retirement => Math.min(skipTo, lastOwnEntry(retirement)))
     const uncovered = events.filter(type => worked.length > 0 && !others.some(({ types }) => types.includes(type)))
     const error = [
       worked.length > 0
@@ -125,9 +135,13 @@ export class Scanner {
       ...(left === null ? [] : [`it had itself left ${eventSpanText(left)} unread`]),
       ...(repeated === null ? [] : [`${eventSpanText(repeated)} may be repeated, if that work was interrupted`]),
       ...(skipped === null ? [] : [`${eventSpanText(skipped)} before that stay unread`]),
-      ...(uncovered.length === 0 ? [] : [`nobody has read ${uncovered.join(', ')} since entry ${own.scanned}`])
+      ...(uncovered.length === 0 ? [] : [`nobody has read ${uncovered.join(', ')} since entry ${own}`])
     ].join('; ')
-    const offers = { ...(worked.length > 0 && { offer: skipTo + 1 }), ...(left && { unreadFrom: left.first }) }
+    // Without a counted event, the log has most likely dropped those entries.
+    const offers = {
+      ...(worked.length > 0 && { offer: skipTo + 1 }),
+      ...(left !== null && left.count > 0 && { unreadFrom: left.first })
+    }
     return { state: 'replaced', entry: null, error, skipTo, ...offers }
   }
 
@@ -138,10 +152,14 @@ export class Scanner {
   }
 
   /** The events in a range that consumers have not passed before they retired. */
-  async #countAll(consumers: readonly Progress[], after: number, through: number): Promise<EventSpan | null> {
+  async #countAll(
+    consumers: readonly Progress[],
+    after: number,
+    lastOf: (retirement: Retirement) => number
+  ): Promise<EventSpan | null> {
     const spans: EventSpan[] = []
     for (const { record, types, scanned } of consumers) {
-      const last = Math.min(through, record.retirement === undefined ? 0 : lastOwnEntry(record.retirement))
+      const last = record.retirement === undefined ? 0 : lastOf(record.retirement)
       const span = await this.count(record, types, Math.max(after, scanned), last)
       if (span !== null) spans.push(span)
     }

@@ -57,7 +57,7 @@ export interface DeliveryOptions {
   readonly record: () => Consumer | undefined
   readonly isLatecomer: (record: Consumer) => boolean
   /** Where it can go on after its successors. */
-  readonly waitOf: (record: Consumer, retirement: Retirement) => Promise<Obstacle>
+  readonly waitOf: (record: Consumer, retirement: Retirement, reached: number) => Promise<Obstacle>
   readonly tenure: () => Tenure
   /** The last entry that can be read. */
   readonly end: () => Index
@@ -193,7 +193,7 @@ export class Delivery {
   /** It looks again from time to time, because the last checkpoint of a successor may be late. */
   async #wait(record: Consumer, retirement: Retirement): Promise<void> {
     await this.flush()
-    this.#holdUp(await this.#options.waitOf(this.#options.record() ?? record, retirement))
+    this.#holdUp(await this.#options.waitOf(record, retirement, this.#progress?.scanned ?? 0))
     this.#backOff()
   }
 

@@ -164,9 +164,9 @@ export class RoleConsumers {
         end: () => appliedIndex.value,
         record: () => consumerAt(control(), role, name, self.id),
         isLatecomer: record => isLatecomer(control(), record),
-        waitOf: async (record, retirement) => {
+        waitOf: async (...question) => {
           await this.#removals
-          return await new Scanner(this.#node, role).waitOf(record, retirement)
+          return await new Scanner(this.#node, role).waitOf(...question)
         },
         checkpoints:
           role.holders === 0 ? localCheckpoints(file, events, followUps) : loggedCheckpoints(this.#node, fence),

@@ -61,7 +61,7 @@ t.test('the offer names what a stuck half of a split has left, and what a crash 
   t.strictSame((await backlog())?.wait, { error, offer: sold + 1 })
 })
 
-t.test('the offer begins with the events that a rename has skipped', async t => {
+t.test('the offer begins with the events that a rename has skipped, as long as the log has them', async t => {
   const { log, release, pass, backlog } = makeRole()
   const skipped = log.append('sold')
   release(specOf('charges', 'sold', 'refunded'))
@@ -69,6 +69,8 @@ t.test('the offer begins with the events that a rename has skipped', async t => 
   await pass('charges', sold)
   release(ORDERS)
   t.hasStrict((await backlog())?.wait, { unreadFrom: skipped, offer: sold + 1 })
+  log.compactedThrough = skipped
+  t.strictSame(Object.keys((await backlog())?.wait ?? {}), ['error', 'offer'])
 })
 
 t.test('the offer names the types that no successor has read', async t => {

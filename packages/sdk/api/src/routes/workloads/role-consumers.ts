@@ -44,11 +44,9 @@ const replay = z.object({
 
 const consumerMoved = written
   .extend({
-    from: entry
-      .nullable()
-      .meta({
-        description: 'The entry at which it was told to go on; null for `stored`, and if it waits again later.'
-      }),
+    from: entry.nullable().meta({
+      description: 'The entry at which it was told to go on; null for `stored`, and if it waits again later.'
+    }),
     nodes: z.array(
       z.object({
         node: z.string(),

@@ -20,7 +20,7 @@ import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-com
 import { backlogsOf } from './consumer-backlogs.ts'
 import { chooseHolder } from './role-holders.ts'
 import { requireRole } from './roles.ts'
-import { isFinishing, repeatsPredecessor, staysWaiting } from './seek-checks.ts'
+import { isFinishing, reachesPredecessor, repeatsPredecessor, staysWaiting } from './seek-checks.ts'
 
 type Seek = Call<'role-seek'>
 interface Followed {
@@ -93,7 +93,8 @@ export const handlers: HandlersOf<'role-consumers'> = {
       consumer,
       member,
       ...(isInherited ? { target: null } : move),
-      ...(finishes && { finishes })
+      ...(finishes && { finishes }),
+      ...(replayAfter !== null && reachesPredecessor(terms, replayAfter) && { replaysAfter: replayAfter })
     }
     const written = await proposeOne(call, draft(call, 'consumer-moved', body, { reason }))
     await waitForApplied(call, written.index)

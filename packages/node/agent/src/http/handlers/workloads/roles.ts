@@ -24,6 +24,7 @@ import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
 import { type NextRole, replayError } from '../../../roles/code/consumer-changes.ts'
 import { entryTypeWarnings, eventWarnings } from '../../../roles/code/event-changes.ts'
+import { waitingError } from '../../../roles/code/handover-warnings.ts'
 import { changedParts } from '../../../roles/code/manifest-changes.ts'
 import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
@@ -168,7 +169,7 @@ async function reviewEvents(
   ofSchemas: readonly string[] = []
 ): Promise<Pick<ApiRole, 'warnings'>> {
   const { node } = call
-  const error = replayError(node.control(), next)
+  const error = replayError(node.control(), next) ?? waitingError(node.control(), next)
   if (error !== null) throw new HivemindError(error)
   return warningsField([...eventWarnings(node.control(), next), ...ofSchemas, ...(await warnOfBacklogs(call, next))])
 }

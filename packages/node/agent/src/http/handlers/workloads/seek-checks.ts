@@ -51,6 +51,13 @@ function stillFinishing({ role, spec }: SeekTerms): HivemindError {
   return new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
 }
 
+/** Whether a replay reaches back to events that a predecessor had left, or had applied. */
+export const reachesPredecessor = ({ call, role, spec }: SeekTerms, after: Index): boolean =>
+  [...call.node.control().consumers.values()].some(
+    ({ role: owner, retirement }) =>
+      owner === role.id && retirement?.successors.includes(spec.name) && after < (retirement.takenOverAfter ?? 0)
+  )
+
 /**
  * Whether a replay would repeat what another consumer has applied in this one's place. The position in the store does
  * not show that work, so the store would not refuse.

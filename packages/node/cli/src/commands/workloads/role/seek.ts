@@ -1,7 +1,9 @@
 /** `hivemind role seek`: moves a durable consumer of a role on, or back. */
 import { EXIT } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
-import { reasonOf, reasonOption, resultOf, showWritten } from '@hivemind/command/output'
+import { announce } from '@hivemind/command/input'
+import { reasonOf, reasonOption, resultOf, showWritten, yesOption } from '@hivemind/command/output'
+import { lostBySeeking } from '../../../roles/handovers.ts'
 
 const PLACES = ['next', 'oldest', 'end', 'stored'] as const
 type Place = (typeof PLACES)[number] | number
@@ -78,11 +80,14 @@ export const roleSeek = defineCommand({
   options: {
     to: { kind: 'text', value: 'PLACE', about: 'Where it goes on: next, oldest, end, stored, or an index.' },
     node: { kind: 'text', value: 'NODE', about: 'One holder of a role that runs on every node; by default all.' },
-    reason: reasonOption
+    reason: reasonOption,
+    yes: yesOption
   },
-  async run({ operands: [name = '', consumer = ''], options: { to: place, node, reason } }, context) {
+  async run({ operands: [name = '', consumer = ''], options: { to: place, node, reason, yes } }, context) {
     const to = readPlace(place)
     const client = await context.client()
+    if (typeof to === 'number')
+      await announce(context, await lostBySeeking(client, name, { consumer, to, node }), { yes })
     const reply = await client.call('role-seek', {
       params: { name },
       body: { consumer, to, node, ...reasonOf(reason) }
