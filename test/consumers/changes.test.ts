@@ -142,6 +142,7 @@ t.test('after a rollback, the former consumer waits, and is offered the entry af
   t.match(stderr, /brings back the consumer usage, which charges had replaced; it waits .* at least \d+ events/)
   const [, command = ''] = /To continue, run: hivemind (.*)/.exec(stderr) ?? []
   t.match((await problemOf(fleet, 'a', 'consumer-replaced', 'billing')).remedy, command)
+  t.match((await type('role show billing')).stdout, command)
   t.match(await type(`role seek billing usage --to ${replaced}`), { code: 6, stderr: 'a second time' })
   t.match(await type(`role update billing ${release('other')}`), { code: 6, stderr: 'Let usage continue first' })
   expectOk(await type(command))

@@ -24,7 +24,7 @@ const subjectOf = ({ consumer, node }: ConsumerBacklog): string =>
   `the consumer ${consumer}${node === null ? '' : ` on ${node}`}`
 
 /** A consumer that waits has these events in its own text. */
-export function skippedText(backlog: ConsumerBacklog): string[] {
+function skippedText(backlog: ConsumerBacklog): string[] {
   const { consumer, skipped, successors, wait } = backlog
   if (skipped === null || wait !== null) return []
   return [
@@ -44,6 +44,13 @@ function waitText(role: string, backlog: ConsumerBacklog): string[] {
     lines.push(`  Unless you have made up for the events that it had left, apply them first: ${seek(wait.unreadFrom)}`)
   return [[...lines, `  To continue, run: ${seek(wait.offer ?? 'next')}`].join('\n')]
 }
+
+/** For `role show`. Events that the log has dropped are left out, because they cannot be applied any more. */
+export const handoverNotes = (role: string, backlogs: readonly ConsumerBacklog[]): string[] =>
+  backlogs.flatMap(backlog => [
+    ...(backlog.skipped?.count === 0 ? [] : skippedText(backlog)),
+    ...waitText(role, backlog)
+  ])
 
 /** @param sinceIndex - entries that were skipped by an earlier change have been reported already */
 export async function reportHandovers(context: Context, role: string, sinceIndex: number): Promise<void> {

@@ -24,7 +24,7 @@ import { knowsProblems } from '../../../compat.ts'
 import { jobsLosingRole } from '../../../roles/cron-forecast.ts'
 import { isChosen, mayRunOn, type Node } from '../../../roles/departures.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
-import { backlogsOf, reportHandovers, skippedText, unreadByDisabling } from '../../../roles/handovers.ts'
+import { backlogsOf, handoverNotes, reportHandovers, unreadByDisabling } from '../../../roles/handovers.ts'
 import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption, isSameOrigin } from '../../../roles/source.ts'
 import { type NextVersion, settingsLosingValue, workLosingCode } from '../../../roles/version-forecast.ts'
@@ -95,15 +95,11 @@ function withConsumers(
 ): Result {
   const consumers = consumerRows(role, nodes)
   if (consumers.length === 0) return shown
-  // Events that the log has dropped cannot be applied any more.
-  const skipped = backlogs
-    .filter(one => one.skipped?.count !== 0)
-    .flatMap(skippedText)
-    .map(line => `\nnote: ${line}`)
+  const notes = handoverNotes(role.name, backlogs).map(line => `\nnote: ${line}`)
   return {
     ...shown,
     item: { ...role, consumers },
-    text: style => `${shown.text(style)}\n\n${consumersTable(consumers, style)}${skipped.join('')}`
+    text: style => `${shown.text(style)}\n\n${consumersTable(consumers, style)}${notes.join('')}`
   }
 }
 
