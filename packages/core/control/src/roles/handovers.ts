@@ -140,10 +140,15 @@ const predecessorsOf = ({ records }: Site, spec: Subscriber): Array<readonly [Co
 function succeed(site: Site, spec: Subscriber, after: Index | null): void {
   for (const [record, retirement] of predecessorsOf(site, spec)) {
     const successors = [...new Set([...retirement.successors, spec.name])]
-    const isFirst = retirement.successors.length === 0 && retirement.takenOverAfter === undefined && after !== null
-    store(site, { ...record, retirement: { ...retirement, successors, ...(isFirst && { takenOverAfter: after }) } })
+    store(site, { ...record, retirement: { ...withTakeover(retirement, after), successors } })
     if (after !== null) inheritFollowUps(site.control, { ...site, from: record.name, to: spec.name, through: after })
   }
+}
+
+/** The earliest start of a successor counts. One that goes on from its own position leaves no known gap. */
+function withTakeover({ takenOverAfter: earlier, ...retirement }: Retirement, after: Index | null): Retirement {
+  if (after === null || (earlier === undefined && retirement.successors.length > 0)) return retirement
+  return { ...retirement, takenOverAfter: earlier !== undefined && earlier < after ? earlier : after }
 }
 
 /** The last entry that no successor has read. */

@@ -146,6 +146,15 @@ t.test('events count as skipped neither after a merge into a consumer that stays
   t.equal(recordOf(control, 'charges')?.retirement?.takenOverAfter, 3)
 })
 
+t.test('what a returning consumer reads in place of a stuck one is not skipped, also beside a third', async t => {
+  const control = cluster()
+  const audit = { ...USAGE, name: 'audit' }
+  const renamed = update(control, CHARGES, audit)
+  update(control, USAGE, audit)
+  move(control, 'usage', renamed)
+  t.equal(recordOf(control, 'charges')?.retirement?.takenOverAfter, renamed)
+})
+
 t.test('a consumer that has only waited has replaced nobody', async t => {
   const control = cluster()
   for (const spec of [CHARGES, USAGE, CHARGES]) update(control, spec)
