@@ -3,7 +3,8 @@
  * Method: a voter and a plain member, with a role that books into files, under another account if the test runs as
  * root.
  */
-import { chmodSync } from 'node:fs'
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, Fleet, until } from '../support/fleet.ts'
 import { Ledger, order, stopAgent, typeAt } from './ledger.ts'
@@ -129,4 +130,19 @@ t.test('log tail finds the latest events of a type behind other entries', async 
     items.map(({ payload }: { payload: number }) => payload),
     [9, 10, 11]
   )
+})
+
+t.test('a rename says that a node which is down may skip events, and role show names them once it is back', async t => {
+  await stopAgent(fleet, 'b')
+  const missed = await order(fleet, 'a', 12)
+  const local = join(fleet.directory, 'local-code')
+  const file = join(local, 'index.ts')
+  writeFileSync(file, readFileSync(file, 'utf8').replace('copies: {', 'renamed: {').replace('1.0.0', '1.1.0'))
+  const { stderr } = expectOk(await type(`role update local ${local}`))
+  t.match(stderr, 'the consumer copies on b may have skipped events')
+  await fleet.start('b')
+  const note = await until('the note', async () =>
+    /copies on b stopped .*/.exec((await type('role show local')).stdout)
+  )
+  t.match(note[0], `${missed}), and renamed began after them`)
 })

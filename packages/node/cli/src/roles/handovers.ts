@@ -2,6 +2,7 @@
 import type { Client, ConsumerBacklog, Role } from '@hivemind/api'
 import { eventSpanText, HivemindError, shellWord } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
+import { lacksRoute } from '../compat.ts'
 import { asEmpty } from './forecast.ts'
 
 interface Seek {
@@ -26,6 +27,8 @@ const subjectOf = ({ consumer, node }: ConsumerBacklog): string =>
 /** A consumer that waits has these events in its own text. */
 function skippedText(backlog: ConsumerBacklog): string[] {
   const { consumer, skipped, successors, wait } = backlog
+  if (backlog.isUnknown)
+    return [`${subjectOf(backlog)} may have skipped events. Once that node answers, hivemind role show lists them.`]
   if (skipped === null || wait !== null) return []
   return [
     `${subjectOf(backlog)} stopped before ${eventSpanText(skipped)}, and ${successors[0]} began after them. They ` +
@@ -54,7 +57,16 @@ export const handoverNotes = (role: string, backlogs: readonly ConsumerBacklog[]
 
 /** @param sinceIndex - entries that were skipped by an earlier change have been reported already */
 export async function reportHandovers(context: Context, role: string, sinceIndex: number): Promise<void> {
-  for (const backlog of await backlogsOf(await context.client(), role)) {
+  const client = await context.client()
+  const { items } = await client
+    .call('role-backlogs', { params: { name: role }, query: {} })
+    .catch((error: unknown) => {
+      if (!(error instanceof HivemindError)) throw error
+      if (!lacksRoute(error))
+        context.progress.print(`warning: skipped events could not be listed; see them with: hivemind role show ${role}`)
+      return { items: [] }
+    })
+  for (const backlog of items) {
     const isNews = (backlog.changedIndex ?? 0) > sinceIndex
     for (const line of [...(isNews ? skippedText(backlog) : []), ...waitText(role, backlog)])
       context.progress.print(`warning: ${line}`)

@@ -2,8 +2,10 @@
  * What the consumers of a role have not read, as one node knows it: before a change, to say what is at stake, and after
  * a handover (control/src/roles/handovers.ts), to name the entries that were skipped.
  */
+import { setTimeout as delay } from 'node:timers/promises'
 import { type EventSpan, eventSpanText, HivemindError, type Index, index as toIndex } from '@hivemind/base'
 import { type Checkpoint, type Consumer, consumerAt, lastOwnEntry, type Retirement, type Role } from '@hivemind/control'
+import type { EventBatch } from '../../events/local-events.ts'
 import { readPosition } from '../../history/position.ts'
 import type { ConsumerStatus } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
@@ -15,7 +17,7 @@ export type BacklogNode = Pick<NodeServices, 'self' | 'control' | 'events' | 'ap
 export interface BacklogQuestion {
   readonly role: string
   readonly holders: number
-  /** `events` has the types to count as unread, and is empty if only handovers matter. */
+  /** `events` has the types to count as unread, and is empty if only handovers matter. The most urgent is first. */
   readonly consumers: ReadonlyArray<{ readonly name: string; readonly events: readonly string[] }>
 }
 
@@ -98,18 +100,26 @@ export class Scanner {
     if (types.length === 0) return null
     const indexes: number[] = []
     let scanned: Index = toIndex(after)
-    try {
-      for (let reads = 0; scanned < through && reads < READS_MAX && performance.now() < this.#untilMs; reads++) {
-        const query = { after: scanned, types, limit: BATCH.eventsMax, bytesMax: BATCH.bytesMax }
-        const batch = await this.#node.events.read(query, { isForRole: true, through })
-        indexes.push(...batch.events.map(({ index }) => index).filter(index => index !== skippedEntry(record)))
-        scanned = batch.scanned.index
-      }
-    } catch (error) {
-      if (!(error instanceof HivemindError) || error.code !== 'HIVE_LOG_COMPACTED') throw error
+    for (let reads = 0; scanned < through && reads < READS_MAX; reads++) {
+      const batch = await this.#read(scanned, types, through)
+      if (batch === null) break
+      indexes.push(...batch.events.map(({ index }) => index).filter(index => index !== skippedEntry(record)))
+      scanned = batch.scanned.index
     }
     const last = scanned < through ? through : indexes.at(-1)
     return last === undefined ? null : { count: indexes.length, first: indexes[0] ?? scanned + 1, last }
+  }
+
+  /** @returns null if the entries are compacted, or if the time is up, as when only a silent voter may have them */
+  async #read(after: Index, types: readonly string[], through: number): Promise<EventBatch | null> {
+    const leftMs = this.#untilMs - performance.now()
+    if (leftMs <= 0) return null
+    const query = { after, types, limit: BATCH.eventsMax, bytesMax: BATCH.bytesMax }
+    const reading = this.#node.events.read(query, { isForRole: true, through }).catch((error: unknown) => {
+      if (error instanceof HivemindError) return null
+      throw error
+    })
+    return await Promise.race([reading, delay(leftMs, null, { ref: false })])
   }
 
   /**

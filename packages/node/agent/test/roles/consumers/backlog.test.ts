@@ -1,5 +1,6 @@
 /** Goal: the offer to a consumer that returns repeats nothing and skips nothing without saying so. */
-import { index, nodeId } from '@hivemind/base'
+import { errorOf } from '@hivemind/api'
+import { HivemindError, index, nodeId } from '@hivemind/base'
 import { type ConsumerSpec, fenceOf } from '@hivemind/control'
 import t from 'tap'
 import { type BacklogNode, findBacklogs } from '../../../src/roles/consumers/backlog.ts'
@@ -85,4 +86,12 @@ t.test('a backlog that was compacted is still named', async t => {
   const { log, backlog } = makeRole()
   log.compactedThrough = log.append('sold')
   t.strictSame((await backlog(['sold']))?.unread, { count: 0, first: 3, last: log.compactedThrough })
+})
+
+t.test('entries that only a silent voter may have are named without a count', async t => {
+  const { log, release, backlog } = makeRole()
+  log.append('sold')
+  release(specOf('charges', 'sold'))
+  log.read = () => Promise.reject(new HivemindError(errorOf('HIVE_API_NOT_KNOWN', 'not every voter answers')))
+  t.strictSame((await backlog())?.skipped, { count: 0, first: 3, last: log.applied.value })
 })

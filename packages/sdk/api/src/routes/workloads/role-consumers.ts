@@ -21,6 +21,7 @@ const consumerBacklog = z
     node: z.string().nullable().meta({ description: 'Null in a role with one holder.' }),
     unread: eventSpan.nullable().meta({ description: 'Only with `unread`: the events that it has yet to read.' }),
     skipped: eventSpan.nullable().meta({ description: 'The events between its position and its first successor.' }),
+    isUnknown: z.boolean().meta({ description: 'It was replaced, and its node has not said how far it had come.' }),
     successors: z.array(z.string()).meta({ description: 'The consumers that have worked in its place.' }),
     changedIndex: entry.nullable().meta({ description: 'When it was removed or replaced; null if it works.' }),
     wait: z

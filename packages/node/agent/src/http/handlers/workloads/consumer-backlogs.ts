@@ -1,7 +1,7 @@
 /** What handlers need for the handovers of consumers: above all, it asks the holders what is still unread. */
 import type { ConsumerBacklog } from '@hivemind/api'
 import { type EventSpan, HivemindError, type NodeId } from '@hivemind/base'
-import { consumerAt, everyoneRuns, holdersOf, recordsHandovers } from '@hivemind/control'
+import { consumerAt, everyoneRuns, fenceOf, isUnreachable, recordsHandovers } from '@hivemind/control'
 import { oneLine } from '@hivemind/role/protocol'
 import { BACKLOGS_MAX, type Input, type Output } from '../../../calls/table.ts'
 import type { NextRole } from '../../../roles/code/consumer-changes.ts'
@@ -15,52 +15,58 @@ type Question = Input<'role-backlogs'>
 const ANSWER_MS = 3_000
 const HOLDERS_MAX = 256
 
-/** Silent holders are left out. If none answers, this node goes by the checkpoints that it has. */
+/** The log has the checkpoints of a role with one holder, so this node can answer for a holder that is silent. */
 export async function backlogsOf(call: AnyCall, question: Question): Promise<ConsumerBacklog[]> {
   if (question.consumers.length === 0) return []
-  const { node } = call
-  const role = node.control().roles.get(question.role)
-  const holders = role === undefined ? [] : holdersOf(node.control(), role).slice(0, HOLDERS_MAX)
-  const answers = (await Promise.all(holders.map(async id => await backlogsOn(call, id, question)))).flat()
-  return answers.length > 0 ? answers : await backlogsOn(call, node.view().self, question)
+  const control = call.node.control()
+  const role = control.roles.get(question.role)
+  const holders =
+    role === undefined ? [] : [...control.members.keys()].filter(id => fenceOf(control, role.id, id) !== null)
+  const asked = holders.slice(0, HOLDERS_MAX).map(async id => await backlogsOn(call, id, question))
+  const answers = (await Promise.all(asked)).flat()
+  return answers.length > 0 ? answers : await backlogsOn(call, call.node.view().self, question)
 }
 
-export async function backlogsOn(
-  { node, stopping }: AnyCall,
-  id: NodeId,
-  question: Question
-): Promise<ConsumerBacklog[]> {
-  const reach = await node.roleReach()
-  const consumers = question.consumers.slice(-BACKLOGS_MAX)
-  let found: Output<'role-backlogs'> = []
-  try {
-    for await (const { part = [] } of reach.askNode(
-      id,
-      'role-backlogs',
-      { ...question, consumers },
-      ANSWER_MS,
-      stopping
-    ))
-      found = part
-  } catch (error) {
-    if (!(error instanceof HivemindError)) throw error
-  }
+export async function backlogsOn(call: AnyCall, id: NodeId, question: Question): Promise<ConsumerBacklog[]> {
+  const consumers = question.consumers.slice(0, BACKLOGS_MAX)
+  const found = await askNode(call, id, { ...question, consumers })
+  const control = call.node.control()
   return consumers.flatMap(({ name }) => {
-    const backlog = found.find(one => one.name === name)
-    if (backlog === undefined) return []
-    const { unread, skipped, wait } = backlog
-    const record = consumerAt(node.control(), { id: question.role, holders: question.holders }, name, id)
+    const record = consumerAt(control, { id: question.role, holders: question.holders }, name, id)
     const { index = null, successors = [], takenOverAfter = 0 } = record?.retirement ?? {}
+    const backlog = found?.find(one => one.name === name)
+    const isLastResort = question.holders === 0 || id === call.node.view().self
+    const isUnknown = found === null && isLastResort && successors.length > 0
+    if (backlog === undefined && !isUnknown) return []
+    const { unread = null, skipped = null, wait = null } = backlog ?? {}
     return {
       consumer: name,
-      node: question.holders === 0 ? (node.control().members.get(id)?.name ?? id) : null,
+      node: question.holders === 0 ? (control.members.get(id)?.name ?? id) : null,
       unread: copySpan(unread),
       skipped: copySpan(skipped),
+      isUnknown,
       successors: [...successors],
-      changedIndex: index && Math.max(index, takenOverAfter),
+      changedIndex: index === null ? null : Math.max(1, index, takenOverAfter),
       wait: wait && { reason: oneLine(wait.error), offer: wait.offer ?? null, unreadFrom: wait.unreadFrom ?? null }
     }
   })
+}
+
+/** @returns null if the node does not answer */
+async function askNode(
+  { node, stopping }: AnyCall,
+  id: NodeId,
+  question: Question
+): Promise<Output<'role-backlogs'> | null> {
+  if (id !== node.view().self && isUnreachable(node.control(), id)) return null
+  const reach = await node.roleReach()
+  let found: Output<'role-backlogs'> | null = null
+  try {
+    for await (const { part = [] } of reach.askNode(id, 'role-backlogs', question, ANSWER_MS, stopping)) found = part
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+  }
+  return found
 }
 
 const copySpan = (span: EventSpan | null): EventSpan | null =>

@@ -50,13 +50,17 @@ export const handlers: HandlersOf<'role-consumers'> = {
   async 'role-backlogs'(call) {
     if (!call.node.control().roles.has(call.params.name)) await catchUp(call)
     const role = requireRole(call, call.params.name)
-    const retired = [...call.node.control().consumers.values()].filter(one => one.role === role.id && one.retirement)
     const working = call.query.unread === 'true' ? (role.consumes ?? []) : []
-    const types = new Map<string, readonly string[]>([
-      ...retired.map(({ name }) => [name, []] as const),
-      ...working.map(one => [one.name, one.events] as const)
-    ])
-    const consumers = [...types].map(([name, events]) => ({ name, events }))
+    const retired = [...call.node.control().consumers.values()]
+      .filter(
+        ({ role: owner, name, retirement }) =>
+          owner === role.id && retirement && !working.some(one => one.name === name)
+      )
+      .sort((one, other) => (other.retirement?.index ?? 0) - (one.retirement?.index ?? 0))
+    const consumers = [
+      ...working.map(({ name, events }) => ({ name, events })),
+      ...[...new Set(retired.map(({ name }) => name))].map(name => ({ name, events: [] }))
+    ]
     return list(
       call,
       'ConsumerBacklogList',

@@ -170,7 +170,8 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
 }
 
 /** The backlog of a consumer changes between the trial and the write. */
-const withoutNumbers = (warning: string): string => warning.replace(/at least \d+ events? \(.*?\)/, 'events')
+const withoutNumbers = (warning: string): string =>
+  warning.replace(/at least \d+ events? \(.*?\)|any events in entr[\w ]+\d/, 'events')
 
 function warnOfReset({ progress }: Context, role: string, keys: readonly string[]): void {
   progress.print(`warning: these settings of ${role} were reset: ${keys.join(', ')}`)
