@@ -174,6 +174,7 @@ t.test('the rename of a stuck consumer names the events that it skips, and its a
   const { stderr } = expectOk(await type(`role update billing ${release('bills')}`))
   const [finish = '', goOn = ''] = stderr.match(/role seek billing bills .*/g) ?? []
   expectOk(await type(finish))
+  await fleet.run('a', [...finish.split(' '), '--timeout', '3s']) // Typed twice, it must not end the wait.
   t.match(await type(goOn), { code: 6, stderr: 'still applying' })
   rmSync(brake)
   await until('the next wait', async () => (await type(goOn)).code === 0)

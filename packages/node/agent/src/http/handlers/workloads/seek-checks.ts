@@ -3,7 +3,7 @@ import { HivemindError, type Index, type NodeId } from '@hivemind/base'
 import { type Consumer, type ConsumerSpec, consumerAt, errorOf, lastOwnEntry, type Role } from '@hivemind/control'
 import type { ConsumerStatus } from '../../../roles/process/local-status.ts'
 import type { AnyCall } from '../../call/call.ts'
-import { backlogsOn } from './consumer-backlogs.ts'
+import { backlogsOf, backlogsOn } from './consumer-backlogs.ts'
 
 export interface SeekTerms {
   readonly call: AnyCall
@@ -24,25 +24,37 @@ export const isFinishing = (terms: SeekTerms): boolean =>
  * Whether a waiting consumer is sent to events from before its replacement, after which it must wait again.
  *
  * @throws {HivemindError} HIVE_CONSUMER_POSITION if it is sent into the work of its replacement, or away from events
- * that it is just applying
+ * that it is just applying, or if its node does not answer
  */
 export async function staysWaiting(terms: SeekTerms, after: Index): Promise<boolean> {
   const { call, role, spec } = terms
   const question = { role: role.id, holders: role.holders, consumers: [{ name: spec.name, events: [] }] }
-  const found = terms.holders.map(async ({ id, name: node }) => {
+  // The log has the checkpoints of a role with one holder, so this node can judge also while nobody holds it.
+  const nodes =
+    role.holders === 0 || terms.holders.length > 0 ? terms.holders : [{ id: call.node.view().self, name: '' }]
+  const found = nodes.map(async ({ id, name: node }) => {
     const { retirement } = recordOn(terms, id) ?? {}
     if (retirement?.isWaiting !== true) return false
     const isOwn = after < lastOwnEntry(retirement)
-    if (!isOwn && retirement.isFinishing && (await terms.statusOn(id))?.state !== 'replaced')
-      throw stillFinishing(terms)
-    const { offer = null, reason = '' } = (await backlogsOn(call, id, question))[0]?.wait ?? {}
+    if (retirement.isFinishing && isOwn) return true
+    if (retirement.isFinishing && (await terms.statusOn(id))?.state !== 'replaced') throw stillFinishing(terms)
+    const [backlog] = await (role.holders === 0 ? backlogsOn(call, id, question) : backlogsOf(call, question))
+    if (backlog?.wait == null) throw unanswered(terms, node)
+    const { offer, reason } = backlog.wait
     if (offer === null || after + 1 >= offer) return false
     if (isOwn) return true
     const message = `consumer ${spec.name} would apply entries ${after + 1} to ${offer - 1} a second time: ${reason}`
-    const hint = `Continue after them: hivemind role seek ${role.id} ${spec.name} --to ${offer} --node ${node}`
+    const place = role.holders === 0 ? ` --node ${node}` : ''
+    const hint = `Continue after them: hivemind role seek ${role.id} ${spec.name} --to ${offer}${place}`
     throw new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
   })
   return (await Promise.all(found)).includes(true)
+}
+
+function unanswered({ spec }: SeekTerms, node: string): HivemindError {
+  const message = `consumer ${spec.name} waits for an admin, and ${node || 'this node'} has not said how far its replacement came`
+  const hint = 'Try again when that node answers, or choose another one with --node.'
+  return new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
 }
 
 function stillFinishing({ role, spec }: SeekTerms): HivemindError {
