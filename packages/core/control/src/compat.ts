@@ -101,7 +101,7 @@ function declaresText(entry: Content): boolean {
 }
 
 /** Whether an entry gives a role a consumer that takes one event at a time. Members of 0.1.7 would drop that field. */
-const hasSingleConsumer = (entry: Content): boolean =>
+const usesEach = (entry: Content): boolean =>
   manifestsIn(entry).some(({ consumes }) => Array.isArray(consumes) && consumes.some(spec => spec?.each !== undefined))
 
 export interface Addition {
@@ -133,7 +133,7 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'a schema with text()', since: '0.1.8', isIn: declaresText },
   { name: 'a role that uses new features of the SDK', since: '0.1.8', isIn: needsSdk('0.1.8') },
   { name: 'finishing the upgrade', since: '0.1.8', isIn: ({ type }) => type === 'upgrade-finished' },
-  { name: 'a consumer with each', since: '0.1.8', isIn: hasSingleConsumer }
+  { name: 'a consumer with each', since: '0.1.8', isIn: usesEach }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

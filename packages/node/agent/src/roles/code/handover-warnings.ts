@@ -19,7 +19,7 @@ type Tables = Pick<Control, 'roles' | 'consumers' | 'releases' | 'members' | 'fa
 type Subscriber = Pick<ConsumerSpec, 'name' | 'events'>
 
 /** The consumers of a role, by what a change does with them. */
-interface Cast {
+interface ConsumerDiff {
   readonly kept: readonly Subscriber[]
   /** Without those that have only waited. */
   readonly leaving: readonly Subscriber[]
@@ -33,7 +33,7 @@ interface Cast {
   readonly retirementsOf: (name: string) => readonly Retirement[]
 }
 
-function castOf({ roles, consumers }: Tables, next: NextRole): Cast {
+function diffConsumers({ roles, consumers }: Tables, next: NextRole): ConsumerDiff {
   const present = roles.get(next.role)
   const own = [...consumers.values()].filter(({ role }) => role === next.role)
   const records = Map.groupBy(own, ({ name }) => name)
@@ -65,7 +65,7 @@ const namesSharing = (specs: readonly Subscriber[], spec: Subscriber): string =>
 
 /** A consumer that waits has no position from which we could name the events that a new name would skip. */
 export function waitingError(control: Tables, next: NextRole): ErrorDetails | null {
-  const { abandoned, fresh } = castOf(control, next)
+  const { abandoned, fresh } = diffConsumers(control, next)
   const waiting = abandoned.find(spec => namesSharing(fresh, spec) !== '')
   if (waiting === undefined) return null
   const message =
@@ -77,36 +77,36 @@ export function waitingError(control: Tables, next: NextRole): ErrorDetails | nu
 
 /** The consumers whose unread events the warnings need. */
 export function consumersAtStake(control: Tables, next: NextRole): Subscriber[] {
-  const { kept, leaving, returning, fresh, stopped } = castOf(control, next)
+  const { kept, leaving, returning, fresh, stopped } = diffConsumers(control, next)
   const overtaken = [...kept, ...stopped].filter(spec => namesSharing(fresh, spec) !== '')
   return [...leaving, ...returning, ...overtaken].map(({ name, events }) => ({ name, events }))
 }
 
 /** @param unread - by consumer, what it has not read; absent for nothing */
 export function backlogWarnings(control: Tables, next: NextRole, unread: ReadonlyMap<string, EventSpan>): string[] {
-  const cast = castOf(control, next)
+  const diff = diffConsumers(control, next)
   const warnOf = (specs: readonly Subscriber[], text: (spec: Subscriber, events: string) => string): string[] =>
     specs.flatMap(spec => {
       const span = unread.get(spec.name)
       return span === undefined ? [] : text(spec, eventSpanText(span))
     })
-  const heirsOf = (spec: Subscriber): string => namesSharing(cast.fresh, spec)
+  const heirsOf = (spec: Subscriber): string => namesSharing(diff.fresh, spec)
   return [
-    ...warnOf(cast.leaving, (spec, events) => leavingText(spec, events, heirsOf(spec))),
+    ...warnOf(diff.leaving, (spec, events) => leavingText(spec, events, heirsOf(spec))),
     ...warnOf(
-      cast.stopped,
+      diff.stopped,
       (spec, events) =>
         `starts ${heirsOf(spec)} after ${events} that the consumer ${spec.name} has left unread; to skip none, ` +
         `bring ${spec.name} back first`
     ),
     ...warnOf(
-      cast.kept,
+      diff.kept,
       (spec, events) =>
         `starts ${heirsOf(spec)} while ${spec.name} still has ${events} to read; if work moves from one to the ` +
         `other, nobody does it for the events that ${spec.name} has not read ten seconds later`
     ),
-    ...cast.leaving.filter(spec => heirsOf(spec) !== '').flatMap(spec => absenceWarning(control, next, spec)),
-    ...cast.returning.flatMap(spec => returningWarning(cast, spec, unread.get(spec.name), recordsHandovers(control)))
+    ...diff.leaving.filter(spec => heirsOf(spec) !== '').flatMap(spec => absenceWarning(control, next, spec)),
+    ...diff.returning.flatMap(spec => returningWarning(diff, spec, unread.get(spec.name), recordsHandovers(control)))
   ]
 }
 
@@ -131,14 +131,19 @@ function absenceWarning(control: Tables, next: NextRole, { name }: Subscriber): 
   ]
 }
 
-function returningWarning(cast: Cast, spec: Subscriber, unread: EventSpan | undefined, waits: boolean): string[] {
-  const earlier = cast.retirementsOf(spec.name).flatMap(({ successors }) => successors)
-  const present = cast.leaving.filter(other => shareEvents(other, spec)).map(({ name }) => name)
+function returningWarning(
+  diff: ConsumerDiff,
+  spec: Subscriber,
+  unread: EventSpan | undefined,
+  waits: boolean
+): string[] {
+  const earlier = diff.retirementsOf(spec.name).flatMap(({ successors }) => successors)
+  const present = diff.leaving.filter(other => shareEvents(other, spec)).map(({ name }) => name)
   const successors = [...new Set([...earlier, ...present])].join(', ')
   const events = unread === undefined ? 'events' : eventSpanText(unread)
   const subject = `brings back the consumer ${spec.name}`
   if (successors === '') {
-    const siblings = namesSharing(cast.kept, spec)
+    const siblings = namesSharing(diff.kept, spec)
     const advice = `; if ${siblings} has done its work meanwhile, that doubles it, so give ${spec.name} a new name instead`
     return unread === undefined ? [] : [`${subject}, which then applies ${events}${siblings === '' ? '' : advice}`]
   }

@@ -51,19 +51,19 @@ export async function findBacklogs(
   { role, holders, consumers }: BacklogQuestion,
   running: readonly ConsumerStatus[]
 ): Promise<Backlog[]> {
-  const scanner = new Scanner(node, { id: role, holders })
+  const reader = new BacklogReader(node, { id: role, holders })
   const backlogs: Backlog[] = []
   for (const { name, events } of consumers) {
-    const record = scanner.recordOf(name)
+    const record = reader.recordOf(name)
     if (record === undefined) continue
     const { retirement } = record
-    const after = running.find(one => one.name === name)?.index ?? (await scanner.checkpointOf(record)).scanned ?? 0
+    const after = running.find(one => one.name === name)?.index ?? (await reader.checkpointOf(record)).scanned ?? 0
     const isFinishing = retirement?.isFinishing && after < retirement.index
-    const wait = retirement?.isWaiting && !isFinishing ? await scanner.waitOf(record, retirement, after) : null
+    const wait = retirement?.isWaiting && !isFinishing ? await reader.waitOf(record, retirement, after) : null
     backlogs.push({
       name,
-      unread: await scanner.count(record, events, after, node.appliedIndex.value),
-      skipped: await scanner.count(
+      unread: await reader.count(record, events, after, node.appliedIndex.value),
+      skipped: await reader.count(
         record,
         retirement?.successors.length && !isFinishing ? retirement.events : [],
         after,
@@ -76,7 +76,7 @@ export async function findBacklogs(
 }
 
 /** Reads the checkpoints and the events of one role, for a limited time. */
-export class Scanner {
+export class BacklogReader {
   readonly #node: BacklogNode
   readonly #role: Pick<Role, 'id' | 'holders'>
   readonly #untilMs = performance.now() + QUESTION_MS

@@ -18,7 +18,7 @@ import type { ConsumerCall, FromAgent, FromRole, Restriction } from '@hivemind/r
 import { failureFields } from '../process/failure-fields.ts'
 import { type ConsumerStatus, STALLED_MS } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
-import { Scanner } from './backlog.ts'
+import { BacklogReader } from './backlog.ts'
 import { checkpointPath, localCheckpoints, loggedCheckpoints } from './checkpoints.ts'
 import { onlyEntryOf } from './decisions.ts'
 import { type CallOutcome, type ConsumingRole, Delivery } from './delivery.ts'
@@ -166,7 +166,7 @@ export class RoleConsumers {
         isLatecomer: record => isLatecomer(control(), record),
         waitOf: async (...question) => {
           await this.#removals
-          return await new Scanner(this.#node, role).waitOf(...question)
+          return await new BacklogReader(this.#node, role).waitOf(...question)
         },
         checkpoints:
           role.holders === 0 ? localCheckpoints(file, events, followUps) : loggedCheckpoints(this.#node, fence),
