@@ -148,8 +148,8 @@ async function bundleRoleProcess(): Promise<void> {
   await build({ entryPoints: [zod], outfile: zod, allowOverwrite: true, minifyWhitespace: true, minifySyntax: true })
 }
 
-/** The SDK and base, which the process has, and the libraries of others. `role/kind` would be one more file to load. */
-const NOT_IN_ROLES = /^@hivemind\/(role|base)(\/(?!kind$)|$)|^(?!@hivemind\/)/
+/** The SDK and base, which the process has, and other libraries. `role/kind` and `role/ssh` would be more files. */
+const NOT_IN_ROLES = /^@hivemind\/(role|base)(\/(?!(kind|ssh)$)|$)|^(?!@hivemind\/)/
 
 interface RolePackage {
   readonly exports: Record<string, { readonly 'hivemind-src': string; readonly default: string }>
