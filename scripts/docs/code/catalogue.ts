@@ -27,7 +27,7 @@ export async function readShippedRoles(root: string): Promise<readonly ShippedRo
   return (await Promise.all(folders.map(async folder => await rolesOf(join(root, 'packages/roles', folder))))).flat()
 }
 
-interface RoleModule extends Pick<ShippedRole, 'monitoring' | 'compat'> {
+interface RoleModule extends Pick<ShippedRole, 'monitoring' | 'compat' | 'optionalEvents'> {
   readonly role?: Role
   readonly kinds?: readonly object[]
 }
@@ -38,14 +38,15 @@ async function rolesOf(folder: string): Promise<readonly ShippedRole[]> {
     .filter(path => !/^\.\/lab-|client$/.test(path))
     .map(path => name + path.slice(1))
   const loaded = await Promise.all(modules.map(async module => ({ module, ...((await import(module)) as RoleModule) })))
-  const [main, companion] = loaded.flatMap(({ module, role, kinds = [], monitoring, compat }) =>
+  const [main, companion] = loaded.flatMap(({ module, role, kinds = [], monitoring, compat, optionalEvents }) =>
     role === undefined
       ? []
       : [
           {
             ...entryOf(module, role, [...Object.values(contracts), ...kinds]),
             ...(monitoring && { monitoring }),
-            ...(compat && { compat })
+            ...(compat && { compat }),
+            ...(optionalEvents && { optionalEvents })
           }
         ]
   )
@@ -159,17 +160,19 @@ function clientsAt(root: string, entry: string): { readonly imports: string; rea
 }
 
 /**
- * The protected kinds of all roles, and the names by which a source can refer to their code. `secrets` is left out,
- * because it holds only for the role that declares it.
+ * The protected kinds of all roles, the names by which a source can refer to their code, and the owners of their
+ * events. `secrets` is left out, because it holds only for the role that declares it.
  */
 function protectionsFile(roles: readonly ShippedRole[]): string {
   const lines = (['reserved', 'privileged', 'admin', 'data', 'managed'] as const).map(
     level => `  ${level}: ${JSON.stringify(roles.flatMap(({ protects }) => protects[level] ?? []).sort())}`
   )
   const packages = roles.flatMap(({ name, module }) => [name, module])
+  const owners = roles.flatMap(({ name, optionalEvents }) => (optionalEvents ? [[optionalEvents.type, name]] : []))
   return (
     `${MADE_BY}import type { Protections } from '../entries/protections.ts'\n\n` +
     `export const SHIPPED_PROTECTIONS: Protections = {\n${lines.join(',\n')}\n}\n\n` +
-    `export const SHIPPED_PACKAGES: readonly string[] = ${JSON.stringify(packages)}\n`
+    `export const SHIPPED_PACKAGES: readonly string[] = ${JSON.stringify(packages)}\n\n` +
+    `export const SHIPPED_EVENT_OWNERS: ReadonlyMap<string, string> = new Map(${JSON.stringify(owners)})\n`
   )
 }

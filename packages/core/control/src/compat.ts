@@ -104,6 +104,11 @@ function declaresText(entry: Content): boolean {
 const usesEach = (entry: Content): boolean =>
   manifestsIn(entry).some(({ consumes }) => Array.isArray(consumes) && consumes.some(spec => spec?.each !== undefined))
 
+/** Whether an entry turns on the usage events of the `accounts` role, whose code of 0.1.7 refuses that setting. */
+const setsUsageEvents = (entry: Content): boolean =>
+  performsAny(['accounts.usage-events/1'])(entry) &&
+  manifestsIn(entry).some(({ config }) => Object(config).usageEvents !== undefined)
+
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
   readonly name: string
@@ -133,7 +138,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'a schema with text()', since: '0.1.8', isIn: declaresText },
   { name: 'a role that uses new features of the SDK', since: '0.1.8', isIn: needsSdk('0.1.8') },
   { name: 'finishing the upgrade', since: '0.1.8', isIn: ({ type }) => type === 'upgrade-finished' },
-  { name: 'a consumer with each', since: '0.1.8', isIn: usesEach }
+  { name: 'a consumer with each', since: '0.1.8', isIn: usesEach },
+  { name: 'the usage events of ssh users', since: '0.1.8', isIn: setsUsageEvents }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

@@ -6,6 +6,9 @@ import type { User } from './shared/user.ts'
 /** Release 0.1.2 lacks this capability, and would suspend a user whose quota names a first day. */
 export const OWN_PERIODS = 'accounts.own-periods/1'
 
+/** Release 0.1.7 lacks this capability, and would refuse to start with the setting `usageEvents`. */
+export const USAGE_EVENTS = 'accounts.usage-events/1'
+
 /** @returns why these users cannot be written yet; null if they can */
 export const upgradeProblem = (
   users: ReadonlyArray<Partial<Pick<User, 'quota'>> | null>,

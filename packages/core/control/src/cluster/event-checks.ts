@@ -7,6 +7,7 @@
 import type { ErrorDetails, EventAuthor, NodeId } from '@hivemind/base'
 import type { Draft, EntryBodies } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
+import { SHIPPED_EVENT_OWNERS } from '../generated/shipped-protections.ts'
 import { mismatchIn, shown } from '../registry/schema.ts'
 import { writingVersion } from '../roles/roles.ts'
 import type { Control, EventType } from '../state.ts'
@@ -17,9 +18,21 @@ type Content = Pick<Draft, 'type' | 'body'>
 /** @param entry - it is well-formed. @returns null if the entry is no event, or may be appended */
 export function checkDeclaredEvent(control: Control, writer: NodeId, entry: Content): ErrorDetails | null {
   const event = eventIn(entry)
-  const declared = event === null ? undefined : control.eventTypes.get(event.event)
-  if (event === null || declared === undefined) return null
+  if (event === null) return null
+  const forged = checkShippedOwner(event.event, entry)
+  const declared = control.eventTypes.get(event.event)
+  if (forged !== null || declared === undefined) return forged
   return checkAuthor(control, declared, writer, entry) ?? checkPayload(declared, event.payload)
+}
+
+/** The type of a shipped role is reserved also before it is declared, and even against roles that list it by name. */
+function checkShippedOwner(event: string, { type, body }: Content): ErrorDetails | null {
+  const owner = SHIPPED_EVENT_OWNERS.get(event)
+  const role = type === 'role-wrote' ? (body as EntryBodies['role-wrote']).role : undefined
+  if (owner === undefined || owner === role) return null
+  const author = role === undefined ? 'a client' : `role ${role}`
+  const message = `${event} may be appended only by the ${owner} role, and this event comes from ${author}`
+  return errorOf('HIVE_EVENT_FORBIDDEN', message, { hint: 'Use another type for your own events.' })
 }
 
 function checkPayload({ id, schema }: EventType, payload: unknown): ErrorDetails | null {

@@ -1,6 +1,18 @@
 /** Settings of the role `accounts`. */
+import { parseDuration } from '@hivemind/role'
 import * as z from 'zod'
 import { MEGABITS_MAX } from './usage/report-limit.ts'
+
+const INTERVAL_MS_MIN = 1_000
+
+const interval = z.string().superRefine((text, context) => {
+  try {
+    if (parseDuration(text) < INTERVAL_MS_MIN)
+      context.addIssue('expected at least 1s; to turn the events off, use --unset usageEvents')
+  } catch (error) {
+    context.addIssue(`expected ${(error as Error).message}`)
+  }
+})
 
 export const config = z.strictObject({
   megabitsMax: z
@@ -11,6 +23,12 @@ export const config = z.strictObject({
     .describe(
       `Megabits a second that one node can carry; by default ${MEGABITS_MAX}. What it reports beyond that ` +
         'counts later.'
+    ),
+  usageEvents: interval
+    .optional()
+    .describe(
+      'How often the monthly totals that have changed are appended as `hivemind.ssh-usage` events, such as `1h`; ' +
+        'at least `1s`. Off by default, because every viewer can read events.'
     )
 })
 export type Config = z.output<typeof config>

@@ -4,9 +4,9 @@
  *
  * If the voter that holds it crashes, changes wait about five seconds for the role to move.
  */
-import { logSchemas, MACHINE, USER } from '@hivemind/contracts'
+import { logSchemas, MACHINE, SSH_USAGE, USER } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
-import { OWN_PERIODS } from '../compat.ts'
+import { OWN_PERIODS, USAGE_EVENTS } from '../compat.ts'
 import { USAGE } from '../shared/accounting.ts'
 import { ALLOWANCES } from '../shared/allowances.ts'
 import { USERS } from '../shared/user.ts'
@@ -16,7 +16,7 @@ import { config } from './config.ts'
 import { checkAll, checkChanged, checkReported, compactUsage, recordMonths, saveUsage } from './enforcement.ts'
 import { lossesOf } from './losses.ts'
 import { userMetrics } from './metrics.ts'
-import { usageProblems } from './problems.ts'
+import { eventProblems, usageProblems } from './problems.ts'
 import { USAGE_KIND } from './usage/usage-log.ts'
 import { trackAccounts } from './view.ts'
 
@@ -26,9 +26,10 @@ export const role = defineRole({
   about: 'Users of ssh-proxy: their commands, quotas and expiry.',
   holders: 'one',
   stallMs: 300_000,
-  performs: [OWN_PERIODS],
+  performs: [OWN_PERIODS, USAGE_EVENTS],
   watches: { members: true, resources: [USER.name, USAGE_KIND, MACHINE.name], feeds: [USAGE, USERS] },
   proposes: { resources: [USER.name, USAGE_KIND] },
+  events: [SSH_USAGE],
   broadcasts: [WITHDRAWN, ALLOWANCES],
   protects: { privileged: ['user', 'ssh-usage'] },
   kinds: { ...logSchemas(USER), [USAGE_KIND]: { type: 'object' } },
@@ -41,6 +42,7 @@ export const role = defineRole({
     usage: { ms: 5_000, run: checkAll },
     saved: { ms: 5_000, run: saveUsage },
     months: { ms: 5_000, run: recordMonths },
+    events: { ms: 200, run: async context => await context.view.events.announce(context) },
     compaction: { ms: 60_000, run: compactUsage }
   },
   schedules: {
@@ -51,7 +53,7 @@ export const role = defineRole({
       run: async context => await checkAll(context).catch(error => context.log('warn', `noon check failed: ${error}`))
     }
   },
-  problems: ({ view }) => usageProblems(view.usage.reportHealth()),
+  problems: ({ view }) => [...usageProblems(view.usage.reportHealth()), ...eventProblems(view.events.failure)],
   metrics: ({ view }) => userMetrics(view.users, steadyNow()),
   asks: userAsks,
   commands: userCommands
@@ -60,6 +62,15 @@ export const role = defineRole({
 /** For the catalogue: users can log in, but their traffic is not added up while no node holds this role. */
 export const monitoring = {
   serves: [{ kind: USER.name, noun: 'user', list: 'user list', upkeep: 'watches the usage and quotas of' }]
+}
+
+/** For the catalogue: the agents warn a consumer of these events while they are off. */
+export const optionalEvents = {
+  type: SSH_USAGE.type,
+  setting: 'usageEvents',
+  example: '1h',
+  since: '0.1.8',
+  capability: USAGE_EVENTS
 }
 
 export { problemTypes } from './problem-types.ts'

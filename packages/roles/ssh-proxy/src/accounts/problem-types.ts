@@ -23,6 +23,15 @@ export const problemTypes = {
       step('If it is that fast, raise the setting "megabitsMax" of the role accounts.'),
       step('Otherwise it may have been broken into. Examine it, or remove it: ', hivemind`node remove ${node}`)
     ]
+  }),
+
+  'usage-events-failing': defineProblem({
+    about: ['role'],
+    severity: 'warning',
+    meaning: 'The usage events cannot be appended, so their consumers have old totals.',
+    advice: 'Remove the cause; the role retries by itself.',
+    cause: (failure: string) => `usage events cannot be appended, so their consumers have old totals: ${failure}`,
+    remedy: () => [step('The role retries every few seconds. Look for the cause with: ', hivemind`doctor`)]
   })
 }
 

@@ -1,4 +1,4 @@
-/** Nodes whose reports of usage are missing, or cannot be true. No problem is about a user. Pure. */
+/** Missing or impossible reports of usage, and usage events that fail. No problem is about a user. Pure. */
 import type { Problem } from '@hivemind/role'
 import { problem } from './problem-types.ts'
 
@@ -14,3 +14,6 @@ export const usageProblems = ({ missing, exaggerating, megabits }: ReportHealth)
   ...exaggerating.map(node => problem('false-report', `node/${node}`, { node, megabits })),
   ...missing.map(node => problem('usage-unknown', `node/${node}`, node))
 ]
+
+export const eventProblems = (failure: string | null): readonly Problem[] =>
+  failure === null ? [] : [problem('usage-events-failing', 'role/accounts', failure)]

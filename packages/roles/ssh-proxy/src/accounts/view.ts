@@ -1,10 +1,18 @@
 /** What the role `accounts` tracks of the cluster: the users, and their traffic on all nodes. Pure. */
 import { USER } from '@hivemind/contracts'
-import { type Context, type ResourceRow, type StateChanges, type StateTracker, steadyNow } from '@hivemind/role'
+import {
+  type Context,
+  parseDuration,
+  type ResourceRow,
+  type StateChanges,
+  type StateTracker,
+  steadyNow
+} from '@hivemind/role'
 import { upgradeProblem } from '../compat.ts'
 import { AllowanceQueue } from '../shared/allowances.ts'
 import { type User, userOf } from '../shared/user.ts'
 import type { Config } from './config.ts'
+import { UsageEvents } from './events/usage-events.ts'
 import { Proxies } from './proxies.ts'
 import { MEGABITS_MAX } from './usage/report-limit.ts'
 import { UsageTable } from './usage/usage-table.ts'
@@ -17,6 +25,7 @@ export interface AccountsView {
   /** The latest usage. It changes every few seconds, so it is queried on demand, and does not produce a new view. */
   readonly usage: UsageTable
   readonly writer: UsageWriter
+  readonly events: UsageEvents
   readonly proxies: Proxies
   readonly allowances: AllowanceQueue
   /** @throws if a node of the previous release would misread one of these users */
@@ -27,22 +36,24 @@ export type AccountsContext = Context<unknown, AccountsView>
 /** That of a command which can be tried with `--dry-run`. */
 export type WriteContext = AccountsContext & { readonly dryRun: boolean }
 
-export const trackAccounts = ({ megabitsMax = MEGABITS_MAX }: Config = {}): StateTracker<AccountsView> =>
-  new AccountsTracker(megabitsMax)
+export const trackAccounts = ({ megabitsMax = MEGABITS_MAX, usageEvents }: Config = {}): StateTracker<AccountsView> =>
+  new AccountsTracker(megabitsMax, usageEvents === undefined ? null : parseDuration(usageEvents))
 
 class AccountsTracker implements StateTracker<AccountsView> {
   readonly #users = new Map<string, User>()
   readonly #rows = new Map<string, ResourceRow>()
   readonly #usage: UsageTable
   readonly #writer: UsageWriter
+  readonly #events: UsageEvents
   readonly #proxies = new Proxies()
   readonly #allowances = new AllowanceQueue()
   #capabilities: readonly string[] = []
   #view: AccountsView | null = null
 
-  constructor(megabits: number) {
+  constructor(megabits: number, eventsIntervalMs: number | null) {
     this.#usage = new UsageTable(this.#users, megabits)
     this.#writer = new UsageWriter(this.#usage)
+    this.#events = new UsageEvents(this.#usage, eventsIntervalMs)
   }
 
   apply(changes: StateChanges): void {
@@ -59,7 +70,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
       this.#rows.set(row.id, row)
       this.#view = null
     }
-    for (const table of [this.#usage, this.#writer, this.#proxies]) table.apply(changes)
+    for (const table of [this.#usage, this.#writer, this.#events, this.#proxies]) table.apply(changes)
   }
 
   readonly #expectSupported: AccountsView['expectSupported'] = users => {
@@ -74,6 +85,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
       rows: this.#rows,
       usage: this.#usage,
       writer: this.#writer,
+      events: this.#events,
       proxies: this.#proxies,
       allowances: this.#allowances,
       expectSupported: this.#expectSupported

@@ -10,7 +10,8 @@ export const accounts: ShippedRole = {
   topics: [],
   secrets: [],
   settings: [
-    {"name":"megabitsMax","type":"number, 1 to 1000000","about":"Megabits a second that one node can carry; by default 10000. What it reports beyond that counts later.","required":false}
+    {"name":"megabitsMax","type":"number, 1 to 1000000","about":"Megabits a second that one node can carry; by default 10000. What it reports beyond that counts later.","required":false},
+    {"name":"usageEvents","type":"text","about":"How often the monthly totals that have changed are appended as `hivemind.ssh-usage` events, such as `1h`; at least `1s`. Off by default, because every viewer can read events.","required":false}
   ],
   kinds: [
     {"name":"user","fields":[{"name":"keys","type":"list of text","about":"","required":false,"default":"[]"},{"name":"groups","type":"list of text","about":"","required":false,"default":"[]"},{"name":"enabled","type":"true or false","about":"","required":false,"default":"true"},{"name":"expires","type":"text","about":"A date or time; empty for never.","required":false,"default":"\"\""},{"name":"quota","type":"text","about":"Bytes in a day, week or month, such as 50GB/month; empty for no limit.","required":false,"default":"\"\""},{"name":"reason","type":"text","about":"Why the user is disabled.","required":false,"default":"\"\""},{"name":"suspended","type":"text","about":"Why the role accounts refuses the user; empty when it does not.","required":false,"default":"\"\""},{"name":"suspendedUntil","type":"text","about":"When that ends by itself; empty for never.","required":false,"default":"\"\""}]},
@@ -44,5 +45,6 @@ export const accounts: ShippedRole = {
     {"name":"user reset","ask":"user-reset","reads":false,"permission":{"needs":"operator","ownNode":true},"fields":[{"name":"name","about":"Name of the user.","kind":"text","required":true}],"about":"Set the usage of a user to zero, so that the whole quota is left.","examples":["hivemind user reset ada"],"arguments":["name"],"columns":["name","access","groups","keys","expires","quota"],"notes":"notes","dryRun":true},
     {"name":"user remove","ask":"user-remove","reads":false,"permission":{"needs":"operator","ownNode":true},"fields":[{"name":"name","about":"Name of the user.","kind":"text","required":true}],"about":"Remove a user, and end the sessions.","examples":["hivemind user remove ada"],"arguments":["name"],"columns":["name","access"],"notes":"notes","dryRun":true}
   ],
-  monitoring: {"serves":[{"kind":"user","noun":"user","list":"user list","upkeep":"watches the usage and quotas of"}]}
+  monitoring: {"serves":[{"kind":"user","noun":"user","list":"user list","upkeep":"watches the usage and quotas of"}]},
+  optionalEvents: {"type":"hivemind.ssh-usage","setting":"usageEvents","example":"1h","since":"0.1.8","capability":"accounts.usage-events/1"}
 }

@@ -229,4 +229,5 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   // accounts
   'accounts usage-unknown': {"about":["node"]},
   'accounts false-report': {"about":["node"],"adminOnly":true},
+  'accounts usage-events-failing': {"about":["role"]},
 }

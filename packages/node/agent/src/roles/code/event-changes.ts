@@ -18,6 +18,7 @@ import {
 } from '@hivemind/control'
 import { consumersOf, producersOf } from '../../events/type-users.ts'
 import { consumerWarnings, type NextRole } from './consumer-changes.ts'
+import { isShippedEvent, shippedEventWarnings } from './shipped-events.ts'
 
 type Tables = Pick<Control, 'roles' | 'eventTypes' | 'consumers' | 'members' | 'voters'>
 type Placed = RoleSpec & Placement
@@ -30,7 +31,9 @@ export function eventWarnings(control: Tables, next: NextRole): string[] {
   return [
     ...entryTypeWarnings(next).filter(warning => !known.includes(warning)),
     ...(next.events?.imports ?? [])
-      .filter(type => !control.eventTypes.has(type) && !present?.events?.imports.includes(type))
+      .filter(
+        type => !control.eventTypes.has(type) && !present?.events?.imports.includes(type) && !isShippedEvent(type)
+      )
       .map(type => `uses ${type}, which no role has declared yet; it is unchecked until a role lists it in "events"`),
     ...declaredBy(next).flatMap(spec => [
       ...affectedRoles(control, next, spec),
@@ -39,7 +42,8 @@ export function eventWarnings(control: Tables, next: NextRole): string[] {
       ...exposure(control, next, spec.type),
       ...schemaRisks(control, next, spec)
     ]),
-    ...consumerWarnings(present, next)
+    ...consumerWarnings(present, next),
+    ...shippedEventWarnings(control, next)
   ]
 }
 

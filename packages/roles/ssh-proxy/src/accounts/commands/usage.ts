@@ -6,8 +6,8 @@ import { oldestSingleDay } from '../../shared/accounting.ts'
 import { bytesIn, parseQuota, periodAt } from '../../shared/quota.ts'
 import { type User, unknownUser } from '../../shared/user.ts'
 import { reportersText } from '../suspension.ts'
+import { keptMonths, totalsIn } from '../usage/month-totals.ts'
 import { DAY_BYTES_MAX } from '../usage/save-budget.ts'
-import type { UsageTable } from '../usage/usage-table.ts'
 import type { AccountsView } from '../view.ts'
 
 /** Every row names the missing proxies, so their number is limited. The note names all. */
@@ -87,23 +87,10 @@ function periodReport(name: string | undefined, view: AccountsView, now: number)
   return { rows, notes: [...missingNotes(missing), ...lostNotes([...lost]), ...backlogNotes(view, now)] }
 }
 
-/** The names that may have traffic in a month, and the total of each. A closed month no longer knows its proxies. */
-function totalsIn(month: string, usage: UsageTable, now: number) {
-  if (month < previousMonth(now)) {
-    const totals = usage.history.totals(month)
-    return { names: [...totals.keys()], totalOf: (name: string) => ({ bytes: totals.get(name) ?? 0, reporters: [] }) }
-  }
-  const totalOf = (name: string) => {
-    const reporters = usage.reportersIn(month, name)
-    return { bytes: reporters.reduce((sum, one) => sum + one.bytes, 0), reporters }
-  }
-  return { names: usage.names(), totalOf }
-}
-
 /** All present users, and the removed ones with traffic. Quotas are left out, since they may have been others then. */
 function monthReport(month: string, wanted: string | undefined, view: AccountsView, now: number): Report {
   const { users, usage } = view
-  const kept = [...usage.history.months(now), monthOf(now)]
+  const kept = keptMonths(usage, now)
   if (!kept.includes(month)) throw notFound(`usage is known from ${kept[0]} to ${kept.at(-1)}, and not for ${month}`)
   const present = new Set(users.map(({ name }) => name))
   const { names, totalOf } = totalsIn(month, usage, now)

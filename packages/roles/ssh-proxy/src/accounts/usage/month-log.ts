@@ -145,6 +145,11 @@ export class MonthLog {
     return all
   }
 
+  /** The users who have a total in the parts of a month. */
+  storedNames(month: string): ReadonlySet<string> {
+    return new Set([...this.#stored(month).values()].flatMap(totals => [...totals.keys()]))
+  }
+
   /** The writes that are due. Make them one after the other, and stop at the first that fails. */
   plan(now: number): readonly RoleFact[] {
     if (this.#headers.size === 0 && this.#recent.isEmpty()) return this.#planLosses(now)

@@ -273,6 +273,19 @@ export class UsageTable implements RecentUsage {
     return [...this.#members.values()].filter(isCounter).map(({ id }) => id)
   }
 
+  /** Whether each proxy has sent this holder a report that counts. */
+  hasAllReports(): boolean {
+    return this.counters().every(node => this.#last.has(node))
+  }
+
+  /** @returns a test of whether the log has any traffic of a user in a month, so that every holder will know of it */
+  hasSavedTraffic(month: string): (name: string) => boolean {
+    const stored = this.history.storedNames(month)
+    return name =>
+      stored.has(name) ||
+      this.saved.ofUser(name).some(({ users }) => bytesInMonth(month, users.get(name)?.days ?? {}) > 0)
+  }
+
   hasDelivered(node: string, month: string): boolean {
     const row = this.#last.get(node)
     if (row === undefined) return false

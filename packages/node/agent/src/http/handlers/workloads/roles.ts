@@ -26,6 +26,7 @@ import { type NextRole, replayError } from '../../../roles/code/consumer-changes
 import { entryTypeWarnings, eventWarnings } from '../../../roles/code/event-changes.ts'
 import { waitingError } from '../../../roles/code/handover-warnings.ts'
 import { changedParts } from '../../../roles/code/manifest-changes.ts'
+import { requireOwnEvents, withoutEarlyEvents } from '../../../roles/code/shipped-events.ts'
 import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
@@ -98,7 +99,8 @@ export const handlers: HandlersOf<'roles'> = {
       throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', message, { hint }))
     }
     const manifest = forAllMembers(call.node.control(), name, where, described)
-    const fact = withKeptFields(call.node.control(), { role: name, source: copySource(where), from, ...manifest })
+    const wanted = withKeptFields(call.node.control(), { role: name, source: copySource(where), from, ...manifest })
+    const fact = withoutEarlyEvents(call.node.control(), wanted, config === undefined)
     const { members, selector } = role
     const warned = await reviewEvents(call, { ...fact, members, ...(selector !== undefined && { selector }) }, warnings)
     const { written } = await writeVersion(call, 'role-update-begun', fact)
@@ -162,13 +164,14 @@ const workOf = ({ actions = [], consumes = [] }: RoleSpec) => ({
   consumers: consumes.map(({ name, events }) => ({ name, events: [...events] }))
 })
 
-/** Compare a change with the state before it is written. @throws {HivemindError} HIVE_CONSUMER_POSITION */
+/** Compare a change with the state before it is written. @throws {HivemindError} if it is refused */
 async function reviewEvents(
   call: AnyCall,
   next: NextRole,
   ofSchemas: readonly string[] = []
 ): Promise<Pick<ApiRole, 'warnings'>> {
   const { node } = call
+  requireOwnEvents(next)
   const error = replayError(node.control(), next) ?? waitingError(node.control(), next)
   if (error !== null) throw new HivemindError(error)
   return warningsField([...eventWarnings(node.control(), next), ...ofSchemas, ...(await warnOfBacklogs(call, next))])
@@ -197,7 +200,7 @@ async function describe(
     from,
     ...manifest
   })
-  return { fact, warnings }
+  return { fact: withoutEarlyEvents(node.control(), fact, false), warnings }
 }
 
 /** Write the entry with a version of a role, or only try it. */
