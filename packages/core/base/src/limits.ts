@@ -57,6 +57,8 @@ export const LIMITS = {
   /** Client sessions, and answers in each: how far back exactly-once semantics reach. */
   sessionsMax: 10_000,
   sessionAnswersMax: 4_096,
+  /** The share of the sessions that one producer's token gets. */
+  producerSessionsMax: 1_000,
   /** Answers expire after so many entries: 15 s at full speed, while a client retries for 10 s by default. */
   answersReach: 500_000,
   sessionBytesMax: 64,

@@ -9,7 +9,8 @@
  */
 import { type ErrorDetails, type Index, isOlder } from '@hivemind/base'
 import { declaresRights } from './access/protected-kinds.ts'
-import type { Draft, RoleSource, RoleSpec } from './entries/envelope.ts'
+import { readAccessToken, TOKEN_KIND } from './access/tokens.ts'
+import type { Draft, EntryBodies, RoleSource, RoleSpec } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
 import { namesReplaced, returnsUse, setsTags } from './members/join-tokens.ts'
 import { textFields } from './registry/schema.ts'
@@ -109,6 +110,15 @@ const setsUsageEvents = (entry: Content): boolean =>
   performsAny(['accounts.usage-events/1'])(entry) &&
   manifestsIn(entry).some(({ config }) => Object(config).usageEvents !== undefined)
 
+export const PRODUCERS_SINCE = '0.1.8'
+
+/** Whether an entry creates the token of a producer. Members of 0.1.7 would not limit the number of its sessions. */
+function createsProducer({ type, body }: Content): boolean {
+  if (type !== 'resource-created') return false
+  const { kind, definition } = body as EntryBodies['resource-created']
+  return kind === TOKEN_KIND && readAccessToken({ definition })?.permission === 'producer'
+}
+
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
   readonly name: string
@@ -139,7 +149,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'a role that uses new features of the SDK', since: '0.1.8', isIn: needsSdk('0.1.8') },
   { name: 'finishing the upgrade', since: '0.1.8', isIn: ({ type }) => type === 'upgrade-finished' },
   { name: 'a consumer with each', since: '0.1.8', isIn: usesEach },
-  { name: 'the usage events of ssh users', since: '0.1.8', isIn: setsUsageEvents }
+  { name: 'the usage events of ssh users', since: '0.1.8', isIn: setsUsageEvents },
+  { name: 'a producer token', since: PRODUCERS_SINCE, isIn: createsProducer }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

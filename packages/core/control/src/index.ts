@@ -26,7 +26,8 @@ export {
   heldBack,
   heldBackCapabilities,
   isTooOld,
-  manifestsIn
+  manifestsIn,
+  PRODUCERS_SINCE
 } from './compat.ts'
 export { NOT_RUN_NOTE, resolveJobTask } from './cron/jobs.ts'
 export { GRACE_MS, jitterOf, nextCronTick } from './cron/next-tick.ts'
@@ -92,7 +93,7 @@ export {
 export { isCheckpoint } from './roles/shape.ts'
 export { archivesOf, copySource, isShippedRole, neededArchives } from './roles/source.ts'
 export { presentSecretKey, rotationClaim, unseenKeyClaim } from './secrets/secrets.ts'
-export { previousAnswer } from './sessions.ts'
+export { previousAnswer, producerSession } from './sessions.ts'
 export {
   CREATED_BY,
   defaultOf,

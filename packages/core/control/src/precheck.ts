@@ -4,6 +4,7 @@
  * Pure.
  */
 import type { ErrorDetails } from '@hivemind/base'
+import { checkProducerToken } from './access/producers.ts'
 import { checkEpochBumped } from './cluster/epochs.ts'
 import { checkClusterRecovered } from './cluster/recovery.ts'
 import { checkUnderstood, manifestsIn } from './compat.ts'
@@ -56,6 +57,7 @@ export function precheck(control: Control, draft: Draft): ErrorDetails | null {
     checkEventNames(entry) ??
     checkEntry(control, entry) ??
     (entry.type === 'role-wrote' ? checkNumberCounts(control, entry.body) : null) ??
+    checkProducerToken(control, entry) ??
     checkSpelling(control, entry)
   )
 }

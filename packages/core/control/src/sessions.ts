@@ -8,7 +8,8 @@
  * - in all sessions, answers more than `answersReach` entries back in the log. Each entry has one answer at most, so
  *   this bounds their memory to about 40 MB, whatever clients do. At full speed it takes 15 s, and a client retries for
  *   10 s by default;
- * - beyond `sessionsMax`, the session whose last command is furthest back in the log.
+ * - beyond `sessionsMax`, the session whose last command is furthest back in the log;
+ * - beyond `producerSessionsMax`, the same among the sessions of one producer, so that it cannot displace all.
  *
  * The window: a client may have at most `sessionAnswersMax` commands outstanding, from its oldest unanswered sequence
  * number to its newest. Within the window no command expires before it is applied. Outside of it, or after
@@ -19,6 +20,7 @@
  * for each command.
  */
 import { type ErrorDetails, LIMITS } from '@hivemind/base'
+import { PRODUCERS_SINCE } from './compat.ts'
 import type { Draft } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
 import {
@@ -37,6 +39,13 @@ import { excludeAnswer, excludeFloor, includeAnswer, includeFloor, rowStartsOf }
 
 /** How often old answers are dropped within `answersReach` entries. */
 const SWEEPS = 100
+
+/** The part of a producer's session that names its token. The API accepts no session with a colon from any client. */
+const PRODUCER_PREFIX = /^producer:[0-9a-f]{20}:/
+
+/** The name of a session that belongs to a producer's token. Both arguments are hexadecimal hashes. */
+export const producerSession = (token: string, session: string): string =>
+  `producer:${token.slice(0, 20)}:${session.slice(0, 32)}`
 
 /** The first answer to a command; null when it was never applied, or its answer has expired. */
 export function previousAnswer(control: Control, session: string, sequence: number): SessionAnswer | null {
@@ -72,10 +81,19 @@ export function rememberAnswer(control: Control, name: string, sequence: number,
   control.answerCount++
   includeAnswer(control, session, sequence, answer)
   if (countOf(session.answers) > LIMITS.sessionAnswersMax) forgetLowest(control, session)
-  if (control.sessions.size > LIMITS.sessionsMax) evictSession(control)
+  if (control.sessions.size > LIMITS.sessionsMax) evictSession(control, control.sessions.values().next().value)
+}
+
+/** Before a producer gets a session beyond its share, drop its least recently used one. */
+function keepProducerShare(control: Control, name: string): void {
+  const [prefix] = PRODUCER_PREFIX.exec(name) ?? []
+  if (prefix === undefined || !control.releases.has(PRODUCERS_SINCE)) return
+  const own = [...control.sessions.values()].filter(session => session.name.startsWith(prefix))
+  if (own.length >= LIMITS.producerSessionsMax) evictSession(control, own[0])
 }
 
 function openSession(control: Control, name: string): Session {
+  keepProducerShare(control, name)
   const session: Session = {
     name,
     lastIndex: control.appliedIndex,
@@ -107,11 +125,10 @@ function forgetLowest(control: Control, session: Session): void {
   includeFloor(control, session)
 }
 
-function evictSession(control: Control): void {
-  const [name, session] = control.sessions.entries().next().value ?? []
-  if (name === undefined || session === undefined) return
+function evictSession(control: Control, session: Session | undefined): void {
+  if (session === undefined) return
   for (const [sequence, answer] of eachAnswer(session.answers)) excludeAnswer(control, session, sequence, answer)
   excludeFloor(control, session)
   control.answerCount -= countOf(session.answers)
-  control.sessions.delete(name)
+  control.sessions.delete(session.name)
 }

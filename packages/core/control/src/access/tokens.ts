@@ -4,7 +4,7 @@
  *
  * Pure.
  */
-import { readScope, type TokenScope } from '@hivemind/base'
+import { readEventTypes, readScope, type TokenScope } from '@hivemind/base'
 import type { RoleWrite } from '../entries/envelope.ts'
 import { childrenOf } from '../indexes/child-index.ts'
 import { nameKey } from '../registry/unique-keys.ts'
@@ -13,8 +13,11 @@ import type { Control, Resource } from '../state.ts'
 /** Each one includes those before it. */
 export const PERMISSIONS = ['viewer', 'operator', 'admin'] as const
 export type Permission = (typeof PERMISSIONS)[number]
-/** A deployer includes no other permission, and may do only what its scope covers. Agents of 0.1.2 reject its token. */
-export type TokenPermission = Permission | 'deployer'
+/**
+ * A deployer may do only what its scope covers, and a producer only appends its events. Neither includes another
+ * permission. Agents of 0.1.2 reject the token of a deployer, and agents of 0.1.7 that of a producer.
+ */
+export type TokenPermission = Permission | 'deployer' | 'producer'
 
 export const PERSON_KIND = 'person'
 export const TOKEN_KIND = 'access-token'
@@ -26,6 +29,8 @@ export interface AccessToken {
   readonly permission: TokenPermission
   /** Every deployer has one, and no other token. */
   readonly scope?: TokenScope
+  /** The types that a producer may append. No other token has any. */
+  readonly events?: readonly string[]
   /** Name of a person; without that person the token is not valid. Empty for a program. */
   readonly owner: string
   /** Wall-clock milliseconds since 1970. */
@@ -46,7 +51,7 @@ export interface Login extends Pick<AccessToken, 'owner' | 'expiresAt'> {
 }
 
 /** What a caller with a valid token may do. */
-export interface Authority extends Pick<AccessToken, 'permission' | 'scope' | 'from'> {
+export interface Authority extends Pick<AccessToken, 'permission' | 'scope' | 'events' | 'from'> {
   /** The person, or the token of a program. */
   readonly actor: string
 }
@@ -101,14 +106,17 @@ export function findLogin(
 }
 
 export const includesPermission = (one: TokenPermission, other: TokenPermission): boolean =>
-  one === 'deployer' || other === 'deployer' ? one === other : PERMISSIONS.indexOf(one) >= PERMISSIONS.indexOf(other)
+  isPermission(one) && isPermission(other) ? PERMISSIONS.indexOf(one) >= PERMISSIONS.indexOf(other) : one === other
 
-/** A deployer has no owner: its grants could give a person more than that person may do. */
-function rightsIn(definition: Resource['definition']): Pick<AccessToken, 'permission' | 'scope'> | null {
+/** Deployers and producers have no owner: their grants could give a person more than that person may do. */
+function rightsIn(definition: Resource['definition']): Pick<AccessToken, 'permission' | 'scope' | 'events'> | null {
   const { permission, owner } = definition
   if (isPermission(permission)) return { permission }
+  if (owner !== '') return null
+  const events = readEventTypes(definition['events'])
+  if (permission === 'producer' && events !== null) return { permission, events }
   const scope = readScope(definition['scope'])
-  return permission === 'deployer' && owner === '' && scope !== null ? { permission, scope } : null
+  return permission === 'deployer' && scope !== null ? { permission, scope } : null
 }
 
 /** @returns null for a definition that somebody wrote by hand, and that is no token */
@@ -120,6 +128,12 @@ export function readAccessToken({ definition }: Pick<Resource, 'definition'>): A
   if (from === undefined) return { hash, ...rights, owner, expiresAt: expiresAt as number }
   const networks = Array.isArray(from) ? from.filter(one => typeof one === 'string') : []
   return { hash, ...rights, owner, expiresAt: expiresAt as number, from: networks }
+}
+
+/** The types that a producer's token names; none for any other name. */
+export function eventsOfToken(control: Registry, name: string): readonly string[] {
+  const resource = found(control, TOKEN_KIND, name)
+  return (resource && readAccessToken(resource)?.events) ?? []
 }
 
 /** Whether a token exists and has this hash of its proof, although it may not be valid. */
@@ -139,8 +153,8 @@ export function authorityOf(control: Registry, name: string, hash: string, now: 
   if (token.hash !== hash) return 'its secret is wrong'
   if (now >= token.expiresAt) return 'it has expired'
   const from = token.from === undefined ? {} : { from: token.from }
-  if (token.owner === '')
-    return { actor: `token:${name}`, permission: token.permission, ...from, ...(token.scope && { scope: token.scope }) }
+  const limits = { ...(token.scope && { scope: token.scope }), ...(token.events && { events: token.events }) }
+  if (token.owner === '') return { actor: `token:${name}`, permission: token.permission, ...from, ...limits }
   const own = ownerOf(control, resource)?.definition['permission']
   if (!isPermission(own)) return `its owner ${token.owner} was removed`
   const permission = includesPermission(own, token.permission) ? token.permission : own

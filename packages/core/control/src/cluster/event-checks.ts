@@ -5,6 +5,7 @@
  * believes voters. The decision is the leader's, because that node may not have the latest declaration yet.
  */
 import type { ErrorDetails, EventAuthor, NodeId } from '@hivemind/base'
+import { checkProducer } from '../access/producers.ts'
 import type { Draft, EntryBodies } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import { SHIPPED_EVENT_OWNERS } from '../generated/shipped-protections.ts'
@@ -19,9 +20,11 @@ type Content = Pick<Draft, 'type' | 'body'>
 export function checkDeclaredEvent(control: Control, writer: NodeId, entry: Content): ErrorDetails | null {
   const event = eventIn(entry)
   if (event === null) return null
-  const forged = checkShippedOwner(event.event, entry)
+  const error =
+    checkShippedOwner(event.event, entry) ??
+    (typeof event.producer === 'string' ? checkProducer(control, event.producer, event.event) : null)
   const declared = control.eventTypes.get(event.event)
-  if (forged !== null || declared === undefined) return forged
+  if (error !== null || declared === undefined) return error
   return checkAuthor(control, declared, writer, entry) ?? checkPayload(declared, event.payload)
 }
 
@@ -77,11 +80,12 @@ function unfitCaller(
   { voters, members }: Control,
   needs: EventAuthor,
   writer: NodeId,
-  { permission }: EntryBodies['event-appended']
+  { permission, producer }: EntryBodies['event-appended']
 ): string | null {
   const node = members.get(writer)?.name ?? writer
   if (needs === 'role') return 'this event comes from a client'
   if (!voters.includes(writer)) return `${node} does not vote, so its callers need a token`
+  if (typeof producer === 'string') return null // An admin has given this type to its token.
   if (permission === undefined) return `${node} did not know that yet; try again`
   return permission === 'admin' || permission === needs ? null : `the caller has the permission ${shown(permission)}`
 }

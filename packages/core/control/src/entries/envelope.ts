@@ -275,6 +275,8 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
     readonly payload: unknown
     /** Since 0.1.7, for a restricted type: the permission of the caller, as the serving node has verified it. */
     readonly permission?: string
+    /** Since 0.1.8, in place of `permission`: the name of the caller's token, if that is a producer's. */
+    readonly producer?: string
   }
   /** An admin removes the declaration of a type of events, which no enabled role has any more. */
   'event-type-removed': { readonly type: string }
