@@ -20,11 +20,17 @@ export interface TestCaller {
   readonly client: Client
 }
 
+interface HttpsPort {
+  readonly addr: string
+  readonly certificate: string
+}
+
 export class PermissionCluster {
   readonly fleet = new Fleet()
   readonly callers: TestCaller[] = []
   /** Tokens of the people `viewer`, `operator` and `admin`, and of the programs `deployer` and `granted`. */
   readonly tokens = new Map<string, string>()
+  readonly #ports = new Map<NodeName, HttpsPort>()
 
   async start(): Promise<void> {
     await this.fleet.init('a')
@@ -48,6 +54,7 @@ export class PermissionCluster {
     const {
       item: { url: addr, certificate }
     } = await client.call('https-set', { body })
+    this.#ports.set(node, { addr, certificate })
     this.callers.push({ name: `root on ${node}`, node, permission: null, isRoot: true, client })
     for (const permission of ['viewer', 'operator', 'admin'] as const) {
       const token = this.tokens.get(permission) ?? ''
@@ -71,6 +78,12 @@ export class PermissionCluster {
     const found = this.callers.find(one => one.name === name)
     if (found === undefined) throw new Error(`there is no caller "${name}"`)
     return found.client
+  }
+
+  portOf(node: NodeName): HttpsPort {
+    const port = this.#ports.get(node)
+    if (port === undefined) throw new Error(`the HTTPS port of ${node} is not open yet`)
+    return port
   }
 
   async onVoter(...words: readonly string[]): Promise<string> {

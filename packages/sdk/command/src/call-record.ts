@@ -4,7 +4,7 @@
  * And a user who tests a token on the agent's socket is warned if the command has
  * succeeded only through the rights of the local account.
  */
-import type { Client, RouteName, RoutePermission } from '@hivemind/api'
+import type { Client, NewEvent, RouteName, RoutePermission } from '@hivemind/api'
 import type { ErrorDetails } from '@hivemind/base'
 import { omitsTokenPermission } from './compat.ts'
 
@@ -43,6 +43,8 @@ export class CallRecord {
   /** Set when a token is shown on a socket, where the account has rights of its own. */
   #socket: { readonly account: string; readonly node: string; readonly votes: boolean; readonly rank: number } | null =
     null
+  /** The types that the token on the socket may append, if it is a producer's. */
+  #events: readonly string[] = []
 
   /**
    * Wrap a client, so that its calls are recorded.
@@ -62,7 +64,7 @@ export class CallRecord {
         if (PATHS[route].method !== 'GET' && !NOT_AWAITED.has(route) && !isDryRun(args[0]))
           this.#changedAtMs ??= sentAtMs
         if (route === 'agent-stop' || route === 'leave') this.skipWait() // No agent is left to ask.
-        note(route)
+        if (route !== 'log-append' || !this.#isProduced(args[0])) note(route)
         this.#written = writtenBy(reply) || this.#written
         return reply
       },
@@ -89,6 +91,11 @@ export class CallRecord {
     this.#isAwaited = false
   }
 
+  #isProduced(args: unknown): boolean {
+    const { events } = (args as { readonly body: { readonly events: readonly NewEvent[] } }).body
+    return events.every(({ type }) => this.#events.includes(type))
+  }
+
   async #askAccess(client: Client): Promise<void> {
     // The command itself reports an agent that does not answer.
     const reply = await client.call('access-show', {}, { deadlineMs: ACCESS_MS }).catch(() => null)
@@ -96,7 +103,9 @@ export class CallRecord {
     const { actor: account, node, votes, token } = reply.item
     if (omitsTokenPermission(token) && !votes) return
     const permission = token?.permission ?? 'none'
-    this.#socket = { account, node, votes, rank: RANKS.indexOf(permission === 'deployer' ? 'viewer' : permission) }
+    const rank = RANKS.indexOf(permission === 'deployer' || permission === 'producer' ? 'viewer' : permission)
+    this.#socket = { account, node, votes, rank }
+    this.#events = token?.events ?? []
   }
 
   /** The warning for a command that has succeeded although its token may not permit it; otherwise null. */

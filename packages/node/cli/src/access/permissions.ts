@@ -1,9 +1,10 @@
 /**
- * What `access-token`, `person` and `auth` share: the options for a permission and for the scope of a deployer, and the
- * revocation of all tokens of a person.
+ * What `access-token`, `person` and `auth` share: the options for a permission, for the scope of a deployer and for
+ * the events of a producer, and the revocation of all tokens of a person.
  */
 import type { Client, RoutePermission } from '@hivemind/api'
 import {
+  eventTypesFlaw,
   formatExactSize,
   isAppPattern,
   isHostPattern,
@@ -27,11 +28,14 @@ export const permissionOption = {
 
 export const permissionIn = (text: string): (typeof CHOICES)[number] => chosen('--permission', text, CHOICES)
 
-/** Only a token can be a deployer. */
+/** Only a token can be a deployer or a producer. */
 export const tokenPermissionOption = {
-  ...permissionOption,
-  choices: [...CHOICES, 'deployer'],
-  about: `${permissionOption.about} deployer sees and changes only the applications of --apps.`
+  kind: 'text',
+  value: 'PERMISSION',
+  choices: [...CHOICES, 'deployer', 'producer'],
+  about:
+    `${permissionOption.about} deployer sees and changes only the applications of --apps. producer only appends ` +
+    'the types of --events. The default is viewer, or producer with --events.'
 } as const
 
 /**
@@ -94,7 +98,8 @@ function mibIn(option: string, text: string): number {
 export function scopeIn(permission: string, options: Values<typeof scopeOptions>): TokenScope | undefined {
   if (permission !== 'deployer') {
     const stray = (Object.keys(scopeOptions) as Array<keyof typeof options>).find(name => options[name] !== undefined)
-    if (stray !== undefined) throw usageError(`--${stray} needs --permission deployer: no other token can be limited`)
+    if (stray !== undefined)
+      throw usageError(`--${stray} needs --permission deployer: no other token is limited to applications`)
     return undefined
   }
   if (options.apps === undefined) throw usageError("a deployer needs --apps, such as --apps 'shop-pr-*'")
@@ -105,6 +110,26 @@ export function scopeIn(permission: string, options: Values<typeof scopeOptions>
     memoryMiB: mibIn('--memory', options.memory ?? QUOTA.memory),
     diskMiB: mibIn('--disk', options.disk ?? QUOTA.disk)
   }
+}
+
+export const eventsOption = {
+  kind: 'text',
+  value: 'TYPES',
+  repeats: ',',
+  about: 'Make a producer, which can only append events of these types, such as customer.signed-up.'
+} as const
+
+/** @returns undefined for the other permissions @throws {HivemindError} HIVE_CLI_USAGE */
+export function eventsIn(permission: string, text: string | undefined): string[] | undefined {
+  if (permission !== 'producer') {
+    if (text === undefined) return undefined
+    throw usageError(`--events makes a producer, which has no other permission: remove --permission ${permission}`)
+  }
+  if (text === undefined) throw usageError('a producer needs --events, such as --events customer.signed-up')
+  const types = itemsIn(text)
+  const flaw = eventTypesFlaw(types)
+  if (flaw !== null) throw usageError(`--events: ${flaw}`)
+  return types
 }
 
 export const scopeText = ({ apps, hosts, grants, memoryMiB, diskMiB }: TokenScope): string =>

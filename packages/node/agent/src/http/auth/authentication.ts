@@ -26,6 +26,8 @@ export interface Caller {
   readonly permission: TokenPermission | null
   /** The limits of a deployer's token. They stay when the caller is reduced to a viewer, who could read more. */
   readonly scope?: TokenScope | undefined
+  /** The types of events that a producer's token may append. */
+  readonly events?: readonly string[] | undefined
   /** The access token to send along if the call is delegated to a voter; empty for none. */
   readonly token: string
   /** Set if an access token has authenticated the caller, so that the token can be checked again later. */
@@ -99,8 +101,9 @@ export function callerResolver({
     const { remoteAddress } = request.socket
     const holder = tokenHolder(shown, control(), now(), remoteAddress)
     if (holder.permission !== null) uses.note(shown, holder.actor)
-    const monitors = holder.permission === null && transport === 'https' && isMonitor(remoteAddress)
-    return monitors ? { ...holder, name: 'monitor', monitors } : holder
+    const readsNothing = holder.permission === null || holder.permission === 'producer'
+    const monitors = readsNothing && transport === 'https' && isMonitor(remoteAddress)
+    return monitors ? { ...holder, ...(holder.permission === null && { name: 'monitor' }), monitors } : holder
   }
   return request => (wantsReadOnly(request) ? asViewer(callerOf(request)) : callerOf(request))
 }
@@ -112,6 +115,7 @@ const wantsReadOnly = ({ headers }: IncomingMessage): boolean => headers[READ_ON
 export function asViewer(caller: Caller): Caller {
   const { name, actor, permission, scope, shown } = caller
   if (permission === null) return caller
+  if (permission === 'producer') return { ...caller, token: '', readsOnly: true } // A viewer could do more.
   return { name, actor, permission: 'viewer', scope, token: '', readsOnly: true, ...(shown && { shown }) }
 }
 
@@ -133,8 +137,8 @@ export function tokenHolder(
     const isGenuine = token !== null && hasProof(control, token.name, token.hash)
     return { ...ANONYMOUS, rejected: isGenuine ? `token:${token.name}` : ANONYMOUS.actor }
   }
-  const { actor, permission, scope } = found
-  return { actor, permission, scope, name: actor, token: shown, shown: { token: shown, address } }
+  const { actor, permission, scope, events } = found
+  return { actor, permission, scope, events, name: actor, token: shown, shown: { token: shown, address } }
 }
 
 /** The owner of a token that is shown on the socket of this node. */

@@ -3,7 +3,7 @@
  * needs. Some log entries need a higher permission than their route, and an unknown path needs that of a viewer.
  */
 import { errorOf, isOpenToDeployers, permissionOf, type RouteName } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+import { HivemindError, invariant } from '@hivemind/base'
 import type { Operation } from '@hivemind/catalogue'
 import { adminsPartOf, checkVoterOnly, type Draft, includesPermission, type Permission } from '@hivemind/control'
 import type { Asker } from '@hivemind/role/protocol'
@@ -12,6 +12,7 @@ import { MONITOR_ROUTES } from '../../generated/routes.ts'
 import type { Applied, LocalNode } from '../../status/local-node.ts'
 import { type Caller, localTokenHolder } from './authentication.ts'
 import { closedOperation, closedPartOf } from './operator-writes.ts'
+import { checkProducerRoute } from './producers.ts'
 import { checkReserves } from './reserves.ts'
 
 declare module 'fastify' {
@@ -46,6 +47,7 @@ export function checkAccess(caller: Caller, route: RouteName | undefined): void 
   if (caller.monitors === true && route !== undefined && MONITOR_ROUTES.has(route)) return
   const needed = route === undefined ? 'viewer' : permissionOf(route)
   if (needed === 'none') return
+  if (caller.permission === 'producer') return checkProducerRoute(caller, route)
   if (caller.scope !== undefined && (route === undefined || !isOpenToDeployers(route))) {
     const message = `${caller.actor} has the permission deployer, and ${route ?? 'this path'} needs ${needed}`
     throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', message, { hint: DEPLOYER_HINT }))
@@ -80,12 +82,13 @@ export function checkOperation(caller: Caller, control: Applied, kind: string, o
  * gets the permission of its token, or that of a viewer if it has no token.
  */
 export function askerOf({ caller, node }: { readonly caller: Caller; readonly node: LocalNode }): Asker {
+  invariant(caller.permission !== 'producer', 'a producer reaches no route that asks a role')
   if (caller.isLocal !== true) return { permission: caller.permission ?? 'viewer', scope: caller.scope }
   const isVoter = checkVoterOnly(node.control(), node.view().self, '') === null
   const { permission } = isVoter ? caller : localTokenHolder(node, caller.token)
   // A deployer counts as a viewer here. Its writes are then refused and delegated to a voter, which applies the scope.
   return {
-    permission: permission === null || permission === 'deployer' ? 'viewer' : permission,
+    permission: permission === 'operator' || permission === 'admin' ? permission : 'viewer',
     isLocal: true,
     isVoter
   }

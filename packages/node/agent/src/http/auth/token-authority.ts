@@ -62,8 +62,8 @@ export class TokenAuthority {
     }
     await this.#confirm(deadlineMs)
     const { token, address } = caller.shown
-    const { permission, scope } = tokenHolder(token, this.#node.control(), this.#node.now(), address)
-    const confirmed = { ...caller, permission, scope }
+    const { permission, scope, events } = tokenHolder(token, this.#node.control(), this.#node.now(), address)
+    const confirmed = { ...caller, permission, scope, events }
     checkAccess(confirmed, route)
     return confirmed
   }
@@ -89,7 +89,8 @@ export class TokenAuthority {
     if (authority === undefined) return null
     if (authority === null || !isValidFrom(authority, shown?.address)) return { ...ANONYMOUS, rejected: actor }
     const isKept = caller.permission === null || includesPermission(authority.permission, caller.permission)
-    const confirmed = { ...caller, ...(!isKept && { permission: authority.permission }), scope: authority.scope }
+    const { permission, scope, events } = authority
+    const confirmed = { ...caller, ...(!isKept && { permission }), scope, events }
     return readsOnly === true ? asViewer(confirmed) : confirmed
   }
 

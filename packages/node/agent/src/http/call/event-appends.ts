@@ -6,7 +6,9 @@ import { type AppendResult, errorOf as apiErrorOf, breaksDeclaration, checkEvent
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { type Draft, errorOf } from '@hivemind/control'
 import { isAgentSession, lowSpaceError } from '@hivemind/kernel'
+import { localTokenHolder } from '../auth/authentication.ts'
 import { checkDraft } from '../auth/authorisation.ts'
+import { forbidden, foreignType, ownSession, producerError, producerName } from '../auth/producers.ts'
 import type { Call } from './call.ts'
 import { type EventResult, proposeEvents } from './repeated-events.ts'
 import { catchUp, draft, waitForApplied } from './write-commands.ts'
@@ -14,7 +16,8 @@ import { catchUp, draft, waitForApplied } from './write-commands.ts'
 type Append = Call<'log-append'>
 
 /** @throws {HivemindError} if the request fails as a whole, or its only event breaks the contract of its type */
-export async function appendEvents(call: Append): Promise<AppendResult[]> {
+export async function appendEvents(given: Append): Promise<AppendResult[]> {
+  const call = withProducer(given)
   const { events, session = '', dryRun } = call.body
   checkSession(session)
   // All sizes are checked before the first event is proposed, so a refused request has changed nothing.
@@ -25,6 +28,22 @@ export async function appendEvents(call: Append): Promise<AppendResult[]> {
     proposeInWindow(deadlineMs === call.deadlineMs ? call : { ...call, deadlineMs }, bytes, release)
   )
   return results.map(result => resultOf(call, result))
+}
+
+/**
+ * A producer's request is refused as a whole if it has a foreign type. On the socket, where a token reduces no rights,
+ * the producer becomes the caller only if it may append all events.
+ *
+ * @throws {HivemindError} HIVE_API_FORBIDDEN
+ */
+function withProducer(call: Append): Append {
+  const { node, caller, body } = call
+  const holder = caller.isLocal === true ? localTokenHolder(node, caller.token) : caller
+  if (holder.permission !== 'producer') return call
+  const foreign = foreignType(holder, body.events)
+  if (foreign === undefined) return { ...call, caller: holder }
+  if (caller.isLocal === true) return call
+  throw forbidden(caller, `may not append ${foreign}`)
 }
 
 /** A client that took the next numbers of an agent would make the later writes of that agent pass for repetitions. */
@@ -65,11 +84,16 @@ function leaveTokensToVoters(call: Append): void {
 }
 
 function draftsOf(call: Append): Draft[] {
-  const { events, session = '', sequence = 0, reason } = call.body
+  const { caller } = call
+  const { events, session: named = '', sequence = 0, reason } = call.body
+  const producer = caller.permission === 'producer' ? producerName(caller) : undefined
+  const session = producer === undefined ? named : ownSession(caller, named)
+  const authorOf = (type: string): { producer?: string; permission?: string } => {
+    if (producer !== undefined) return { producer }
+    return needsPermission(call, type) ? { permission: caller.permission ?? 'viewer' } : {}
+  }
   return events.map(({ type: event, payload }, at) => {
-    const body = needsPermission(call, event)
-      ? { event, payload, permission: call.caller.permission ?? 'viewer' }
-      : { event, payload }
+    const body = { event, payload, ...authorOf(event) }
     return draft(call, 'event-appended', body, { reason, session, sequence: session === '' ? 0 : sequence + at })
   })
 }
@@ -96,8 +120,11 @@ function resultOf(call: Append, result: EventResult): AppendResult {
   return unverified === undefined ? appended : { ...appended, unverified }
 }
 
-function errorResult({ body, request }: Append, error: ErrorDetails): AppendResult {
+function errorResult({ body, caller, request }: Append, error: ErrorDetails): AppendResult {
   // A script that sends one event may look at nothing but the status.
   if (body.events.length === 1 && breaksDeclaration(error)) throw new HivemindError(error)
-  return { type: 'refused', problem: problemOf(error, request.id) }
+  return {
+    type: 'refused',
+    problem: problemOf(caller.permission === 'producer' ? producerError(error) : error, request.id)
+  }
 }

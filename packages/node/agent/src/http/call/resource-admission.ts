@@ -3,6 +3,7 @@ import { operatorRightsOf } from '@hivemind/catalogue'
 import type { Draft, EntryBodies, Resource } from '@hivemind/control'
 import { type CheckTerms, shippedOwnerOf } from '../../roles/inspection/shipped-kinds.ts'
 import { askerOf, checkDraft } from '../auth/authorisation.ts'
+import { checkUpgradeFinished } from '../auth/producers.ts'
 import type { AnyCall } from './call.ts'
 
 export type ResourceDraft = Draft & { readonly body: EntryBodies['resource-created' | 'resource-changed'] }
@@ -11,7 +12,7 @@ export type ResourceDraft = Draft & { readonly body: EntryBodies['resource-creat
  * The roles may refuse a resource or amend its definition.
  *
  * @returns the entry with the accepted definition
- * @throws {HivemindError} HIVE_API_FORBIDDEN, HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED
+ * @throws {HivemindError} HIVE_API_FORBIDDEN, HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED, HIVE_UPGRADE_PENDING
  */
 export async function admitWrite<Entry extends ResourceDraft>(
   call: AnyCall,
@@ -26,6 +27,7 @@ export async function admitWrite<Entry extends ResourceDraft>(
     const kept = 'from' in body ? control.resources.get(body.id)?.definition : {}
     checkDraft(call.caller, control, { ...entry, body: { ...body, definition: { ...kept, ...body.definition } } })
   }
+  await checkUpgradeFinished(call.node, kind, body.definition['permission'])
   const version = 'from' in body ? body.from + 1 : 1
   const definition = await call.node.checkResource({ ...body, kind, version }, terms)
   return { ...entry, body: { ...body, definition } }

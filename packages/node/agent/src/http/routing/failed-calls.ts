@@ -2,7 +2,7 @@
  * What happens when a call fails: whatever was thrown becomes the details of an error, and a call that was refused for
  * lack of permission is recorded in the audit log.
  */
-import { errorOf } from '@hivemind/api'
+import { errorOf, type RouteName } from '@hivemind/api'
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import type { AuditLog } from '../../audit/audit-log.ts'
 import type { Caller } from '../auth/authentication.ts'
@@ -23,6 +23,9 @@ export function detailsOf(error: unknown): ErrorDetails {
 /** The codes of errors that mean a missing permission. */
 const REFUSED: ReadonlySet<string> = new Set(['HIVE_API_UNAUTHENTICATED', 'HIVE_API_FORBIDDEN', 'HIVE_WRITE_DENIED'])
 
+/** The command line tries these around `log append`, because it cannot know that its token is a producer's. */
+const TRIED_BY_PRODUCERS: ReadonlySet<string> = new Set<RouteName>(['access-show', 'convergence-wait'])
+
 export interface RefusedCall {
   readonly caller: Caller
   readonly route: string | undefined
@@ -42,7 +45,7 @@ export function auditError(
   { code }: Pick<ErrorDetails, 'code'>,
   { caller, route = 'none', params, request, address: from = 'the socket' }: RefusedCall
 ): void {
-  if (!REFUSED.has(code)) return
+  if (!REFUSED.has(code) || (caller.permission === 'producer' && TRIED_BY_PRODUCERS.has(route))) return
   const actor = caller.rejected ?? caller.actor
   audit?.record({ event: 'call-refused', actor, from, object: objectOf(route, params), code, request })
 }

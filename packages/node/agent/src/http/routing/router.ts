@@ -4,6 +4,7 @@ import { DEADLINE_HEADER, errorOf, PATHS, permissionOf, type RouteName } from '@
 import { type RouteRequest, requestOf } from '@hivemind/api/requests'
 import { HivemindError } from '@hivemind/base'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { producerError } from '../auth/producers.ts'
 import { type Call, defaultDeadlineMs, type Handlers, type Service } from '../call/call.ts'
 import { writeDirectly } from '../streams/direct-write.ts'
 import { type Connection, Streamed } from '../streams/streamed.ts'
@@ -64,6 +65,16 @@ export async function carryOut(
   handlers: Handlers,
   given: RawCall
 ): Promise<unknown> {
+  try {
+    return await runOrDelegate(name, service, handlers, given)
+  } catch (error) {
+    if (name !== 'log-append' || given.caller.permission !== 'producer' || !(error instanceof HivemindError))
+      throw error
+    throw new HivemindError(producerError(error.details), { cause: error })
+  }
+}
+
+async function runOrDelegate(name: RouteName, service: Service, handlers: Handlers, given: RawCall): Promise<unknown> {
   const parsed = parseCall(name, service, given)
   const { caller, deadlineMs } = given
   const hasToken = caller.token !== '' || caller.shown !== undefined

@@ -1,6 +1,6 @@
 /** `hivemind access-token`: creates, lists and revokes access tokens. Each is a resource that holds only a hash. */
 import { newAccessToken } from '@hivemind/api'
-import { EXIT, type ExitCode, ipFamily, readScope, type TokenScope } from '@hivemind/base'
+import { EXIT, type ExitCode, ipFamily, readEventTypes, readScope, type TokenScope } from '@hivemind/base'
 import { type Context, chosen, defineCommand, usageError } from '@hivemind/command'
 import {
   ageText,
@@ -14,7 +14,15 @@ import {
   showWritten
 } from '@hivemind/command/output'
 import { findLeftovers, printLeftovers } from '../../access/leftovers.ts'
-import { revokeTokensOf, scopeIn, scopeOptions, scopeText, tokenPermissionOption } from '../../access/permissions.ts'
+import {
+  eventsIn,
+  eventsOption,
+  revokeTokensOf,
+  scopeIn,
+  scopeOptions,
+  scopeText,
+  tokenPermissionOption
+} from '../../access/permissions.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 
 /** Addresses and networks, separated by commas. @throws {HivemindError} HIVE_CLI_USAGE */
@@ -47,13 +55,15 @@ export const accessTokenCreate = defineCommand({
   examples: [
     'hivemind access-token create ann-laptop --person ann --permission admin',
     'hivemind access-token create ci --permission operator --ttl 30d > token',
-    "hivemind access-token create previews --permission deployer --apps 'shop-pr-*' --hosts '*.pr.example.com'"
+    "hivemind access-token create previews --permission deployer --apps 'shop-pr-*' --hosts '*.pr.example.com'",
+    'hivemind access-token create web --events customer.signed-up'
   ],
   operands: [{ name: 'NAME', about: 'Name of the token: lower-case letters, digits, dots and dashes.' }],
   options: {
     person: { kind: 'text', value: 'NAME', about: 'Owner of the token; omit it for a program (service account).' },
     permission: tokenPermissionOption,
     ...scopeOptions,
+    events: eventsOption,
     from: {
       kind: 'text',
       value: 'NETWORKS',
@@ -74,14 +84,17 @@ export const accessTokenCreate = defineCommand({
     if (!NAME.test(name))
       throw usageError(`the name is "${name}", expected lower-case letters, digits, dots and dashes, like ann-laptop`)
     const { person: owner = '', ttl, reason } = options
-    const permission = chosen('--permission', options.permission, tokenPermissionOption.choices)
+    const implied = options.events === undefined ? 'viewer' : 'producer'
+    const permission = chosen('--permission', options.permission ?? implied, tokenPermissionOption.choices)
+    const events = eventsIn(permission, options.events)
     const scope = scopeIn(permission, options)
-    if (scope !== undefined && owner !== '')
-      throw usageError('a deployer has rights of its own: remove --person, and name the token after its user')
+    if ((scope ?? events) !== undefined && owner !== '')
+      throw usageError(`a ${permission} has rights of its own: remove --person, and name the token after its user`)
     const client = await context.client()
     const warnings = scope === undefined ? [] : await checkScope(context, scope)
-    const limits = scope && {
-      scope: { ...scope, apps: [...scope.apps], hosts: [...scope.hosts], grants: [...scope.grants] }
+    const limits = {
+      ...(scope && { scope: { ...scope, apps: [...scope.apps], hosts: [...scope.hosts], grants: [...scope.grants] } }),
+      ...(events && { events })
     }
     if (owner !== '') await client.call('resource-show', { params: { name: `person/${owner}` } })
     const { text, hash } = newAccessToken(name)
@@ -92,13 +105,17 @@ export const accessTokenCreate = defineCommand({
     const { index, txid } = reply.item
     const item = { token: text, name, permission, person: owner, expiresAt: definition.expiresAt, index, txid }
     showReply(context, { ...reply, kind: 'AccessTokenCreated', item: { ...item, ...limits } }, () => text)
-    const rights = scope === undefined ? permission : `${permission} (${scopeText(scope)})`
+    const limitText = scope === undefined ? events && `events ${events.join()}` : scopeText(scope)
+    const rights = limitText === undefined ? permission : `${permission} (${limitText})`
     if (context.output.form === 'table')
       context.progress.hint(`${name}: ${rights}, ${formatDuration(ttl)}; it is not shown again`)
     for (const warning of warnings) context.progress.print(`warning: ${warning}`)
     return EXIT.ok
   }
 })
+
+const permissionCell = (permission: string, names: readonly string[] | null): string =>
+  names === null ? permission : `${permission} of ${names.join()}`
 
 export const accessTokenList = defineCommand({
   name: 'access-token list',
@@ -114,10 +131,11 @@ export const accessTokenList = defineCommand({
       // Others are logins that nobody has used yet, and the provider for single sign-on.
       const tokens = reply.items.filter(({ definition }) => definition['hash'] !== undefined)
       const items = tokens.map(
-        ({ name, createdAt, definition: { permission, scope, owner, expiresAt, usedOn, from } }) => ({
+        ({ name, createdAt, definition: { permission, scope, events, owner, expiresAt, usedOn, from } }) => ({
           name,
           permission: String(permission),
           scope: readScope(scope),
+          events: readEventTypes(events),
           person: String(owner ?? ''),
           createdAt,
           expiresAt: new Date(Number(expiresAt)).toISOString(),
@@ -129,9 +147,9 @@ export const accessTokenList = defineCommand({
         renderTable(
           {
             columns: ['NAME', 'PERMISSION', 'PERSON', 'EXPIRES', 'LAST USED', 'FROM'].map(title => ({ title })),
-            rows: items.map(({ name, permission, scope, person, expiresAt, usedOn, from }) => [
+            rows: items.map(({ name, permission, scope, events, person, expiresAt, usedOn, from }) => [
               name,
-              scope === null ? permission : `${permission} of ${scope.apps.join()}`,
+              permissionCell(permission, scope?.apps ?? events),
               person || '-',
               ageText(style, expiresAt),
               usedOn ?? '-',

@@ -16,7 +16,7 @@ export const loginBody = z.strictObject({
 })
 
 const permission = z.enum(['viewer', 'operator', 'admin'])
-const tokenPermission = z.enum([...permission.options, 'deployer'])
+const tokenPermission = z.enum([...permission.options, 'deployer', 'producer'])
 const names = z.array(z.string()).readonly()
 
 const access = z
@@ -35,7 +35,8 @@ const access = z
         expiresAt: time,
         permission: tokenPermission.nullable().optional().meta({
           description: 'What the token itself permits, also on the socket; null if it is not valid.'
-        })
+        }),
+        events: names.optional().meta({ description: 'On the socket: the types that a producer may append.' })
       })
       .nullable(),
     decision: z.object({ allowed: z.boolean(), reason: z.string() }).nullable().meta({

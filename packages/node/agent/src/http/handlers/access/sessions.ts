@@ -93,8 +93,8 @@ function tokenOf({ node, caller }: AccessCall, text: string): CallerAccess['toke
   const found = name === '' ? undefined : resourceNamed(node.control(), TOKEN_KIND, name)
   const token = found === undefined ? null : readToken(found)
   if (token === null) return null
-  const { permission } = caller.isLocal === true ? localTokenHolder(node, text) : caller
-  return { name, expiresAt: timeText(token.expiresAt), permission }
+  const { permission, events } = caller.isLocal === true ? localTokenHolder(node, text) : caller
+  return { name, expiresAt: timeText(token.expiresAt), permission, ...(events && { events }) }
 }
 
 /** Predict whether the caller may use a route, either on this node or by delegation to a voter. */

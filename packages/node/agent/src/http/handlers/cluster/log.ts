@@ -8,6 +8,7 @@ import { READ_BYTES_MAX } from '../../../history/row-reader.ts'
 import type { Matches } from '../../../history/search-index.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
 import { metaOf } from '../../../status/status.ts'
+import { PRODUCER_META } from '../../auth/producers.ts'
 import { type AnyCall, accepts, type Call, type HandlersOf, list } from '../../call/call.ts'
 import { appendEvents } from '../../call/event-appends.ts'
 import { catchUp } from '../../call/write-commands.ts'
@@ -28,7 +29,8 @@ const IDS_MAX = 30
 export const handlers: HandlersOf<'log'> = {
   async 'log-append'(call) {
     const items = await appendEvents(call)
-    return { apiVersion: API_VERSION, kind: 'AppendResultList', items, meta: metaOf(call, 'linearizable') }
+    const meta = call.caller.permission === 'producer' ? PRODUCER_META : metaOf(call, 'linearizable')
+    return { apiVersion: API_VERSION, kind: 'AppendResultList', items, meta }
   },
 
   async 'log-read'(call) {
