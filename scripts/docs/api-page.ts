@@ -43,6 +43,9 @@ curl --cacert hivemind.pem --connect-to hivemind:7443:10.0.0.1:7443 \\
   -H "Authorization: Bearer $(cat token)" https://hivemind:7443/v1/status
 \`\`\`
 
+A [producer's token](security.md#producers) can only call \`POST /v1/log\`. A request with a type that the token does not
+name gets \`HIVE_API_FORBIDDEN\`, and appends nothing. The \`meta\` of its responses is always the same.
+
 Networks that you name with \`hivemind agent https on --monitors NETWORKS\` need no token for \`/metrics\`, \`/healthz\`
 and the routes under \`/v1/prometheus\`.
 
@@ -186,6 +189,7 @@ operator all that a viewer may. Some calls need more because of their content, s
 
 function permissionText(route: RouteName): string {
   const needed = permissionOf(route)
+  if (route === 'log-append') return `${needed} or producer`
   return needed !== 'none' && isOpenToDeployers(route) ? `${needed} or deployer` : needed
 }
 
