@@ -20,6 +20,8 @@ export interface OperatorRights {
   readonly checksRemoval?: true
   /** Whether the role's check protects the same without the other resources, of which there can be very many. */
   readonly checksAlone?: true
+  /** Whether the role also checks what the roles of a team write. */
+  readonly checksRoles?: true
 }
 
 const NONE: OperatorRights = { operations: [], fields: [] }
@@ -123,7 +125,7 @@ const RIGHTS: ReadonlyMap<string, OperatorRights> = new Map(
       ],
       checksRemoval: true
     },
-    user: { operations: ALL, fields: ['keys', 'groups', 'enabled', 'expires', 'quota', 'reason'], checksAlone: true },
+    user: { operations: ALL, fields: ['keys', 'groups', 'enabled', 'expires', 'quota', 'reason'], checksRoles: true },
     // The ID and the parent say which disks on which node belong to a guest, also those that a removed one has left.
     vm: {
       operations: ['create', 'change', 'remove'],

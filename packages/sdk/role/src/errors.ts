@@ -100,7 +100,7 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_ROLE_UNCHECKED: {
-    about: 'The shipped role that owns the kind must check the write of an operator, and cannot do that now.',
+    about: 'The shipped role that owns the kind must check a write, and cannot do that now.',
     hint: 'Try again in a moment. If it lasts, see whether the role is enabled and works: hivemind role list',
     exit: 1,
     status: 503,
@@ -165,6 +165,21 @@ export const errors = defineErrors({
 })
 
 export const errorOf = errorFactory({ ...sharedErrors, ...errors })
+
+const REFUSALS: readonly unknown[] = [
+  'HIVE_ROLE_DECLINED',
+  'HIVE_KEY_TAKEN',
+  'HIVE_RESOURCE_DEFINITION',
+  'HIVE_FACT_MALFORMED'
+]
+
+/**
+ * Whether the write of a resource was refused for its content: an invalid name or field, a name or unique key that is
+ * taken, or the check of another role. Nothing was written, and a retry would fail again. Throw all other errors, so
+ * that the work is repeated.
+ */
+export const isRefusal = (error: unknown): error is Error & { readonly code: string } =>
+  error instanceof Error && 'code' in error && REFUSALS.includes(error.code)
 
 /** The refusal of an ask that no token permits. */
 export class RootNeededError extends HivemindError {}

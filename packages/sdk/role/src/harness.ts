@@ -43,6 +43,8 @@ import { type Delivered, LogDouble } from './harness/log-double.ts'
 import { RegistryDouble } from './harness/registry-double.ts'
 import { SentRows } from './harness/sent-rows.ts'
 import type { EventType, NewPayloadOf } from './kinds/event-type.ts'
+import type { Kind } from './kinds/kind.ts'
+import { type ResourceOf, typedRow } from './kinds/typed-rows.ts'
 import type { Metric } from './monitoring/metrics.ts'
 import type { CheckedProblem } from './monitoring/problems.ts'
 import type { AskTerms, StateAge } from './protocol/messages.ts'
@@ -120,7 +122,7 @@ export class Harness {
     this.#self = self
     this.#cluster = cluster
     this.#state = { self, members: [], resources: [], feeds: [], degraded: false, capabilities: role.manifest.performs }
-    this.#registry = new RegistryDouble(role.manifest)
+    this.#registry = new RegistryDouble(role)
     this.#secrets = new SecretsDouble(secrets)
     this.#contracts = new ContractsDouble(role)
     this.#log = new LogDouble(role.consumers ?? {}, this.#contracts.restrictions)
@@ -152,6 +154,12 @@ export class Harness {
   /** All resources, also those that the role wrote. */
   get resources(): RoleState['resources'] {
     return this.#state.resources
+  }
+
+  /** The resources of a kind with their types and defaults, also those that the role wrote and does not watch. */
+  resourcesOf<Of extends Kind>(kind: Of): ReadonlyArray<ResourceOf<Of>> {
+    const rows = this.#registry.all(this.#state.resources).filter(row => row.kind === kind.name)
+    return rows.map(row => typedRow(kind, row))
   }
 
   /** Change the state. Fields that are left out keep their value; resources replace those that the role wrote. */

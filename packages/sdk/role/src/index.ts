@@ -84,6 +84,7 @@ export type { Action, ReleaseReason, ResourceVerdict, ResourceWrite, Sleep } fro
 export type { ProposedChange } from './definition/losses.ts'
 export type { ProgramInput } from './definition/program.ts'
 export type { ScheduleContext } from './definition/timed-work.ts'
+export { isRefusal } from './errors.ts'
 export {
   defineEvent,
   type EventType,

@@ -168,6 +168,7 @@ class RoleMain {
       flaw,
       disagreements: begin.proposed && disagreementsIn(role),
       stallMs: role.stallMs,
+      importedKinds: role.importedKinds,
       sleep: role.sleep && { ignores: role.sleep.ignores ?? {} }
     }
     this.#send({ type: 'hello', protocol: PROTOCOL, manifest, config, rssBytes, ...needed, ...reason })

@@ -22,6 +22,7 @@ import type { Backlog, BacklogQuestion } from './consumers/backlog.ts'
 import { withCrashLoop } from './footprint/program-exits.ts'
 import type { ProgramOutput } from './footprint/programs.ts'
 import { RoleFootprint } from './footprint/role-footprint.ts'
+import { CheckedWrites } from './inspection/checked-writes.ts'
 import { ResourceChecks } from './inspection/resource-checks.ts'
 import { RoleInspection } from './inspection/role-inspection.ts'
 import type { CheckTerms } from './inspection/shipped-kinds.ts'
@@ -64,6 +65,7 @@ export class Roles {
   readonly #failed: FailedRoles
   readonly #leases: RoleLeases
   readonly #checks: ResourceChecks
+  readonly #checkedWrites: CheckedWrites
   readonly #hostNames: HostNames
   readonly #standby: StandbyProcesses
   readonly #footprint: RoleFootprint
@@ -147,6 +149,7 @@ export class Roles {
       start: async (role, events) => await this.inspection.start(role, events)
     })
     this.#checks = new ResourceChecks(control, this.#supervisors, this.#standby)
+    this.#checkedWrites = new CheckedWrites({ ...node, checkResource: this.checkResource.bind(this) })
     this.#footprint = new RoleFootprint(node, role => this.#supervisorOptions(role))
     this.#requests = new RoleRequests({
       ...reads,
@@ -158,7 +161,7 @@ export class Roles {
       ...backupRequests(node),
       ...markRequests(node),
       ...needsRequests(control, async role => await this.inspection.needsOf(role)),
-      [CHECK_REQUEST]: checkWrites(node)
+      [CHECK_REQUEST]: checkWrites(node, this.#checkedWrites)
     })
     this.#timer = setInterval(() => this.reconcile(), RECONCILE_MS).unref()
     this.reconcile()
@@ -356,6 +359,7 @@ export class Roles {
       development,
       control,
       events,
+      checkedWrites: this.#checkedWrites,
       answer: this.#requests.answer,
       isNodeRemoved: () => this.#isNodeRemoved || this.#node.control().tombstones.has(self.id),
       begins: (role: Role, fence: Index) => this.#footprint.begin(role, fence),

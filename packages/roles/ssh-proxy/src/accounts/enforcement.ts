@@ -26,10 +26,23 @@ export async function checkAll(context: AccountsContext): Promise<void> {
 /** Check only the users that have changed since the last view. Adding up the usage of all would take too long. */
 export async function checkChanged({ users }: AccountsView, context: AccountsContext): Promise<void> {
   const known = new Set(context.before?.users)
-  await checkUsers(
-    users.filter(user => !known.has(user)),
-    context,
-    Boolean(context.before)
+  const changed = users.filter(user => !known.has(user))
+  if (context.before) await resetNewcomers(changed, context.before.users, context)
+  await checkUsers(changed, context, Boolean(context.before))
+}
+
+/** The commands reset the usage under a name before they add a user. The API and a team's role cannot. */
+async function resetNewcomers(
+  changed: readonly User[],
+  before: readonly User[],
+  context: AccountsContext
+): Promise<void> {
+  const heirs = changed.filter(user => Object.values(context.view.usage.usageOf(user)).some(bytes => bytes > 0))
+  if (heirs.length === 0) return
+  const known = new Set(before.map(({ id }) => id))
+  await resetUsage(
+    heirs.filter(({ id }) => !known.has(id)).map(({ name }) => name),
+    { ...context, dryRun: false }
   )
 }
 

@@ -16,9 +16,10 @@ import { config } from './config.ts'
 import { checkAll, checkChanged, checkReported, compactUsage, recordMonths, saveUsage } from './enforcement.ts'
 import { lossesOf } from './losses.ts'
 import { userMetrics } from './metrics.ts'
-import { eventProblems, usageProblems } from './problems.ts'
+import { eventProblems, keyProblems, usageProblems } from './problems.ts'
 import { USAGE_KIND } from './usage/usage-log.ts'
 import { trackAccounts } from './view.ts'
+import { directWriteProblem } from './write-check.ts'
 
 export const role = defineRole({
   name: 'accounts',
@@ -35,6 +36,7 @@ export const role = defineRole({
   kinds: { ...logSchemas(USER), [USAGE_KIND]: { type: 'object' } },
   config,
   track: trackAccounts,
+  checkResource: (row, view, _config, write) => directWriteProblem(row, view, write),
   losses: (change, { usage }) => lossesOf(change, steadyNow(), usage.mayOweCounts),
   reconcile: checkChanged,
   every: {
@@ -53,7 +55,11 @@ export const role = defineRole({
       run: async context => await checkAll(context).catch(error => context.log('warn', `noon check failed: ${error}`))
     }
   },
-  problems: ({ view }) => [...usageProblems(view.usage.reportHealth()), ...eventProblems(view.events.failure)],
+  problems: ({ view }) => [
+    ...usageProblems(view.usage.reportHealth()),
+    ...eventProblems(view.events.failure),
+    ...keyProblems(view.users)
+  ],
   metrics: ({ view }) => userMetrics(view.users, steadyNow()),
   asks: userAsks,
   commands: userCommands

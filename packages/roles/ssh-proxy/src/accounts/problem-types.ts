@@ -1,5 +1,6 @@
 /** The types of problems that the role reports. Pure. */
 import { defineProblem, hivemind, problemFactory, step } from '@hivemind/role'
+import type { SharedKey } from '../shared/access.ts'
 
 export const problemTypes = {
   'usage-unknown': defineProblem({
@@ -32,6 +33,19 @@ export const problemTypes = {
     advice: 'Remove the cause; the role retries by itself.',
     cause: (failure: string) => `usage events cannot be appended, so their consumers have old totals: ${failure}`,
     remedy: () => [step('The role retries every few seconds. Look for the cause with: ', hivemind`doctor`)]
+  }),
+
+  'key-shared': defineProblem({
+    about: ['role'],
+    severity: 'warning',
+    meaning: 'Two users have the same public key. It logs in as the older user.',
+    advice: 'Remove the key from the user who does not own it.',
+    cause: ({ user, owner, fingerprint, others }: SharedKey & { others: number }) =>
+      `user ${user} has the key ${fingerprint} of the older user ${owner}, so it logs in as ${owner}` +
+      (others === 0 ? '' : `; shared keys besides this one: ${others}`),
+    remedy: ({ user, fingerprint }) => [
+      step('Remove it from the newer user: ', hivemind`user key ${user} --remove ${fingerprint}`)
+    ]
   })
 }
 

@@ -1,5 +1,7 @@
-/** Missing or impossible reports of usage, and usage events that fail. No problem is about a user. Pure. */
+/** Missing or impossible reports of usage, usage events that fail, and keys that two users have. Pure. */
 import type { Problem } from '@hivemind/role'
+import { sharedKeys } from '../shared/access.ts'
+import type { User } from '../shared/user.ts'
 import { problem } from './problem-types.ts'
 
 export interface ReportHealth {
@@ -17,3 +19,9 @@ export const usageProblems = ({ missing, exaggerating, megabits }: ReportHealth)
 
 export const eventProblems = (failure: string | null): readonly Problem[] =>
   failure === null ? [] : [problem('usage-events-failing', 'role/accounts', failure)]
+
+/** One problem for all such keys, because there can be thousands. */
+export function keyProblems(users: readonly User[]): readonly Problem[] {
+  const [first, ...others] = sharedKeys(users)
+  return first === undefined ? [] : [problem('key-shared', 'role/accounts', { ...first, others: others.length })]
+}

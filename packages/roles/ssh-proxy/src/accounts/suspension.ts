@@ -38,7 +38,7 @@ export function suspensionChange(
 ): Suspension | null {
   const { admission, time } = strictestAdmission(user, usage, now, clocks)
   const isSuspended = user.suspended !== ''
-  const hasEnded = expiryTime(user.suspendedUntil) <= time
+  const hasEnded = expiryTime(user.suspendedUntil) <= time || hasNewQuota(user)
   if (!admission.admitted) {
     // A disabled user needs no suspension, and a suspension that is in force is not written again.
     if (admission.cause === 'person' || (isSuspended && !hasEnded)) return null
@@ -51,8 +51,14 @@ export function suspensionChange(
   }
   // A suspension for a quota lasts until the period ends, or a person changes the quota. Lower usage does not lift it,
   // because the usage of a deleted node may just be missing.
-  const mayEnd = hasEnded || (!hasQuotaSuspension(user) && isComplete)
+  const mayEnd = hasEnded || (!hasQuotaSuspension(user) && (isComplete || user.quota === ''))
   return isSuspended && mayEnd ? { suspended: '', suspendedUntil: '' } : null
+}
+
+/** The commands end a suspension when they replace its quota, but the API and a team's role change only the quota. */
+function hasNewQuota({ suspended, quota }: User): boolean {
+  const [, usedUp = quota] = /^quota of (.+) used up: /.exec(suspended) ?? []
+  return usedUp !== quota
 }
 
 /** Of the periods that are running on some proxy, the last one that is used up decides. */

@@ -28,6 +28,8 @@ export interface AccountsView {
   readonly events: UsageEvents
   readonly proxies: Proxies
   readonly allowances: AllowanceQueue
+  /** @returns why a node of the previous release would misread one of these users, or null */
+  readonly upgradeProblem: (users: Parameters<typeof upgradeProblem>[0]) => string | null
   /** @throws if a node of the previous release would misread one of these users */
   readonly expectSupported: (users: Parameters<typeof upgradeProblem>[0]) => void
 }
@@ -88,6 +90,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
       events: this.#events,
       proxies: this.#proxies,
       allowances: this.#allowances,
+      upgradeProblem: users => upgradeProblem(users, this.#capabilities),
       expectSupported: this.#expectSupported
     }
     return this.#view

@@ -36,12 +36,19 @@ export function decideAccess(users: readonly User[], settings: TargetSettings, n
   const changed = updateLastResult(users, settings, now)
   if (changed !== null) return changed
   const owners = new Map<string, string>()
-  const access = users
-    .toSorted((one, other) => (one.name < other.name ? -1 : 1))
+  const access = oldestFirst(users)
     .map(user => decideOne(user, claimKeys(user, owners), settings, now))
+    .sort(byName)
   lastResults.set(settings, { users, access, from: now, until: nextChange(users, now) })
   return access
 }
+
+const byName = (one: Pick<User, 'name'>, other: Pick<User, 'name'>): number => (one.name < other.name ? -1 : 1)
+const ageRankOf = ({ createdIndex }: User): number => createdIndex ?? Number.MAX_SAFE_INTEGER
+
+/** The order in which users claim keys. If two have the same key, a newcomer must not take it from its owner. */
+const oldestFirst = (users: readonly User[]): readonly User[] =>
+  users.toSorted((one, other) => ageRankOf(one) - ageRankOf(other) || byName(one, other))
 
 function decideOne(user: User, own: ReadKeys, settings: TargetSettings, now: number): Access {
   const before = decisions.get(user)
@@ -208,24 +215,52 @@ export function describeUser(user: User, users: readonly User[], settings: Targe
 }
 
 /** @returns why a user cannot be written like this; null when that is possible */
-export function userProblem(user: User, others: readonly User[]): string | null {
-  if (
-    onlyDisables(
-      user,
-      others.find(({ id }) => id === user.id)
-    )
-  )
-    return null
+export function userProblem(user: User, users: readonly User[]): string | null {
+  const present = users.find(({ id }) => id === user.id)
+  if (onlyDisables(user, present)) return null
+  return problemOfName(user) ?? fieldProblem(user) ?? keysOf(user).problems[0] ?? takenKeyProblem(user, present, users)
+}
+
+const hasKey = (user: User, { blob }: PublicKey): boolean => keysOf(user).keys.some(key => key.blob === blob)
+
+function takenKeyProblem(user: User, present: User | undefined, users: readonly User[]): string | null {
+  const { keys } = keysOf(user)
+  // A user who has several keys of others must be able to give them up one at a time.
+  const onlyRemoves =
+    present !== undefined && keys.length < keysOf(present).keys.length && keys.every(key => hasKey(present, key))
+  for (const key of onlyRemoves ? [] : keys) {
+    const [owner] = oldestFirst(users.filter(other => hasKey(other, key)))
+    // A new user with the owner's name is refused for that name, unless it repeats the owner's creation.
+    if (owner !== undefined && owner !== present && owner.name !== user.name)
+      return `key ${key.fingerprint} belongs to ${owner.name}`
+  }
+  return null
+}
+
+export interface SharedKey {
+  readonly fingerprint: string
+  readonly owner: string
+  /** The newer user, for whom the key does not work. */
+  readonly user: string
+}
+
+export function sharedKeys(users: readonly User[]): readonly SharedKey[] {
   const owners = new Map<string, string>()
-  for (const other of others) if (other.id !== user.id) claimKeys(other, owners)
-  return problemOfName(user) ?? fieldProblem(user) ?? claimKeys(user, owners).problems[0] ?? null
+  const shared: SharedKey[] = []
+  for (const user of oldestFirst(users))
+    for (const { blob, fingerprint } of keysOf(user).keys) {
+      const owner = owners.get(blob)
+      if (owner === undefined) owners.set(blob, user.name)
+      else shared.push({ fingerprint, owner, user: user.name })
+    }
+  return shared
 }
 
 /** Whether a change takes access away and does nothing else. That must be possible whatever is wrong with the user. */
 export const onlyDisables = (user: User, present: User | undefined): boolean =>
   !user.enabled &&
   present !== undefined &&
-  isDeepStrictEqual(user, { ...present, enabled: user.enabled, reason: user.reason })
+  isDeepStrictEqual({ ...present, ...user }, { ...present, enabled: user.enabled, reason: user.reason })
 
 /** @returns what is wrong with the groups, the expiry or the quota of a user; null for nothing */
 export function fieldProblem(user: User): string | null {

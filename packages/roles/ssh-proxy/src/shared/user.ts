@@ -15,12 +15,17 @@ export const USER_COLUMNS = ['name', 'access', 'groups', 'keys', 'expires', 'quo
 export interface User extends UserDefinition {
   readonly id: string
   readonly name: string
+  /** Absent while the user is not in the log. */
+  readonly createdIndex?: number | undefined
 }
 
-export const userOf = ({ id, name, definition: given }: Pick<ResourceRow, 'id' | 'name' | 'definition'>): User => ({
-  ...USER.schema.parse(given),
+type UserRow = Pick<ResourceRow, 'id' | 'name' | 'definition' | 'createdIndex'>
+
+export const userOf = ({ id, name, definition, createdIndex }: UserRow): User => ({
+  ...USER.schema.parse(definition),
   id,
-  name
+  name,
+  ...(createdIndex !== undefined && { createdIndex })
 })
 
 /** A new user without anything. */

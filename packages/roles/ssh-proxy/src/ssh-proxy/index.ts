@@ -5,11 +5,9 @@
 import { CONNECTIONS, GUEST_KINDS, HOST_KEY_SECRET, MACHINE, NAME_SERVERS, POOL, USER } from '@hivemind/contracts'
 import { defineRole, SERVICES, steadyNow } from '@hivemind/role'
 import { LagGuard, SelfCheck } from '@hivemind/system'
-import { upgradeProblem } from '../compat.ts'
-import { userProblem } from '../shared/access.ts'
 import { PUBLISHED_KIB, USAGE } from '../shared/accounting.ts'
 import { ALLOWANCES } from '../shared/allowances.ts'
-import { USERS, userOf } from '../shared/user.ts'
+import { USERS } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
 import { reportAsks, reportCommands } from './commands.ts'
 import { addressOf, config } from './config.ts'
@@ -55,8 +53,6 @@ export const role = defineRole({
     return [address === null ? { port, from: 'nodes' } : { port, onDemand: address !== undefined }]
   },
   track: trackView,
-  checkResource: (row, { users, capabilities }) =>
-    row.kind !== USER.name ? null : (userProblem(userOf(row), users) ?? upgradeProblem([userOf(row)], capabilities())),
   losses: (change, view, config) =>
     change.type === 'settings'
       ? [...lostBySettings(config, change.config, view)]

@@ -71,7 +71,6 @@ export interface View extends Place {
   /** The pool that adds proxies, if any proxy is a machine of one. */
   readonly proxyPool: () => string | undefined
   readonly isVoter: (node: string) => boolean
-  readonly capabilities: () => readonly string[]
   /** The node is drained, or the role `fleet` deletes this machine or has not reached it. So it gets no new clients. */
   readonly isDraining: boolean
   /** It is a spare of its pool, and gets clients only while no other node has room. */
@@ -97,11 +96,9 @@ class ViewTracker implements StateTracker<View> {
   readonly #nameServers = new Map<string, FeedRow>()
   /** Machines, pools and networks. */
   readonly #others = new Map<string, ResourceRow>()
-  #capabilities: readonly string[] = []
   #view: View | null = null
 
-  apply({ members, resources, feeds, capabilities }: StateChanges): void {
-    this.#capabilities = capabilities ?? this.#capabilities
+  apply({ members, resources, feeds }: StateChanges): void {
     for (const { topic, origin } of feeds.drop) this.#rowsOf(topic).delete(origin)
     for (const row of feeds.put) this.#rowsOf(row.topic).set(row.origin, row)
     for (const id of members.drop) this.#members.delete(id)
@@ -156,7 +153,6 @@ class ViewTracker implements StateTracker<View> {
       users,
       rows: this.#rows,
       nodes: () => this.#nodes(),
-      capabilities: () => this.#capabilities,
       isVoter: node => this.#members.get(node)?.isVoter === true,
       proxyPool: () => this.#proxyPool(),
       proxies: () => this.#proxies(self.id),

@@ -12,6 +12,7 @@ import { ALLOWANCES, Allowances } from '../../src/shared/allowances.ts'
 import { NEW_USER, type User } from '../../src/shared/user.ts'
 import { WITHDRAWN } from '../../src/shared/withdrawals.ts'
 import { role as proxy } from '../../src/ssh-proxy/index.ts'
+import { ADA } from '../keys.ts'
 
 const NOW = Date.parse('2030-01-15T12:00:00Z')
 const user = (over: Partial<User> = {}): User => ({ ...NEW_USER, id: 'R1', name: 'ada', quota: '1GB/month', ...over })
@@ -54,6 +55,21 @@ t.test('a new period ends a suspension, and unknown usage does not', t => {
   t.end()
 })
 
+t.test('a limit that a role or the API has replaced ends its suspension', t => {
+  const used = { '2030-01-01': GB }
+  const free = { suspended: '', suspendedUntil: '' }
+  const change = (over: Partial<User>) => suspensionChange(user(over), used, false, NOW)
+  const overQuota = change({})
+  t.equal(change({ ...overQuota }), null)
+  t.same(change({ ...overQuota, quota: '2GB/month' }), free)
+  t.same(change({ ...overQuota, quota: '' }), free)
+  t.match(change({ ...overQuota, quota: '1MB/month' }), { suspended: /^quota of 1MB/ })
+  const expired = { quota: '', ...change({ expires: '2030-01-02' }) }
+  t.equal(change({ ...expired, expires: '2030-01-02' }), null)
+  t.same(change({ ...expired, expires: '2031-01-02' }), free)
+  t.end()
+})
+
 const row = (name: string, definition: object): ResourceRow => ({
   id: `R${name}`,
   kind: USER.name,
@@ -77,6 +93,36 @@ const feed = (origin: string, bytes: number): FeedRow => {
     facts: { ada: { days, sessions: 1, bytes }, bob: { days, sessions: 1, bytes } }
   }
 }
+
+t.test('a user whom a role creates inherits no used quota from a removed namesake', async t => {
+  t.intercept(Date, 'now', { value: () => NOW })
+  const cluster = harness(role)
+  t.teardown(() => cluster.stop())
+  const bob = row('bob', { quota: '2GB/day' })
+  await cluster
+    .apply({ members: [member('a')], resources: [bob], feeds: [feed('a', GB)] })
+    .grant()
+    .settled()
+  await cluster.apply({ resources: [{ ...bob, version: 2 }, row('ada', { quota: '1GB/day' })] }).settled()
+  t.match(await cluster.ask('user-usage', {}), [
+    { name: 'ada', bytes: 0 },
+    { name: 'bob', bytes: GB }
+  ])
+  t.equal(cluster.resourcesOf(USER).find(({ name }) => name === 'ada')?.definition.suspended, '')
+})
+
+t.test('a key that two users have is a problem with a command that ends it', async t => {
+  const cluster = harness(role)
+  t.teardown(() => cluster.stop())
+  const resources = ['zoe', 'aaa'].map((name, at) => ({ ...row(name, { keys: [ADA] }), createdIndex: at + 1 }))
+  await cluster.apply({ resources }).grant().settled()
+  const problems = await cluster.problems()
+  t.match(problems, { length: 1, 0: { type: 'key-shared', cause: /^user aaa has the key .* older user zoe/ } })
+  const [, name, remove] = /user key (\S+) --remove '?(SHA256:[\w+/]+)/.exec(problems[0]?.remedy ?? '') ?? []
+  await cluster.ask('user-key', { name, remove })
+  await cluster.settled()
+  t.same(await cluster.problems(), [])
+})
 
 t.test('the holder adds up what all nodes report, and suspends with the measurement', async t => {
   t.intercept(Date, 'now', { value: () => NOW })

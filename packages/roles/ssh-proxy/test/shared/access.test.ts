@@ -1,6 +1,6 @@
 /** Who may log in, with which keys, where to, and why not. */
 import t from 'tap'
-import { decideAccess, nextChange, userProblem } from '../../src/shared/access.ts'
+import { decideAccess, nextChange, sharedKeys, userProblem } from '../../src/shared/access.ts'
 import { NEW_USER, type User } from '../../src/shared/user.ts'
 import { addressOf, capacityOf, config, isAccepting } from '../../src/ssh-proxy/config.ts'
 import { authorizedKeys, linesOfPresentKeys } from '../../src/ssh-proxy/sshd/files.ts'
@@ -57,6 +57,24 @@ restrict,port-forwarding,permitopen="git:22",permitopen="db:5432" ${bobKey} bob
   )
   t.match(userProblem(user({ id: 'R4', name: 'joe' }), users), /belongs to (ada|bob)/)
   t.equal(userProblem(user(), [user()]), null)
+  t.end()
+})
+
+t.test('a key that two users have belongs to the older one, who can still be changed', t => {
+  const owner = user({ name: 'zoe', createdIndex: 7 })
+  const newcomer = user({ id: 'R2', name: 'aaa', createdIndex: 9 })
+  const users = [newcomer, owner]
+  t.same(
+    decideAccess(users, SETTINGS, NOW).map(({ name, keys }) => [name, keys.length]),
+    [
+      ['aaa', 0],
+      ['zoe', 1]
+    ]
+  )
+  t.equal(userProblem({ ...owner, quota: '1GB/day' }, users), null)
+  t.match(userProblem(user({ id: 'R3', name: 'joe' }), users), /belongs to zoe$/)
+  t.equal(userProblem(newcomer, [{ ...newcomer, keys: [ADA, BOB] }, owner]), null, 'keys can be removed one by one')
+  t.match(sharedKeys(users), { length: 1, 0: { owner: 'zoe', user: 'aaa' } })
   t.end()
 })
 

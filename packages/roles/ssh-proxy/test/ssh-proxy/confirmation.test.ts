@@ -22,7 +22,6 @@ t.test('nobody is admitted before a quorum has confirmed the users, unless the s
       degraded,
       isDraining: false,
       adminNetworks: [],
-      capabilities: () => [],
       proxyPool: () => undefined,
       proxies: () => [],
       hasOpenProxy: () => false,

@@ -53,6 +53,7 @@ import {
 import { checkingKinds, type KindParts, manifestKinds, stateReader, typedKinds } from './kinds.ts'
 import { type Losses, lossesAsk } from './losses.ts'
 import { type Program, type ProgramInput, separatePrograms } from './program.ts'
+import { shippedImports } from './shipped-imports.ts'
 import { type Interval, LAST_RUN_KIND, type Schedule, type TimedWork, timedWorkOf } from './timed-work.ts'
 
 /** Where settings are checked, and for what. */
@@ -265,6 +266,8 @@ export interface Role {
   readonly consumers?: Consumers
   /** The kinds from `defineKind` that it reads, by name. Absent in roles of earlier releases. */
   readonly typedKinds?: ReadonlyMap<string, Kind>
+  /** The kinds of shipped roles that it has from the SDK. Absent in roles of earlier releases. */
+  readonly importedKinds?: readonly string[]
   /** The types from `defineEvent` that it names, by name. Absent in roles of earlier releases. */
   readonly typedEvents?: ReadonlyMap<string, EventType>
   /** Absent for roles that run none. */
@@ -345,7 +348,8 @@ export function defineRole<
   const converted = { schedules, events, eventTypes, publishes, actionsByName, templates, consumers }
   const manifest = manifestOf(rest, converted, eventTypes.size > 0 || needsLaterSdk(definition, consumers))
   const kinds = typedKinds(rest)
-  if (usesText(kinds, eventTypes)) manifest.sdk = '0.1.8'
+  const imported = shippedImports({ ...rest, events }, eventTypes)
+  if (usesText(kinds, eventTypes) || imported.kinds.length + imported.events.length > 0) manifest.sdk = '0.1.8'
   const checkByKinds = checkingKinds(kinds, checkResource as Role['checkResource'])
   const checks = checksOf({ checkConfig, checkResource: checkByKinds, initialConfig, losses })
   const ownAsks = lossesAsk(checks, schema, defaultsOf(manifest.kinds))
@@ -361,6 +365,7 @@ export function defineRole<
     ports,
     consumers,
     typedKinds: kinds,
+    importedKinds: imported.kinds,
     typedEvents: eventTypes,
     commands: readCommands(commands, asks as Role['asks']),
     ...broadcastsOf(broadcasts, receives, { ...(asks as Role['asks']), ...ownAsks }),

@@ -6,10 +6,12 @@
 import { type ErrorDetails, HivemindError, NAMES, TAG_KEY, TAG_VALUE } from '@hivemind/base'
 import * as z from 'zod'
 import type { ResourceQuery } from '../context/resources.ts'
+import type { Role } from '../definition/definition.ts'
 import { errorFrom } from '../errors.ts'
-import type { Manifest } from '../manifest/manifest.ts'
 import { named } from '../manifest/named.ts'
+import { USER } from '../ssh.ts'
 import type { ResourceRow, RoleFact } from '../state/state.ts'
+import { checkUser } from './user-check.ts'
 
 const identifier = named(NAMES.identifier)
 const key = named(NAMES.key)
@@ -39,15 +41,17 @@ const BODIES = {
   'key-released': z.strictObject(holding)
 } as const satisfies Record<RoleFact['type'], z.ZodType>
 
+type Writer = Pick<Role, 'manifest' | 'importedKinds'>
+
 export class RegistryDouble {
-  readonly #manifest: Manifest
+  readonly #role: Writer
   /** Resources that the role wrote and does not watch. */
   #unwatched: readonly ResourceRow[] = []
   /** Holders of keys that belong to no resource. */
   readonly #keys = new Map<string, string>()
 
-  constructor(manifest: Manifest) {
-    this.#manifest = manifest
+  constructor(role: Writer) {
+    this.#role = role
   }
 
   /**
@@ -85,9 +89,14 @@ export class RegistryDouble {
     }
   }
 
+  /** These resources, and those that the role wrote and does not watch. */
+  all(watched: readonly ResourceRow[]): readonly ResourceRow[] {
+    return [...watched, ...this.#unwatched]
+  }
+
   /** Read a resource that the role watches or writes, as `context.resources` does. */
   read({ id, kind, name }: ResourceQuery, watched: readonly ResourceRow[]): ResourceRow | null {
-    const row = [...watched, ...this.#unwatched].find(row =>
+    const row = this.all(watched).find(row =>
       id === undefined ? row.kind === kind && row.name === name : row.id === id
     )
     return structuredClone(row) ?? null
@@ -103,7 +112,7 @@ export class RegistryDouble {
 
   /** A registry with the same content, for writes that are only checked. */
   copy(): RegistryDouble {
-    const copy = new RegistryDouble(this.#manifest)
+    const copy = new RegistryDouble(this.#role)
     copy.#unwatched = this.#unwatched
     for (const [key, holder] of this.#keys) copy.#keys.set(key, holder)
     return copy
@@ -113,7 +122,7 @@ export class RegistryDouble {
     const {
       name,
       proposes: { events, resources, keys }
-    } = this.#manifest
+    } = this.#role.manifest
     const [what, wanted, allowed] = ((): readonly [string, string, readonly string[]] => {
       switch (fact.type) {
         case 'event-appended':
@@ -133,7 +142,7 @@ export class RegistryDouble {
   }
 
   #find(id: string, watched: readonly ResourceRow[]): ResourceRow | undefined {
-    return [...watched, ...this.#unwatched].find(row => row.id === id)
+    return this.all(watched).find(row => row.id === id)
   }
 
   /** The resource that a change is based on. */
@@ -147,7 +156,8 @@ export class RegistryDouble {
 
   #put(row: ResourceRow, watched: readonly ResourceRow[]): readonly ResourceRow[] {
     for (const key of keysOf(row)) this.#checkFree(key, watched, row.id)
-    const { resources: kinds } = this.#manifest.watches
+    if (row.kind === USER.name && this.#role.importedKinds?.includes(row.kind)) checkUser(row, this.all(watched))
+    const { resources: kinds } = this.#role.manifest.watches
     const others = watched.filter(({ id }) => id !== row.id)
     if (kinds.includes('*') || kinds.includes(row.kind)) return [...others, row]
     this.#unwatched = [...this.#unwatched.filter(({ id }) => id !== row.id), row]
@@ -155,7 +165,7 @@ export class RegistryDouble {
   }
 
   #checkFree(key: string, watched: readonly ResourceRow[], resource: string): void {
-    const row = [...watched, ...this.#unwatched].find(row => row.id !== resource && keysOf(row).includes(key))
+    const row = this.all(watched).find(row => row.id !== resource && keysOf(row).includes(key))
     const holder = row === undefined ? this.#keys.get(key) : `${row.kind}/${row.name}`
     if (holder !== undefined) throw refusal('HIVE_KEY_TAKEN', `${key} is held by ${holder}`)
   }

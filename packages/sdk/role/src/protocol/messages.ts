@@ -232,6 +232,8 @@ export const fromRole = z.discriminatedUnion('type', [
     endsChildren: z.boolean().optional(),
     /** How long `reconcile` may make no progress before the process is restarted. */
     stallMs: index.optional(),
+    /** The kinds of shipped roles that its code has imported from the SDK. */
+    importedKinds: z.array(id).max(64).readonly().optional(),
     /** Topics whose broadcasts it handles. */
     receives: z.array(id).max(64).optional(),
     /** Present if it can sleep. */

@@ -12,5 +12,6 @@ export const resource = z.object({
   parent: z.string().max(256),
   keys: z.array(z.string()),
   version: z.int().min(1),
+  createdIndex: z.int().min(0).optional(),
   changedIndex: z.int().min(0).optional()
 })

@@ -45,6 +45,8 @@ export interface ResourceRow {
   readonly parent: string
   readonly keys: readonly string[]
   readonly version: number
+  /** Log index of its creation. */
+  readonly createdIndex?: number | undefined
   /** Log index of its last change, as the `cause` of what follows from it. */
   readonly changedIndex?: number | undefined
 }
@@ -130,7 +132,7 @@ export interface RoleFacts {
   'key-claimed': { readonly key: string; readonly holder: string }
   'key-released': { readonly key: string; readonly holder: string }
 }
-export type ResourceFields = Omit<ResourceRow, 'id' | 'kind' | 'version' | 'changedIndex'>
+export type ResourceFields = Omit<ResourceRow, 'id' | 'kind' | 'version' | 'createdIndex' | 'changedIndex'>
 /** The earlier name of `ResourceFields`. */
 export type WantedRow = ResourceFields
 export type RoleFact = {

@@ -2,7 +2,8 @@
  * Asks the roles that watch a kind whether they can use a resource, before it is written.
  *
  * An operator's write in a kind of a shipped role has that role as its guard, and is refused if the guard gives no
- * answer. Any other role that cannot be asked is skipped, and the log then checks only the form of the resource.
+ * answer. So has a team role's write in some kinds (`checked-writes.ts`). Any other role that cannot be asked
+ * is skipped, and the log then checks only the form of the resource.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HivemindError, SharedLimit } from '@hivemind/base'
@@ -24,6 +25,7 @@ const BUSY_MS_MAX = 200
 const COMPARED_MAX = 10_000
 
 type Process = ReturnType<StandbyProcesses['of']>
+type Holder = Process & { readonly isLagging: boolean }
 /** False if the role checks no resources at all. */
 type Answer = ResourceVerdict | false
 
@@ -40,13 +42,13 @@ const hasCode = (error: unknown, code: string): boolean => error instanceof Hive
 export class ResourceChecks {
   readonly #control: NodeServices['control']
   /** The roles that run on this node, by name. */
-  readonly #running: ReadonlyMap<string, Process>
+  readonly #running: ReadonlyMap<string, Holder>
   readonly #standby: StandbyProcesses
   /** Roles, with their revision, whose code checks no resources. */
   readonly #withoutCheck = new Set<string>()
   readonly #checks = new SharedLimit(ROLE_SHARES.checks)
 
-  constructor(control: NodeServices['control'], running: ReadonlyMap<string, Process>, standby: StandbyProcesses) {
+  constructor(control: NodeServices['control'], running: ReadonlyMap<string, Holder>, standby: StandbyProcesses) {
     this.#control = control
     this.#running = running
     this.#standby = standby
@@ -73,14 +75,14 @@ export class ResourceChecks {
   }
 
   /** The guard comes first, and is the only role that is asked about a removal. */
-  #rolesFor(resource: ResourceRow, { guard, isRemoval }: CheckTerms): readonly Role[] {
+  #rolesFor(resource: ResourceRow, { guard, isRemoval, writer }: CheckTerms): readonly Role[] {
     const { roles } = this.#control()
     const watchers = [...roles.values()].filter(
-      ({ id, watches }) => !isRemoval && id !== guard && watches.resources.includes(resource.kind)
+      ({ id, watches }) => !isRemoval && id !== guard && id !== writer && watches.resources.includes(resource.kind)
     )
     if (guard === undefined) return watchers
     const role = roles.get(guard)
-    if (role === undefined) throw uncheckedError(guard, resource, 'it is disabled')
+    if (role === undefined) throw uncheckedError(guard, resource, 'it is not enabled')
     return [role, ...watchers]
   }
 
@@ -98,6 +100,7 @@ export class ResourceChecks {
     let holder = this.#running.get(role.id)
     for (let pauseMs = BUSY_MS; ; pauseMs = Math.min(2 * pauseMs, BUSY_MS_MAX)) {
       let release = (): void => {}
+      if (isGuard && holder?.isLagging === true) holder = undefined // A standby is sent all rows before it is asked.
       try {
         release = this.#checks.take({ actor, isAdmin }, `role ${role.id}`)
         const timeMs = isGuard ? Math.max(1, Math.round(endMs - performance.now())) : CHECK_MS

@@ -12,6 +12,8 @@ export interface CheckTerms {
   /** The shipped role without whose answer the write is refused. */
   readonly guard: string | undefined
   readonly isRemoval: boolean
+  /** The role that writes. It is not asked, because it may be waiting for this write. */
+  readonly writer?: string
   /** Who writes, and how long that caller waits. */
   readonly actor: string
   readonly deadlineMs: number
@@ -20,6 +22,9 @@ export interface CheckTerms {
 const OWNERS: ReadonlyMap<string, string> = new Map(
   SHIPPED_ROLES.flatMap(role => kindsOf(role).map(kind => [kind, role.name] as const))
 )
+
+/** The shipped role that defines a kind of this name, whether or not it was ever enabled. */
+export const catalogueOwnerOf = (kind: string): string | undefined => OWNERS.get(kind)
 
 /** The shipped role that owns a kind in this cluster. It keeps the kinds that it has defined while it is disabled. */
 export function shippedOwnerOf({ roles, kinds }: Pick<Control, 'roles' | 'kinds'>, kind: string): string | undefined {

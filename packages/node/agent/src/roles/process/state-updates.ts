@@ -221,6 +221,7 @@ export const resourceRow = ({
   parent,
   keys,
   version,
+  createdIndex,
   changedIndex
 }: Resource): ResourcePut => ({
   id,
@@ -231,6 +232,7 @@ export const resourceRow = ({
   parent,
   keys: [...keys],
   version,
+  createdIndex,
   changedIndex
 })
 

@@ -31,7 +31,21 @@ const REFRESH_MS = 5_000
 /** A node that is further behind than that is overloaded or cut off. */
 const VIEW_MS = 10_000
 
-export type WritingNode = Pick<NodeServices, 'self' | 'request' | 'control' | 'events'>
+/** The kinds that a role's code has imported from the SDK. They are checked even before their owner is enabled. */
+export type ImportedKinds = readonly string[]
+
+/** Other roles must agree to some writes; see `inspection/checked-writes.ts`. */
+export interface WriteChecks {
+  needsCheck(draft: Draft, imported: ImportedKinds): boolean
+  /** Check a write, and send it if it passes. */
+  write(draft: Draft, imported: ImportedKinds, send: () => Promise<Answer>): Promise<Answer>
+  /** @returns why a write cannot be sent, judged by the state of this node; null if it can */
+  check(draft: Draft, imported: ImportedKinds): Promise<ErrorDetails | null>
+}
+
+export interface WritingNode extends Pick<NodeServices, 'self' | 'request' | 'control' | 'events'> {
+  readonly checkedWrites: WriteChecks
+}
 type Proposal = FromRole & { readonly type: 'propose' }
 type RoleRequest = FromRole & { readonly type: 'request' }
 /** A request that waits until the role process has been sent the entry at `index`. */
@@ -41,6 +55,8 @@ interface Unseen {
 }
 
 export class Proposals {
+  /** As the present process has announced them. */
+  importedKinds: ImportedKinds = []
   readonly #node: WritingNode
   readonly #queue = new AppendQueue()
   #pending = 0
@@ -117,8 +133,25 @@ export class Proposals {
     return { index, term, epoch, txid, ...(isRepeated && { repeated: true }) }
   }
 
-  /** A draft that fits into no entry is refused here, because no frame could carry it to the leader. */
+  /** A draft that needs a check is sent alone, so that the check sees the drafts before it. */
   async #write(drafts: readonly Draft[]): Promise<Answer> {
+    const { checkedWrites } = this.#node
+    const results: ProposeResult[] = []
+    while (results.length < drafts.length) {
+      const left = drafts.slice(results.length)
+      const checkedAt = left.findIndex(draft => checkedWrites.needsCheck(draft, this.importedKinds))
+      const part = checkedAt === -1 ? left : left.slice(0, Math.max(1, checkedAt))
+      const send = async (): Promise<Answer> => await this.#writeTogether(part)
+      const answer = await (checkedAt === 0 ? checkedWrites.write(part[0] as Draft, this.importedKinds, send) : send())
+      if (answer.type === 'proposed') results.push(...answer.results)
+      else if (answer.type === 'refused' && results.length > 0) results.push(...left.map(() => answer))
+      else return answer
+    }
+    return { type: 'proposed', results }
+  }
+
+  /** A draft that fits into no entry is refused here, because no frame could carry it to the leader. */
+  async #writeTogether(drafts: readonly Draft[]): Promise<Answer> {
     const numbered = drafts.find(isNumbered)?.body as EntryBodies['role-wrote'] | undefined
     const error = numbered && checkNumberCounts(this.#node.control(), numbered) // An earlier leader would not check.
     if (error) return { type: 'refused', error }
@@ -214,16 +247,23 @@ function draftOf(
 
 /** Answers CHECK_REQUEST: checks each write of a dry run against the present state, as the leader would. */
 export const checkWrites =
-  ({ self, control, now }: NodeServices): RoleRequestHandler =>
-  ({ role, fence }, input): BatchAnswer => {
+  ({ self, control, now }: NodeServices, checkedWrites: WriteChecks): RoleRequestHandler =>
+  async ({ role, fence }, input): Promise<BatchAnswer> => {
     const { facts, cause } = batchInput.parse(input)
-    return facts.map(({ type, body }) => {
+    const answer: Array<BatchAnswer[number]> = []
+    for (const { type, body } of facts) {
       const draft = draftOf(self, role.id, { fence, fact: { type, body }, cause })
       const size = entrySize(draft)
       const error =
-        typeof size === 'number' ? (precheck(control(), draft) ?? checkWriter(control(), self.id, draft, now())) : size
-      if (error === null) return { index: control().appliedIndex, term: 0, epoch: 0 }
-      const { code, message } = explainError(control(), draft, error)
-      return { code, message: message.slice(0, 1_000) }
-    })
+        (typeof size === 'number' ? null : size) ??
+        precheck(control(), draft) ??
+        checkWriter(control(), self.id, draft, now()) ??
+        (await checkedWrites.check(draft, []))
+      if (error === null) answer.push({ index: control().appliedIndex, term: 0, epoch: 0 })
+      else {
+        const { code, message } = explainError(control(), draft, error)
+        answer.push({ code, message: message.slice(0, 1_000) })
+      }
+    }
+    return answer
   }

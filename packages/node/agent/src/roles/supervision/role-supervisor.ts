@@ -278,6 +278,11 @@ export class RoleSupervisor {
     return await this.#calls.call(`role ${this.#desired.role.id}`, send, deadlineMs, !readsOnly && !terms.dryRun)
   }
 
+  /** Whether rows are held back from its process, which has not read the earlier ones yet. */
+  get isLagging(): boolean {
+    return this.#process?.keepsUp === false
+  }
+
   /** How far it has followed the applied state. The question wakes no role, and keeps none awake. */
   async progress(): Promise<HeldRoleProgress> {
     const isAsleep = this.#phase === 'asleep' && !this.#sleep.mustWake
@@ -523,6 +528,7 @@ export class RoleSupervisor {
     if (unusable !== undefined) this.#warn(this.settings.refuse(unusable))
     this.#phase = 'idle'
     this.manifest = descriptionOf(hello)
+    this.#messages.proposals.importedKinds = hello.importedKinds ?? []
     this.#sleep.declare(hello.sleep)
     this.#watch.limitMs = hello.stallMs ?? Infinity
     this.#broadcasts.start(role.id, receives)

@@ -5,6 +5,7 @@ import { type Draft, errorFromCode, start } from '@hivemind/control'
 import type { Answer } from '@hivemind/kernel'
 import { BATCH_REQUEST, type FromAgent } from '@hivemind/role/protocol'
 import t from 'tap'
+import { CheckedWrites } from '../../../src/roles/inspection/checked-writes.ts'
 import { Proposals, type WritingNode } from '../../../src/roles/requests/proposals.ts'
 
 const fact = { type: 'event-appended', body: { event: 'sold', payload: 1 } } as const
@@ -16,6 +17,7 @@ function makeWriter() {
   const proposals = new Proposals({
     self: { id: nodeId('a'), name: 'a' },
     control: start,
+    checkedWrites: new CheckedWrites({ control: start, catchUp: async () => true, checkResource: async () => null }),
     events: {} as WritingNode['events'],
     request(request) {
       if (request.type === 'propose') drafts.push(...request.drafts)

@@ -4,6 +4,7 @@
  *
  * A file that uses this replaces `spawn` and the timers, so it needs a process of its own.
  */
+
 import childProcess from 'node:child_process'
 import { EventEmitter } from 'node:events'
 import { syncBuiltinESMExports } from 'node:module'
@@ -17,6 +18,7 @@ import { bootMs, type FromAgent, type FromRole, PROTOCOL } from '@hivemind/role/
 import type { Test } from 'tap'
 import * as z from 'zod'
 import { NO_NAT } from '../../../src/addresses/nat-table.ts'
+import { CheckedWrites } from '../../../src/roles/inspection/checked-writes.ts'
 import type { NodeServices } from '../../../src/roles/process/node-services.ts'
 import type { DesiredState } from '../../../src/roles/process/state-updates.ts'
 import type { RoleSupervisorOptions } from '../../../src/roles/supervision/role-messages.ts'
@@ -129,6 +131,7 @@ export function supervise(t: Test, first: Partial<DesiredState> = {}, settings: 
   } as unknown as NodeServices
   const options: RoleSupervisorOptions = {
     ...node,
+    checkedWrites: new CheckedWrites({ ...node, checkResource: async () => null }),
     main: 'unused',
     directory,
     quietMs: QUIET_MS,

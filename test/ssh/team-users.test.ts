@@ -1,0 +1,123 @@
+/**
+ * Goal: what a team's role writes in the kind `user` is checked, and never harms another user. Method: a voter and a
+ * plain member, each with a role that writes the users that it is given, in the ways that the SDK offers.
+ *
+ * Roles: ssh-proxy.
+ */
+import { randomBytes } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+
+const fleet = new Fleet()
+t.teardown(() => fleet.stop())
+const hivemind = async (...words: string[]) => expectOk(await fleet.run('a', words)).stdout
+
+async function enable(name: string, definition: string, ...options: string[]) {
+  const path = join(fleet.directory, `${name}.ts`)
+  writeFileSync(
+    path,
+    `import { defineAsk, defineRole, isRefusal } from '@hivemind/role'
+    import { USER } from '@hivemind/role/ssh'
+    import { z } from 'zod'
+    const resultOf = error => !error ? 'written' : (isRefusal(error) ? 'refused: ' : 'retry: ') + error.message
+    export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'every', ${definition} })`
+  )
+  await hivemind('role', 'enable', path, ...options)
+}
+
+const SHOP = `
+  watches: { resources: [USER] },
+  proposes: { resources: [USER] },
+  checkResource: ({ name }) => name === 'zoe' ? 'the writer was asked' : null,
+  asks: {
+    write: defineAsk(z.any(), async ({ way, users }, { resources, proposeAll }) => {
+      const rows = users.map(([name, definition], at) =>
+        ({ id: 'R' + Date.now() + at, kind: 'user', name, definition, tags: {}, parent: '', keys: [] }))
+      if (way === 'batch')
+        return (await proposeAll(rows.map(body => ({ type: 'resource-created', body })))).map(one => resultOf(one.error))
+      const write = async ({ name, definition }) => way === 'change'
+        ? await resources.of(USER).change(await resources.of(USER).find(name), now => ({ definition: { ...now.definition, ...definition } }))
+        : await resources.create('user', name, { definition })
+      return await Promise.all(rows.map(row => write(row).then(() => 'written', resultOf)))
+    }, { needs: 'operator', ownNode: true, dryRun: true })
+  }`
+
+type Order = readonly [name: string, definition: object]
+async function write(users: readonly Order[], { way = 'create', node = 'b', options = [] as string[] } = {}) {
+  const words = ['role', 'ask', 'shop', 'write', JSON.stringify({ way, users }), '--on', node, '-o', 'json', ...options]
+  return JSON.parse(await hivemind(...words)).items as string[]
+}
+
+const HEADER = Buffer.from('AAAAC3NzaC1lZDI1NTE5AAAAIA==', 'base64')
+const newKey = () => `ssh-ed25519 ${Buffer.concat([HEADER, randomBytes(32)]).toString('base64')}`
+const userNamed = async (name: string) => await hivemind('resource', 'show', `user/${name}`, '-o', 'json')
+const ZOE = newKey()
+
+await fleet.init('a')
+await fleet.join('b', 'a')
+await enable('shop', SHOP, '--on', 'a,b')
+
+t.test('before accounts is enabled, a write is refused for now', async t => {
+  t.same(await write([['zoe', { keys: [ZOE] }]]), [
+    'retry: the role accounts cannot check user/zoe now: it is not enabled'
+  ])
+  await hivemind('role', 'enable', 'accounts')
+  t.same(await write([['zoe', { keys: [ZOE] }]]), ['written'], 'the check of the writer itself is left out')
+})
+
+t.test('every invalid user is refused for good, and changes nothing', async t => {
+  const before = await userNamed('zoe')
+  const cases: ReadonlyArray<readonly [...Order, RegExp]> = [
+    ['aaa', { keys: [`from="10.0.0.1" ${ZOE} another comment`] }, /key SHA256:\S+ belongs to zoe$/],
+    ['zoe', { keys: [newKey()] }, /name-user\/zoe is held by/],
+    ['Ada', {}, /the name "Ada" is invalid/],
+    ['', {}, /name/],
+    ['a'.repeat(300), {}, /name/],
+    ['ada', { keys: ['hello'] }, /is no public key/],
+    ['ada', { keys: [`command="sh" ${newKey()}`] }, /options other than from=/],
+    ['ada', { keys: 7 }, /keys of user\/ada/],
+    ['ada', { quota: 'much' }, /expected one such as 50GB/],
+    ['ada', { suspended: 'unpaid' }, /set "enabled" to false/]
+  ]
+  for (const node of ['a', 'b']) {
+    const results = await write(
+      cases.map(([name, definition]) => [name, definition]),
+      { node }
+    )
+    for (const [at, [, , reason]] of cases.entries()) t.match(results[at], RegExp(`^refused: .*${reason.source}`))
+  }
+  t.match(await write([['aaa', { keys: [ZOE] }]], { options: ['--dry-run'] }), [/belongs to zoe/], 'also in a dry run')
+  t.equal(await userNamed('zoe'), before)
+  t.equal(JSON.parse(await hivemind('resource', 'list', 'user', '-o', 'json')).items.length, 1)
+})
+
+t.test('of several users with one key, only the first is written', async t => {
+  for (const way of ['create', 'batch']) {
+    const keys = [newKey()]
+    const users = ['c', 'b', 'a'].map((name): Order => [`${way}-${name}`, { keys }])
+    const refusal = RegExp(`^refused: .* belongs to ${way}-c$`)
+    t.match(await write([...users, [`${way}-d`, {}]], { way }), ['written', refusal, refusal, 'written'], way)
+  }
+})
+
+t.test('a change is checked too, and a key that one node has just freed can be used on the other', async t => {
+  t.match(await write([['batch-d', { keys: [ZOE] }]], { way: 'change' }), [/^refused: .* belongs to zoe$/])
+  t.same(await write([['zoe', { keys: [] }]], { way: 'change', node: 'a' }), ['written'])
+  t.same(await write([['batch-d', { keys: [ZOE] }]], { way: 'change' }), ['written'])
+})
+
+t.test('the checks of other roles apply', async t => {
+  await enable('ban', "watches: { resources: [USER] }, checkResource: row => row.name === 'eve' ? 'banned' : null")
+  t.same(await write([['eve', {}]]), ['refused: cannot write user/eve: ban: banned'])
+})
+
+t.test('a disabled accounts role holds up the writes of roles, and a copied key is then reported', async t => {
+  await hivemind('role', 'disable', 'accounts', '--yes')
+  t.match(await write([['ada', {}]], { way: 'batch' }).catch(String), /cannot check user\/ada now/)
+  await hivemind('resource', 'create', 'user', 'aaa', '--definition', JSON.stringify({ keys: [ZOE] }))
+  await hivemind('role', 'enable', 'accounts')
+  const problem = /key-shared .*\n +user aaa has the key \S+ of the older user batch-d/
+  t.ok(await until('the problem', async () => problem.test((await fleet.run('a', ['problems'])).stdout)))
+})
