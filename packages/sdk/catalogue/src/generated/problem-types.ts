@@ -230,4 +230,5 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'accounts usage-unknown': {"about":["node"]},
   'accounts false-report': {"about":["node"],"adminOnly":true},
   'accounts usage-events-failing': {"about":["role"]},
+  'accounts key-shared': {"about":["role"]},
 }
