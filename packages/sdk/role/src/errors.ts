@@ -195,7 +195,9 @@ export const refusalError = ({ code, message, changed }: Refusal): HivemindError
   new HivemindError({ ...errorFrom(code, message), ...(changed !== undefined && { changed }) })
 
 /** The error for a code that another process sent. An invalid code becomes HIVE_ROLE_PROTOCOL. */
-export function errorFrom(code: string, message: string): ErrorDetails {
+export function errorFrom(code: string, sent: string): ErrorDetails {
+  // A message may quote hostile input, or cut a character in two. The role must still be able to store it.
+  const message = sent.toWellFormed().replaceAll('\0', '\uFFFD')
   if (Object.hasOwn({ ...sharedErrors, ...errors }, code)) return errorOf(code as keyof typeof errors, message)
   const known = /^HIVE_[A-Z0-9_]{1,59}$/.test(code) ? code : 'HIVE_ROLE_PROTOCOL'
   const hint = 'Look the code up in docs/errors.md.'

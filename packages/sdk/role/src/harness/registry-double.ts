@@ -91,7 +91,8 @@ export class RegistryDouble {
 
   /** These resources, and those that the role wrote and does not watch. */
   all(watched: readonly ResourceRow[]): readonly ResourceRow[] {
-    return [...watched, ...this.#unwatched]
+    const given = new Set(watched.map(({ id }) => id)) // A test may have put a changed copy into the state.
+    return [...watched, ...this.#unwatched.filter(({ id }) => !given.has(id))]
   }
 
   /** Read a resource that the role watches or writes, as `context.resources` does. */

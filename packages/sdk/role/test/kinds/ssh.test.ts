@@ -46,6 +46,13 @@ t.test('the harness refuses users as a cluster does, and shows the others with t
   await t.rejects(cluster.ask('add', { name: 'bob', key: `${KEY}x` }), /not now/, 'this one is worth a retry')
 })
 
+t.test('a refusal that quotes hostile input can be stored as text', async t => {
+  const cluster = harness(shopOf(USER)).grant()
+  t.teardown(() => cluster.stop())
+  cluster.refuseWith({ code: 'HIVE_BUSY', message: `"\0${'😀'.slice(0, 1)}" is wrong` })
+  await t.rejects(cluster.ask('add', { name: 'ada', key: KEY }), /"\uFFFD\uFFFD" is wrong/)
+})
+
 t.test("a team's own kind of that name is not checked", async t => {
   const cluster = harness(shopOf(defineKind('user', USER.schema.shape))).grant()
   t.teardown(() => cluster.stop())
