@@ -176,6 +176,10 @@ t.test('a repeated request is appended once, and its session is not that of any 
   const again = await append(clientOf('b', web), 'ada')
   t.strictSame(again.items, first.items)
   t.match(first.meta, { leader: null, index: 0 }, 'the answer has nothing about the cluster')
+  const tried = await clientOf('a', web).call('log-append', {
+    body: { events: [event('signed-up', 'x')], dryRun: true }
+  })
+  t.match(tried.items, [{ index: 0 }], 'nor has that of a dry run')
   await append(cluster.as('operator at a'), 'bob')
   await append(clientOf('a', await createProducer('shop', 'signed-up')), 'cyd')
   t.strictSame(await eventsOf('signed-up'), ['ada by token:web@a', 'bob by person:operator@a', 'cyd by token:shop@a'])

@@ -32,9 +32,14 @@ const SHOP = `
   proposes: { resources: [USER] },
   checkResource: ({ name }) => name === 'zoe' ? 'the writer was asked' : null,
   asks: {
-    write: defineAsk(z.any(), async ({ way, users }, { resources, proposeAll }) => {
+    write: defineAsk(z.any(), async ({ way, users }, { resources, propose, proposeAll }) => {
       const rows = users.map(([name, definition], at) =>
         ({ id: 'R' + Date.now() + at, kind: 'user', name, definition, tags: {}, parent: '', keys: [] }))
+      if (way === 'undo') {
+        const [body] = rows
+        const facts = [{ type: 'resource-created', body }, { type: 'resource-removed', body: { id: body.id, from: 1 } }]
+        return await Promise.all(facts.map(fact => propose(fact).then(() => 'written', resultOf)))
+      }
       if (way === 'batch')
         return (await proposeAll(rows.map(body => ({ type: 'resource-created', body })))).map(one => resultOf(one.error))
       const write = async ({ name, definition }) => way === 'change'
@@ -52,7 +57,8 @@ async function write(users: readonly Order[], { way = 'create', node = 'b', opti
 
 const HEADER = Buffer.from('AAAAC3NzaC1lZDI1NTE5AAAAIA==', 'base64')
 const newKey = () => `ssh-ed25519 ${Buffer.concat([HEADER, randomBytes(32)]).toString('base64')}`
-const userNamed = async (name: string) => await hivemind('resource', 'show', `user/${name}`, '-o', 'json')
+const userNamed = async (name: string) =>
+  JSON.parse(await hivemind('resource', 'show', `user/${name}`, '-o', 'json')).item
 const ZOE = newKey()
 
 await fleet.init('a')
@@ -89,7 +95,7 @@ t.test('every invalid user is refused for good, and changes nothing', async t =>
     for (const [at, [, , reason]] of cases.entries()) t.match(results[at], RegExp(`^refused: .*${reason.source}`))
   }
   t.match(await write([['aaa', { keys: [ZOE] }]], { options: ['--dry-run'] }), [/belongs to zoe/], 'also in a dry run')
-  t.equal(await userNamed('zoe'), before)
+  t.strictSame(await userNamed('zoe'), before)
   t.equal(JSON.parse(await hivemind('resource', 'list', 'user', '-o', 'json')).items.length, 1)
 })
 
@@ -106,6 +112,10 @@ t.test('a change is checked too, and a key that one node has just freed can be u
   t.match(await write([['batch-d', { keys: [ZOE] }]], { way: 'change' }), [/^refused: .* belongs to zoe$/])
   t.same(await write([['zoe', { keys: [] }]], { way: 'change', node: 'a' }), ['written'])
   t.same(await write([['batch-d', { keys: [ZOE] }]], { way: 'change' }), ['written'])
+})
+
+t.test('a write that needs no check does not overtake one that does', async t => {
+  t.same(await write([['brief', {}]], { way: 'undo' }), ['written', 'written'])
 })
 
 t.test('the checks of other roles apply', async t => {

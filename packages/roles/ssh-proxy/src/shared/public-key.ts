@@ -29,7 +29,9 @@ const TYPES: Readonly<Record<string, readonly [fields: number, problem: FieldChe
   'ssh-ed25519': [2, ([, point]) => (point?.length === 32 ? null : 'it has an invalid length')],
   'ssh-rsa': [
     3,
-    ([, , modulus]) => {
+    ([, exponent, modulus]) => {
+      // sshd would ignore the padding, so this would be a second spelling of somebody's key.
+      if ([exponent, modulus].some(isPadded)) return 'its numbers are padded with zeros'
       const bits = BigInt(`0x0${modulus?.toString('hex') ?? ''}`).toString(2).length
       return bits >= RSA_BITS_MIN ? null : `it has ${bits} bits, expected at least ${RSA_BITS_MIN}`
     }
@@ -40,6 +42,9 @@ const TYPES: Readonly<Record<string, readonly [fields: number, problem: FieldChe
   'sk-ssh-ed25519@openssh.com': [3, ([, point]) => (point?.length === 32 ? null : 'it has an invalid length')],
   'sk-ecdsa-sha2-nistp256@openssh.com': [4, fields => curveProblem(fields, 'nistp256', 65)]
 }
+
+/** An `mpint` has a leading zero only before a byte with the high bit set (RFC 4251 5). */
+const isPadded = (number: Buffer | undefined): boolean => number?.[0] === 0 && (number[1] ?? 0) < 0x80
 
 const curveProblem = ([, curve, point]: readonly Buffer[], name: string, length: number): string | null =>
   curve?.toString('latin1') === name && point?.length === length && point[0] === 4 ? null : 'its point is invalid'

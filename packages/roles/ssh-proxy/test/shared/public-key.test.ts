@@ -5,6 +5,8 @@ import { parsePublicKeys } from '../../src/shared/public-key.ts'
 import { ADA, ECDSA, FIDO, RSA } from '../keys.ts'
 
 const [type = '', blob = ''] = ADA.split(' ')
+const rsaHex = Buffer.from(RSA.split(' ')[1] ?? '', 'base64').toString('hex')
+const paddedRsa = Buffer.from(rsaHex.replace('00000003010001', '0000000400010001'), 'hex').toString('base64')
 
 t.test('a key is read in every form that people paste', t => {
   const [key] = parsePublicKeys(ADA)
@@ -38,6 +40,7 @@ t.test('text that is not a public key is refused with the reason', t => {
     [`from="*.example.org" ${ADA}`, /do not look up the names/],
     [`ssh-rsa ${blob}`, /says that it is ssh-rsa, but contains ssh-ed25519/],
     [`${type} ${blob}AAAA`, /followed by other text/],
+    [`ssh-rsa ${paddedRsa}`, /padded with zeros/],
     ['ada', /"ada" is no public key/]
   ]
   for (const [text, reason] of cases) t.throws(() => parsePublicKeys(text), { message: reason }, text)

@@ -8,12 +8,12 @@ import type { Operation } from '@hivemind/catalogue'
 import { adminsPartOf, checkVoterOnly, type Draft, includesPermission, type Permission } from '@hivemind/control'
 import type { Asker } from '@hivemind/role/protocol'
 import type { FastifyInstance } from 'fastify'
+import { checkReserves } from '../../calls/reserves.ts'
 import { MONITOR_ROUTES } from '../../generated/routes.ts'
 import type { Applied, LocalNode } from '../../status/local-node.ts'
 import { type Caller, localTokenHolder } from './authentication.ts'
 import { closedOperation, closedPartOf } from './operator-writes.ts'
 import { checkProducerRoute } from './producers.ts'
-import { checkReserves } from './reserves.ts'
 
 declare module 'fastify' {
   interface FastifyContextConfig {

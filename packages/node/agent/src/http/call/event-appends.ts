@@ -64,7 +64,14 @@ async function checkEvents(call: Append): Promise<AppendResult[]> {
     checkDraft(caller, node.control(), one)
     const error = node.precheck(one)
     if (error !== null) return errorResult(call, error)
-    return { type: 'appended', index, term: 0, epoch: 0, txid: '', dryRun: true }
+    return {
+      type: 'appended',
+      index: caller.permission === 'producer' ? 0 : index,
+      term: 0,
+      epoch: 0,
+      txid: '',
+      dryRun: true
+    }
   })
 }
 

@@ -8,9 +8,9 @@ import { type ErrorCode, type ErrorDetails, HivemindError, type Index, invariant
 import { checkUnderstood, type Draft, type EntryBodies, type EntryType, withUsualKeys } from '@hivemind/control'
 import type { Answer, ProposeResult, Request } from '@hivemind/kernel'
 import { entrySize } from '../../calls/drafts.ts'
+import { checkDiskReserve } from '../../calls/reserves.ts'
 import { explainError } from '../../roles/code/manifest-changes.ts'
 import { checkDraft } from '../auth/authorisation.ts'
-import { checkDiskReserve } from '../auth/reserves.ts'
 import type { AnyCall } from './call.ts'
 
 /** What a request to the node needs of a call. */

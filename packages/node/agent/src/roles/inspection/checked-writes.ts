@@ -10,6 +10,7 @@ import { type Draft, type EntryBodies, kindIn, precheck } from '@hivemind/contro
 import type { Answer } from '@hivemind/kernel'
 import { type ResourceRow, roleErrorOf } from '@hivemind/role/protocol'
 import PQueue from 'p-queue'
+import { checkReserves } from '../../calls/reserves.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { isOfTeam } from '../process/withheld-errors.ts'
 import type { ImportedKinds, WriteChecks } from '../requests/proposals.ts'
@@ -61,6 +62,7 @@ export class CheckedWrites implements WriteChecks {
     const body = fact.body as EntryBodies['resource-created' | 'resource-changed']
     const resource = { ...body, kind: kindIn(control, fact), version: 'from' in body ? body.from + 1 : 1 }
     try {
+      checkReserves(control, fact) // Strangers may cause these writes, through a public form.
       const terms = { isAdmin: false, guard, isRemoval: false, actor: `role:${role}`, writer: role, deadlineMs }
       await this.#node.checkResource(resource, terms)
       return null

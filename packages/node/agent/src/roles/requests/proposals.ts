@@ -59,6 +59,8 @@ export class Proposals {
   importedKinds: ImportedKinds = []
   readonly #node: WritingNode
   readonly #queue = new AppendQueue()
+  /** Resolves when the latest write that needs a check has been answered; null if it has. */
+  #lastChecked: Promise<void> | null = null
   #pending = 0
   #pendingBatches = 0
   /** The process was sent the state of this index; `Infinity` while it is sent none, so that no write waits for it. */
@@ -133,8 +135,26 @@ export class Proposals {
     return { index, term, epoch, txid, ...(isRepeated && { repeated: true }) }
   }
 
-  /** A draft that needs a check is sent alone, so that the check sees the drafts before it. */
+  /** Later writes wait for one that is being checked, so that the log gets them in their order. */
   async #write(drafts: readonly Draft[]): Promise<Answer> {
+    const earlier = this.#lastChecked
+    if (!drafts.some(draft => this.#node.checkedWrites.needsCheck(draft, this.importedKinds))) {
+      if (earlier !== null) await earlier
+      return await this.#writeTogether(drafts)
+    }
+    const { promise: turn, resolve: endTurn } = Promise.withResolvers<void>()
+    this.#lastChecked = turn
+    try {
+      await earlier
+      return await this.#writeInParts(drafts)
+    } finally {
+      if (this.#lastChecked === turn) this.#lastChecked = null
+      endTurn()
+    }
+  }
+
+  /** A draft that needs a check is sent alone, so that the check sees the drafts before it. */
+  async #writeInParts(drafts: readonly Draft[]): Promise<Answer> {
     const { checkedWrites } = this.#node
     const results: ProposeResult[] = []
     while (results.length < drafts.length) {

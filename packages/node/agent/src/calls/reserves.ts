@@ -1,8 +1,10 @@
 /** Keeps the last part of the cluster's registry, tasks, cron jobs and disk space for admins and roles. Pure. */
 import { HivemindError, LIMITS, type Stock, stockRefusal } from '@hivemind/base'
-import { type Draft, type EntryBodies, errorFromCode } from '@hivemind/control'
+import { type Control, type Draft, type EntryBodies, errorFromCode } from '@hivemind/control'
 import { lowSpaceError } from '@hivemind/kernel'
-import type { Applied, LocalNode } from '../../status/local-node.ts'
+
+type Applied = Readonly<Pick<Control, 'resources' | 'definitionBytes' | 'keys' | 'jobs' | 'pending'>>
+type Content = Pick<Draft, 'type' | 'body'>
 
 interface Demand extends Stock {
   readonly code: string
@@ -11,7 +13,7 @@ interface Demand extends Stock {
 const sizeOf = (definition: unknown): number => JSON.stringify(definition)?.length ?? 0
 
 /** The amounts that an entry raises. */
-function demandsOf(control: Applied, { type, body }: Draft): Demand[] {
+function demandsOf(control: Applied, { type, body }: Content): Demand[] {
   const more = (added: number, present: number, all: number, unit: string, code: string): Demand[] =>
     added > 0 ? [{ used: present + added, all, unit, code }] : []
   const moreKeys = (added: number): Demand[] =>
@@ -42,7 +44,7 @@ function demandsOf(control: Applied, { type, body }: Draft): Demand[] {
 }
 
 /** Check the entry of a caller who is no admin. @throws {HivemindError} with the code that the limit itself has */
-export function checkReserves(control: Applied, draft: Draft): void {
+export function checkReserves(control: Applied, draft: Content): void {
   for (const demand of demandsOf(control, draft)) {
     const message = stockRefusal(demand, { isAdmin: false })
     if (message !== null) throw new HivemindError(errorFromCode(demand.code, message))
@@ -59,7 +61,7 @@ const REPEATABLE: ReadonlySet<string> = new Set([
 ])
 
 /** Check the entry of a caller who is no admin. @throws {HivemindError} HIVE_LOW_SPACE */
-export function checkDiskReserve(node: Pick<LocalNode, 'votersShortOfSpace'>, { type }: Draft): void {
+export function checkDiskReserve(node: { votersShortOfSpace(): readonly string[] }, { type }: Draft): void {
   const voters = REPEATABLE.has(type) ? node.votersShortOfSpace() : []
   if (voters.length > 0) throw new HivemindError(lowSpaceError(voters))
 }
