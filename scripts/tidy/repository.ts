@@ -13,7 +13,7 @@ export interface Repository {
   readonly paths: readonly string[]
   readonly sources: readonly Source[]
   readonly manifests: readonly Manifest[]
-  /** Files that are started by npm scripts or by a browser, and all examples and benchmarks. */
+  /** Files that are started by npm scripts or by a browser, type declarations, and all examples and benchmarks. */
   readonly started: readonly string[]
 }
 
@@ -62,5 +62,6 @@ function strings(value: unknown): string[] {
 function started(paths: readonly string[], packageJson: string): string[] {
   const scripts = [...packageJson.matchAll(/[\w./-]+\.[cm]?[jt]s\b/g)].map(([path]) => path)
   const programs = paths.filter(path => /^(examples|examples\/providers|examples\/roles|bench)\/[^/]+\.ts$/.test(path))
-  return [...scripts, CONSOLE_ENTRY, ...programs]
+  const declarations = paths.filter(path => path.endsWith('.d.ts'))
+  return [...scripts, CONSOLE_ENTRY, ...programs, ...declarations]
 }

@@ -1,5 +1,5 @@
 /**
- * Goal: consumers miss no event, one with `resume` books none twice, tasks run in order, and the three examples keep
+ * Goal: consumers miss no event, one with `resume` books none twice, tasks run in order, and the example roles keep
  * their promises, whatever fails. Method: one round of `npm run torture -- --consumers`, with a few of the
  * team's changes.
  */

@@ -11,6 +11,7 @@ import { TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
 import { appsUnavailable } from '../support/app-hosts.ts'
 import { unavailable } from '../support/cleanup.ts'
 import { enterOwnNetwork } from '../support/host-network.ts'
+import { prepareExample } from './examples/preparation.ts'
 import { Internet } from './internet.ts'
 import { Machine, reachedBySsh, type Surroundings } from './machine.ts'
 import { patternOf, sectionOf, stepsOf } from './page.ts'
@@ -45,6 +46,8 @@ class Session {
   }
 
   async follow(t: Test, page: string): Promise<void> {
+    const preparation = prepareExample(page, join(this.#surroundings.directory, 'home'))
+    if (preparation !== null) await this.#on('a').type(preparation)
     let printed = ''
     for (const step of stepsOf(textOf(page))) {
       if (step.type === 'file')

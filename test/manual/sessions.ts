@@ -37,5 +37,12 @@ export const SESSIONS = {
     installed('traffic', 'why', 'shadows', 'route-access', 'tcp-routes', 'https', 'floating-ip', 'clusters'),
     installed('dns', 'ssh-proxy'),
     installed('machine-pools')
+  ],
+  examples: [
+    [
+      ...installed(),
+      ...['provisioning', 'metering', 'user-sync', 'accounting'].map(name => `examples/${name}/README.md`),
+      'test/manual/examples/hostile-sign-ups.md'
+    ]
   ]
 } as const satisfies Readonly<Record<string, ReadonlyArray<readonly string[]>>>

@@ -9,12 +9,17 @@ import { promisify } from 'node:util'
 import { until } from '../support/fleet.ts'
 
 const VERSIONS = '/usr/lib/postgresql'
-const BIN = join(VERSIONS, existsSync(VERSIONS) ? (readdirSync(VERSIONS).sort().at(-1) ?? '') : '', 'bin')
+export const POSTGRES_BIN = join(
+  VERSIONS,
+  existsSync(VERSIONS) ? (readdirSync(VERSIONS).sort().at(-1) ?? '') : '',
+  'bin'
+)
 /** It refuses to run as root. */
 export const AS_POSTGRES = ['--reuid', 'postgres', '--regid', 'postgres', '--clear-groups']
 const run = promisify(execFile)
 
-export const postgresUnavailable = (): string | false => !existsSync(join(BIN, 'postgres')) && 'needs postgresql'
+export const postgresUnavailable = (): string | false =>
+  !existsSync(join(POSTGRES_BIN, 'postgres')) && 'needs postgresql'
 
 const client = (host: string, port: number): readonly string[] => [
   '--no-psqlrc',
@@ -30,11 +35,11 @@ const client = (host: string, port: number): readonly string[] => [
 
 /** @returns the result of one statement, on a new connection */
 export const query = async (host: string, port: number, sql: string): Promise<string> =>
-  (await run(join(BIN, 'psql'), [...client(host, port), '--command', sql])).stdout.trim()
+  (await run(join(POSTGRES_BIN, 'psql'), [...client(host, port), '--command', sql])).stdout.trim()
 
 /** One connection. `ask` gives the line of a result, or undefined when the connection is lost. */
 export function openSession(host: string, port: number) {
-  const child = spawn(join(BIN, 'psql'), client(host, port), { stdio: ['pipe', 'pipe', 'ignore'] })
+  const child = spawn(join(POSTGRES_BIN, 'psql'), client(host, port), { stdio: ['pipe', 'pipe', 'ignore'] })
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
   return {
     async ask(sql: string): Promise<string | undefined> {
@@ -55,7 +60,7 @@ export class Postgres {
     await run('chown', ['postgres', this.#directory])
     await run(
       'setpriv',
-      [...AS_POSTGRES, join(BIN, 'initdb'), '--no-sync', '--auth=trust', '--locale=C', 'data'],
+      [...AS_POSTGRES, join(POSTGRES_BIN, 'initdb'), '--no-sync', '--auth=trust', '--locale=C', 'data'],
       options
     )
     await run('sh', ['-c', 'echo "host all all 127.0.0.0/8 trust" >> data/pg_hba.conf'], options)
@@ -64,7 +69,7 @@ export class Postgres {
 
   /** Start the server on the data that it has. */
   async serve(hosts: readonly [string, ...string[]]): Promise<void> {
-    const server = [join(BIN, 'postgres'), '-D', 'data', '-k', '', '-p', '5432', '-h', hosts.join()]
+    const server = [join(POSTGRES_BIN, 'postgres'), '-D', 'data', '-k', '', '-p', '5432', '-h', hosts.join()]
     this.#child = spawn('setpriv', [...AS_POSTGRES, ...server], { cwd: this.#directory, stdio: 'ignore' })
     await until('PostgreSQL', async () => await query(hosts[0], 5_432, 'select 1'))
   }

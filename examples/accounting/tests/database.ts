@@ -1,17 +1,16 @@
 /** An empty database for one test, on the server that PGHOST, PGPORT, PGUSER and PGPASSWORD name. */
 import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import type { TestContext } from 'node:test'
 import pg from 'pg'
 
 const caFile = process.env['PGSSLROOTCERT']
-const ca = caFile === undefined ? undefined : readFileSync(caFile, 'utf8')
-const ssl = ca === undefined ? undefined : { ca }
+const options = new URLSearchParams(caFile === undefined ? {} : { sslrootcert: caFile })
+const urlOf = (database: string): string => `postgres:///${database}?${options}`
 
 export async function createDatabase(t: TestContext) {
   const database = `test_${randomBytes(8).toString('hex')}`
-  const server = new pg.Client({ database: 'postgres', ssl })
-  const sql = new pg.Client({ database, ssl })
+  const server = new pg.Client(urlOf('postgres'))
+  const sql = new pg.Client(urlOf(database))
   await server.connect()
   t.after(async () => {
     await sql.end()
@@ -19,6 +18,5 @@ export async function createDatabase(t: TestContext) {
   })
   await server.query(`CREATE DATABASE ${database}`)
   await sql.connect()
-  const config = { host: sql.host, port: sql.port, user: sql.user, database, ca }
-  return { sql, config, password: sql.password ?? '' }
+  return { sql, url: urlOf(database) }
 }

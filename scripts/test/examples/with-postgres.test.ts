@@ -8,7 +8,7 @@ import { unitTestFailure } from '../../testing/example-projects.ts'
 const skip = networkUnavailable() || postgresUnavailable()
 if (skip === false) enterOwnNetwork()
 
-t.test('copies of accounting and provisioning pass their tests', { skip }, async t => {
+t.test('copies of accounting, metering and provisioning pass their tests', { skip }, async t => {
   const env = { PGHOST: '127.0.0.1', PGPORT: '5432', PGUSER: 'postgres' }
   const postgres = new Postgres()
   t.teardown(() => postgres.stop())
@@ -16,7 +16,8 @@ t.test('copies of accounting and provisioning pass their tests', { skip }, async
   await postgres.start([env.PGHOST])
   const passes = (t: Test, env: NodeJS.ProcessEnv): void => {
     const folder = t.testdir()
-    for (const name of ['accounting', 'provisioning'] as const) t.equal(unitTestFailure(name, folder, env), null, name)
+    for (const name of ['accounting', 'metering', 'provisioning'] as const)
+      t.equal(unitTestFailure(name, folder, env), null, name)
   }
 
   t.test('they connect without TLS', async t => passes(t, env))

@@ -20,7 +20,7 @@ t.test('a forecast names no entries', async t => {
 })
 
 t.test('a release changes the version, the consumer and the SQL of the example', async t => {
-  const example = readFileSync(join(import.meta.dirname, '../../../examples/accounting/billing/index.ts'), 'utf8')
+  const example = readFileSync(join(import.meta.dirname, '../../../examples/metering/billing/index.ts'), 'utf8')
   const source = sourceOf(example, { version: '1.0.7', consumer: 'usage2', sql: 'failing' })
   t.match(source, /version: '1\.0\.7'.*usage2: inPostgres.*\/ 0\)/s)
 })

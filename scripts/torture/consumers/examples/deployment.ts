@@ -1,4 +1,4 @@
-/** The three examples on the site of the run: enabled as their READMEs say, given work, and read from outside. */
+/** Two examples and the user directory on the site of the run: enabled, given work, and read from outside. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -13,8 +13,8 @@ import type { Books, Charge, NodeChange } from './laws.ts'
 
 export const EXAMPLES = [
   { name: 'provisioning', elected: 'inventory', onEveryNode: 'host-setup' },
-  { name: 'accounting', elected: 'billing', onEveryNode: 'meter' },
-  { name: 'user-sync', elected: 'user-directory', onEveryNode: 'users-file' }
+  { name: 'metering', elected: 'billing', onEveryNode: 'meter' },
+  { name: 'directory', elected: 'user-directory', onEveryNode: 'users-file' }
 ] as const
 
 const HOSTS = [...NODES, SPARE_HOST]

@@ -21,7 +21,7 @@ interface Answer {
   readonly text: string
 }
 
-const EXAMPLE = join(import.meta.dirname, '../../../../examples/accounting/billing/index.ts')
+const EXAMPLE = join(import.meta.dirname, '../../../../examples/metering/billing/index.ts')
 /** A fault can make a command fail, and the team then tries again. */
 const TRIES_MAX = 20
 const RETRY_MS = 1_000
@@ -62,7 +62,7 @@ export class Team {
 
   async release(edits: Partial<Omit<Release, 'version'>>): Promise<void> {
     const next = { ...this.running, ...edits, version: `1.0.${this.#releases.length}` }
-    const folder = this.#examples.folderOf('accounting', 'billing')
+    const folder = this.#examples.folderOf('metering', 'billing')
     writeFileSync(join(folder, 'index.ts'), sourceOf(readFileSync(EXAMPLE, 'utf8'), next))
     await this.#update(folder, next)
   }

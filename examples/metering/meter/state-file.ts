@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { open, readFile, rename, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { USAGE } from '@hivemind/example-accounting'
+import { USAGE } from '@hivemind/example-metering'
 import { z } from 'zod'
 
 const schema = z.object({

@@ -1,5 +1,5 @@
 /** Charges each usage event exactly once in PostgreSQL, and appends exactly one invoice for it. */
-import { INVOICED, USAGE } from '@hivemind/example-accounting'
+import { INVOICED, USAGE } from '@hivemind/example-metering'
 import { defineRole, inPostgres } from '@hivemind/role'
 import pg from 'pg'
 import { z } from 'zod'

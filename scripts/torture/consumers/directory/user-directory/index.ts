@@ -5,7 +5,7 @@
  * resource without a key. A replay then cannot restore a user or an old key, not even for a moment.
  */
 import { hash } from 'node:crypto'
-import { ACCOUNT, ACCOUNT_REMOVED, ACCOUNT_SET } from '@hivemind/example-user-sync'
+import { ACCOUNT, ACCOUNT_REMOVED, ACCOUNT_SET } from '@hivemind/example-directory'
 import { type DefinitionOf, defineRole, type ResourcesOf } from '@hivemind/role'
 
 export const role = defineRole({

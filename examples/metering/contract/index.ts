@@ -1,4 +1,4 @@
-/** The events of accounting. Only roles may append them, so an operator cannot invent usage or an invoice. */
+/** The events of metering. Only roles may append them, so an operator cannot invent usage or an invoice. */
 import { defineEvent, text } from '@hivemind/role'
 import { z } from 'zod'
 

@@ -1,7 +1,7 @@
 /** Billing against a real PostgreSQL. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { INVOICED, USAGE } from '@hivemind/example-accounting'
+import { INVOICED, USAGE } from '@hivemind/example-metering'
 import { harness } from '@hivemind/role/harness'
 import { role } from '../billing/index.ts'
 import { createDatabase } from './database.ts'

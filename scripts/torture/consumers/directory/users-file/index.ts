@@ -1,6 +1,6 @@
 /** Writes the present users to a JSON file on its node. */
 import { rename, rm, writeFile } from 'node:fs/promises'
-import { ACCOUNT } from '@hivemind/example-user-sync'
+import { ACCOUNT } from '@hivemind/example-directory'
 import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
 

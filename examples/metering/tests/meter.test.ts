@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { USAGE } from '@hivemind/example-accounting'
+import { USAGE } from '@hivemind/example-metering'
 import { type Harness, harness } from '@hivemind/role/harness'
 import { role } from '../meter/index.ts'
 

@@ -1,5 +1,5 @@
 /** Reports the TCP connections that its node has accepted. Each report gets into the log exactly once. */
-import { USAGE } from '@hivemind/example-accounting'
+import { USAGE } from '@hivemind/example-metering'
 import { type Context, defineRole, type PayloadOf } from '@hivemind/role'
 import { z } from 'zod'
 import { connectionsBetween, type Reading, readCounter } from './counter.ts'
