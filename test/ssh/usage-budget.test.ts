@@ -59,6 +59,19 @@ t.test('20 proxies with 5,000 users each keep the budget, through new holders an
   t.ok(bytes <= BUDGET_BYTES && bytes > 0.85 * BUDGET_BYTES, `the log got ${bytes} bytes in a day`)
 })
 
+t.test('hourly usage events of 5,000 busy users add at most 100 entries an hour, also when a month ends', async t => {
+  const shape = { proxies: 3, users: 5_000, start: '2030-01-31T19:30Z', usageEvents: '1h' }
+  const model = await started(new UsageModel(t, shape))
+  for (let hour = 0; hour < 10; hour++) {
+    await model.announce()
+    const entries = model.eventEntries.splice(0)
+    const bytes = entries.reduce((sum, { bytes }) => sum + bytes, 0)
+    const time = new Date(model.now).toISOString()
+    t.ok(entries.length > 0 && entries.length <= 100, `${time}: ${entries.length} entries, ${bytes} bytes`)
+    await pass(model, HOUR_MS, HOUR_MS, () => model.report())
+  }
+})
+
 /** More than the budget can save hourly. The first 72 users move most, and the last 500 next to nothing. */
 const CROWDED = {
   proxies: 1,

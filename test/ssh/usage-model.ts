@@ -3,7 +3,7 @@
  * write as an agent does, and counts its bytes.
  */
 import assert from 'node:assert/strict'
-import { wallMs } from '@hivemind/base'
+import { type Numbering, wallMs } from '@hivemind/base'
 import type { FeedRow, MemberRow, ResourceRow, RoleFact, StateChanges } from '@hivemind/role'
 import { encodeEnvelope } from '@hivemind/wire'
 import type { Test } from 'tap'
@@ -30,18 +30,29 @@ export interface Shape {
   readonly start: string
   /** Bytes a millisecond that a user moves through each proxy; by default 20, which is about 50 GB a month. */
   readonly rateOf?: (user: number) => number
+  /** The setting of the role; by default it appends no events. */
+  readonly usageEvents?: string
+}
+
+export interface Entry {
+  readonly at: number
+  readonly bytes: number
 }
 
 export class UsageModel {
   now: number
   readonly members: MemberRow[]
   readonly resources = new Map<string, ResourceRow>()
-  readonly entries: Array<{ readonly at: number; readonly bytes: number }> = []
+  readonly entries: Entry[] = []
+  /** The entries that the usage events add, including those of their provisional totals. */
+  readonly eventEntries: Entry[] = []
+  readonly #usageEvents: string | undefined
   readonly #rates: ReadonlyMap<string, number>
   readonly #reports = new Map<string, FeedRow>()
   #tracker = trackAccounts()
 
-  constructor(t: Test, { proxies, users, start, rateOf = () => 20 }: Shape) {
+  constructor(t: Test, { proxies, users, start, rateOf = () => 20, usageEvents }: Shape) {
+    this.#usageEvents = usageEvents
     this.now = Date.parse(start)
     const { now } = Date
     Date.now = () => this.now
@@ -70,7 +81,7 @@ export class UsageModel {
   /** A new holder, which has only the log and the last reports of the proxies that it can reach. */
   restart(): void {
     // No rate is too high here, because the first report has the traffic of weeks.
-    this.#tracker = trackAccounts({ megabitsMax: Number.MAX_SAFE_INTEGER })
+    this.#tracker = trackAccounts({ megabitsMax: Number.MAX_SAFE_INTEGER, usageEvents: this.#usageEvents })
     const reports = this.members.flatMap(({ id, reachable }) => (reachable ? (this.#reports.get(id) ?? []) : []))
     this.#apply({
       members: { ...NONE, put: this.members },
@@ -131,6 +142,25 @@ export class UsageModel {
     for (const work of [saveUsage, recordMonths, compactUsage]) await work(context)
   }
 
+  /** Let the role append its usage events, if they are due. */
+  async announce(): Promise<void> {
+    const { events } = this.view
+    const before = this.entries.length
+    const writer: Parameters<typeof events.announce>[0] = {
+      fence: 1,
+      refresh: async () => {},
+      lastSequence: async () => 10_000,
+      propose: async (fact, { reason = '' } = {}) => this.#write(fact, reason),
+      append: async ({ type: event }, payload, { reason = '', sequence = 0 } = {}) => ({
+        repeated: false,
+        position: this.#log({ type: 'event-appended', body: { event, payload } }, reason, { sequence })
+      })
+    }
+    await events.announce(writer, () => this.now)
+    assert.equal(events.failure, null)
+    this.eventEntries.push(...this.entries.slice(before))
+  }
+
   /** How much time of a user's traffic would be lost with a proxy and the holder, at most. */
   unsavedMs(users: Iterable<string> = this.#rates.keys()): number {
     const { saved } = this.view.usage
@@ -154,7 +184,7 @@ export class UsageModel {
     )
   }
 
-  #write(fact: RoleFact, reason: string) {
+  #log(fact: RoleFact, reason: string, once?: Numbering) {
     const index = 10_000_000 + this.entries.length
     const { length } = encodeEnvelope({
       type: 'role-wrote',
@@ -167,9 +197,13 @@ export class UsageModel {
       at: wallMs(this.now),
       session: '',
       sequence: 0,
-      body: { role: 'accounts', member: VOTER.id, fence: index, fact }
+      body: { role: 'accounts', member: VOTER.id, fence: index, fact, ...(once && { once }) }
     })
     this.entries.push({ at: this.now, bytes: HEADER_BYTES + length })
+    return { index, term: 1, epoch: 1 }
+  }
+
+  #write(fact: RoleFact, reason: string) {
     const body = fact.body as unknown as ResourceRow & { readonly from?: number }
     const before = this.resources.get(body.id)
     assert.equal(body.from, before?.version, `${fact.type} of ${body.name} would be refused`)
@@ -177,7 +211,7 @@ export class UsageModel {
     if (fact.type === 'resource-removed') this.resources.delete(row.id)
     else this.resources.set(row.id, row)
     this.#apply({ resources: this.resources.has(row.id) ? { ...NONE, put: [row] } : { ...NONE, drop: [row.id] } })
-    return { index, term: 1, epoch: 1 }
+    return this.#log(fact, reason)
   }
 
   #apply(changes: Partial<StateChanges>): void {

@@ -179,3 +179,24 @@ t.test('a number that JSON cannot store is refused, with its path', async t => {
     /^payload\.cpus\[1\]\.use of load/
   )
 })
+
+t.test('only its owner appends the type of a shipped role, even before it is declared', async t => {
+  const event = 'hivemind.ssh-usage'
+  const control = eventCluster()
+  for (const role of ['accounts', 'forger'])
+    declare(control, role, [], { proposes: { events: [event], resources: [], keys: [] } })
+  const fact = { type: 'event-appended', body: { event, payload: {} } }
+  const ofRole = (role: string) => errorFor(control, { ...loadBy(control, role), fact }, a, 'role-wrote')?.code
+  t.strictSame(
+    [errorFor(control, { event, permission: 'admin' })?.code, ofRole('forger'), ofRole('accounts')],
+    ['HIVE_EVENT_FORBIDDEN', 'HIVE_EVENT_FORBIDDEN', undefined]
+  )
+})
+
+t.test('the setting of the usage events waits for release 0.1.8, and their declaration does not', async t => {
+  const errorWith = (config: Role['config'], performs = ['accounts.usage-events/1']) =>
+    precheck(eventCluster(), draftOf('role-enabled', enabling('accounts', { performs, config })))?.code
+  t.equal(errorWith({ usageEvents: '1h' }), 'HIVE_UPGRADE_PENDING')
+  t.equal(errorWith({}), undefined)
+  t.equal(errorWith({ usageEvents: '1h' }, []), undefined, "a team's role may have a setting of that name")
+})

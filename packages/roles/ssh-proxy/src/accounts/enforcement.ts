@@ -29,6 +29,14 @@ export async function checkChanged({ users }: AccountsView, context: AccountsCon
   const changed = users.filter(user => !known.has(user))
   if (context.before) await resetNewcomers(changed, context.before.users, context)
   await checkUsers(changed, context, Boolean(context.before))
+  if (context.before) await saveRemoved(context.before.users, context)
+}
+
+/** The next holder ignores the counts of a removed user whose traffic was never saved, so they cannot wait. */
+async function saveRemoved(before: readonly User[], context: AccountsContext): Promise<void> {
+  const { userNames, saved } = context.view.usage
+  if (before.every(({ name }) => userNames.has(name) || saved.ofUser(name).length > 0)) return
+  await saveUsage(context).catch((error: Error) => context.log('warn', `${error.message}; this is tried again`))
 }
 
 /** The commands reset the usage under a name before they add a user. The API and a team's role cannot. */
@@ -130,9 +138,11 @@ async function updateSuspension(
 
 /** Save the usage that the proxies have reported in the log, so that it outlives them. */
 export async function saveUsage(context: AccountsContext): Promise<void> {
-  const { writer } = context.view
-  for (const _node of writer.compare(steadyNow())) await nextTurn()
-  await writeAll(writer.saves(steadyNow()), context, 'the proxies have counted it')
+  const { writer, saves } = context.view
+  await saves.add(async () => {
+    for (const _node of writer.compare(steadyNow())) await nextTurn()
+    await writeAll(writer.saves(steadyNow()), context, 'the proxies have counted it')
+  })
 }
 
 /** Record the proxies, and the months that have ended or have lost one. Remove those that are no longer kept. */

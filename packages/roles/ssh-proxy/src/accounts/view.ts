@@ -8,6 +8,7 @@ import {
   type StateTracker,
   steadyNow
 } from '@hivemind/role'
+import PQueue from 'p-queue'
 import { upgradeProblem } from '../compat.ts'
 import { AllowanceQueue } from '../shared/allowances.ts'
 import { type User, userOf } from '../shared/user.ts'
@@ -25,6 +26,8 @@ export interface AccountsView {
   /** The latest usage. It changes every few seconds, so it is queried on demand, and does not produce a new view. */
   readonly usage: UsageTable
   readonly writer: UsageWriter
+  /** Two saves at once would change the same resources. */
+  readonly saves: PQueue
   readonly events: UsageEvents
   readonly proxies: Proxies
   readonly allowances: AllowanceQueue
@@ -47,6 +50,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
   readonly #usage: UsageTable
   readonly #writer: UsageWriter
   readonly #events: UsageEvents
+  readonly #saves = new PQueue({ concurrency: 1 })
   readonly #proxies = new Proxies()
   readonly #allowances = new AllowanceQueue()
   #capabilities: readonly string[] = []
@@ -87,6 +91,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
       rows: this.#rows,
       usage: this.#usage,
       writer: this.#writer,
+      saves: this.#saves,
       events: this.#events,
       proxies: this.#proxies,
       allowances: this.#allowances,

@@ -47,7 +47,7 @@ class Site {
   }
 
   /** Go to a time at which ada moves bytes through some proxies. */
-  async on(time: string, moved: Readonly<Record<string, number>> = {}): Promise<void> {
+  async on(time: string, moved: Readonly<Record<string, number>> = {}, rounds = 3): Promise<void> {
     this.setClock(time)
     const now = this.#now
     for (const [id, bytes] of Object.entries(moved))
@@ -75,7 +75,7 @@ class Site {
       })
       .settled()
     // Saving comes first, because it must not drop a month that is not closed yet.
-    for (let round = 0; round < 3; round++)
+    for (let round = 0; round < rounds; round++)
       for (const work of ['saved', 'compaction', 'months']) await this.holder.run(`every.${work}`)
   }
 
@@ -342,6 +342,17 @@ t.test('a user who is removed before the first save keeps her traffic', async t 
   await site.holder.restart().settled()
   t.equal(await site.bytes(), 100)
 })
+
+t.test(
+  'a removal saves the first traffic of its user at once, because the holder may end before its timer',
+  async t => {
+    const site = new Site(t)
+    await site.on('01-10', { a: 100 }, 0)
+    await site.holder.apply({ resources: [] }).settled()
+    await site.holder.restart().settled()
+    t.equal(await site.bytes(), 100)
+  }
+)
 
 t.test('the saved usage of release 0.1.4 enters the history, which marks the month before it began', async t => {
   const site = new Site(t)

@@ -26,12 +26,14 @@ export class ProvisionalTotals {
   /** By the id of the resource. */
   readonly #pages = new Map<string, Page>()
 
-  apply({ resources: { put, drop } }: StateChanges): void {
+  /** @returns the users of the pages that have changed */
+  apply({ resources: { put, drop } }: StateChanges): readonly string[] {
     for (const id of drop) this.#pages.delete(id)
     for (const row of put.filter(({ kind, name }) => kind === USAGE_KIND && name.startsWith(PREFIX))) {
       const { data } = definition.safeParse(row.definition)
       if (data !== undefined) this.#pages.set(row.id, { month: data.month, users: data.names.split(' '), row })
     }
+    return put.flatMap(({ id }) => this.#pages.get(id)?.users ?? [])
   }
 
   usersIn(month: string): readonly string[] {

@@ -45,7 +45,8 @@ export class UsageEvents {
   }
 
   apply(changes: StateChanges): void {
-    this.#provisional.apply(changes)
+    // These users may have been removed while no holder ran. Their proxies still report their counts.
+    for (const user of this.#provisional.apply(changes)) this.#usage.keepName(user, steadyNow())
   }
 
   /** Run a round if one is due. Calls must not overlap. @param clock - monotonic, in milliseconds */

@@ -262,7 +262,9 @@ export class UsageTable implements RecentUsage {
 
   /** The removed users whom the log does not know any more, so that only this holder can save their traffic. */
   unsavedFormerUsers(): readonly string[] {
-    return [...this.#formerUsers.keys()].filter(name => this.saved.ofUser(name).length === 0)
+    return [...this.#formerUsers.keys()].filter(
+      name => !this.#userNames.has(name) && this.saved.ofUser(name).length === 0
+    )
   }
 
   isEmpty(): boolean {

@@ -1,0 +1,312 @@
+/**
+ * Goal: once the traffic has stopped, the last usage event of each user says what `user usage --month` says, whatever
+ * has happened before. Method: three voters, two of them proxies with OpenSSH, on the last day of a past month. After
+ * each step, every observer of the events is compared with the command.
+ *
+ * Roles: ssh-proxy.
+ */
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir, userInfo } from 'node:os'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { SSH_USAGE } from '@hivemind/contracts'
+import { addMonths, monthOf } from '@hivemind/system'
+import t, { type Test } from 'tap'
+import { copyExample } from '../../scripts/testing/example-projects.ts'
+import { clocksUnavailable, SystemClocks } from '../faults/system-clock.ts'
+import { runSystem } from '../support/cleanup.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { enterOwnNetwork, networkUnavailable } from '../support/host-network.ts'
+import { freePort } from '../support/ports.ts'
+import { Postgres, postgresUnavailable, query } from '../traffic/postgres.ts'
+import { Client, serveSink } from './ssh-clients.ts'
+
+const skip =
+  (!['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh') ||
+  clocksUnavailable() ||
+  networkUnavailable() ||
+  postgresUnavailable()
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+runSystem('ip', 'link', 'set', 'lo', 'up')
+
+const account = process.getuid?.() === 0 ? 'nobody' : userInfo().username
+const HOSTS = { b: '127.0.0.2', c: '127.0.0.3' } as const
+const NODES = ['a', 'b', 'c']
+const FIRST_MONTH = addMonths(monthOf(Date.now()), -2)
+const SECOND_MONTH = addMonths(FIRST_MONTH, 1)
+const MB = 1_000_000
+
+/** The offset that puts a clock so many hours from the start of the second month. */
+const offsetOf = (hours: number): string =>
+  String(Math.round((Date.parse(`${SECOND_MONTH}-01`) - Date.now()) / 1_000) + hours * 3_600)
+
+const room = mkdtempSync(join(tmpdir(), 'hm-usage-'))
+const clocks = new SystemClocks(room)
+const firstOffset = offsetOf(-2)
+const fleet = new Fleet({}, name => ({ prefix: clocks.prefix(name, firstOffset) }))
+const postgres = new Postgres()
+t.teardown(async () => {
+  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
+  await fleet.stop()
+  await postgres.stop()
+  rmSync(room, { recursive: true, force: true })
+})
+
+const living = (): string => NODES.find(name => fleet.agent(name).pid !== 0) ?? ''
+const attempt = async (...words: readonly string[]) => await fleet.run(living(), [...words, '--timeout', '60s'])
+const hivemind = async (...words: readonly string[]) => expectOk(await attempt(...words))
+const json = async (...words: readonly string[]) => JSON.parse((await hivemind(...words, '-o', 'json')).stdout)
+
+interface Total {
+  readonly user: string
+  readonly month: string
+  readonly bytes: number
+}
+
+async function totalsInLog(): Promise<readonly Total[]> {
+  const { items } = await json('log', 'tail', '--type', SSH_USAGE.type, '-n', '5000')
+  return items.flatMap(({ payload }: { payload: { totals: Total[] } }) => payload.totals)
+}
+
+/** A team's role that appends each total to a file. */
+function writeConsumer(name: string): string {
+  const code = `import { appendFileSync } from 'node:fs'
+import { defineRole } from '@hivemind/role'
+import { SSH_USAGE } from '@hivemind/role/ssh'
+export const role = defineRole({
+  name: '${name}', version: '1.0.0', holders: 'one',
+  consumes: {
+    totals: {
+      events: [SSH_USAGE],
+      each: ({ payload }) => appendFileSync('${join(room, name)}.ndjson', JSON.stringify(payload.totals) + '\\n')
+    }
+  }
+})
+`
+  writeFileSync(join(room, `${name}.ts`), code)
+  return join(room, `${name}.ts`)
+}
+
+const consumedBy = (name: string) => async (): Promise<readonly Total[]> =>
+  readFileSync(join(room, `${name}.ndjson`), 'utf8')
+    .trim()
+    .split('\n')
+    .flatMap(line => JSON.parse(line))
+
+async function billedTotals(): Promise<readonly Total[]> {
+  const bills = 'SELECT name AS "user", month, bytes FROM bills'
+  return JSON.parse(await query('127.0.0.1', 5_432, `SELECT coalesce(json_agg(bill), '[]') FROM (${bills}) bill`))
+}
+
+/** Whatever learns totals from the events, by name. Each returns its totals; of several, the last one counts. */
+const observers = new Map<string, () => Promise<readonly Total[]>>([['the log', totalsInLog]])
+const months = [FIRST_MONTH]
+
+/** The last totals that are not zero, by `MONTH USER`. */
+function lastTotals(totals: readonly Total[]): Record<string, number> {
+  const last = new Map(totals.map(({ user, month, bytes }) => [`${month} ${user}`, bytes]))
+  return Object.fromEntries([...last].filter(([, bytes]) => bytes > 0))
+}
+
+async function totalsOfCommand(): Promise<Record<string, number>> {
+  const totals: Total[] = []
+  for (const month of months) {
+    const { item: rows } = await json('user', 'usage', '--month', month)
+    for (const { name: user, bytes } of rows) totals.push({ user, month, bytes })
+  }
+  return lastTotals(totals)
+}
+
+/** The megabytes that the command must show, by `MONTH USER`. The overhead of ssh stays far below one. */
+const expected: Record<string, number> = {}
+
+/** @returns the totals of the command if they have all the traffic that was sent, and otherwise null */
+async function completeTotals(): Promise<Record<string, number> | null> {
+  const totals = await totalsOfCommand()
+  const megabytes = Object.entries(totals).map(([key, bytes]) => [key, Math.floor(bytes / MB)])
+  return isDeepStrictEqual(Object.fromEntries(megabytes), expected) ? totals : null
+}
+
+async function allAgree(t: Test): Promise<void> {
+  await until('all traffic in the command', completeTotals)
+  const seen: Record<string, unknown> = {}
+  const wanted: Record<string, unknown> = {}
+  await until('all observers', async () => {
+    const totals = await completeTotals()
+    for (const [name, observe] of observers) {
+      wanted[name] = totals
+      seen[name] = await observe().then(lastTotals, String)
+    }
+    return isDeepStrictEqual(seen, wanted)
+  }).catch((error: Error) => t.fail(error.message))
+  t.strictSame(seen, wanted, 'all observers agree with the command')
+}
+
+const sink = await serveSink()
+const port = await freePort()
+const target = `127.0.0.1:${sink.port}`
+
+async function send(user: string, proxy: keyof typeof HOSTS, megabytes: number): Promise<void> {
+  const client = new Client(['-i', join(room, user), '-p', String(port), '-W', target, `${account}@${HOSTS[proxy]}`])
+  const before = sink.received()
+  client.child.stdin?.end(Buffer.alloc(megabytes * MB))
+  await client.ended
+  if (sink.received() - before !== megabytes * MB) throw new Error(`ssh has failed: ${client.errors}`)
+  const key = `${months.at(-1)} ${user}`
+  expected[key] = (expected[key] ?? 0) + megabytes
+}
+
+async function proxiesReady(): Promise<void> {
+  await until('both proxies', async () => (await hivemind('user', 'sync')).stdout.match(/synced/g)?.length === 2)
+}
+
+async function addUser(user: string): Promise<void> {
+  execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(room, user)])
+  await hivemind('user', 'add', user, readFileSync(join(room, `${user}.pub`), 'utf8'))
+  await proxiesReady()
+}
+
+const holder = async (): Promise<string> => (await json('role', 'show', 'accounts')).item.holding[0].name
+
+async function holdOn(node: string): Promise<void> {
+  if ((await holder()) !== node) await hivemind('role', 'move', 'accounts', node)
+}
+
+/** Stop the agent together with its sshd. */
+async function switchOff(node: string): Promise<void> {
+  expectOk(await fleet.run(node, ['agent', 'stop', '--processes']))
+  fleet.agent(node).pid = 0
+}
+
+await fleet.voters(3)
+await postgres.start(['127.0.0.1'])
+const input = 'postgres://postgres@127.0.0.1/postgres'
+expectOk(await fleet.run('a', ['secret', 'set', 'ssh-billing-url', '--roles', 'ssh-billing'], { input }))
+await hivemind('role', 'enable', join(copyExample('accounting', room), 'ssh-billing'))
+observers.set('the bills of the accounting example', billedTotals)
+
+await t.test('a consumer can come first, and is told that the events are off', async t => {
+  const { stderr } = await hivemind('role', 'enable', writeConsumer('early'))
+  t.match(stderr, 'hivemind role enable ssh-proxy, and then: hivemind role update accounts --set usageEvents=1h')
+  observers.set('a consumer that came before the setting', consumedBy('early'))
+  const forged = await attempt('log', 'append', '--type', SSH_USAGE.type, '{"totals":[]}')
+  t.match(forged.stderr, 'may be appended only by the accounts role', 'also before the type is declared')
+})
+
+await t.test('the events begin with the setting, and include earlier traffic', async t => {
+  const settings = { port, address: HOSTS, targets: [target] }
+  await hivemind('role', 'enable', 'ssh-proxy', '--on', 'b,c', '--config', JSON.stringify(settings))
+  for (const user of ['ada', 'bob', 'idle']) await addUser(user)
+  await send('ada', 'b', 2)
+  await until('the report', async () => `${FIRST_MONTH} ada` in (await totalsOfCommand()))
+  t.strictSame(await totalsInLog(), [])
+  t.match((await attempt('role', 'update', 'accounts', '--set', 'usageEvents=10ms')).stderr, 'expected at least 1s')
+  await hivemind('role', 'update', 'accounts', '--set', 'usageEvents=1s')
+  await send('bob', 'c', 1)
+  await allAgree(t)
+})
+
+await t.test('a later consumer gets all totals after the command that its warning names', async t => {
+  const { stderr } = await hivemind('role', 'enable', writeConsumer('late'))
+  const [, remedy = ''] = /afterwards: hivemind ([\w ]+)/.exec(stderr) ?? []
+  await hivemind(...remedy.split(' '))
+  observers.set('a consumer that came after the setting', consumedBy('late'))
+  await allAgree(t)
+})
+
+await t.test('a proxy is killed, and delivers its counts when it is back', async t => {
+  await holdOn('a')
+  await send('bob', 'c', 2)
+  await fleet.kill('c')
+  await send('ada', 'b', 1)
+  await fleet.start('c')
+  await allAgree(t)
+})
+
+await t.test('the holder is killed, and its successor announces everything again', async t => {
+  await holdOn('a')
+  const before = (await totalsInLog()).length
+  await fleet.kill('a')
+  await send('ada', 'c', 3)
+  await allAgree(t)
+  await until('the unchanged total', async () => (await totalsInLog()).slice(before).some(({ user }) => user === 'bob'))
+})
+
+await t.test('traffic goes on while the quorum is lost', async t => {
+  await fleet.kill('c')
+  await until('the loss of the quorum', async () => (await fleet.agent('b').client.status()).leader === null)
+  await send('bob', 'b', 2)
+  for (const node of ['a', 'c']) await fleet.start(node)
+  await allAgree(t)
+})
+
+await t.test('a reset and a removal take nothing away', async t => {
+  await proxiesReady()
+  await send('bob', 'c', 1)
+  await hivemind('user', 'reset', 'ada')
+  await hivemind('user', 'remove', 'bob', '--yes')
+  await send('ada', 'b', 1)
+  await allAgree(t)
+})
+
+await t.test('no total has decreased so far, and the idle user has none', async t => {
+  const totals = await totalsInLog()
+  t.strictSame([...new Set(totals.map(({ user }) => user))].sort(), ['ada', 'bob'])
+  for (const name of ['ada', 'bob']) {
+    const bytes = totals.filter(({ user }) => user === name).map(({ bytes }) => bytes)
+    t.strictSame(
+      bytes,
+      bytes.toSorted((one, other) => one - other)
+    )
+  }
+})
+
+await t.test('a month ends, and gets its last counts in the next one', async t => {
+  await hivemind('role', 'update', 'accounts', '--set', 'usageEvents=1h')
+  await send('ada', 'c', 2)
+  await until('the last counts', completeTotals)
+  // A running agent would doubt a step of its clock.
+  for (const node of NODES) await switchOff(node)
+  const offset = offsetOf(1)
+  for (const node of NODES) clocks.set(node, offset)
+  await Promise.all(NODES.map(async node => await fleet.start(node)))
+  months.push(SECOND_MONTH)
+  await allAgree(t)
+  await hivemind('role', 'update', 'accounts', '--set', 'usageEvents=1s')
+  await proxiesReady()
+  await send('ada', 'b', 4)
+  await allAgree(t)
+})
+
+await t.test('unsaved counts of a removed user are lost with their proxy, and the total is corrected', async t => {
+  await holdOn('a')
+  await send('ada', 'c', 1)
+  // Once a month is saved, the next counts of a proxy wait for an hour.
+  await until('the saved month', async () => {
+    const { item } = await json('resource', 'show', `ssh-usage/month.${FIRST_MONTH}`)
+    return item.definition.awaited.length === 0
+  })
+  await addUser('eve')
+  await send('eve', 'b', 5)
+  await allAgree(t)
+  // Every running agent has a copy of the last report of b.
+  for (const node of ['a', 'c']) await fleet.kill(node)
+  await switchOff('b')
+  await Promise.all(['a', 'c'].map(async node => await fleet.start(node)))
+  await until('the role', async () => (await hivemind('user', 'usage')).stdout.includes('counts of b are missing'))
+  await hivemind('user', 'remove', 'eve', '--yes')
+  // The next process has never seen eve as a user, and waits in vain for a report of b.
+  await hivemind('role', 'restart', 'accounts')
+  delete expected[`${SECOND_MONTH} eve`]
+  const { [`${SECOND_MONTH} ada`]: left = 0 } = await until('the report of c', async () => {
+    const totals = await totalsOfCommand()
+    return `${SECOND_MONTH} ada` in totals && totals
+  })
+  expected[`${SECOND_MONTH} ada`] = Math.floor(left / MB)
+  await allAgree(t)
+})

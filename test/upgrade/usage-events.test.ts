@@ -1,0 +1,70 @@
+/**
+ * Goal: the usage events of the accounts role wait for `upgrade finish`, and until then a node can go back. Method: a
+ * voter and a plain member of release 0.1.7, with the saved counts of a former proxy.
+ *
+ * Roles: ssh-proxy.
+ */
+import { SSH_USAGE } from '@hivemind/contracts'
+import { monthOf } from '@hivemind/system'
+import t, { type Test } from 'tap'
+import { ROOT } from '../../packaging/assemble.ts'
+import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { Installations, type Release } from './cluster/installations.ts'
+
+const old = oldRelease(RELEASES['0.1.7'])
+const skip = old === null && 'the history does not contain the commit'
+const MONTH = monthOf(Date.now())
+
+const fleet: Fleet = new Fleet({}, name => ({ hivemind: programs.hivemind(name) }))
+const programs = new Installations(fleet.directory)
+t.teardown(async () => await fleet.stop())
+
+const attempt = async (line: string) => await fleet.run('a', [...line.split(' '), '--timeout', '60s'])
+const type = async (line: string): Promise<string> => expectOk(await attempt(line)).stdout
+
+async function install(node: string, release: Release): Promise<void> {
+  const versionOf = async (): Promise<string | undefined> =>
+    (await fleet.agent('a').client.members()).find(({ name }) => name === node)?.version
+  const before = await versionOf()
+  programs.install(node, release)
+  for (const verb of ['stop', 'start']) expectOk(await fleet.run(node, ['agent', verb]))
+  fleet.started(node)
+  await until(`the release of ${node}`, async () => (await versionOf()) !== before)
+  await until('the accounts role', async () => /eve/.test(await type(`user usage --month ${MONTH}`)))
+}
+
+/** Another setting can be changed, and that change does not open the way for the new one. */
+async function refusesSetting(t: Test, megabits: number): Promise<void> {
+  await type(`role update accounts --set megabitsMax=${megabits}`)
+  const { stderr } = await attempt('role update accounts --set usageEvents=1s')
+  t.match(stderr, /"usageEvents" of accounts is new in release 0\.1\.8, .* run: hivemind upgrade finish/)
+}
+
+t.test('the setting is refused until the upgrade is finished, and then works', { skip }, async t => {
+  await programs.assemble('old', old?.root ?? '')
+  await programs.assemble('new', ROOT)
+  for (const node of ['a', 'b']) programs.install(node, 'old')
+  await fleet.init('a')
+  await fleet.join('b', 'a')
+  await type('role enable accounts')
+  const counts = { node: 'former', at: Date.now(), users: [['eve', 42, { [`${MONTH}-01`]: 42 }]] }
+  await type(`resource create ssh-usage former.0 -d ${JSON.stringify(counts)}`)
+
+  await install('a', 'new')
+  await refusesSetting(t, 100)
+  const forged = await attempt(`log append --type ${SSH_USAGE.type} {"totals":[]}`)
+  t.match(forged.stderr, 'may be appended only by the accounts role')
+  await install('b', 'new')
+  await refusesSetting(t, 200)
+
+  await install('a', 'old')
+  await install('a', 'new')
+  t.match(await type('upgrade finish'), 'updated accounts')
+  await type('role update accounts --set usageEvents=1s')
+  const { payload } = await until(
+    'an event',
+    async () => JSON.parse(await type(`log tail --type ${SSH_USAGE.type} -o json`)).items[0]
+  )
+  t.strictSame(payload, { totals: [{ user: 'eve', month: MONTH, bytes: 42 }] })
+})
