@@ -84,6 +84,20 @@ t.test('one more site is refused with the numbers, and nothing of it is created'
   t.notMatch((await cluster.hivemind('app', 'list')) + (await cluster.hivemind('volume', 'list')), 'extra')
 })
 
+t.test('a command, an entry point and a health check of over 4,096 characters run', async t => {
+  const long = (script: string): string => `: ${'x'.repeat(4_200)}; ${script}`
+  const web = {
+    image: 'tools',
+    entrypoint: ['sh', '-c', long('echo entered > /steps; eval "$$0"')],
+    command: [long('trap exit TERM; echo started >> /steps; sleep 3600 & wait')],
+    healthcheck: { test: long('grep started /steps'), interval: '1s' }
+  }
+  const other = join(cluster.fleet.directory, 'long.yaml')
+  writeFileSync(other, JSON.stringify({ services: { web } }))
+  expectOk(await cluster.apply(other, ['-p', 'site-3', '--yes']))
+  t.equal(await inside('site-3', 'web', 'cat /steps'), 'entered\nstarted')
+})
+
 t.test('an update may use the floor', async t => {
   writeFileSync(file, SITE.replace('started', 'updated'))
   expectOk(await cluster.apply(file, ['-p', 'site-2', '--yes']))

@@ -11,6 +11,8 @@ import {
   HYPERVISOR_OFFERS,
   isPrivateList,
   JOBS,
+  LONG_ARGUMENTS,
+  longArgumentProblem,
   MEASURED_MEMORY,
   newResourceOptions,
   type Plan,
@@ -156,6 +158,10 @@ export const expectedMemoryField = (mib: number | undefined, view: View) =>
 
 export const withKnownUpdateOrder = <Wanted extends NamedSpec>(service: Wanted, view: View): Wanted =>
   supportsPresentMemory(view) ? service : { ...service, spec: withoutUpdateOrder(service.spec) }
+
+/** Release 0.1.7 can read neither the revision nor the replicas of a service with a long argument. */
+export const argumentsProblem = ({ container }: ServiceSpec, view: View): string | null =>
+  capability(LONG_ARGUMENTS)(view) ? null : longArgumentProblem(container)
 
 /** Release 0.1.4 has no records of access rules, and cannot read a revision whose routes have `auth`. */
 export const supportsRouteAccess = capability(ROUTE_ACCESS)

@@ -352,6 +352,16 @@ t.test('a network with a name is offered to other applications, and an external 
   t.match(refusal(web('networks: [b, c]', networks.replace('name: x', 'name: b'))), /an external network twice/)
 })
 
+t.test('an argument may be as long as the definition of its service has room for, in bytes', async t => {
+  const script = 'x'.repeat(13_000)
+  const containerOf = (keys: string) => read(web(keys)).services[0]?.spec.container
+  t.strictSame(containerOf(`command: sh -c ${script}`)?.command, ['sh', '-c', script])
+  t.strictSame(containerOf(`entrypoint: [${script}]`)?.entrypoint, [script])
+  t.strictSame(containerOf(`healthcheck: { test: ${script} }`)?.healthCheck?.command, ['/bin/sh', '-c', script])
+  for (const word of ['x'.repeat(100_000), 'é'.repeat(7_000)])
+    t.match(refusal(web(`command: [${word}]`)), /more than 13568 bytes; put long commands into a file of "configs"/)
+})
+
 t.test('a global service has no volume and no number of replicas, and is no job', async t => {
   t.same(read(web('deploy: { mode: global }')).services[0]?.spec.runtime, { global: true })
   for (const keys of ['volumes: [/data]', 'scale: 2', 'x-hivemind: { job: true }'])

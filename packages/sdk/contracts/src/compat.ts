@@ -47,3 +47,23 @@ export const DAMAGED_BACKUP = 'its backup is damaged'
 
 export const codeOfOlderReport = (text: string): ProblemCode =>
   text.includes(RESTORE_PROGRESS) ? 'restoring' : text.includes(DAMAGED_BACKUP) ? 'damaged-backup' : 'other'
+
+/** The capability of hypervisors that read a program whose arguments have any length. */
+export const LONG_ARGUMENTS = 'hypervisor.long-arguments/1'
+
+const FORMER_ARGUMENT_MAX = 4_096
+
+interface Programs {
+  readonly command?: readonly string[] | undefined
+  readonly entrypoint?: readonly string[] | undefined
+  readonly healthCheck?: Pick<Programs, 'command'> | undefined
+}
+
+/** Why release 0.1.7 could not read a service or guest with these programs; null if it could. */
+export function longArgumentProblem({ command = [], entrypoint = [], healthCheck }: Programs): string | null {
+  const words = [...command, ...entrypoint, ...(healthCheck?.command ?? [])]
+  return words.some(word => word.length > FORMER_ARGUMENT_MAX)
+    ? `release 0.1.7 knows no arguments of more than ${FORMER_ARGUMENT_MAX} characters in a command, entry point or ` +
+        'health check; upgrade all nodes, and run: hivemind upgrade finish'
+    : null
+}

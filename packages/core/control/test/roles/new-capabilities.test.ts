@@ -8,7 +8,8 @@ for (const [capability, before, since] of [
   ['deployer.rule-owners/1', '0.1.5', '0.1.6'],
   ['host.instance-ids/1', '0.1.6', '0.1.7'],
   ['hypervisor.present-memory/1', '0.1.6', '0.1.7'],
-  ['backup.needed-space/1', '0.1.6', '0.1.7']
+  ['backup.needed-space/1', '0.1.6', '0.1.7'],
+  ['hypervisor.long-arguments/1', '0.1.7', '0.1.8']
 ] as const) {
   const role = enabling('web', { performs: ['web.pages/1', capability] })
 

@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
 import {
+  APPLICATION_LIMITS,
   COPY_ENTRYPOINT,
   isAtOrBelow,
   isOpenRun,
@@ -68,7 +69,16 @@ function oneOffOf(request: RunRequest, version: ServiceVersion, services: readon
     ...(hasProgram && { command: [...command] }),
     ...(entrypoint !== undefined && { entrypoint: entrypoint === '' ? [] : [entrypoint] })
   }
+  const container = { ...spec.container, ...program, healthCheck: undefined }
+  expectStorable({ ...spec, container, routes: [], ports: [], dependsOn: [] }, service)
   return { revision, program, readOnly: hasProgram && !writeVolumes ? shared.map(({ path }) => path) : [] }
+}
+
+/** The guest of a run has both the command of that run and the entry point of its service. */
+function expectStorable(spec: ServiceVersion['spec'], service: string): void {
+  const { specBytesMax } = APPLICATION_LIMITS
+  if (Buffer.byteLength(JSON.stringify(spec)) > specBytesMax)
+    throw new Error(`with this command, ${service} takes more than ${specBytesMax} bytes; send a long script on stdin`)
 }
 
 export async function orderRun(request: RunRequest, context: OrderContext, now: number): Promise<OrderedRun> {

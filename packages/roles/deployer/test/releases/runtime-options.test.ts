@@ -1,9 +1,31 @@
 /** Goal: the behaviour of Docker comes with a service's next revision, and its dangerous options need an admin. */
+import { JOBS, LONG_ARGUMENTS, RUNTIME_OPTIONS } from '@hivemind/contracts'
 import t from 'tap'
 import { ADMIN, changesIn, Deployer } from '../deployer.ts'
 
 t.test('runtime options are refused until the upgrade is finished', async t => {
   t.match((await new Deployer().plan({ web: { runtime: {} } })).refusals, [/hivemind upgrade finish/])
+})
+
+t.test('an argument that release 0.1.7 cannot read is refused until the upgrade is finished', async t => {
+  const command = ['x'.repeat(4_097)]
+  for (const container of [{ command }, { entrypoint: command }, { healthCheck: { command } }]) {
+    const deployer = new Deployer().finishUpgrade()
+    t.match((await deployer.plan({ web: { container } })).refusals, [/release 0\.1\.7 .* hivemind upgrade finish$/])
+    t.strictSame((await deployer.plan({ web: { container: { command: ['x'.repeat(4_096)] } } })).refusals, [])
+    deployer.role.apply({ capabilities: [LONG_ARGUMENTS] })
+    t.strictSame((await deployer.plan({ web: { container } })).refusals, [])
+  }
+})
+
+t.test('a run is refused if its command does not fit beside a long entry point', async t => {
+  const deployer = new Deployer()
+  deployer.role.apply({ capabilities: [RUNTIME_OPTIONS, JOBS, LONG_ARGUMENTS] })
+  await deployer.deploy({ web: { container: { entrypoint: ['x'.repeat(13_000)] } } })
+  const run = async (length: number) =>
+    await deployer.order('run', { service: 'web', command: ['y'.repeat(length)] }, ADMIN)
+  await t.rejects(run(4_000), /with this command, web takes more than 14336 bytes/)
+  await t.resolves(run(100))
 })
 
 t.test('a service of 0.1.2 stays as it is, unless its file has more than keys that were ignored', async t => {

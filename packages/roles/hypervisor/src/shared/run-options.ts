@@ -23,16 +23,16 @@ export function signalNumber(text: string): number | null {
   return number >= 1 && number <= SIGRTMAX ? number : null
 }
 
-/** An argument of a program. A NUL character would cut it short. */
-export const argument = z
-  .string()
-  .max(4_096)
-  .regex(/^[^\0]*$/, 'expected no NUL character')
+/** A NUL character would cut it short. */
+const word = z.string().regex(/^[^\0]*$/, 'expected no NUL character')
+export const argument = word.max(4_096)
+/** A program with its arguments, in the definition of a guest. The log limits the bytes of that definition. */
+export const programWords = z.array(word).max(256)
 
 const DAY_SECONDS = 86_400
 
 export const healthCheck = z.object({
-  command: z.array(argument).max(256).optional().describe('Program and arguments; empty for no check.'),
+  command: programWords.optional().describe('Program and arguments; empty for no check.'),
   intervalSeconds: z.number().min(1).max(DAY_SECONDS).optional().describe('Time between two checks.'),
   timeoutSeconds: z.number().positive().max(DAY_SECONDS).optional().describe('A check that takes longer has failed.'),
   retries: z.int().min(1).max(1_000).optional().describe('Failures in a row that make it unhealthy.'),
@@ -44,9 +44,7 @@ export const RESTART_POLICIES = ['no', 'on-failure', 'always'] as const
 
 /** The options that take effect when a container starts. */
 const containerFields = {
-  entrypoint: z
-    .array(argument)
-    .max(256)
+  entrypoint: programWords
     .optional()
     .describe('For containers: replaces the entry point of the image, whose command is then not used.'),
   runAs: z

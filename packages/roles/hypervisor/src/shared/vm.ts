@@ -31,7 +31,7 @@ import { parseSelector, type ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
 import { importedFrom } from './archive.ts'
 import { exposureFields, exposureProperties } from './exposure.ts'
-import { argument, CONTAINER_FIELDS, runFields, runSchema } from './run-options.ts'
+import { argument, CONTAINER_FIELDS, programWords, runFields, runSchema } from './run-options.ts'
 import { VOLUME_DRIVER, volumeMount, volumeNameOf } from './volume.ts'
 
 export const VM_KIND = GUEST_KINDS.guest
@@ -94,9 +94,7 @@ const settings = z.object({
   networks: z.array(networkCard).max(8).default([]).describe('Its network cards.'),
   ...exposureFields,
   userData: z.string().max(12_000).default('').describe('User data for cloud-init.'),
-  command: z
-    .array(argument)
-    .max(256)
+  command: programWords
     .default([])
     .describe('For containers: what runs instead of the command of the image, as in `docker run IMAGE COMMAND`.'),
   environment: z

@@ -1,5 +1,6 @@
 /** The role `placement` and its commands, with nodes that do at once what they are told. */
 import { join } from 'node:path'
+import { LONG_ARGUMENTS } from '@hivemind/contracts'
 import t from 'tap'
 import { reviseVm } from '../../src/placement/guests/revisions.ts'
 import { ClusterCapacity } from '../../src/placement/scheduler/rank.ts'
@@ -252,4 +253,16 @@ t.test('thousands of guests are listed, all or some', async t => {
   cluster.role.apply({ resources: [...cluster.role.resources, ...many] })
   t.match(await cluster.run('list', { name: 'many-*' }), { length: 6_000 })
   t.match(await cluster.run('list', { name: 'many-*-17' }), [{ state: 'stopped' }])
+})
+
+t.test('an entry point that release 0.1.7 cannot read is refused until the upgrade is finished', async t => {
+  const cluster = new Cluster()
+  t.teardown(async () => await cluster.role.stop())
+  const entrypoint = ['x'.repeat(5_000)]
+  const define = async () =>
+    await cluster.run('define', { name: 'long', driver: 'container', entrypoint }, { asker: { permission: 'admin' } })
+  await t.rejects(define(), /release 0\.1\.7 .* hivemind upgrade finish/)
+  cluster.role.apply({ capabilities: [LONG_ARGUMENTS] })
+  await define()
+  t.strictSame(cluster.vm('long').entrypoint, entrypoint)
 })

@@ -41,10 +41,8 @@ export const applicationName = z
   .regex(NAMES.label.pattern, 'expected lower-case letters, digits and dashes, no dash at either end')
 
 const port = z.int().min(1).max(65_535)
-const argument = z
-  .string()
-  .max(4_096)
-  .regex(/^[^\0]*$/, 'expected no NUL character')
+const argument = z.string().regex(/^[^\0]*$/, 'expected no NUL character')
+/** Its limit in bytes is that of the whole spec. */
 const argumentList = z.array(argument).max(256)
 const absolutePath = z
   .string()
@@ -65,7 +63,7 @@ export const containerSpec = z.strictObject({
     .string()
     .regex(/^[\w.$@-]{1,64}(:[\w.$@-]{1,64})?$/, 'expected USER or USER:GROUP')
     .optional(),
-  workdir: argument.startsWith('/', 'expected an absolute path').optional(),
+  workdir: argument.max(4_096).startsWith('/', 'expected an absolute path').optional(),
   stopSignal: z
     .string()
     .regex(/^[A-Za-z0-9+-]{1,16}$/, 'expected a signal such as SIGQUIT')

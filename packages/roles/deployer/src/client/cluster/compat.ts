@@ -8,7 +8,9 @@ import {
   APPARMOR,
   type ApplyRequest,
   formerlyRefused,
+  LONG_ARGUMENTS,
   type LogLine,
+  longArgumentProblem,
   newResourceOptions,
   type PlacedReplica,
   type Plan,
@@ -35,6 +37,15 @@ async function fitUpdateOrders(context: Context, project: Project): Promise<Proj
   return { ...project, services: project.services.map(one => ({ ...one, spec: withoutUpdateOrder(one.spec) })) }
 }
 
+/** A deployer of release 0.1.7 would only say that a text is too long. */
+async function refuseLongArguments(client: Client, { services }: Project): Promise<void> {
+  for (const { name, spec } of services) {
+    const problem = longArgumentProblem(spec.container)
+    if (problem !== null && !(await isUpgraded(client, LONG_ARGUMENTS)))
+      throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${name}: ${problem}`))
+  }
+}
+
 /**
  * Give every service the field `runtime`, which makes it behave as under Docker. Release 0.1.2 does not know that
  * field. For such a cluster, the options that 0.1.2 ignored are dropped, and those that it refused are refused.
@@ -44,6 +55,7 @@ async function fitUpdateOrders(context: Context, project: Project): Promise<Proj
 export async function fitToCluster(context: Context, given: Project): Promise<Project> {
   const project = await fitUpdateOrders(context, given)
   const client = await context.client()
+  await refuseLongArguments(client, project)
   const knowsAppArmor = await isUpgraded(client, APPARMOR)
   const known = ({ spec }: ProjectService) => (knowsAppArmor ? spec : withoutAppArmor(spec))
   if (await isUpgraded(client))

@@ -3,7 +3,17 @@
  *
  * A `vm` row is parsed once, and then passes through all checks. The user sees the first problem.
  */
-import { hasDisks, linkOf, nodesOf, PROTECTED_VOLUMES, permits, wasGivenToNode, whyRefused } from '@hivemind/contracts'
+import {
+  hasDisks,
+  LONG_ARGUMENTS,
+  linkOf,
+  longArgumentProblem,
+  nodesOf,
+  PROTECTED_VOLUMES,
+  permits,
+  wasGivenToNode,
+  whyRefused
+} from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { IMAGE_KIND } from '../../shared/image.ts'
 import { NETWORK_KIND } from '../../shared/network.ts'
@@ -29,6 +39,7 @@ export function resourceProblem(row: ResourceRow, view: PlacementView): string |
     installationProblem(vm, view) ??
     volumeProblem(vm, view) ??
     runOptionsProblem(vm, view) ??
+    (view.capabilities?.includes(LONG_ARGUMENTS) ? null : longArgumentProblem(declared(vm))) ??
     backupProblem(vm, view)
   )
 }
