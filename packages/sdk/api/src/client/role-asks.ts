@@ -33,8 +33,14 @@ export interface RoleRequest extends CallOptions {
 /** The longest query that leaves room for the headers. An agent accepts 8 KiB for both over HTTPS, otherwise 16 KiB. */
 const QUERY_MAX = { https: 7_800, other: 16_000 }
 
-export const fitsInQuery = (addr: string, { input = {} }: RoleRequest): boolean =>
-  encodeURIComponent(JSON.stringify(input)).length <= QUERY_MAX[addr.startsWith('https:') ? 'https' : 'other']
+/** The limit of the route `role-look`, which applies to the decoded input. */
+const INPUT_MAX = 8_192
+
+export function fitsInQuery(addr: string, { input = {} }: RoleRequest): boolean {
+  const text = JSON.stringify(input)
+  const queryMax = QUERY_MAX[addr.startsWith('https:') ? 'https' : 'other']
+  return text.length <= INPUT_MAX && encodeURIComponent(text).length <= queryMax
+}
 
 /** A single reply, or a stream of rows. With `on: 'all'`, the stream has the rows of every holder. */
 export type RoleReply =
