@@ -9,7 +9,7 @@ import { DataDirectoryCheck } from '../../src/monitoring/host/data-directory.ts'
 import { DefaultRouteCheck } from '../../src/monitoring/host/default-route.ts'
 import { accessTokenFindings } from '../../src/monitoring/host/expiry.ts'
 import { findOutdated, outdatedFindings } from '../../src/monitoring/host/outdated-programs.ts'
-import { kernelSupplies, lowSupplies, type Supply } from '../../src/monitoring/host/supplies.ts'
+import { kernelSupplies, lowSupplies, type Supply, supplyFindings } from '../../src/monitoring/host/supplies.ts'
 
 const GIB = 1024 ** 3
 const DAY_MS = 86_400_000
@@ -29,6 +29,17 @@ t.test('a disk is low by its share and its size, and recovers only with a margin
     [0, 0, false, false]
   ] as const)
     t.equal(lowSupplies(disk(left, total), wasLow ? disk(0, total) : []).length, Number(isLow), `${left}/${total}`)
+})
+
+t.test('a low disk recovers with as much free space as its remedy names', async t => {
+  const low: Supply[] = [{ kind: 'space', name: '/', left: 0, total: 19.9 * GIB }]
+  const namedMiB = Number(/until (\d+) MiB are free/.exec(supplyFindings('a', low)[0]?.remedy ?? '')?.[1])
+  const isLowWith = (mib: number) =>
+    lowSupplies(
+      low.map(one => ({ ...one, left: mib * 2 ** 20 })),
+      low
+    ).length > 0
+  t.strictSame([isLowWith(namedMiB - 1), isLowWith(namedMiB)], [true, false])
 })
 
 t.test('each table of the kernel can be low, and one that cannot be read is not', async t => {

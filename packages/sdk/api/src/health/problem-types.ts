@@ -22,6 +22,16 @@ export type SupplyKind = keyof typeof SUPPLIES
 export const reserveOf = (kind: SupplyKind, total: number): number =>
   Math.min(SUPPLIES[kind].share * total, SUPPLIES[kind].enough)
 
+type LowSupply = {
+  readonly kind: SupplyKind
+  readonly name: string
+  /** How much has to be free for the problem to end. */
+  readonly enough?: string | undefined
+}
+
+const supplyAdvice = ({ kind, enough }: LowSupply): string =>
+  SUPPLIES[kind].advice + (enough === undefined ? '' : `, until ${enough} are free`)
+
 export interface AbsentNode {
   readonly node: string
   readonly isVoter: boolean
@@ -156,11 +166,9 @@ export const SHARED_TYPES = {
       'Space, inodes, memory, processes, open files or conntrack entries are ' +
       '[nearly used up](evidence.md#what-runs-out).',
     advice: 'Free some, or raise the named limit.',
-    cause: ({ node, low }: { node: string; low: ReadonlyArray<{ kind: SupplyKind; name: string }> }) =>
+    cause: ({ node, low }: { node: string; low: readonly LowSupply[] }) =>
       `${node} is running out of ${low.map(({ name }) => name).join(', ')}`,
-    remedy: ({ node, low }) => [
-      step(`On ${node}, ${[...new Set(low.map(({ kind }) => SUPPLIES[kind].advice))].join('; ')}`)
-    ]
+    remedy: ({ node, low }) => [step(`On ${node}, ${[...new Set(low.map(supplyAdvice))].join('; ')}`)]
   }),
 
   'capability-missing': defineProblem({

@@ -12,6 +12,7 @@ import { isWithheld } from './readings.ts'
 
 /** A low supply has recovered when it has this many times its reserve. */
 const RECOVERED = 1.5
+const MIB = 1_048_576
 const SYSTEM_DIRECTORIES = ['/', '/run', '/tmp', '/var/log']
 
 /** The figures are NaN if the system does not tell them, or sets no limit. */
@@ -33,7 +34,8 @@ export const lowSupplies = (supplies: readonly Supply[], before: readonly Supply
 export function supplyFindings(node: string, low: readonly Supply[]): readonly Finding[] {
   const named = low.map(({ kind, name, total }) => {
     const text = kind === 'space' || kind === 'memory' ? formatSize : String
-    return { kind, name: Number.isFinite(total) ? `${name} (${text(total)} in all)` : name }
+    const enough = kind === 'space' ? `${Math.ceil((reserveOf(kind, total) * RECOVERED) / MIB)} MiB` : undefined
+    return { kind, name: Number.isFinite(total) ? `${name} (${text(total)} in all)` : name, enough }
   })
   return low.length === 0 ? [] : [finding('running-out', `node/${node}`, { node, low: named })]
 }

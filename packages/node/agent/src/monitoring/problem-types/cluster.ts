@@ -143,7 +143,10 @@ export const CLUSTER_TYPES = {
     cause: ({ voters }: { voters: readonly string[] }) =>
       `${shortageText(voters)}, so the cluster refuses events, and keeps the remaining space for admins`,
     remedy: ({ voters }) => [
-      step(`Free some space on the disk of the data directory of ${someNames(voters)}, or enlarge that disk.`),
+      step(
+        `Free some space on the disk of the data directory of ${someNames(voters)}, or enlarge that disk, until ` +
+          '128 MiB are free.'
+      ),
       step('If a producer has filled the log, stop it first. It is the actor in: ', hivemind`log tail -o ndjson`)
     ]
   }),
