@@ -5,7 +5,7 @@
  *
  * Roles: deployer, hypervisor.
  */
-import { writeFileSync } from 'node:fs'
+import { statSync, truncateSync, writeFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
@@ -52,13 +52,15 @@ async function inside(service: string, line: string): Promise<string> {
   return expectOk(await run(words)).stdout.trim()
 }
 
-const problemWith = async (cause: RegExp): Promise<object> =>
-  await until(`a problem with ${cause}`, async () =>
-    (await cluster.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause))
-  )
+const findProblem = async (cause: RegExp) =>
+  (await cluster.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause))
+
+const problemWith = async (cause: RegExp) =>
+  await until(`a problem with ${cause}`, async () => await findProblem(cause))
 
 t.before(async () => {
-  await initOnDisk(cluster, '5G')
+  await initOnDisk(cluster, '8G')
+  runSystem('fallocate', '--length', '2900M', pathOf('a/ballast'))
   const reservedMiB = Math.floor(totalmem() / MIB) - GUESTS_MIB
   await cluster.hivemind('role', 'enable', 'hypervisor', '--config', JSON.stringify({ reservedMiB }))
   // These sizes are the same on every kernel. `full-server.test.ts` has those of a new cluster.
@@ -99,6 +101,14 @@ t.test('the neighbour has kept running with its data and its space, and the log 
     item: { here }
   } = await cluster.living.client.call('role-show', { params: { name: 'hypervisor' } })
   t.equal(here?.crashes, 0)
+})
+
+t.test('the space that the problem names ends it, also after the volume has taken all that it may', async t => {
+  const addedGiB = Number(/free or add (\d+) GiB/.exec((await problemWith(/cannot grow/)).cause)?.[1])
+  truncateSync(pathOf('a/ballast'), statSync(pathOf('a/ballast')).size - addedGiB * 1_024 * MIB)
+  await until('its growth', async () => freeMiBOf(cluster) < FLOOR_MIB + 128)
+  await until('the end of the problem', async () => (await findProblem(/cannot grow/)) === undefined)
+  t.ok(Number(/(\d+)%/.exec(await inside('filler', 'df /data | tail -1'))?.[1]) < 80)
 })
 
 t.test('an archive has the real size of the volume, and does not take the estimate for a limit', async t => {

@@ -39,17 +39,19 @@ let digest = ''
 
 const wholePhotos = async (): Promise<number> => Number(await inside(`md5sum * | grep -c ^${digest}`))
 
+async function deploy(diskSize: string): Promise<void> {
+  const web = shellService('sleep 3600', { volumes: ['data:/data'], storage_opt: { size: diskSize } })
+  expectOk(
+    await server.deploy('photos', { services: { web }, volumes: { data: { 'x-hivemind': { backup: 'daily' } } } })
+  )
+}
+
 t.before(async () => {
   await initOnDisk(server, '64G')
   runSystem('fallocate', '--length', `${freeMiBOf(server) - 38 * GIB}M`, ballast)
   await server.type('role enable hypervisor')
   await importTools(server)
-  expectOk(
-    await server.deploy('photos', {
-      services: { web: shellService('sleep 3600', { volumes: ['data:/data'] }) },
-      volumes: { data: { 'x-hivemind': { backup: 'daily' } } }
-    })
-  )
+  await deploy('128M')
   await server.enableBackups()
 })
 
@@ -68,12 +70,13 @@ t.test('a fast copy of 3.2 GiB reserves at most 12 GiB, and is restored beside i
 
 t.test('with 10 GiB, a warning says how much space to add, and then the restore works', async t => {
   await server.type('volume discard photos_data --yes')
+  await deploy('2G') // The restore has to count the new disk of the replica, which is more than any rounding.
   await inside('cp 1 /photo')
   await copyPhotos(104, 320)
   await server.type('app backup photos')
   const { cause, remedy } = await until(
     'the warning',
-    async () => (await server.problemsOf('restore-lacks-space')).find(({ cause }) => /needs 23.\d GiB/.test(cause)),
+    async () => (await server.problemsOf('restore-lacks-space')).find(({ cause }) => /needs 25.\d GiB/.test(cause)),
     120_000
   )
   t.comment(`${cause}. ${remedy}`)
@@ -88,4 +91,14 @@ t.test('with 10 GiB, a warning says how much space to add, and then the restore 
   )
   await server.type(RESTORE)
   t.equal(await wholePhotos(), 320)
+})
+
+t.test('the kept volume brings the warning back, and its own remedy ends both problems', async t => {
+  const isWarned = async () => (await server.problemsOf('restore-lacks-space')).length > 0
+  await until('the warning', isWarned, 120_000)
+  const [kept] = await server.problemsOf('kept-disks')
+  const [command = ''] = /volume discard \S+ --node a/.exec(kept?.remedy ?? '') ?? []
+  await server.type(`${command} --yes`)
+  await until('the end of the warning', async () => !(await isWarned()), 120_000)
+  t.strictSame(await server.problemsOf('kept-disks'), [])
 })

@@ -199,7 +199,7 @@ const PLACEMENT = casesOf('hypervisor', [
       problem('restore-lacks-space', 'vm/volume.shop_data', {
         subject: 'app/shop',
         lack: 'it needs 9.0 GiB of disk',
-        addition: '2 GiB on a'
+        addition: '2 GiB on a in the storage local'
       })
     ]
   },

@@ -7,8 +7,9 @@ import { exposureRefusals, fitsDefinition, scaleRefusals, sizeRefusals } from '.
 import { releaseQuotaRefusals, runRefusals, scopedScaleRefusals } from '../releases/scope/admission.ts'
 import { quotaRefusals, withDefaultLimits } from '../releases/scope/quota.ts'
 import { APPLICATIONS_MAX, budgetRefusals, networkShareRefusals } from '../releases/scope/shares.ts'
-import { type DefinedVolume, diskRefusals, newVolumeRefusals, scaleDiskRefusals } from '../releases/space/fit.ts'
+import { diskRefusals, scaleDiskRefusals } from '../releases/space/fit.ts'
 import { memoryRefusals, overlapRefusals } from '../releases/space/memory.ts'
+import { type RestoredVolume, restoreRefusals } from '../releases/space/restores.ts'
 import { stopsToUpdate } from '../rollout/services/volumes.ts'
 import { servicesOf } from '../state/applications.ts'
 import type { ScaledService } from '../state/history.ts'
@@ -80,19 +81,22 @@ function withSizesOfSource(services: readonly ScaledService[], { request, select
 }
 
 export function freeDisk(change: Change): Consequence[] {
-  const { application, after, release, snapshot, caller } = change
+  const { app, application, after, release, snapshot, caller } = change
   const filling = fillingOf(change)
-  if (filling !== undefined) return refuse(newVolumeRefusals(newVolumesOf(filling), snapshot))
+  if (filling !== undefined) {
+    const restore = { app, volumes: newVolumesOf(filling), services: asRunning(after), isCopy: release !== undefined }
+    return refuse(restoreRefusals(restore, snapshot))
+  }
   if (release !== undefined) return refuse(diskRefusals(release.request, release.draft, caller.scope, snapshot))
   if (application === undefined || growingServices(change).length === 0) return []
   return refuse(scaleDiskRefusals(application, servicesWithDisks(change), runningCounts(after), snapshot))
 }
 
 /** A kept disk that returns has its space already. */
-const newVolumesOf = ({ selection }: Filling): DefinedVolume[] =>
+const newVolumesOf = ({ selection }: Filling): RestoredVolume[] =>
   selection.volumes
     .filter(({ shown }) => shown.from !== 'kept disk')
-    .map(({ shown, draft }) => ({ name: shown.name, definition: draft.definition }))
+    .map(({ shown, draft }) => ({ name: shown.name, draft }))
 
 /** A stopped service has only the disks of the replicas that have not been removed yet. */
 function servicesWithDisks({ app, before, snapshot }: Change): Service[] {

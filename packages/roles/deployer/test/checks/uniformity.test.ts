@@ -72,9 +72,14 @@ const refusalsOf = async (order: Order, scene: Scene): Promise<string[]> =>
   (await tryOrder(order, scene)).filter(text => text.startsWith('refusal'))
 
 t.test('a start and a restore may use the floor of a disk', async t => {
-  const scene: Scene = { web: MOUNT, disturb: deployer => placeGuests(deployer, {}, 4_352) }
-  for (const order of ['start', 'first start', 'restore'] as const)
-    t.strictSame(await refusalsOf(order, scene), [], order)
+  const sceneWith = (freeMiB: number): Scene => ({
+    web: MOUNT,
+    disturb: deployer => placeGuests(deployer, {}, freeMiB)
+  })
+  for (const order of ['start', 'first start'] as const)
+    t.strictSame(await refusalsOf(order, sceneWith(4_352)), [], order)
+  // This is exactly the volume, the disk of its replica, and what a node always leaves free.
+  t.strictSame(await refusalsOf('restore', sceneWith(4_352 + 1_024 + 512)), [], 'restore')
 })
 
 t.test('a start needs no space for a replica that is still there', async t => {

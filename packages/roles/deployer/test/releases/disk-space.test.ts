@@ -1,5 +1,6 @@
 /** Goal: what has no stated size begins small where it can grow, and a plan counts its disk and refuses too much. */
 import {
+  BACKUP_RECORD,
   GROWTH_FEATURES,
   GUEST_TOPICS,
   PROTECTED_VOLUMES,
@@ -78,6 +79,34 @@ const FITS: ReadonlyArray<readonly [string, readonly Node[], Services, RegExp]> 
 ]
 for (const [title, nodes, services, refusal] of FITS)
   t.test(title, async t => t.match((await cluster(nodes).plan(services)).refusals.join(), refusal))
+
+const addedGiBIn = (refusals: readonly string[]): number =>
+  Number(/Free or add (\d+) GiB on a\b/.exec(refusals.join())?.[1])
+
+t.test('a new application fits once the named space is free, also on a node that is below its floor', async t => {
+  const { refusals } = await cluster([{ freeGiB: 1 }]).plan(SITE)
+  t.equal(addedGiBIn(refusals), 5)
+  t.strictSame((await cluster([{ freeGiB: 1 + addedGiBIn(refusals) }]).plan(SITE)).refusals, [])
+})
+
+for (const [what, request, expectedGiB] of [
+  ['a restore counts the new disk of its replica', {}, 12],
+  ['a copy counts the disks of all its services', { as: 'copy' }, 14]
+] as const) {
+  t.test(`${what}, and fits once the named space is free`, async t => {
+    const deployer = cluster([{ freeGiB: 100 }])
+    const disk = (gib: number) => ({ container: { diskMiB: gib * GIB } })
+    await deployer.deploy({ web: web(disk(2)), store: store({ sizeMiB: 4 * GIB, backup: 'daily' }, disk(4)) })
+    deployer.put('vm', 'volume.shop_data', volumeDefinition(4 * GIB), { 'hivemind-app': 'shop' })
+    const parts = [{ type: 'volume', name: 'shop_data', snapshot: 'a'.repeat(64), files: 1, bytes: 1, addedBytes: 1 }]
+    deployer.put(BACKUP_RECORD.name, 'last', { subject: 'app/shop', at: 1, secret: 'hivemind-backup.a', parts })
+    const refusalsWith = async (freeGiB: number) =>
+      (await offer(deployer, [{ freeGiB }]).order('restore', request, { ...OPERATOR, dryRun: true })).refusals
+    const addedGiB = addedGiBIn(await refusalsWith(1))
+    t.equal(addedGiB, expectedGiB)
+    t.strictSame(await refusalsWith(1 + addedGiB), [])
+  })
+}
 
 for (const [features, count] of [
   [[btrfs], 10],

@@ -100,10 +100,10 @@ t.test('discarding kept disks is advised only while their application has no oth
     addresses: [],
     deleteAt: 0
   }
-  const advisesDiscard = (listed: Listed, state: GuestFact['state'] = 'running'): boolean | undefined => {
+  const advisesDiscard = (listed: Listed, fact: Partial<GuestFact> = {}): boolean | undefined => {
     const guests = new Map<string, GuestFact>([
       ['r0', { ...NO_FACT, kept }],
-      ['r1', { ...NO_FACT, state, install: 1, run: 1 }]
+      ['r1', { ...NO_FACT, state: 'running', install: 1, run: 1, ...fact }]
     ])
     return placementProblems(viewOf({ tags: { 'hivemind-app': 'shop' } }, {}, { guests }), NOW, listed)
       .find(({ type }) => type === 'kept-disks')
@@ -114,7 +114,13 @@ t.test('discarding kept disks is advised only while their application has no oth
   t.equal(advisesDiscard([{ type: 'no-instance', object: 'route/shop', dependsOn: ['app/shop/web'] }]), false)
   t.equal(advisesDiscard([{ type: 'replicas-missing', object: 'app/shop/db' }]), false)
   t.equal(advisesDiscard([{ type: 'server-errors', object: 'route/shop' }]), false)
-  t.equal(advisesDiscard([], 'starting'), false, 'before the problem is listed')
+  t.equal(advisesDiscard([], { state: 'starting' }), false, 'before the problem is listed')
+  for (const type of ['restore-lacks-space', 'standby-missing', 'conversion-fails', 'growth-fails', 'disk-oversized'])
+    t.equal(advisesDiscard([{ type, object: 'vm/web' }]), true, `${type} may need their space`)
+  const fails = [{ type: 'guest-fails', object: 'vm/web' }]
+  t.equal(advisesDiscard(fails, { problemCode: 'full-disk' }), true, 'so may a full disk')
+  t.equal(advisesDiscard(fails, { problemCode: 'full-disk', state: 'starting' }), false)
+  t.equal(advisesDiscard(fails, { problemCode: 'other' }), false)
   t.equal(advisesDiscard(null), false, 'while problems are unknown')
 })
 

@@ -163,7 +163,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'placement drain-pause': {"about":["app","vm"]},
   'placement invalid-guest': {"about":["vm"]},
   'placement kept-disks': {"about":["vm"],"impact":"aside"},
-  'placement restore-lacks-space': {"about":["vm"]},
+  'placement restore-lacks-space': {"about":["vm"],"impact":"aside"},
   'placement restore-waits': {"about":["vm"]},
   'placement volume-lost': {"about":["vm"]},
   'placement writes-lost': {"about":["vm"]},

@@ -10,7 +10,8 @@ import {
   protectedFileMiB,
   type ReplicaFields,
   type ServiceSpec,
-  SHARED_DISK_REPLICAS_MAX
+  SHARED_DISK_REPLICAS_MAX,
+  type SpaceNeed
 } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
 import * as z from 'zod'
@@ -45,10 +46,13 @@ export interface Demand {
 export const sum = (amounts: readonly number[]): number => amounts.reduce((total, one) => total + one, 0)
 export const totalMiB = (demands: readonly Demand[]): number => sum(demands.map(one => one.sizeMiB * one.count))
 
+export const needsOf = (demands: readonly Demand[]): readonly SpaceNeed[] =>
+  demands.flatMap(({ nodes, sizeMiB, count }) => Array(count).fill({ nodes: nodes.map(({ name }) => name), sizeMiB }))
+
 export function demandsOf(
   app: string,
   services: readonly GrowingService[],
-  owner: DiskOwner,
+  owner: DiskOwner | undefined,
   snapshot: Snapshot
 ): readonly Demand[] {
   const groupOf = ({ spec }: GrowingService): string | undefined =>
@@ -68,7 +72,7 @@ export function demandsOf(
 
 const namesOf = (services: readonly GrowingService[]): readonly string[] => services.map(({ name }) => name)
 
-const diskMiBOf = (spec: ServiceSpec, snapshot: Snapshot): number =>
+export const diskMiBOf = (spec: ServiceSpec, snapshot: Snapshot): number =>
   spec.container.diskMiB ?? firstDiskMiB(spec, snapshot)
 
 /** The nodes that any of these services may get, also those that are unreachable at the moment. */

@@ -5,17 +5,17 @@
  * deployed on a full node.
  */
 
-import { protectedFileMiB } from '@hivemind/contracts'
-import type { Caller, MemberRow, ResourceRow } from '@hivemind/role'
+import { NODE_SPARE_MIB, spaceShortage } from '@hivemind/contracts'
+import type { Caller, MemberRow } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import type { App } from '../../kinds.ts'
 import { someOf } from '../../lists.ts'
 import { type Application, servicesOf } from '../../state/applications.ts'
 import { scopeTags } from '../../state/disk-groups.ts'
 import { isUnderway, type ScaledService } from '../../state/history.ts'
-import { listOf, type Snapshot } from '../../state/snapshot.ts'
+import type { Snapshot } from '../../state/snapshot.ts'
 import type { Draft } from '../draft.ts'
-import { type Demand, demandsOf, hasFile, STORAGE, sizeMiBOf, sum, totalMiB } from './demands.ts'
+import { type Demand, demandsOf, hasFile, needsOf, STORAGE, sizeMiBOf, sum, totalMiB } from './demands.ts'
 
 interface Order extends Pick<App, 'preview'> {
   readonly app: string
@@ -67,26 +67,6 @@ export function scaleDiskRefusals(
     snapshot
   )
   return shortages(demands, { keepsFloor: false, promised: [], freedMiB: sum(freed) }, snapshot).slice(0, 1)
-}
-
-export type DefinedVolume = Pick<ResourceRow, 'name' | 'definition'>
-
-/** A restore keeps the disks that it replaces, so it frees nothing. It may use any hypervisor, and the floor. */
-export function newVolumeRefusals(volumes: readonly DefinedVolume[], snapshot: Snapshot): readonly string[] {
-  const nodes = snapshot.view.members.filter(node => snapshot.takesGuests(node))
-  const demands = volumes
-    .filter(({ definition }) => definition['storage'] === STORAGE)
-    .map(({ name, definition }) => {
-      const sizeMiB = sum(listOf<{ readonly sizeMiB: number }>(definition['disks']).map(disk => disk.sizeMiB))
-      const hasHeadroom = ['restored', 'backup', 'standbySeconds'].some(field => definition[field] !== undefined)
-      return {
-        services: [`the volume ${name}`],
-        sizeMiB: hasHeadroom ? protectedFileMiB(sizeMiB) : sizeMiB,
-        count: 1,
-        nodes
-      }
-    })
-  return shortages(demands, { keepsFloor: false, promised: [], freedMiB: 0 }, snapshot).slice(0, 1)
 }
 
 function draftDemands(order: Order, draft: Draft, scope: Caller['scope'], snapshot: Snapshot): readonly Demand[] {
@@ -141,6 +121,18 @@ interface Rules {
 
 export const sizeText = (mib: number): string => formatSize(mib * 1_048_576)
 
+/** How much space makes all of them fit. That can be more than the lower bound by which they are refused. */
+function additionFor(demands: readonly Demand[], rules: Rules, snapshot: Snapshot): string | undefined {
+  const roomMiB = new Map(
+    snapshot.view.members.map(({ id, name }) => {
+      const { freeMiB = Infinity, floorMiB = 0 } = snapshot.storageOf(id, STORAGE) ?? {}
+      // The floor includes what a node leaves free in any case.
+      return [name, freeMiB + rules.freedMiB - (rules.keepsFloor ? Math.max(0, floorMiB - NODE_SPARE_MIB) : 0)]
+    })
+  )
+  return spaceShortage(needsOf([...demands, ...rules.promised]), node => roomMiB.get(node) ?? Infinity)?.addition
+}
+
 /** Each piece must fit on one of its nodes, and each set of nodes must hold all the pieces that are confined to it. */
 function shortages(demands: readonly Demand[], rules: Rules, snapshot: Snapshot): readonly string[] {
   const bound = demands.filter(({ nodes }) => nodes.length > 0)
@@ -168,7 +160,8 @@ function shortages(demands: readonly Demand[], rules: Rules, snapshot: Snapshot)
       `it needs ${need} for ${someOf([...new Set(lacking.flatMap(({ services }) => services))])}, but ` +
       someOf(spaces.map(({ text }) => text())) +
       (promisedMiB > 0 ? `, and other new applications are about to take ${sizeText(promisedMiB)}` : '') +
-      '. Free some space, add a node, or state smaller sizes (x-hivemind.size, storage_opt.size)'
+      `. Free or add ${additionFor(bound, rules, snapshot)}, and more for any new image, or state smaller sizes ` +
+      '(x-hivemind.size, storage_opt.size)'
     if (totalMiB(confined) + promisedMiB > sum(spaces.map(({ roomMiB }) => roomMiB)))
       return refusal(confined, `${sizeText(totalMiB(confined))} of disk`)
     const large = confined.find(({ sizeMiB }) => spaces.every(({ roomMiB }) => roomMiB < sizeMiB))

@@ -1,5 +1,6 @@
 /** Measures the free space of the storages of this node, which are the directories for disks. */
 import { statfsSync } from 'node:fs'
+import { FREE_STEP_MIB, gibToAdd } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import type { HypervisorFact } from '../../shared/facts.ts'
 import { MIB } from './files.ts'
@@ -23,6 +24,8 @@ const FLOOR_MIB = { least: 2_048, most: 10_240 } as const
 export const floorMiB = (diskMiB: number): number =>
   Math.min(FLOOR_MIB.most, Math.max(FLOOR_MIB.least, Math.floor(diskMiB / 10)))
 
+export const spaceAdvice = (missingMiB: number): string => `free or add ${gibToAdd(missingMiB)} GiB on the node`
+
 /** @throws when a copy does not fit into the storage that has this directory */
 export function checkRoomForCopy(directory: string, storage: string, bytes: number, isKept: boolean): void {
   const { bavail, bsize } = statfsSync(directory)
@@ -31,7 +34,8 @@ export function checkRoomForCopy(directory: string, storage: string, bytes: numb
   if (bytes + spare <= free) return
   throw new Error(
     `the copy of its disks takes ${formatSize(bytes)}, and the storage ${storage} has ${formatSize(free)} ` +
-      `free${isKept ? `, of which ${formatSize(spare)} stay for its guests` : ''}; remove snapshots, or make space`
+      `free${isKept ? `, of which ${formatSize(spare)} stay for its guests` : ''}; remove snapshots, or ` +
+      spaceAdvice((bytes + spare - free) / MIB)
   )
 }
 
@@ -49,8 +53,7 @@ export function measureStorages(
       const { bavail, bfree, blocks, bsize } = statfsSync(path)
       // As df(1) counts it.
       if ((100 * (blocks - bfree)) / (blocks - bfree + bavail) >= NEARLY_FULL_PERCENT) full.push(name)
-      // The value is rounded, so that the fact does not change with every written block.
-      const freeMiB = Math.floor((bavail * bsize) / MIB / 256) * 256
+      const freeMiB = Math.floor((bavail * bsize) / MIB / FREE_STEP_MIB) * FREE_STEP_MIB
       storages[name] = { freeMiB, floorMiB: floorMiB((blocks * bsize) / MIB), shared: isShared }
     } catch (error) {
       failures.set(name, (error as Error).message)

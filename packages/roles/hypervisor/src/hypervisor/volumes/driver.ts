@@ -81,7 +81,7 @@ function spaceProblem(vm: Vm, file: string, fill: Fill): string {
 }
 
 interface Measured {
-  readonly found: Pick<Process, 'problem' | 'usedPercent' | 'sizeMiB'>
+  readonly found: Pick<Process, 'problem' | 'problemCode' | 'usedPercent' | 'sizeMiB'>
   readonly atMs: number
   /** The size that was wanted then. */
   readonly wantedMiB: number
@@ -182,7 +182,9 @@ class VolumeDriver implements Driver {
       const fill = { ...(await measureFill(file)), sizeMiB: sizeMiBOf(file) }
       const { sizeMiB, usedPercent } = fill
       const problem = failure || spaceProblem(vm, file, fill)
-      return { atMs: performance.now(), wantedMiB, found: { sizeMiB, usedPercent, ...(problem && { problem }) } }
+      const problemCode = failure === '' ? 'full-disk' : 'other'
+      const found: Measured['found'] = { sizeMiB, usedPercent, ...(problem && { problem, problemCode }) }
+      return { atMs: performance.now(), wantedMiB, found }
     })
     this.#measured.set(file, next)
     return next

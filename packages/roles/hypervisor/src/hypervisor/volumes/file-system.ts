@@ -9,19 +9,19 @@
 import { closeSync, existsSync, openSync, realpathSync, statfsSync, statSync } from 'node:fs'
 import { open, rename, rm, stat, truncate } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { NODE_SPARE_MIB } from '@hivemind/contracts'
 import { findProgram, formatSize, run, syncDirectory } from '@hivemind/system'
 import { PARTIAL_SUFFIX } from '@hivemind/system/transfer'
 import { SIZE_MIN_MIB } from '../../shared/volume.ts'
 import { withFileLock } from '../os/file-lock.ts'
 import { MIB } from '../os/files.ts'
+import { spaceAdvice } from '../os/storages.ts'
 import { exists } from '../os/untrusted-paths.ts'
 import { makeExt4 } from './formats/ext4.ts'
 import type { Fill, Format } from './formats/format.ts'
 import { formatOf, formatOfMount } from './formats/recognize.ts'
 import { backingFileOf, configureDevice, deviceOf, isMounted, mountPointOf, mounts, unmountAt } from './mounts.ts'
 
-/** What stays free on the disk of the node, which may be that of the agent. */
-const SPARE_BYTES = 512 * MIB
 const PACKAGES = { 'mkfs.ext4': 'e2fsprogs', resize2fs: 'e2fsprogs', losetup: 'mount', fallocate: 'util-linux' }
 
 /** @returns why this node cannot have such file systems; null if it can */
@@ -85,9 +85,13 @@ export async function reserve(file: string, bytes: number): Promise<void> {
   const lacking = bytes - blocks * 512
   if (lacking <= 0 && size >= bytes) return
   const { bavail, bsize } = statfsSync(file)
-  const free = Math.max(0, bavail * bsize - SPARE_BYTES)
-  if (lacking > free)
-    throw new Error(`it needs ${formatSize(lacking)} more in ${dirname(file)}, which has ${formatSize(free)} to spare`)
+  const spare = bavail * bsize - NODE_SPARE_MIB * MIB
+  if (lacking > Math.max(0, spare)) {
+    throw new Error(
+      `it needs ${formatSize(lacking)} more in ${dirname(file)}, which has ${formatSize(Math.max(0, spare))} to ` +
+        `spare; ${spaceAdvice((lacking - spare) / MIB)}`
+    )
+  }
   await run('fallocate', ['--length', String(bytes), file]).catch(async (error: Error) => {
     if (!/not supported/i.test(error.message)) throw error
     if (size < bytes) await truncate(file, bytes)

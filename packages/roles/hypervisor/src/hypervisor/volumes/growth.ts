@@ -10,7 +10,7 @@ import { formatSize } from '@hivemind/system'
 import type { VolumeFile } from '../driver.ts'
 import { withFileLock } from '../os/file-lock.ts'
 import { MIB } from '../os/files.ts'
-import { floorMiB } from '../os/storages.ts'
+import { floorMiB, spaceAdvice } from '../os/storages.ts'
 import { exists } from '../os/untrusted-paths.ts'
 import { fileSystemMiB, fillAt, measureFill, reserve } from './file-system.ts'
 import { BLOCK_GROUP_MIB } from './formats/ext4.ts'
@@ -74,11 +74,11 @@ export function nextSizeMiB(fill: Fill, roomMiB: number): number {
 }
 
 /** Holes in the file count as taken, and what an interrupted step has reserved beyond `sizeMiB` as free. */
-function measureRoom(file: string, sizeMiB: number): { readonly roomMiB: number; readonly keptMiB: number } {
+function measureRoom(file: string, sizeMiB: number): Readonly<Record<'roomMiB' | 'keptMiB' | 'fileMiBMax', number>> {
   const { bavail, blocks, bsize } = statfsSync(file)
   const keptMiB = floorMiB((blocks * bsize) / MIB)
   const fileMiBMax = (bavail * bsize + statSync(file).blocks * 512) / MIB - keptMiB
-  return { keptMiB, roomMiB: formatOf(file).sizeMiBFor(fileMiBMax) - sizeMiB }
+  return { keptMiB, fileMiBMax, roomMiB: formatOf(file).sizeMiBFor(fileMiBMax) - sizeMiB }
 }
 
 /** @returns the size to which the file system should grow now; 0 if it need not, or cannot */
@@ -96,11 +96,12 @@ export async function planGrowth(file: string): Promise<number> {
  * @throws if the floor leaves no room
  */
 export function sizeAfterOverflow(file: string, sizeMiB: number): number {
-  const { roomMiB, keptMiB } = measureRoom(file, sizeMiB)
-  if (roomMiB >= STEP_MIN_MIB) return sizeMiB + Math.min(Math.max(sizeMiB, STEP_MIN_MIB), roomMiB)
+  const { roomMiB, keptMiB, fileMiBMax } = measureRoom(file, sizeMiB)
+  const stepMiB = Math.max(sizeMiB, STEP_MIN_MIB)
+  if (roomMiB >= STEP_MIN_MIB) return sizeMiB + Math.min(stepMiB, roomMiB)
   throw new Error(
     `its files need more than ${formatSize(sizeMiB * MIB)}, and it cannot grow, because its node keeps ` +
-      `${formatSize(keptMiB * MIB)} free; make space on the node`
+      `${formatSize(keptMiB * MIB)} free; ${spaceAdvice(formatOf(file).fileMiBFor(sizeMiB + stepMiB) - fileMiBMax)}`
   )
 }
 
@@ -129,12 +130,15 @@ export async function sizeToMount({ file, sizeMiB, grows }: Omit<VolumeFile, 'di
 /** @param subject - of the sentence. @returns empty unless the floor keeps it from growing */
 export function floorProblem(subject: string, file: string, fill: Fill): string {
   if (fill.usedPercent < URGENT_PERCENT || !isDue(fill)) return ''
-  const { roomMiB, keptMiB } = measureRoom(file, fill.sizeMiB)
+  const { roomMiB, keptMiB, fileMiBMax } = measureRoom(file, fill.sizeMiB)
   if (roomMiB >= STEP_MIN_MIB) return ''
+  // After a smaller step it would be as urgent as before. One percent and one step make up for rounding.
+  const enoughMiB = Math.ceil((fill.sizeMiB * (fill.usedPercent + 1)) / (URGENT_PERCENT - 1)) + STEP_MIN_MIB
+  const advice = spaceAdvice(formatOf(file).fileMiBFor(enoughMiB) - fileMiBMax)
   const lack = fill.isByInodes === true ? 'inodes, which limit the number of its files' : 'space'
   return (
     `${subject} is running out of ${lack}, and cannot grow beyond ${formatSize(fill.sizeMiB * MIB)}, because ` +
-    `its node keeps ${formatSize(keptMiB * MIB)} free; delete files in it, or make space on the node`
+    `its node keeps ${formatSize(keptMiB * MIB)} free; delete files in it, or ${advice}`
   )
 }
 

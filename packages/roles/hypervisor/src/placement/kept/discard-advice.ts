@@ -1,6 +1,7 @@
 /**
  * Decides whether a remedy may advise discarding kept disks. While anything else is wrong with their application, they
- * may be the only good copy, and somebody who works through the list of problems must not be told to delete them.
+ * may be the only good copy, and somebody who works through the list of problems must not be told to delete them. A
+ * mere lack of space is the exception, or the two remedies would wait for each other.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { APPLICATION_TAG, membershipOf } from '@hivemind/contracts'
@@ -25,6 +26,26 @@ export async function readListed(context: Pick<Context<unknown, PlacementView>, 
   return answer?.complete === true ? answer.problems.filter(one => (one.muted ?? one).severity !== 'info') : null
 }
 
+/** With these problems, the present data works. Discarding kept disks may be the only way to end them. */
+const OF_SPACE: ReadonlySet<string> = new Set([
+  'restore-lacks-space',
+  'standby-missing',
+  'conversion-fails',
+  'growth-fails',
+  'disk-oversized'
+])
+
+function onlyLacksSpace(
+  { type, object }: Pick<Problem, 'type' | 'object'>,
+  guests: readonly Vm[],
+  view: PlacementView
+): boolean {
+  if (type !== 'guest-fails') return OF_SPACE.has(type)
+  const vm = guests.find(({ name }) => `vm/${name}` === object)
+  const code = vm && currentFact(vm, view)?.problemCode
+  return code === 'full-disk' || code === 'full-shared-disk'
+}
+
 /** @returns why the kept disks of a guest or volume should stay; empty if nothing speaks for that. Pure. */
 export function discardObstacle(name: string, view: PlacementView, listed: Listed): string {
   if (listed === null) return 'not all problems of the cluster are known'
@@ -45,6 +66,7 @@ export function discardObstacle(name: string, view: PlacementView, listed: Liste
   const other = listed.find(
     ({ type, object, dependsOn }) =>
       type !== 'kept-disks' &&
+      !onlyLacksSpace({ type, object }, guests, view) &&
       (isRelated(object) || (dependsOn?.some(isRelated) ?? (apps.size > 0 && object.startsWith('route/'))))
   )
   if (other !== undefined) return `${other.object} has the problem ${other.type}`

@@ -153,7 +153,7 @@ export const guestProblemTypes = {
       'problem names the period.',
     advice:
       'Run `volume adopt` or `volume discard`; for a guest, `vm` has the same verbs. While their application ' +
-      'has another problem, the remedy says to keep them.',
+      'has a problem other than a lack of space, the remedy says to keep them.',
     cause: ({ name, node, isRunning, why, others }: KeptCopy) =>
       `${node} keeps disks of ${name}${isRunning ? ', which runs there' : ''}: ${why}` +
       (others.length === 0 ? '' : `; there are more on ${others.join(', ')}`),
@@ -166,12 +166,13 @@ export const guestProblemTypes = {
   'restore-lacks-space': defineProblem({
     about: ['vm'],
     severity: 'warning',
+    impact: 'aside',
     meaning: 'No node has the disk space to restore the newest backup of a volume.',
     advice: '[Free](../how-to/disk-space.md#a-node-is-full) or add as much space as the problem says.',
     cause: ({ subject, lack }: Record<'subject' | 'lack' | 'addition', string>) =>
       `the newest backup of ${subject} could not be restored: ${lack}`,
     remedy: ({ addition }) => [
-      step(`Free or add ${addition}, or add a node.`),
+      step(`Free or add ${addition}.`),
       step('Earlier restores may have kept disks that you no longer need: ', hivemind`volume disks`)
     ]
   }),

@@ -8,11 +8,13 @@
 import {
   destinationOf,
   fitsArchitecture,
+  gibToAdd,
   isLost,
   isPlaced,
   type Memory,
   membershipOf,
   NO_MEMORY,
+  NODE_SPARE_MIB,
   nodesOf,
   subtractMemory,
   wasEverPlaced
@@ -46,6 +48,8 @@ import type { Host, PlacementView } from '../view.ts'
 import { memoryRefusals, memoryToPlace } from './memory.ts'
 import { CPU_LOAD_MAX, cpuLoadWith, diskMiB, freeDisk, type NodeCapacity, sizeText } from './scoring.ts'
 
+const LACKS_DISK = 'are free in the storage'
+
 /** Check the state, tags, driver, features, memory, CPUs and storage of a node. */
 export function refusalsOf(vm: Declared, memory: Memory, capacity: NodeCapacity): readonly string[] {
   const {
@@ -73,7 +77,7 @@ export function refusalsOf(vm: Declared, memory: Memory, capacity: NodeCapacity)
   const free = freeDisk(vm, capacity)
   const needed = diskMiB(vm)
   if (free < needed)
-    refusals.push(`${sizeText(Math.max(0, free))} are free in the storage ${vm.storage}, ${sizeText(needed)} needed`)
+    refusals.push(`${sizeText(Math.max(0, free))} ${LACKS_DISK} ${vm.storage}, ${sizeText(needed)} needed`)
   return refusals
 }
 
@@ -209,6 +213,23 @@ export function groupRefusals(
     left = capacityAfter(left, other, memoryOf(other))
   }
   return []
+}
+
+/** A refusal names only the first disk that does not fit, so add how much the guest and its volumes lack together. */
+export function withMissingSpace(
+  refusals: readonly string[],
+  vm: Vm,
+  capacity: NodeCapacity,
+  view: Pick<PlacementView, 'vms' | 'hosts'>
+): readonly string[] {
+  if (!refusals.some(refusal => refusal.includes(`${LACKS_DISK} ${vm.storage},`))) return refusals
+  const arriving = groupOf(vm, view).filter(
+    one => one.id !== vm.id && (isVolume(one) || isPlaced(one)) && !nodesOf(one).includes(capacity.host.id)
+  )
+  const neededMiB = arriving
+    .filter(({ storage }) => storage === vm.storage)
+    .reduce((sum, one) => sum + diskMiB(withRealSize(one, view.hosts)), diskMiB(vm) + NODE_SPARE_MIB)
+  return [...refusals, `so free or add ${gibToAdd(neededMiB - freeDisk(vm, capacity))} GiB there`]
 }
 
 /** The first replica of a network namespace chooses the node for those of the other services. */

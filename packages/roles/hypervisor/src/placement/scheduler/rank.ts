@@ -24,7 +24,14 @@ import { withRealSize } from '../cluster/nodes.ts'
 import { isReplaceable, isService } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { Connectivity } from './connectivity.ts'
-import { architectureRefusals, canUseImage, groupRefusals, networkRefusals, refusalsOf } from './feasibility.ts'
+import {
+  architectureRefusals,
+  canUseImage,
+  groupRefusals,
+  networkRefusals,
+  refusalsOf,
+  withMissingSpace
+} from './feasibility.ts'
 import { withFloor } from './floor.ts'
 import { withMaintenance } from './maintenance.ts'
 import { memoryToPlace, neededMemory, withMeasuredUse } from './memory.ts'
@@ -294,9 +301,9 @@ export class ClusterCapacity {
       ...this.#connectivity.refusals(one, host)
     ]
     const own = [...refusalsOf(vm, memory, capacity), ...byResources(vm)]
-    const refusals =
-      own.length > 0 ? own : groupRefusals(vm, capacity, { vms: this.#vms, hosts: this.#hosts }, byResources)
-    if (refusals.length > 0) return { id, name, score: null, reasons: refusals }
+    const view = { vms: this.#vms, hosts: this.#hosts }
+    const refusals = own.length > 0 ? own : groupRefusals(vm, capacity, view, byResources)
+    if (refusals.length > 0) return { id, name, score: null, reasons: withMissingSpace(refusals, vm, capacity, view) }
     if (!canUseImage(this.#images.get(vm.image), host))
       return { id, name, score: null, reasons: ['its release cannot use an image with layers'] }
     const measured = withMeasuredUse(this.#score(vm as PublishedVm, capacity), memory, capacity)

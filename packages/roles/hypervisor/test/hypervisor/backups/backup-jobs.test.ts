@@ -296,7 +296,7 @@ t.test('a restore that fills its volume begins again with a larger one, but only
   await inFiles('growing', files => shell('yes | head -c 400M | cmp - rows', files))
   const file = volumeFile(placeOf('growing'))
   t.ok(sizeMiBOf(file) <= 1_024)
-  t.throws(() => sizeAfterOverflow(file, 2 ** 40), /because its node keeps .* free; make space on the node/)
+  t.throws(() => sizeAfterOverflow(file, 2 ** 40), /because its node keeps .* free; free or add \d+ GiB on the node/)
 })
 
 t.test('an image comes back with its layers on a node that has no peers', async t => {

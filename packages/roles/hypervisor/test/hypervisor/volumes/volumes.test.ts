@@ -286,8 +286,10 @@ t.test('a full volume takes no more of the disk, is reported, and grows', async 
   t.match(await execute(guest, 'cat /dev/zero > /data/all; touch /other'), /^[^\n]*No space left on device$/)
   t.equal(statSync(volumeFile(small)).size, 16 * MIB)
   await begin(guest, 'sleep 600')
-  t.match(await volume.status(small), { problem: /it is full.* volume define small --size/ })
-  t.match(await volume.status(sized(small, 2 ** 26)), { problem: /it cannot grow: it needs .* more in/ })
+  t.match(await volume.status(small), { problem: /it is full.* volume define small --size/, problemCode: 'full-disk' })
+  t.match(await volume.status(sized(small, 2 ** 26)), {
+    problem: /it cannot grow: it needs .* more in .*; free or add \d+ GiB on the node/
+  })
   const larger = sized(small, 64)
   t.match((await volume.status(larger)).problem ?? 'grown', canGrowMounted() ? 'grown' : 'while no container uses it')
   await container.stop(guest)

@@ -4,6 +4,7 @@ import { Readable } from 'node:stream'
 import { BACKUP_RECORD, PROTECTED_VOLUMES } from '@hivemind/contracts'
 import t, { type Test } from 'tap'
 import { restoreSpaceProblems } from '../../../src/placement/replacements/space.ts'
+import { ClusterCapacity } from '../../../src/placement/scheduler/rank.ts'
 import type { Host } from '../../../src/placement/view.ts'
 import { RUN_OPTIONS } from '../../../src/shared/run-options.ts'
 import { PROTECTION_FEATURE } from '../../../src/shared/volume.ts'
@@ -184,8 +185,70 @@ t.test('a restore that fits on no node is refused at once, and its numbers inclu
   cluster.update()
   await t.rejects(
     follow(cluster, 'volume-restore', { names: ['data'] }),
-    /needs 4.3 GiB of disk, but no node has more than 3.0 GiB free. Free or add 2 GiB .* Nothing was changed/
+    /needs 4.8 GiB of disk, but b has 3.0 GiB free. Free or add 2 GiB on b .* Nothing was changed/
   )
+})
+
+function offerSpace(cluster: Cluster, freeMiB: Readonly<Record<string, number>>): void {
+  const features = [PROTECTION_FEATURE, 'replicas', RUN_OPTIONS]
+  for (const [id, mib] of Object.entries(freeMiB))
+    cluster.offers[id] = { ...cluster.offers[id], features, storages: { local: { freeMiB: mib } } }
+  cluster.update()
+}
+
+/** Give the volume `data` to a replica with a disk of 4 GiB, instead of the container `db`. */
+function mountInReplica(cluster: Cluster, container: object): void {
+  const spec = { volumes: [{ name: 'data', path: '/data' }], container: { diskMiB: 4_096, ...container } }
+  const definition = { ...replicaOf(spec), placed: 1, installed: true, install: 1 }
+  const replica = {
+    id: 'Rdb',
+    kind: 'vm',
+    name: 'shop.db.1.1',
+    parent: 'b',
+    keys: [],
+    version: 1,
+    tags: {},
+    definition
+  }
+  cluster.role.apply({ resources: [...cluster.role.resources.filter(({ name }) => name !== 'db'), replica] })
+}
+
+for (const [what, container, elsewhereMiB, expectedGiB] of [
+  ['a container keeps the volume on its node', undefined, 100_000, 4],
+  ['a replica needs a new disk', {}, 0, 8],
+  ['only one node has the tags for the replica', { nodeTags: 'disk=ssd' }, 100_000, 8]
+] as const) {
+  t.test(`the space that the warning names gets a restore its node, where ${what}`, async t => {
+    const cluster = await running(t)
+    for (const node of cluster.nodes) node.tags = node.id === 'b' ? { disk: 'ssd' } : {}
+    if (container !== undefined) mountInReplica(cluster, container)
+    offerSpace(cluster, { a: elsewhereMiB, b: 1_024, c: elsewhereMiB })
+    const [warning] = restoreSpaceProblems(cluster.view)
+    t.equal(warning?.impact, 'aside', 'it is the cause of no outage')
+    const addedGiB = Number(/^Free or add (\d+) GiB on b /.exec(warning?.remedy ?? '')?.[1])
+    t.equal(addedGiB, expectedGiB)
+    await t.rejects(follow(cluster, 'volume-restore', { names: ['data'] }), new RegExp(`add ${addedGiB} GiB on b`))
+
+    offerSpace(cluster, { b: 1_024 + addedGiB * 1_024 })
+    t.strictSame(restoreSpaceProblems(cluster.view), [])
+    const messages = await cluster.role.ask('volume-restore', { names: ['data'] }, ADMIN)
+    const isNew = ({ name }: { name: string }): boolean => name.includes('.new-')
+    for await (const _ of messages as AsyncIterable<unknown>) if (cluster.rows.some(isNew)) break
+    await cluster.role.settled()
+    t.equal(cluster.rows.find(isNew)?.parent, 'b')
+  })
+}
+
+t.test('the space that a refused node is said to lack is enough for a guest with all its volumes', async t => {
+  const cluster = await running(t)
+  offerSpace(cluster, { a: 0, b: 0, c: 0 })
+  await cluster.role.ask('vm-define', { name: 'mail', driver: 'container', volume: ['in:/in', 'out:/out'] })
+  const refusal = new ClusterCapacity(cluster.view).explainRefusal(cluster.vm('mail'))
+  const addedGiB = Number(/free or add (\d+) GiB there$/.exec(refusal)?.[1])
+  t.equal(addedGiB, 5)
+  offerSpace(cluster, { a: addedGiB * 1_024 })
+  await cluster.run('start', { names: ['mail'] })
+  t.equal(cluster.vm('mail').parent, 'a')
 })
 
 t.test('only the space of nodes that can take a restore counts', async t => {
@@ -196,7 +259,7 @@ t.test('only the space of nodes that can take a restore counts', async t => {
     const hosts = new Map([...cluster.view.hosts].map(([id, host]) => [id, id === 'b' ? { ...host, ...b } : host]))
     return restoreSpaceProblems({ ...cluster.view, hosts }).map(({ cause }) => cause)
   }
-  const lack = 'it needs 4.3 GiB of disk, but no node has more than 3.0 GiB free (not counted: b)'
+  const lack = 'it needs 4.8 GiB of disk, but a has 3.0 GiB free (not counted: b)'
   t.strictSame(causesWith({}), [])
   for (const b of [{ reachable: false }, { offer: null }, { reachable: false, offer: null }, { isDraining: true }])
     t.strictSame(causesWith(b), [`the newest backup of volume/data could not be restored: ${lack}`], JSON.stringify(b))
