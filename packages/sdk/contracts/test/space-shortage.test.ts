@@ -11,7 +11,7 @@ const CASES: ReadonlyArray<readonly [string, readonly SpaceNeed[], freeGiB: read
   ['a node leaves half a GiB free', [volume(4)], [4, 0], '1 GiB on a'],
   ['that is all it leaves', [volume(4)], [4.5, 0], undefined],
   ['a replica needs a new disk', [volume(4, { home: 'a', replicas: [replica(3, 'a')] })], [5, 0], '3 GiB on a'],
-  ['old disks are freed', [volume(4, { replicas: [replica(3, 'a'), replica(3, 'a')] })], [7, 0], undefined],
+  ['old disks are freed', [volume(4, { replicas: [replica(3, 'a'), replica(3, 'a')] })], [7.5, 0], undefined],
   ['but only on their node', [volume(4, { replicas: [replica(3, 'a'), replica(3, 'a')] })], [0, 7], '4 GiB on b'],
   ['a job has no successor', [volume(4, { replicas: [replica(3), replica(3, 'a', true)] })], [0, 7.5], undefined],
   ['the present node gets the addition', [volume(4, { home: 'a' })], [1, 3], '4 GiB on a'],

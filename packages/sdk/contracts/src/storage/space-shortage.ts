@@ -52,7 +52,7 @@ function withNeed({ takenMiB, spareMiB }: Load, { sizeMiB, replicas = [] }: Spac
   const arrivingMiB = replicas.reduce((sum, one) => sum + (one.isJob || one.node === node ? 0 : one.sizeMiB), 0)
   return {
     takenMiB: takenMiB + sizeMiB + arrivingMiB,
-    spareMiB: Math.max(spareMiB, ...replicas.map(one => one.sizeMiB - arrivingMiB))
+    spareMiB: Math.max(spareMiB, ...replicas.map(one => NODE_SPARE_MIB + one.sizeMiB - arrivingMiB))
   }
 }
 

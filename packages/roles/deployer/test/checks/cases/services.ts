@@ -142,7 +142,7 @@ export const SERVICES: Cases = {
   freeDisk: {
     web: { ...MOUNT, container: { diskMiB: 1_229 } },
     disturb: deployer => placeGuests(deployer, {}, 768),
-    line: /^refusal: it needs (1.2 GiB of disk for web|(5.5|6.0) GiB of disk for the volume data), but a has 768.0 MiB/,
+    line: /^refusal: it needs (1.2 GiB of disk for web|6.0 GiB of disk for the volume data), but a has 768.0 MiB/,
     orders: ['apply', ...STARTS, 'restore', 'copy'],
     spared: [...SHRINKING, 'rollback', 'restart', 'env']
   },
