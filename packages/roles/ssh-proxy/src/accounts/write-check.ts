@@ -7,7 +7,8 @@ import type { AccountsView } from './view.ts'
 
 /** @returns why the write is refused, or null */
 export function directWriteProblem(row: ResourceRow, view: AccountsView, write: ResourceWrite): string | null {
-  if (row.kind !== USER.name) return null
+  // The log refuses a malformed user by the same schema, with the error that every kind gives.
+  if (row.kind !== USER.name || !USER.schema.safeParse(row.definition).success) return null
   const user = userOf(row)
   return userProblem(user, view.users) ?? suspensionProblem(user, write) ?? view.upgradeProblem([user])
 }
