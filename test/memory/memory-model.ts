@@ -6,13 +6,13 @@ import { MEASURED_MEMORY, type MemoryReport, PRESENT_MEMORY, type ReplicaFields 
 import type { ResourceRow, RoleState } from '@hivemind/role'
 import { Model } from '../../packages/roles/deployer/test/model/model.ts'
 import type { Container, ModelNode } from '../../packages/roles/deployer/test/model/node.ts'
+import { MEASURE_MS } from '../../packages/roles/hypervisor/src/hypervisor/guests/usage-meter.ts'
 import {
   firstUse,
   type MemoryUse,
   nextUse,
   reportOf
-} from '../../packages/roles/hypervisor/src/hypervisor/controllers/memory-meter.ts'
-import { MEASURE_MS } from '../../packages/roles/hypervisor/src/hypervisor/guests/usage-meter.ts'
+} from '../../packages/roles/hypervisor/src/hypervisor/memory/meter.ts'
 import { reviseVm } from '../../packages/roles/hypervisor/src/placement/guests/revisions.ts'
 import { ClusterCapacity } from '../../packages/roles/hypervisor/src/placement/scheduler/rank.ts'
 import { trackPlacement } from '../../packages/roles/hypervisor/src/placement/view.ts'

@@ -109,13 +109,22 @@ t.test('many small processes of one service are killed together', async t => {
   await t.resolves(causeOf('out-of-memory', /web of rush was killed .* likely cause is rush\/web/))
 })
 
-t.test('a service with a limit gets its memory from the replica that has grown, not from the largest', async t => {
+const limited = (mib: number, more: object = {}): object => ({
+  services: { web: shellService('sleep 3600 & wait', { mem_limit: `${mib}m`, ...more }) }
+})
+
+t.test('a limit is refused if the others use its memory, and the advised limit for the leak fits', async t => {
   const before = await harmTo('leak')
   await inBackground('leak', holding(Math.round(0.94 * CAP_MIB) - (await settledMiB())))
   await causeOf('memory-pressure', /leak\/web has grown/)
   // This is what the estimates of the four others leave, and more than is really free.
-  expectOk(await server.deploy('bank', { services: { web: shellService('sleep 3600 & wait', { mem_limit: '48m' }) } }))
-  await t.resolves(until('the kill', async () => (await harmTo('leak')) + (await harmTo('postgres')) > before))
+  t.match(await server.deploy('bank', limited(48)), { code: 1, stdout: /of memory are free, 48.0 MiB needed/ })
+  t.equal(await harmTo('leak'), before)
+
+  const [{ remedy = '' } = {}] = await server.problemsOf('memory-pressure')
+  const [, mib] = /at most (\d+)m and deploy.update_config.order: stop-first/.exec(remedy) ?? []
+  expectOk(await server.deploy('leak', limited(Number(mib), { deploy: { update_config: { order: 'stop-first' } } })))
+  await until('the end of the pressure', async () => (await server.problemsOf('memory-pressure')).length === 0)
 })
 
 t.test('PostgreSQL and the site have lost no process', async t => {

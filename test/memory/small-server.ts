@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { join } from 'node:path'
+import { sharedCgroupOf } from '../../packages/roles/hypervisor/src/hypervisor/drivers/container/cgroup-paths.ts'
 import { AppHosts, type Applied } from '../support/app-hosts.ts'
 import { expectOk, run } from '../support/fleet.ts'
 
@@ -21,6 +22,11 @@ export const shellService = (script: string, more: object = {}): object => ({
 })
 
 export class SmallServer extends AppHosts {
+  /** The control group of the replicas that share memory. A container must be running. */
+  get sharedGroup(): string {
+    return sharedCgroupOf(/.*\/guests/.exec(this.containers()[0] ?? '')?.[0] ?? '')
+  }
+
   async type(line: string): Promise<string> {
     return await this.hivemind(...line.split(' '))
   }

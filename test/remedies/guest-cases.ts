@@ -95,7 +95,14 @@ const ON_NODES = casesOf('hypervisor', [
         ),
         ...hypervisorProblems(guests, new Map([['san', 'it is not mounted']]), 'a'),
         ...[replica, { name: 'box' }].map(vm => refusedPortProblem(vm, 'a', 'a program has it')),
-        memoryKillProblem(replica as Replica, 'a', 1, 0),
+        memoryKillProblem({
+          vm: replica as Replica,
+          node: 'a',
+          kills: 1,
+          sharedMiB: 0,
+          suspect: undefined,
+          advice: undefined
+        }),
         oversizedDiskProblem(replica, 'a', 4_096)
       ]
     }
@@ -114,7 +121,14 @@ const ON_NODES = casesOf('hypervisor', [
       const volume = (await vmOf(site, 'volume.ledger')) as Volume
       return [
         ...fullStorageProblems(['local'], 'a'),
-        memoryPressureProblem({ node: 'a', capMiB: 512, consumers: [], suspect: undefined }),
+        memoryPressureProblem({
+          node: 'a',
+          capMiB: 512,
+          consumers: [],
+          suspect: undefined,
+          isVictim: false,
+          advice: undefined
+        }),
         growthProblem(volume, 'b', 'EIO'),
         conversionProblem(volume, 'b', 'EIO'),
         sharedMemoryProblem('a', 'EROFS'),

@@ -10,6 +10,7 @@ import { exec, type } from '../application/shop.ts'
 import { type Machine, PATIENCE_MS } from '../harness/machine.ts'
 import type { Part } from '../harness/scenario.ts'
 
+const MIB = 2 ** 20
 const DATABASE_MIB = 160
 const VISITS = '/run/visits'
 
@@ -78,11 +79,16 @@ export const readLargeFiles: Part = async machine => {
   await assertUnharmed(machine, 'leak', 'site', 'postgres')
 }
 
+const killsByNode = async (machine: Machine): Promise<number> =>
+  (await type(machine, 'role logs hypervisor')).split('stall for lack of memory').length - 1
+
 /** The application takes memory until it is killed, while the log takes entries. */
 const exhaust =
   (app: string, script: string): Part =>
   async machine => {
     await machine.run(`: > ${VISITS}`)
+    const before = await harmTo(machine, app)
+    const earlierKills = await killsByNode(machine)
     await inBackground(machine, app, script)
     const failures: unknown[] = []
     let writes = 0
@@ -92,7 +98,7 @@ const exhaust =
         await type(machine, `node tag a ${app}=${++writes}`).catch(error => {
           failures.push(error)
         })
-        return (await harmTo(machine, app)) > 0
+        return (await harmTo(machine, app)) > before
       },
       PATIENCE_MS
     )
@@ -104,9 +110,7 @@ const exhaust =
       (sum, [status, seconds = 0]) => (status === 200 && seconds <= 5 ? sum : sum + seconds + 0.2),
       0
     )
-    const killer = (await type(machine, 'role logs hypervisor')).includes(`of ${app}/web was killed`)
-      ? 'node'
-      : 'kernel'
+    const killer = (await killsByNode(machine)) > earlierKills ? 'node' : 'kernel'
     console.log(`# the ${killer} has killed it; in ${visits.length} visits the site was out for ${outageSeconds} s`)
     assert.equal(visits.at(-1)?.[0], 200)
     assert.ok(outageSeconds <= 20)
@@ -115,3 +119,39 @@ const exhaust =
 
 export const leak = exhaust('leak', LEAK)
 export const rush = exhaust('rush', RUSH)
+
+const GROUP = '/sys/fs/cgroup/hivemind/shared-*'
+/** It has to fill the swap too. */
+const FAST_LEAK = 'while sleep 1; do head -c 4000000 /dev/zero; done | tail'
+
+/** @param share - of the cap, which the group may swap */
+const leakWithSwap =
+  (setup: string, share: number): Part =>
+  async (machine, given) => {
+    const bytesIn = async (file: string): Promise<number> => Number(await machine.run(`cat ${GROUP}/${file}`))
+    await machine.run(`swapoff --all && ${setup}`)
+    const limit = Math.ceil((share * (await bytesIn('memory.max'))) / MIB) * MIB
+    await until('the limit of swap', async () => (await bytesIn('memory.swap.max')) === limit, PATIENCE_MS)
+    const hits = async (): Promise<number> =>
+      Number(/^max (\d+)/m.exec(await machine.run(`cat ${GROUP}/memory.swap.events`))?.[1])
+    const earlierHits = await hits()
+    await exhaust('leak', FAST_LEAK)(machine, given)
+    console.log(`# the limit of ${limit / MIB} MiB of swap was reached ${(await hits()) - earlierHits} times`)
+    assert.ok((await bytesIn('memory.swap.current')) > 0, 'something was swapped')
+    assert.equal(await bytesIn('memory.swap.max'), limit)
+
+    const { items }: { items: Array<{ name: string; usage?: { memoryMiB: number } }> } = JSON.parse(
+      await type(machine, 'vm list -o json')
+    )
+    const reportedMiB = items.find(({ name }) => name.startsWith('postgres.db'))?.usage?.memoryMiB ?? 0
+    assert.ok(reportedMiB >= DATABASE_MIB, `PostgreSQL is reported with ${reportedMiB} MiB`)
+  }
+
+export const swapFile = leakWithSwap(
+  'fallocate --length 1G /swap && chmod 600 /swap && mkswap /swap && swapon /swap',
+  1
+)
+export const zram = leakWithSwap(
+  'modprobe zram && echo 1G > /sys/block/zram0/disksize && mkswap /dev/zram0 && swapon /dev/zram0',
+  1 / 4
+)

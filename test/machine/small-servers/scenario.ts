@@ -12,7 +12,7 @@ import { type Machine, PATIENCE_MS } from '../harness/machine.ts'
 import type { Part, Scenario } from '../harness/scenario.ts'
 import { backUp, checkOrders, deploy, ORDERS, restore, update } from './database.ts'
 import { beginSampling, measured } from './own-memory.ts'
-import { deployTenants, leak, readLargeFiles, rush } from './pressure.ts'
+import { deployTenants, leak, readLargeFiles, rush, swapFile, zram } from './pressure.ts'
 import { checkSites, fillWithSites, reboot } from './sites.ts'
 
 const install: Part = async (machine, given) => {
@@ -80,5 +80,5 @@ export const twoGigabytes: Scenario = {
 export const memoryPressure: Scenario = {
   suite: 'trixie',
   emulator: qemu('1G'),
-  parts: { install, deploy: deployTenants, busy: readLargeFiles, leak, rush }
+  parts: { install, deploy: deployTenants, busy: readLargeFiles, leak, rush, 'swap-file': swapFile, zram }
 }

@@ -58,7 +58,8 @@ const NEW_CAPABILITIES = [
   { name: 'several instances of a service on one node', since: '0.1.7', capabilities: ['host.instance-ids/1'] },
   { name: 'counting replicas by their present memory', since: '0.1.7', capabilities: ['hypervisor.present-memory/1'] },
   { name: 'recording the space that a backup needs', since: '0.1.7', capabilities: ['backup.needed-space/1'] },
-  { name: 'long arguments of containers', since: '0.1.8', capabilities: ['hypervisor.long-arguments/1'] }
+  { name: 'long arguments of containers', since: '0.1.8', capabilities: ['hypervisor.long-arguments/1'] },
+  { name: 'runs that share memory', since: '0.1.8', capabilities: ['hypervisor.transient-memory/1'] }
 ]
 
 const performsAny =

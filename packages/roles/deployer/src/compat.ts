@@ -27,6 +27,7 @@ import {
   type ServiceSpec,
   SHARED_DISKS,
   STORED_VARIABLES,
+  TRANSIENT_MEMORY,
   withoutAppArmor,
   withoutUpdateOrder
 } from '@hivemind/contracts'
@@ -152,6 +153,9 @@ export const supportsMeasuredMemory = capability(MEASURED_MEMORY)
 
 /** Release 0.1.6 counts replicas by their peaks, and knows no `stop-first`. */
 export const supportsPresentMemory = capability(PRESENT_MEMORY)
+
+/** Release 0.1.7 reserves the limit of a run or a test copy, and would ignore the limit of one that shares memory. */
+export const supportsTransientMemory = capability(TRANSIENT_MEMORY)
 
 export const expectedMemoryField = (mib: number | undefined, view: View) =>
   supportsPresentMemory(view) ? { expectedMiB: mib } : { inheritedMiB: mib }

@@ -6,6 +6,7 @@ import {
   fitsOnceSettled,
   fixedMemory,
   holdsMemory,
+  largestFitMiB,
   type Memory,
   type MemoryReport,
   memoryOf,
@@ -41,30 +42,38 @@ const freeBeside = (count: number, each: Memory): Memory =>
   subtractMemory(fixedMemory(1_000), Array.from({ length: count }, () => each).reduce(addMemory))
 const NEW = memoryOf(replica())
 
-const FITS: ReadonlyArray<readonly [string, needed: Memory, free: Memory, fits: boolean, asFailover: boolean]> = [
-  ['the eighth tiny replica fits', NEW, freeBeside(7, measured(4)), true, true],
-  ['the last room must hold a whole estimate', NEW, freeBeside(42, measured(4)), false, false],
-  ['seven replicas that start leave no room', NEW, freeBeside(7, NEW), false, false],
-  ['a limit fits beside tiny replicas, to the last MiB', fixedMemory(790), freeBeside(10, measured(4)), true, true],
-  ['and not beyond', fixedMemory(791), freeBeside(10, measured(4)), false, false],
+const FITS: ReadonlyArray<readonly [string, needed: Memory, free: Memory, fits: boolean]> = [
+  ['the eighth tiny replica fits', NEW, freeBeside(7, measured(4)), true],
+  ['the last room must hold a whole estimate', NEW, freeBeside(42, measured(4)), false],
+  ['seven replicas that start leave no room', NEW, freeBeside(7, NEW), false],
+  ['a limit fits beside tiny replicas, to the last MiB', fixedMemory(790), freeBeside(10, measured(4)), true],
+  ['and not beyond', fixedMemory(791), freeBeside(10, measured(4)), false],
   [
     'a large replacement does not fit where a new one would',
     memoryOf(replica(400)),
     freeBeside(30, measured(4)),
-    false,
     false
   ],
   [
-    'what the estimates admit fits, except in a failover',
+    'the estimates do not admit it where the memory is in use',
     memoryOf(replica(400)),
     freeBeside(2, measured(400)),
-    true,
     false
   ],
-  ['such a failover needs no margin', memoryOf(replica(200)), freeBeside(2, measured(400)), true, true]
+  ['what they admit needs no margin', memoryOf(replica(200)), freeBeside(2, measured(400)), true],
+  [
+    'they admit a limit while the others stay below 85 % of their cap',
+    fixedMemory(400),
+    freeBeside(1, measured(510)),
+    true
+  ],
+  ['and no larger one', fixedMemory(401), freeBeside(1, measured(510)), false]
 ]
-for (const [title, needed, free, ...expected] of FITS)
-  t.test(title, async t => t.strictSame([fitsMemory(needed, free), fitsMemory(needed, free, true)], expected))
+for (const [title, needed, free, fits] of FITS) t.test(title, async t => t.equal(fitsMemory(needed, free), fits))
+
+t.test('the largest limit that fits leaves the same', async t =>
+  t.equal(largestFitMiB(freeBeside(1, measured(510))), 400)
+)
 
 t.test('replicas that start may make room, unless they replace large ones', async t => {
   t.ok(fitsOnceSettled(NEW, freeBeside(7, NEW)))

@@ -9,7 +9,8 @@ for (const [capability, before, since] of [
   ['host.instance-ids/1', '0.1.6', '0.1.7'],
   ['hypervisor.present-memory/1', '0.1.6', '0.1.7'],
   ['backup.needed-space/1', '0.1.6', '0.1.7'],
-  ['hypervisor.long-arguments/1', '0.1.7', '0.1.8']
+  ['hypervisor.long-arguments/1', '0.1.7', '0.1.8'],
+  ['hypervisor.transient-memory/1', '0.1.7', '0.1.8']
 ] as const) {
   const role = enabling('web', { performs: ['web.pages/1', capability] })
 

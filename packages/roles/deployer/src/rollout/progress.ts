@@ -3,7 +3,13 @@
  * gives the same reasons that drive the rollout. Pure.
  */
 
-import type { ReplicaFields, ReplicaStatus, ServiceStatus, ShadowStatus } from '@hivemind/contracts'
+import {
+  hasMemoryLimit,
+  type ReplicaFields,
+  type ReplicaStatus,
+  type ServiceStatus,
+  type ShadowStatus
+} from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import { type Replica, Snapshot } from '../state/snapshot.ts'
 import { copiesInTheWay, describeCopy } from '../state/stops.ts'
@@ -202,7 +208,7 @@ function replicaProgress(replica: Replica, plan: ServicePlan, rollout: RolloutSt
     state: replicaState(replica, plan, rollout),
     restarts,
     memoryKills,
-    memoryLimit: fields.sharesMemory === true ? '' : formatSize(memoryMiB * 2 ** 20),
+    memoryLimit: hasMemoryLimit(fields) ? formatSize(memoryMiB * 2 ** 20) : '',
     note
   }
 }

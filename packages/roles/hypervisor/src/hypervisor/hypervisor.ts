@@ -14,7 +14,6 @@ import { FactPublisher } from './controllers/fact-publisher.ts'
 import { GuestNetworks } from './controllers/guest-networks.ts'
 import { NodeStorages } from './controllers/node-storages.ts'
 import { Offer, offeredMiB } from './controllers/offer.ts'
-import { SharedMemory } from './controllers/shared-memory.ts'
 import { CatchUp, isCurrent, StartGate } from './controllers/start-rules.ts'
 import { VolumeConfirmations } from './controllers/volumes/confirmations.ts'
 import { NodeVolumes } from './controllers/volumes/node-volumes.ts'
@@ -26,6 +25,7 @@ import { GuestLookup } from './guests/lookup.ts'
 import type { BaseServices, NodeServices } from './guests/services.ts'
 import { ImageStore } from './images/image-store.ts'
 import { NodeLogs } from './logs/node-logs.ts'
+import { SharedMemory } from './memory/shared-memory.ts'
 import { guestMetrics, replicaMetrics } from './metrics.ts'
 import { remainingGuests, saveSettings, shutDownReplicas } from './power/shut-down.ts'
 import { driverProblems, fullStorageProblems, hypervisorProblems } from './problems.ts'
@@ -109,6 +109,7 @@ export class Hypervisor {
   readonly logs = new NodeLogs(() => this.#storages.directory)
   readonly #memory = new SharedMemory({
     directory: () => this.#guestsDirectory,
+    lowsFile: () => join(this.#storages.directory, 'memory-lows.json'),
     offeredMiB: () => offeredMiB(this.#context.config),
     measures: () => this.#context.view.measuresMemory === true,
     countsPresentUse: () => this.#context.view.countsPresentMemory === true,

@@ -19,7 +19,8 @@ import {
   RELEASE_SNAPSHOTS,
   RUNTIME_OPTIONS,
   SALVAGE,
-  SHARED_DISKS
+  SHARED_DISKS,
+  TRANSIENT_MEMORY
 } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
 import { FILE_MOVES } from '../compat.ts'
@@ -43,13 +44,13 @@ import { config } from './config.ts'
 import { abandonedGuests } from './controllers/abandoned-guests.ts'
 import { CONFINE_MS } from './controllers/confinement.ts'
 import { WATCH_MS } from './controllers/network-watch.ts'
-import { ADJUST_MS } from './controllers/shared-memory.ts'
 import { SYSTEM_PACKAGES } from './drivers/drivers.ts'
 import { MEASURE_MS } from './guests/usage-meter.ts'
 import { Hypervisor } from './hypervisor.ts'
 import { REGISTRY_SECRET } from './images/registry/credentials.ts'
 import { Uploads } from './images/sources/client-files.ts'
 import { PRUNE_MS } from './logs/node-logs.ts'
+import { ADJUST_MS } from './memory/shared-memory.ts'
 import { WIREGUARD_PORT } from './networks/tunnel/peers.ts'
 import { trackView } from './view.ts'
 
@@ -76,7 +77,8 @@ export const role = defineRole({
     EXACT_COPIES,
     LONG_ARGUMENTS,
     MEASURED_MEMORY,
-    PRESENT_MEMORY
+    PRESENT_MEMORY,
+    TRANSIENT_MEMORY
   ],
   watches: {
     members: true,

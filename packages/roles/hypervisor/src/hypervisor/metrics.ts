@@ -1,4 +1,5 @@
 /** What the guests of this node use, and what has happened to its replicas. Pure. */
+import { hasMemoryLimit } from '@hivemind/contracts'
 import { counter, gauge, type Metric } from '@hivemind/role'
 import type { GuestFact } from '../shared/facts.ts'
 import type { Declared } from '../shared/vm.ts'
@@ -37,8 +38,6 @@ export const replicaMetrics = (replicas: readonly CountedReplica[]): readonly Me
   gauge(
     'guest_memory_limit_bytes',
     'The memory limit of a replica that has one.',
-    replicas
-      .filter(({ vm }) => vm.replica?.sharesMemory !== true)
-      .map(({ vm }) => [{ guest: vm.name }, vm.memoryMiB * MIB])
+    replicas.filter(({ vm }) => hasMemoryLimit(vm.replica)).map(({ vm }) => [{ guest: vm.name }, vm.memoryMiB * MIB])
   )
 ]

@@ -2,11 +2,11 @@
 
 import { hasDisks } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
-import { isStandby, type Replica, type Vm, type Volume } from '../shared/vm.ts'
+import { isStandby, type Vm, type Volume } from '../shared/vm.ts'
 import { resourceNameOf } from '../shared/volume.ts'
-import type { DeletedFile, Doubt, GuestStatus } from './problem-types/guests.ts'
+import type { DeletedFile, Doubt, GuestStatus, MemoryKill } from './problem-types/guests.ts'
 import { problem } from './problem-types/index.ts'
-import type { MemoryShortage, Suspect } from './problem-types/node.ts'
+import type { MemoryShortage } from './problem-types/node.ts'
 
 /** @param storages - the problem of each unusable storage, by name */
 export const hypervisorProblems = (
@@ -35,13 +35,7 @@ export const fullStorageProblems = (names: readonly string[], node: string): rea
   names.map(name => problem('storage-full', `storage/${name}`, { name, node }))
 
 /** @param sharedMiB - what the node's replicas without a limit have together */
-export const memoryKillProblem = (
-  vm: Replica,
-  node: string,
-  kills: number,
-  sharedMiB: number,
-  suspect?: Suspect
-): Problem => problem('out-of-memory', `vm/${vm.name}`, { vm, node, kills, sharedMiB, suspect })
+export const memoryKillProblem = (kill: MemoryKill): Problem => problem('out-of-memory', `vm/${kill.vm.name}`, kill)
 
 export const memoryPressureProblem = (shortage: MemoryShortage): Problem =>
   problem('memory-pressure', `node/${shortage.node}`, shortage)

@@ -68,8 +68,12 @@ export const replicaFields = z.object({
   rights: serviceRights.optional(),
   runtime: runtimeOptions.optional(),
   appArmor: serviceDraft.shape.appArmor,
-  /** Set if the replica has no memory limit, so that `memoryMiB` is only an estimate. */
+  /** No memory is reserved for it. Unless it has `keepsLimit`, `memoryMiB` is only an estimate. */
   sharesMemory: z.literal(true).optional(),
+  /** It is a run, or belongs to the copy that tests a backup. It shares memory, and is killed first for it. */
+  isTransient: z.literal(true).optional(),
+  /** It is transient, and `memoryMiB` is the limit of its service. */
+  keepsLimit: z.literal(true).optional(),
   /** Without a limit: the memory that the other replicas of its service used before it got its node. */
   expectedMiB: z.int().min(0).optional(),
   /** What release 0.1.6 has in place of `expectedMiB`. */
@@ -78,7 +82,7 @@ export const replicaFields = z.object({
   stopsFirst: z.literal(true).optional(),
   /** It takes the place of a replica whose node was lost. */
   isFailover: z.literal(true).optional(),
-  /** Without a limit: its service has served before, and is down until this replica starts. */
+  /** Its service has served before, and is down until this replica starts. */
   isReturning: z.literal(true).optional(),
   /** On each node, the replicas of one group share disks. Without a group, a replica has its own disk. */
   diskGroup: z.string().min(1).max(160).optional(),
@@ -108,6 +112,7 @@ export interface ReplicaOrder
     | 'inheritedMiB'
     | 'isFailover'
     | 'isReturning'
+    | 'isTransient'
     | 'expectedMiB'
     | 'stopsFirst'
   > {
@@ -133,6 +138,10 @@ export interface ReplicaOrder
 export const lacksMemoryLimit = ({ container, runtime }: ServiceSpec): boolean =>
   runtime !== undefined && container.memoryMiB === undefined
 
+/** Whether `memoryMiB` limits a guest. @param replica - undefined for a guest that is no replica */
+export const hasMemoryLimit = (replica: Pick<ReplicaFields, 'sharesMemory' | 'keepsLimit'> | undefined): boolean =>
+  replica?.sharesMemory !== true || replica.keepsLimit === true
+
 /** The limit of each replica, or its estimate. */
 export const memoryMiBOf = ({ container, runtime }: ServiceSpec): number =>
   container.memoryMiB ?? (runtime === undefined ? REPLICA_DEFAULTS.memoryMiB : MEMORY_ESTIMATE_MIB)
@@ -142,7 +151,7 @@ export function replicaDefinition(order: ReplicaOrder): Definition {
   const { application, service, revision, spec, images, secret, isClone, after, reservedNames, diskGroup } = order
   const { job, files, secrets, rights, volumes, runtime, appArmor } = spec
   const { aliases = [], readOnly, tmpfs, capDrop, hostname, extraHosts, diskMiB, ...container } = spec.container
-  const sharesMemory = lacksMemoryLimit(spec) || undefined
+  const sharesMemory = lacksMemoryLimit(spec) || order.isTransient
   const grows = (runtime !== undefined && diskMiB === undefined) || undefined
   const written = volumes.filter(({ readOnly }) => !readOnly)
   const concurrent = (written.length > 0 && written.every(one => one.concurrent) && !runtime?.networkOf) || undefined
@@ -167,13 +176,15 @@ export function replicaDefinition(order: ReplicaOrder): Definition {
     runtime,
     appArmor,
     sharesMemory,
+    isTransient: order.isTransient,
+    keepsLimit: lacksMemoryLimit(spec) ? undefined : order.isTransient,
     diskGroup,
     concurrent,
     after,
     reservedNames,
     inheritedMiB: sharesMemory && order.inheritedMiB,
     isFailover: order.isFailover,
-    isReturning: sharesMemory && order.isReturning,
+    isReturning: order.isReturning,
     expectedMiB: sharesMemory && order.expectedMiB,
     stopsFirst: order.stopsFirst,
     ...(order.run && { names: [], attachHash: order.run.attachHash })

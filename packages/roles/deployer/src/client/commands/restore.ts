@@ -47,12 +47,13 @@ const followCommand = ({ app, restore }: Pick<RestorePlan, 'app' | 'restore'>): 
   restore.isUnmounted ? 'hivemind volume list' : `hivemind app show ${app}`
 
 /** The deployer's words for failures that say nothing about the data. */
-const LACKS_RESOURCES = /it has no node|needed more memory|lack of memory/
+const LACKS_RESOURCES = /it has no node|needed more memory|lack of memory|of memory are free/
 
 function sentenceOf({ outcome, reason }: RestoreResult, { app, restore }: RestorePlan, isCopy: boolean): string {
   const down = restore.stranded.length === 0 ? '' : `, except for ${restore.stranded.join(', ')}`
   const back = isCopy || restore.isFinal ? '' : `; to go back: hivemind app restore ${app} --undo`
   const spared = restore.discards?.length ? '. The disks of earlier refreshes stay too: hivemind volume disks' : ''
+  const lack = `the data of ${app} is in place, but a service lacks memory or a node: ${reason}${spared}`
   const restored = restore.isUnmounted
     ? `the volumes of ${app} are restored, but no release serves them. With a file that names them, run: hivemind apply`
     : `${app} is restored${down}${back}`
@@ -61,9 +62,8 @@ function sentenceOf({ outcome, reason }: RestoreResult, { app, restore }: Restor
     restored: isCopy ? `${app} runs` : restored,
     cancelled: reason === '' ? `the restore of ${app} is cancelled` : `the restore of ${app} has not ended: ${reason}`,
     stalled: `${reason}. The restore is tried further; to give it up: hivemind app restore ${app} --cancel`,
-    failed: LACKS_RESOURCES.test(reason)
-      ? `the data of ${app} is in place, but a service lacks memory or a node: ${reason}${spared}`
-      : `${app} does not work with that data: ${reason}${back}${spared}`
+    unverified: lack,
+    failed: LACKS_RESOURCES.test(reason) ? lack : `${app} does not work with that data: ${reason}${back}${spared}`
   }[outcome]
 }
 
@@ -201,6 +201,11 @@ export function verdictOf(
   checked: RestoreResult
 ): { readonly end: RestoreResult; readonly verdict: string } {
   const gap = `it lacks the volume ${lacking.join(', ')}, which needs a schedule in the Compose file and a new backup`
+  if (['failed', 'stalled'].includes(checked.outcome) && LACKS_RESOURCES.test(checked.reason))
+    return {
+      end: { ...checked, outcome: 'unverified' },
+      verdict: `could not be verified, because its copy lacks memory or a node: ${checked.reason}`
+    }
   const end = checked.outcome === 'restored' && lacking.length > 0 ? restoreResult('failed', gap) : checked
   if (end.outcome !== 'restored') return { end, verdict: `has not passed: ${end.reason}` }
   const empty = volumes.filter(({ from }) => from === 'nothing').map(({ name }) => name)
@@ -226,8 +231,11 @@ interface Patience {
 }
 
 interface RestoreResult {
-  /** `ordered`: the command did not wait. `stalled`: the cluster keeps trying. `failed`: a service does not work. */
-  readonly outcome: 'ordered' | 'restored' | 'cancelled' | 'stalled' | 'failed'
+  /**
+   * `ordered`: the command did not wait. `stalled`: the cluster keeps trying. `failed`: a service does not work.
+   * `unverified`: the copy that should test a backup could not run, which says nothing about the backup.
+   */
+  readonly outcome: 'ordered' | 'restored' | 'cancelled' | 'stalled' | 'failed' | 'unverified'
   readonly reason: string
   /** The output of a replica that has failed. */
   readonly lastLines: readonly string[]

@@ -7,6 +7,7 @@
 
 import type { ReplicaFields } from '@hivemind/contracts'
 import type { MemberRow, ResourceRow } from '@hivemind/role'
+import { supportsTransientMemory } from '../../compat.ts'
 import { someOf } from '../../lists.ts'
 import { STOP_FIRST_ADVICE } from '../../rollout/model/memory.ts'
 import { freeMemoryOf } from '../../state/free-memory.ts'
@@ -28,7 +29,7 @@ const servesWithLimit = ({ definition }: ResourceRow): boolean =>
   (definition['replica'] as ReplicaFields).sharesMemory !== true && definition['ready'] === true
 
 /** The replicas of a rollout that is underway, jobs and runs give their memory back soon. */
-const keepsLimit = (row: ResourceRow, app: string): boolean =>
+const holdsLimit = (row: ResourceRow, app: string): boolean =>
   row.definition['replica'] === undefined || (servesWithLimit(row) && originalOf(row.tags[TAGS.app] ?? '') !== app)
 
 /** @param counts - chooses the guests whose limits are taken */
@@ -49,12 +50,14 @@ export function memoryRefusals(
   after: readonly ScaledService[],
   snapshot: Snapshot
 ): readonly string[] {
-  const stated = after.filter(isStated)
+  const isTransient = ({ spec }: ScaledService): boolean =>
+    spec.copy?.isTemporary === true && supportsTransientMemory(snapshot.view)
+  const stated = after.filter(one => isStated(one) && !isTransient(one))
   const grown = stated.filter(
     one =>
       !before.some(old => old.name === one.name && limitMiBOf(old) >= limitMiBOf(one) && old.replicas >= one.replicas)
   )
-  const roomMiBOf = (node: MemberRow): number => roomMiBOn(node, row => keepsLimit(row, app), snapshot)
+  const roomMiBOf = (node: MemberRow): number => roomMiBOn(node, row => holdsLimit(row, app), snapshot)
   const refusal = (need: string, nodes: readonly MemberRow[]): string[] =>
     nodes.length === 0
       ? []
@@ -79,13 +82,13 @@ export function overlapRefusals(app: string, updated: readonly ScaledService[], 
   return updated.filter(isStated).flatMap(service => {
     const nodes = nodesOf([service], snapshot)
     const counts = (row: ResourceRow): boolean =>
-      keepsLimit(row, app) ||
+      holdsLimit(row, app) ||
       (row.tags[TAGS.app] === app && row.tags[TAGS.service] === service.name && servesWithLimit(row))
     const rooms = nodes.map(node => roomMiBOn(node, counts, snapshot))
     // A pause is bad advice for a service that would not fit afterwards either.
     const fitsAlone = fitsOn(
       service,
-      nodes.map(node => roomMiBOn(node, row => keepsLimit(row, app), snapshot))
+      nodes.map(node => roomMiBOn(node, row => holdsLimit(row, app), snapshot))
     )
     if (!fitsAlone || fitsOn(service, rooms)) return []
     const left = someOf(nodes.map(({ name }, index) => `${name} has ${sizeText(rooms[index] ?? 0)}`))

@@ -1,6 +1,12 @@
 /** Turns a revision into the guest resource of a new replica, which the role `placement` then gives a node. Pure. */
 import { GUEST_KINDS, type ReplicaFields, replicaDefinition, startedReplica } from '@hivemind/contracts'
-import { expectedMemoryField, isLegacySpec, supportsMeasuredMemory, supportsSharedDisks } from '../../compat.ts'
+import {
+  expectedMemoryField,
+  isLegacySpec,
+  supportsMeasuredMemory,
+  supportsSharedDisks,
+  supportsTransientMemory
+} from '../../compat.ts'
 import type { Run } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { diskGroupOf } from '../../state/disk-groups.ts'
@@ -60,6 +66,7 @@ export function createReplica(version: ServiceVersion, replica: NewReplica, roll
   const isMeasured = supportsMeasuredMemory(rollout.snapshot.view)
   const expectedMiB = run ? undefined : expectedUseMiB(rollout.snapshot, rollout.name, version.name, revision)
   const takesOver = !run && rollout.isChanged(version) && isStopFirstUpdate(version.name, rollout)
+  const isTransient = run !== undefined || spec.copy?.isTemporary === true
   const prepared = replicaDefinition({
     application: rollout.name,
     service: version.name,
@@ -73,6 +80,7 @@ export function createReplica(version: ServiceVersion, replica: NewReplica, roll
     stopsFirst: takesOver || undefined,
     isFailover: (isMeasured && isFailover) || undefined,
     isReturning: (isMeasured && !run && isReturning(version, rollout)) || undefined,
+    isTransient: (isTransient && supportsTransientMemory(rollout.snapshot.view)) || undefined,
     networks: networksOf(rollout.name, version),
     images: { image: { sha256: images[spec.image] }, filesImage: { sha256: images[spec.filesImage ?? ''] } },
     volumeName: volume => volumeName(rollout.name, volume),

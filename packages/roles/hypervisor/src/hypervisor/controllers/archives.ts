@@ -8,6 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import {
   expectNotKept,
   hasDisks,
+  hasMemoryLimit,
   keepsDisks,
   matchesInstallation,
   REPLICA_DEFAULTS,
@@ -81,7 +82,7 @@ export interface Unpacked {
 
 /** An imported container always has a memory limit, for which the estimate of a replica would be far too low. */
 const definitionOf = (vm: Vm): Description['definition'] =>
-  definedFields(isReplica(vm) && vm.replica.sharesMemory ? { ...vm, memoryMiB: REPLICA_DEFAULTS.memoryMiB } : vm)
+  definedFields(isReplica(vm) && !hasMemoryLimit(vm.replica) ? { ...vm, memoryMiB: REPLICA_DEFAULTS.memoryMiB } : vm)
 
 /** A protected volume can hold more than its size, in the room for its snapshots. */
 const neededMiB = (file: string, archive: string): number =>

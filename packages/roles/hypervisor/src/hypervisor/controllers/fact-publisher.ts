@@ -9,11 +9,11 @@ import type { Guests } from '../guests/guests.ts'
 import { adoptionFacts, keptData } from '../guests/kept-guests.ts'
 import type { GuestLookup } from '../guests/lookup.ts'
 import type { ImageStore } from '../images/image-store.ts'
+import type { SharedMemory } from '../memory/shared-memory.ts'
 import type { PeerTransfer } from '../transfer/peer-transfer.ts'
 import { hashFacts, PORT_FACT, PROBES_FACT, type View } from '../view.ts'
 import type { GuestNetworks } from './guest-networks.ts'
 import type { Offer } from './offer.ts'
-import type { SharedMemory } from './shared-memory.ts'
 import type { NodeVolumes } from './volumes/node-volumes.ts'
 
 /** Changes within this time are published together. */

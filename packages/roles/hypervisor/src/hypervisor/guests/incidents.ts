@@ -55,8 +55,8 @@ export function recordKill({ directory }: Pick<Place, 'directory'>): void {
   write(directory, { ...known, kills: known.kills + 1, killedAt: Date.now() })
 }
 
-export const recordSuspect = (directory: string, suspect: Suspect | undefined): void =>
-  write(directory, { ...read(directory), suspect })
+export const recordSuspect = (directory: string, blamed: Suspect | undefined): void =>
+  write(directory, { ...read(directory), suspect: suspect.optional().parse(blamed) })
 
 export const recordedSuspect = (directory: string): Suspect | undefined => read(directory).suspect
 

@@ -25,6 +25,20 @@ export function memoryLimitOf(group: string): number {
   return Number.isSafeInteger(bytes) ? bytes : 0
 }
 
+/** Version 1 limits the sum of memory and swap, and refuses a limit of memory above that sum. */
+const swapFile = (): string => (isVersion2() ? 'memory.swap.max' : 'memory.memsw.limit_in_bytes')
+
+const swapSettingOf = (memoryBytes: number, swapBytes: number): readonly [file: string, bytes: number] => [
+  swapFile(),
+  isVersion2() ? swapBytes : memoryBytes + swapBytes
+]
+
+/** @returns Infinity for a group that has none */
+export function swapLimitOf(group: string): number {
+  const bytes = Number.parseInt(read(group, swapFile()), 10)
+  return Number.isSafeInteger(bytes) ? bytes - (isVersion2() ? 0 : memoryLimitOf(group)) : Infinity
+}
+
 /**
  * Make the group if it is missing, and limit it with all groups below. If they use more, the kernel first drops their
  * caches. Version 2 then kills processes until they fit, while version 1 refuses.
@@ -32,29 +46,40 @@ export function memoryLimitOf(group: string): number {
  * @param group - two levels below the root
  * @returns false if the kernel has refused for that reason
  */
-export async function limitMemory(group: string, bytes: number): Promise<boolean> {
-  const directory = directoryOf(group)
-  const file = limitFile()
-  const present = read(group, file)
-  if (present === `${bytes}\n`) return true
-  if (present === '') createGroup(directory)
-  return await writeFile(join(directory, file), String(bytes)).then(
-    () => true,
-    (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EBUSY') return false
-      throw error
-    }
-  )
+export async function limitMemory(group: string, memoryBytes: number, swapBytes: number): Promise<boolean> {
+  if (read(group, limitFile()) === '') createGroup(directoryOf(group))
+  const limits = [[limitFile(), memoryBytes] as const, swapSettingOf(memoryBytes, swapBytes)]
+  const isRaised = memoryBytes > (memoryLimitOf(group) || Infinity)
+  try {
+    // A kernel that counts no swap lacks that file.
+    for (const [file, bytes] of isRaised ? limits.reverse() : limits)
+      if (!['', `${bytes}\n`].includes(read(group, file)))
+        await writeFile(join(directoryOf(group), file), String(bytes))
+    return true
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EBUSY') return false
+    throw error
+  }
 }
 
-/** Let a group swap out as much as its limit of memory, as Docker does. A kernel that counts no swap lacks the file. */
+/** Let a group swap out as much as its limit of memory. */
 export function limitSwap(group: string, memoryBytes: number): void {
-  // Version 1 limits the sum of memory and swap.
-  const [file, bytes] = isVersion2()
-    ? ['memory.swap.max', memoryBytes]
-    : ['memory.memsw.limit_in_bytes', 2 * memoryBytes]
+  const [file, bytes] = swapSettingOf(memoryBytes, memoryBytes)
   if (read(group, file) !== '') writeFileSync(join(directoryOf(group), file), String(bytes))
 }
+
+/** Whether the node swaps into compressed memory; see proc_swaps(5). */
+export const hasZram = (): boolean => /^\S*\/zram\d+\s/m.test(readOrEmpty('/proc/swaps'))
+
+/** What a group has only in swap; 0 if the kernel does not count that. */
+export function swappedBytes(group: string): number {
+  const stat = read(group, 'memory.stat')
+  if (!isVersion2()) return counterIn(stat, 'total_swap') || 0
+  return Math.max(0, Number(read(group, 'memory.swap.current')) - (counterIn(stat, 'swapcached') || 0))
+}
+
+/** NaN if the kernel lacks that counter. */
+const counterIn = (stat: string, name: string): number => Number(new RegExp(`^${name} (\\d+)`, 'm').exec(stat)?.[1])
 
 function createGroup(directory: string): void {
   mkdirSync(directory, { recursive: true })
@@ -141,17 +166,18 @@ export function markAsFirstVictim(group: string, isMarked: boolean): void {
 
 /** Counters of a group with those below it. One that the kernel lacks is NaN. */
 export interface Paging {
-  /** Pages of files that were read again after the kernel had evicted them. */
+  /** Pages that were read again, from a file or from swap, after the kernel had evicted them. */
   readonly refaults: number
-  /** How often a program has waited for a page of its code, or of another mapped file. */
+  /** How often a program has waited for a page of its code, of another mapped file, or in swap. */
   readonly majorFaults: number
 }
 
 export function pagingOf(group: string): Paging {
   const stat = read(group, 'memory.stat')
   const prefix = isVersion2() ? '' : 'total_'
-  const counter = (name: string): number => Number(new RegExp(`^${prefix}${name} (\\d+)`, 'm').exec(stat)?.[1])
-  return { refaults: counter('workingset_refault_file'), majorFaults: counter('pgmajfault') }
+  const counter = (name: string): number => counterIn(stat, prefix + name)
+  const refaults = counter('workingset_refault_file') + counter('workingset_refault_anon')
+  return { refaults, majorFaults: counter('pgmajfault') }
 }
 
 /** The file by which another process joins the group that counts the memory of a process. */
@@ -180,8 +206,7 @@ const usageOf = (cpuSeconds: number, memoryBytes: number): Usage | null =>
 /** The memory of a group without the caches that the kernel can drop. Files in a tmpfs count. Null if it is missing. */
 export function unreclaimableBytes(group: string): number | null {
   const stat = read(group, 'memory.stat')
-  const sumOf = (...names: readonly string[]): number =>
-    names.reduce((sum, name) => sum + Number(new RegExp(`^${name} (\\d+)`, 'm').exec(stat)?.[1]), 0)
+  const sumOf = (...names: readonly string[]): number => names.reduce((sum, name) => sum + counterIn(stat, name), 0)
   // Version 1 does not tell which part of the kernel's memory is a cache, so only the pages of programs count there.
   const bytes = isVersion2()
     ? Number.parseInt(read(group, 'memory.current'), 10) - sumOf('active_file', 'inactive_file', 'slab_reclaimable')
@@ -189,14 +214,14 @@ export function unreclaimableBytes(group: string): number | null {
   return Number.isNaN(bytes) ? null : Math.max(0, bytes)
 }
 
-/** The CPU time and memory of a group. */
+/** The CPU time and memory of a group, with what it has in swap. */
 export const cgroupUsage = (group: string): Usage | null =>
   isVersion2()
     ? usageOf(
         numberIn(`${CGROUPS}${group}/cpu.stat`, /^usage_usec (\d+)/m) / 1e6,
-        numberIn(`${CGROUPS}${group}/memory.current`)
+        numberIn(`${CGROUPS}${group}/memory.current`) + swappedBytes(group)
       )
     : usageOf(
         numberIn(`${CGROUPS}/cpuacct${group}/cpuacct.usage`) / 1e9,
-        numberIn(`${CGROUPS}/memory${group}/memory.usage_in_bytes`)
+        numberIn(`${CGROUPS}/memory${group}/memory.usage_in_bytes`) + swappedBytes(group)
       )

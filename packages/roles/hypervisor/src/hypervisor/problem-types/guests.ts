@@ -5,6 +5,7 @@ import {
   cancelRestoreCommand,
   encloseSteps,
   hasDisks,
+  hasMemoryLimit,
   type ProblemCode,
   volumeStateOf
 } from '@hivemind/contracts'
@@ -14,7 +15,7 @@ import { restoreAdvice, showCommand, titleOf } from '../../shared/advice.ts'
 import { isVolume, markName, type Replica, type Vm, type Volume } from '../../shared/vm.ts'
 import { volumeNameOf } from '../../shared/volume.ts'
 import { MIB } from '../os/files.ts'
-import { type Suspect, serviceOf } from './node.ts'
+import { type LimitAdvice, limitStep, MORE_MEMORY, STOP_ANOTHER, type Suspect, serviceOf } from './node.ts'
 
 export interface GuestStatus {
   readonly name: string
@@ -39,6 +40,16 @@ export interface MemoryKill extends OnNode<Replica> {
   readonly kills: number
   readonly sharedMiB: number
   readonly suspect: Suspect | undefined
+  /** For the suspect, or without one for the replica's own service. */
+  readonly advice: LimitAdvice | undefined
+}
+
+function killRemedy({ vm: { replica }, suspect, advice }: MemoryKill): readonly Step[] {
+  const raise = step(`Give ${replica.service} a higher mem_limit in the Compose file, and apply the file again.`)
+  if (!replica.sharesMemory) return [raise]
+  if (replica.isTransient && suspect === undefined)
+    return [replica.keepsLimit ? raise : step('Try it again when more memory is free.'), MORE_MEMORY]
+  return [advice ? limitStep(`Give ${serviceOf(suspect ?? replica)}`, advice) : STOP_ANOTHER, MORE_MEMORY]
 }
 
 /** A restore whose backup is damaged never ends by itself. @param name - of the resource that it would replace */
@@ -272,10 +283,13 @@ export const guestProblemTypes = {
     meaning: 'A process of a replica was killed for lack of memory in the last hour.',
     advice: 'Give the service a higher `mem_limit`, or limit the service that is named as the likely cause.',
     cause: ({ vm, node, kills, sharedMiB, suspect }: MemoryKill) => {
-      const { service, application, sharesMemory = false } = vm.replica
-      const bound = sharesMemory
-        ? `the services without mem_limit share ${formatSize(sharedMiB * MIB)} there`
-        : `its limit is ${formatSize(vm.memoryMiB * MIB)}`
+      const { service, application, sharesMemory, isTransient } = vm.replica
+      const bounds = [
+        hasMemoryLimit(vm.replica) && `its limit is ${formatSize(vm.memoryMiB * MIB)}`,
+        sharesMemory && `the services without mem_limit share ${formatSize(sharedMiB * MIB)} there`,
+        isTransient && 'runs and test copies use that memory too, and are killed first'
+      ]
+      const bound = bounds.filter(Boolean).join('; ')
       const blame =
         suspect &&
         `; the likely cause is ${serviceOf(suspect)}, which had grown by ${formatSize(suspect.grownMiB * MIB)}`
@@ -284,25 +298,7 @@ export const guestProblemTypes = {
         `last hour${kills > 1 ? ` (${kills} kills in all)` : ''}; ${bound}${blame ?? ''}`
       )
     },
-    remedy: ({
-      vm: {
-        id,
-        replica: { service, sharesMemory = false }
-      },
-      suspect
-    }) =>
-      sharesMemory
-        ? [
-            ...(suspect === undefined || suspect.id === id
-              ? []
-              : [step(`Give ${serviceOf(suspect)} a mem_limit, so that it cannot take the memory of other services.`)]),
-            step(
-              `Give ${service} a mem_limit in the Compose file, which reserves that much for it, and apply the file ` +
-                'again.'
-            ),
-            step("If no node has that much, add memory or a node, or lower the hypervisor's setting reservedMiB.")
-          ]
-        : [step(`Give ${service} a higher mem_limit in the Compose file, and apply the file again.`)]
+    remedy: killRemedy
   }),
 
   'port-refused': defineProblem({

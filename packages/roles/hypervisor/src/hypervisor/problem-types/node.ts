@@ -1,6 +1,6 @@
 /** The types of problems of this node's storages, drivers and memory. Pure. */
 
-import { defineProblem, hivemind, step } from '@hivemind/role'
+import { defineProblem, hivemind, type Step, step } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import { MIB } from '../os/files.ts'
 import { NEARLY_FULL_PERCENT } from '../os/storages.ts'
@@ -10,9 +10,19 @@ export interface Fault {
   readonly why: string
 }
 
-/** The replica that has grown most when shared memory runs out. */
-export interface Suspect extends Readonly<Record<'id' | 'application' | 'service', string>> {
+export type ServiceName = Readonly<Record<'application' | 'service', string>>
+
+/** The replica that is blamed when shared memory runs out. */
+export interface Suspect extends ServiceName {
+  readonly id: string
   readonly grownMiB: number
+}
+
+export interface LimitAdvice {
+  /** The largest limit that fits. */
+  readonly limitMiB: number
+  /** Whether the update to that limit would otherwise need room for the old replicas too. */
+  readonly needsStopFirst: boolean
 }
 
 export interface MemoryShortage {
@@ -20,20 +30,36 @@ export interface MemoryShortage {
   readonly capMiB: number
   readonly consumers: ReadonlyArray<Suspect & { readonly usedMiB: number }>
   readonly suspect: Suspect | undefined
+  /** Whether the suspect would be killed first, because it still grows. */
+  readonly isVictim: boolean
+  /** For the suspect. */
+  readonly advice: LimitAdvice | undefined
 }
 
 const LARGEST_SHOWN = 3
 
-export const serviceOf = ({ application, service }: Suspect): string => `${application}/${service}`
+export const serviceOf = ({ application, service }: ServiceName): string => `${application}/${service}`
 
-function shortageText({ node, capMiB, consumers, suspect }: MemoryShortage): string {
+/** @param opening - the sentence up to the limit, such as `Give shop/web` */
+export function limitStep(opening: string, advice: LimitAdvice): Step {
+  const order = advice.needsStopFirst ? ' and deploy.update_config.order: stop-first' : ''
+  return step(
+    `${opening} a mem_limit of at most ${advice.limitMiB}m${order} in the Compose file, and apply the file again.`
+  )
+}
+
+export const STOP_ANOTHER = step('Stop a service that you can do without.')
+export const MORE_MEMORY = step("Otherwise add memory or a node, or lower the hypervisor's setting reservedMiB.")
+
+function shortageText({ node, capMiB, consumers, suspect, isVictim }: MemoryShortage): string {
   const largest = [...Map.groupBy(consumers, serviceOf)]
     .map(([name, replicas]) => ({ name, mib: replicas.reduce((sum, { usedMiB }) => sum + usedMiB, 0) }))
     .sort((one, other) => other.mib - one.mib)
     .slice(0, LARGEST_SHOWN)
     .map(({ name, mib }) => `${name} ${formatSize(mib * MIB)}`)
   const growth =
-    suspect && `; ${serviceOf(suspect)} has grown by ${formatSize(suspect.grownMiB * MIB)}, and is killed first`
+    suspect &&
+    `; ${serviceOf(suspect)} has grown by ${formatSize(suspect.grownMiB * MIB)}${isVictim ? ', and is killed first' : ''}`
   return (
     `the services without mem_limit on ${node} use nearly all of their ${formatSize(capMiB * MIB)} of memory ` +
     `(largest: ${largest.join(', ')})${growth ?? ''}`
@@ -99,14 +125,9 @@ export const nodeProblemTypes = {
     meaning: 'The services without `mem_limit` use more than 85 % of the memory that they share.',
     advice: 'Limit [the service that has grown](../concepts/healing.md#memory-runs-out), or add memory.',
     cause: shortageText,
-    remedy: ({ suspect }) => [
-      step(
-        suspect === undefined
-          ? 'Stop a service that you can do without.'
-          : `If ${serviceOf(suspect)} leaks, give it a mem_limit and deploy.update_config.order: stop-first in the ` +
-              'Compose file, and apply the file again.'
-      ),
-      step("Otherwise add memory or a node, or lower the hypervisor's setting reservedMiB.")
+    remedy: ({ suspect, advice }) => [
+      suspect && advice ? limitStep(`If ${serviceOf(suspect)} leaks, give it`, advice) : STOP_ANOTHER,
+      MORE_MEMORY
     ]
   }),
 

@@ -1,6 +1,6 @@
 /** Commands that show guests, and explain where they can run. */
 
-import { applicationName, dropMove } from '@hivemind/contracts'
+import { applicationName, dropMove, hasMemoryLimit } from '@hivemind/contracts'
 import { defineAsk, notFound, parseSelector, selects, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import type { GuestFact } from '../../shared/facts.ts'
@@ -99,7 +99,7 @@ export const queryAsks: Asks = {
         image,
         cpus,
         memoryMiB,
-        ...(vm.replica?.sharesMemory === true && { memoryLimit: 'none; placement counts the memory as an estimate' }),
+        ...(!hasMemoryLimit(vm.replica) && { memoryLimit: 'none; placement counts the memory as an estimate' }),
         ...(isQemuMachine(vm) && { virtualization: accelerationOf(view.hosts.get(vm.parent)?.offer?.features) }),
         disks,
         networks,

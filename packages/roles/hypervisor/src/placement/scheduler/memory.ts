@@ -1,7 +1,15 @@
 /** Applies the count of memory in `@hivemind/contracts` to guests and nodes, and explains its refusals. Pure. */
-import { fitsMemory, type Memory, memoryOf, memoryToEnter, unusedMiB } from '@hivemind/contracts'
+import {
+  fitsMemory,
+  hasMemoryLimit,
+  limitBesideMiB,
+  type Memory,
+  memoryOf,
+  memoryToEnter,
+  unusedMiB
+} from '@hivemind/contracts'
 import { factName } from '../../shared/facts.ts'
-import { declared, isReplica, type Vm } from '../../shared/vm.ts'
+import { type Declared, declared, isReplica, type Vm } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 import { type NodeCapacity, type Score, sizeText } from './scoring.ts'
 
@@ -26,9 +34,25 @@ function largestText({ countedMiB }: NodeCapacity): string {
  * successor and a copy may use them. A failover may not, because it adds a service to a node that is full.
  */
 const mayUseMargins = ({ replica }: Vm, { hasPredecessor }: NodeCapacity): boolean =>
-  replica?.sharesMemory === true &&
+  replica !== undefined &&
   replica.isFailover !== true &&
   (replica.job || replica.isReturning === true || replica.isClone === true || hasPredecessor)
+
+/** The most that a guest can have by the measured count. */
+function availableMiB(vm: Vm, needed: Memory, capacity: NodeCapacity): number {
+  const { freeMemory: free, handedOver } = capacity
+  if (!mayUseMargins(vm, capacity)) return free.measuredMiB
+  // The reservation of a predecessor that has already stopped is unknown, but the others cannot have filled its part.
+  const hasLostReservation = vm.replica?.isReturning === true && handedOver.estimatedMiB === 0
+  if (needed.limitsMiB === 0 || hasLostReservation) return unusedMiB(free)
+  return Math.max(free.measuredMiB, limitBesideMiB(free.limitsMiB - unusedMiB(free), free.limitsMiB))
+}
+
+/** Whether a replica needs no more than its predecessors give up, so that the others lose nothing by it. */
+const replacesInPlace = (needed: Memory, { handedOver, freeMemory }: NodeCapacity): boolean =>
+  handedOver.estimatedMiB > 0 &&
+  needed.measuredMiB <= handedOver.measuredMiB &&
+  needed.limitsMiB <= Math.min(handedOver.limitsMiB, freeMemory.limitsMiB)
 
 /** The numbers are those of the measured count, which is the estimated one on a node that measures nothing. */
 export function memoryRefusals(vm: Vm, needed: Memory, capacity: NodeCapacity): readonly string[] {
@@ -36,9 +60,8 @@ export function memoryRefusals(vm: Vm, needed: Memory, capacity: NodeCapacity): 
     freeMemory: free,
     host: { offer }
   } = capacity
-  if (fitsMemory(needed, free, vm.replica?.isFailover)) return []
-  const freeMiB = mayUseMargins(vm, capacity) ? unusedMiB(free) : free.measuredMiB
-  if (freeMiB >= needed.measuredMiB) return []
+  const freeMiB = availableMiB(vm, needed, capacity)
+  if (freeMiB >= needed.measuredMiB || fitsMemory(needed, free) || replacesInPlace(needed, capacity)) return []
   const lack = `${sizeText(Math.max(0, freeMiB))} of memory are free, ${sizeText(needed.measuredMiB)} needed`
   if (offer?.reservedMiB === undefined) return [lack]
   const starting = free.settledMiB > free.measuredMiB ? ' until all are measured' : ''
@@ -51,14 +74,16 @@ export function memoryRefusals(vm: Vm, needed: Memory, capacity: NodeCapacity): 
 /** The replica that will take the place of this one on its node. It is expected to use what this one does. */
 export function successorOf(vm: Vm, node: string, hosts: PlacementView['hosts']): Vm {
   const host = hosts.get(node)
-  const report = host?.reachable === true ? host.guests.get(factName(vm.id))?.memory : undefined
-  if (!isReplica(vm) || report === undefined) return vm
+  const report = host?.guests.get(factName(vm.id))?.memory
+  if (!isReplica(vm) || host?.reachable !== true || (vm.replica.sharesMemory && report === undefined)) return vm
   const { isFailover: _isFailover, ...replica } = vm.replica
-  return { ...vm, replica: { ...replica, isReturning: true, expectedMiB: report.usedMiB ?? report.peakMiB } }
+  const expected = report && { expectedMiB: report.usedMiB ?? report.peakMiB }
+  return { ...vm, replica: { ...replica, isReturning: true, ...expected } }
 }
 
-/** A node that has enough memory only by the estimates or the margins is the last choice. */
-export function withMeasuredUse(given: Score, needed: Memory, { freeMemory }: NodeCapacity): Score {
-  if (freeMemory.measuredMiB >= needed.measuredMiB) return given
+/** The last choice is a node that fits only by the estimates or the margins, or has less than the limit of a run. */
+export function withMeasuredUse(given: Score, vm: Declared, needed: Memory, { freeMemory }: NodeCapacity): Score {
+  const limitMiB = hasMemoryLimit(vm.replica) ? vm.memoryMiB : 0
+  if (freeMemory.measuredMiB >= Math.max(needed.measuredMiB, limitMiB)) return given
   return { score: given.score - PENALTY, reasons: ['its replicas use most of its memory', ...given.reasons] }
 }

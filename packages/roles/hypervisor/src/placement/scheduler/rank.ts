@@ -72,6 +72,8 @@ interface Allocation {
   readonly handedOver: Map<string, Memory>
   /** The replicas that run, without jobs. */
   readonly running: Array<{ readonly vm: Vm; readonly memory: Memory }>
+  /** By revision: the memory of the new replicas of a `stop-first` update. */
+  readonly waiting: Map<string, Memory>
   /** By service: the revisions of those replicas. */
   readonly revisions: Map<string, Set<string>>
   readonly countedMiB: Map<string, number>
@@ -90,6 +92,8 @@ interface SharedDisk {
 type View = Pick<PlacementView, 'hosts' | 'vms'> & Partial<Pick<PlacementView, 'images' | 'networks' | 'rows'>>
 
 const serviceOf = ({ replica }: Vm): string => `${replica?.application}/${replica?.service}`
+
+const revisionOf = (vm: Vm): string => `${serviceOf(vm)}/${vm.replica?.revision}`
 
 /** The keys for anti-affinity: guests that have one of them in common are spread over the nodes. */
 function spreadTags(vm: Vm): readonly string[] {
@@ -113,6 +117,9 @@ function freedFor(vm: Vm, { handedOver, running }: Allocation): Memory {
     .map(({ memory }) => memory)
     .reduce(addMemory, NO_MEMORY)
 }
+
+/** The memory of the other new replicas of a `stop-first` update. */
+const takenBySiblings = (vm: Vm, { waiting }: Allocation): Memory => waiting.get(revisionOf(vm)) ?? NO_MEMORY
 
 /** The part of a replica's disk that is already reserved: as an open disk, or for others that arrive with it. */
 function sharedMiB(vm: Vm, { joining, openPlaces }: Allocation): number {
@@ -189,6 +196,7 @@ export class ClusterCapacity {
       joining: new Map(),
       openPlaces: new Map(),
       running: [],
+      waiting: new Map(),
       revisions: new Map(),
       countedMiB: new Map()
     }
@@ -227,6 +235,7 @@ export class ClusterCapacity {
       used.running.push({ vm, memory })
       used.revisions.set(serviceOf(vm), (used.revisions.get(serviceOf(vm)) ?? new Set()).add(vm.replica.revision))
     }
+    if (vm.replica?.stopsFirst === true) used.waiting.set(revisionOf(vm), addMemory(takenBySiblings(vm, used), memory))
     if (stopsFirst(vm)) used.handedOver.set(serviceOf(vm), memory)
   }
 
@@ -276,6 +285,7 @@ export class ClusterCapacity {
       countedMiB,
       hasPredecessor: [...(used.revisions.get(serviceOf(vm)) ?? [])].some(one => one !== vm.replica?.revision),
       freeMemory,
+      handedOver: subtractMemory(freed, takenBySiblings(vm, used)),
       freeMemoryMiB: largestFitMiB(freeMemory),
       cpuLoad: cpus / Math.max(1, offer?.cpus ?? 1),
       hasImage: offer?.images.includes(this.#images.get(vm.image)?.sha256 ?? '') === true
@@ -306,7 +316,7 @@ export class ClusterCapacity {
     if (refusals.length > 0) return { id, name, score: null, reasons: withMissingSpace(refusals, vm, capacity, view) }
     if (!canUseImage(this.#images.get(vm.image), host))
       return { id, name, score: null, reasons: ['its release cannot use an image with layers'] }
-    const measured = withMeasuredUse(this.#score(vm as PublishedVm, capacity), memory, capacity)
+    const measured = withMeasuredUse(this.#score(vm as PublishedVm, capacity), vm, memory, capacity)
     const scored = withMaintenance(measured, vm, capacity, this.#hosts)
     const isNew = !this.#serving.has(serviceOf(vm))
     const { score, reasons } = isNew ? withFloor(scored, vm, capacity, { vms: this.#vms }) : scored

@@ -18,6 +18,8 @@ export interface NodeCapacity {
   readonly freeMemoryMiB: number
   /** What is free in each count of the replicas without a limit. */
   readonly freeMemory: Memory
+  /** The part of that which the guest's predecessors give up for it, and which no other successor has taken. */
+  readonly handedOver: Memory
   /** What the guests there count as, by `APPLICATION/SERVICE` or by their own name. */
   readonly countedMiB: ReadonlyMap<string, number>
   /** Whether the node runs a replica of another revision of the guest's service. */

@@ -2,9 +2,9 @@
 import { memoryOf, NO_MEMORY, sizeWithMarginMiB } from '@hivemind/contracts'
 import t from 'tap'
 import { promisedCapMiB, withStoredPeaks } from '../../../src/compat.ts'
-import { firstUse, nextUse, reportOf } from '../../../src/hypervisor/controllers/memory-meter.ts'
 import { fittingReserveMiB } from '../../../src/hypervisor/controllers/offer.ts'
-import { limitedMiB, sharedCapMiB } from '../../../src/hypervisor/controllers/shared-memory.ts'
+import { limitedMiB, sharedCapMiB } from '../../../src/hypervisor/memory/cap.ts'
+import { firstUse, nextUse, reportOf } from '../../../src/hypervisor/memory/meter.ts'
 import { floorMiB } from '../../../src/hypervisor/os/storages.ts'
 import { isDue, nextSizeMiB, withWholeSize } from '../../../src/hypervisor/volumes/growth.ts'
 import type { GuestFact } from '../../../src/shared/facts.ts'
@@ -61,6 +61,13 @@ t.test('until the upgrade is finished, an overbooked node still gives the estima
     [700, -50].map(leftMiB => promisedCapMiB(leftMiB, memoryOf(WEB))),
     [700, 128]
   )
+})
+
+t.test('after a kill for memory, a replica counts as the lowest use of its service', async t => {
+  const fact = { state: 'running', since: 0 } as const
+  const reading = { fact: { ...fact, memoryKills: 1, allRestarts: 1 }, mib: 1, now: 2_000, lowestMiB: 300 }
+  const use = nextUse(nextUse(firstUse(fact), { fact, mib: 900, now: 1_000 }), reading)
+  t.equal(reportOf(use, reading).peakMiB, 300)
 })
 
 t.test('the default reserve grows with the node, up to 1 GiB', async t => {

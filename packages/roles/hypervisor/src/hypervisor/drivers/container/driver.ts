@@ -4,13 +4,13 @@ import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { join } from 'node:path'
-import { RETEST_TAG } from '@hivemind/contracts'
+import { hasMemoryLimit, RETEST_TAG } from '@hivemind/contracts'
 import { statOf } from '@hivemind/system'
 import { signalNumber } from '../../../shared/run-options.ts'
 import { isJob, isReplica } from '../../../shared/vm.ts'
 import type { Process } from '../../driver.ts'
 import { routesOf } from '../../networks/routes.ts'
-import { cgroupUsage, limitSwap } from '../../os/cgroups.ts'
+import { cgroupUsage, limitSwap, markAsFirstVictim } from '../../os/cgroups.ts'
 import { MIB, unlessFull } from '../../os/files.ts'
 import { watchPath } from '../../os/polled-files.ts'
 import { exists, ownEntries } from '../../os/untrusted-paths.ts'
@@ -149,7 +149,10 @@ async function start(guest: Guest): Promise<void> {
   limitOutput(guest)
   const pid = await createContainer(guest)
   keepOutput(guest)
-  if (guest.vm.replica?.sharesMemory !== true) limitSwap(cgroupOf(guest), guest.vm.memoryMiB * MIB)
+  // As under Docker, a container may swap as much as its limit.
+  if (hasMemoryLimit(guest.vm.replica)) limitSwap(cgroupOf(guest), guest.vm.memoryMiB * MIB)
+  // It could fill the shared memory before `memory/watch.ts` has seen it and decides about this mark.
+  if (guest.vm.replica?.sharesMemory === true) markAsFirstVictim(cgroupOf(guest), true)
   if (record.systemdGroup !== undefined) limitGroups(record.systemdGroup)
   try {
     // runc has found the namespace by its owner's pid, which another process may have got meanwhile.

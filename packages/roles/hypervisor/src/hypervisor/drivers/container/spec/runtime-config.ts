@@ -5,7 +5,7 @@
  * If neither the guest nor its image names a command, the container runs `/sbin/init` or `/bin/sh`. One with systemd
  * gets CAP_SYS_BOOT only if its system calls are filtered.
  */
-import { PIDS_DEFAULT, UNLIMITED } from '@hivemind/contracts'
+import { hasMemoryLimit, PIDS_DEFAULT, UNLIMITED } from '@hivemind/contracts'
 import type { RunFields } from '../../../../shared/run-options.ts'
 import type { Declared } from '../../../../shared/vm.ts'
 import type { ImageConfig } from '../../../images/formats/image-config.ts'
@@ -142,7 +142,7 @@ function linuxOf({ vm, cgroup, network, seccomp, systemdGroup, rights = NO_RIGHT
     ...(devices.length > 0 && { devices }),
     resources: {
       devices: [{ allow: isPrivileged, access: 'rwm' }, ...(isPrivileged ? [] : allowed)],
-      ...(vm.replica?.sharesMemory !== true && { memory: { limit: vm.memoryMiB * 1_048_576 } }),
+      ...(hasMemoryLimit(vm.replica) && { memory: { limit: vm.memoryMiB * 1_048_576 } }),
       ...(vm.replica?.hasCpuLimit !== false && { cpu }),
       pids: { limit: pidsLimit }
     },
@@ -183,7 +183,7 @@ function processOf(input: ContainerInput): object {
     args: tini === undefined ? args : [DOCKER_INIT, '--', ...args],
     user: ids,
     cwd: vm.workdir ?? (image.directory || '/'),
-    oomScoreAdj: 0,
+    oomScoreAdj: vm.replica?.isTransient === true ? 1_000 : 0,
     noNewPrivileges: runtime === undefined || runtime.noNewPrivileges === true,
     ...(input.profile !== undefined && { apparmorProfile: input.profile }),
     env: mergeEnvironment([...defaults, ...system, ...image.environment], vm.environment),
@@ -221,8 +221,8 @@ const bindOf = ({ source, path, readOnly }: BindMount, options: readonly string[
 
 /** A tmpfs counts as memory of the container. Of two options that contradict each other, the later one holds. */
 function tmpfsMounts({ replica, memoryMiB }: ContainerInput['vm']): readonly Mount[] {
-  const { tmpfs = [], runtime, sharesMemory } = replica ?? {}
-  return tmpfs.map(({ path, sizeMiB = sharesMemory ? undefined : memoryMiB }) => ({
+  const { tmpfs = [], runtime } = replica ?? {}
+  return tmpfs.map(({ path, sizeMiB = hasMemoryLimit(replica) ? memoryMiB : undefined }) => ({
     destination: path,
     type: 'tmpfs',
     source: 'tmpfs',

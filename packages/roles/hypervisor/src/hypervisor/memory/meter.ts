@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { expectedMiBOf, type MemoryReport, SUSPECT_GROWTH_MIB } from '@hivemind/contracts'
+import { expectedMiBOf, type MemoryReport } from '@hivemind/contracts'
 import { steadyNow } from '@hivemind/role'
 import { replaceFileSync } from '@hivemind/system'
 import * as z from 'zod'
@@ -12,16 +12,16 @@ import { STORED_PEAKS, withStoredPeaks } from '../../compat.ts'
 import type { GuestFact } from '../../shared/facts.ts'
 import { declared, type Replica } from '../../shared/vm.ts'
 import { cgroupOf } from '../drivers/container/cgroup-paths.ts'
-import { unreclaimableBytes } from '../os/cgroups.ts'
+import { swappedBytes, unreclaimableBytes } from '../os/cgroups.ts'
 import { MIB, unlessFull } from '../os/files.ts'
 import { jsonReader } from '../os/polled-files.ts'
+import type { ServiceName } from '../problem-types/node.ts'
+import type { Observation } from './growth.ts'
 
 /** A program has this long to grow to the size that it, or its predecessor, had before. */
 const STARTING_MS = 180_000
 /** A program has settled when it has run for this long, and its health check has a result. */
 const SETTLING_MS = 20_000
-/** A burst of growth has ended when the replica has set no new high for this long. */
-const STEADY_MS = 60_000
 /** The use is rounded up to a step, and a fall within the slack is ignored, so a steady replica causes no reports. */
 const ROUNDING = { stepMiB: 4, slackShare: 1 / 16 } as const
 
@@ -36,12 +36,8 @@ const memoryUse = z.object({
   usedMiB: z.int(),
   /** What it used when it had just settled; null until then. */
   settledMiB: z.int().nullable(),
-  /** The same before its last kill for memory. A culprit that regains its size at once must not pass for innocent. */
-  baselineMiB: z.int().optional(),
-  /** The growth that is under way: where it began, its highest use, and when it reached that. */
-  burst: z.object({ fromMiB: z.int(), highMiB: z.int(), at: z.number() }).optional(),
-  /** What it has gained in bursts that ended without harm, as when a database fills its buffers. */
-  acceptedMiB: z.int().optional()
+  /** True until one of its programs has lasted for `STARTING_MS`. */
+  isNew: z.boolean().default(false)
 })
 export type MemoryUse = z.output<typeof memoryUse>
 
@@ -52,8 +48,8 @@ export interface Reading {
   /** Null unless its program runs. */
   readonly mib: number | null
   readonly now: number
-  /** Whether the memory that the replicas share is nearly full. */
-  readonly isNearlyFull?: boolean
+  /** The lowest settled use of its service in the last hour. */
+  readonly lowestMiB?: number
 }
 
 export const firstUse = ({ since, allRestarts = 0, memoryKills = 0 }: Fact, earlierMiB = 0): MemoryUse => ({
@@ -62,7 +58,8 @@ export const firstUse = ({ since, allRestarts = 0, memoryKills = 0 }: Fact, earl
   startedAt: since,
   earlierMiB,
   usedMiB: 0,
-  settledMiB: null
+  settledMiB: null,
+  isNew: true
 })
 
 function rounded(mib: number, lastMiB: number): number {
@@ -71,49 +68,24 @@ function rounded(mib: number, lastMiB: number): number {
   return nextMiB < lastMiB && lastMiB - nextMiB <= Math.max(stepMiB, lastMiB * slackShare) ? lastMiB : nextMiB
 }
 
-type Bursts = Pick<MemoryUse, 'burst' | 'acceptedMiB'>
-
 /**
- * A large burst is accepted once it has ended, unless it has left the node nearly full. A fast leak never ends, and a
- * slow one has no large bursts, so both stay growth.
- */
-function nextBursts(last: MemoryUse, usedMiB: number, { now, isNearlyFull = false }: Reading): Bursts {
-  const { burst, settledMiB } = last
-  if (settledMiB === null) return {}
-  const accepting = (mib: number): Bursts => ({
-    acceptedMiB: Math.max(0, Math.min((last.acceptedMiB ?? 0) + mib, usedMiB - settledMiB))
-  })
-  if (usedMiB > (burst?.highMiB ?? last.usedMiB))
-    return { ...accepting(0), burst: { fromMiB: burst?.fromMiB ?? last.usedMiB, highMiB: usedMiB, at: now } }
-  if (burst === undefined) return accepting(0)
-  if (Math.abs(now - burst.at) < STEADY_MS) return { ...accepting(0), burst }
-  const gainedMiB = usedMiB - burst.fromMiB
-  return accepting(gainedMiB >= SUSPECT_GROWTH_MIB && !isNearlyFull ? gainedMiB : 0)
-}
-
-/** The size beyond which a replica has grown. One that has not settled has grown from zero. */
-export const normalMiBOf = ({ settledMiB, acceptedMiB = 0 }: MemoryUse): number =>
-  settledMiB === null ? 0 : settledMiB + acceptedMiB
-
-/**
- * A kill for memory voids the last use. Otherwise a replica that has allocated without end would keep every other from
- * its node, even its own correction. Pure.
+ * A kill for memory voids the last use, down to the lowest of its service. Otherwise a replica that has allocated
+ * without end would keep every other from its node, even its own correction. Pure.
  */
 export function nextUse(known: MemoryUse, reading: Reading): MemoryUse {
-  const { fact, mib, now } = reading
+  const { fact, mib, now, lowestMiB = 0 } = reading
   const { memoryKills: kills = 0, allRestarts: restarts = 0 } = fact
-  const baseline = known.settledMiB !== null && { baselineMiB: known.settledMiB }
-  const last = kills === known.kills ? known : { ...known, kills, earlierMiB: 0, usedMiB: 0, ...baseline }
+  const last = kills === known.kills ? known : { ...known, kills, earlierMiB: 0, usedMiB: lowestMiB }
   if (mib === null) return last
-  const use = restarts === last.restarts ? last : { ...last, ...firstUse(fact, last.usedMiB), startedAt: now }
+  const use = restarts === last.restarts ? last : { ...firstUse(fact, last.usedMiB), startedAt: now }
   const usedMiB = rounded(mib, use.usedMiB)
-  const settles = fact.health !== 'starting' && Math.abs(now - use.startedAt) >= SETTLING_MS
-  const { burst: _burst, acceptedMiB: _accepted, ...others } = use
+  const ageMs = Math.abs(now - use.startedAt)
+  const settles = fact.health !== 'starting' && ageMs >= SETTLING_MS
   return {
-    ...others,
-    ...nextBursts(use, usedMiB, reading),
+    ...use,
     usedMiB,
-    settledMiB: use.settledMiB ?? (settles ? Math.min(usedMiB, use.baselineMiB ?? Infinity) : null)
+    settledMiB: use.settledMiB ?? (settles ? usedMiB : null),
+    isNew: last.isNew && ageMs < STARTING_MS
   }
 }
 
@@ -127,6 +99,22 @@ export function reportOf({ usedMiB, earlierMiB, startedAt, settledMiB }: MemoryU
   }
 }
 
+/** Pure. */
+export const observationOf = (
+  { id, replica }: Replica,
+  { startedAt, settledMiB, isNew }: MemoryUse,
+  usedMiB: number
+): Observation => ({
+  id,
+  application: replica.application,
+  service: replica.service,
+  usedMiB: Math.ceil(usedMiB),
+  startedAt,
+  isSettled: settledMiB !== null,
+  isTransient: replica.isTransient === true,
+  admittedMiB: isNew ? (expectedMiBOf(replica) ?? 0) : undefined
+})
+
 const readUse = jsonReader(memoryUse)
 const readPeaks = jsonReader(STORED_PEAKS.schema)
 
@@ -138,7 +126,7 @@ export interface MeasuredReplica {
 
 export const groupOf = ({ vm, directory }: MeasuredReplica): string => cgroupOf({ vm: declared(vm), directory })
 
-export function presentMiBOf(replica: MeasuredReplica): number | null {
+function residentMiBOf(replica: MeasuredReplica): number | null {
   const bytes = replica.fact.state === 'running' ? unreclaimableBytes(groupOf(replica)) : null
   return bytes === null ? null : bytes / MIB
 }
@@ -149,27 +137,41 @@ interface Measurement {
 }
 
 export class MemoryMeter {
+  readonly #lowestMiBOf: (service: ServiceName) => number
   #last: ReadonlyMap<string, Measurement | undefined> = new Map()
+
+  constructor(lowestMiBOf: (service: ServiceName) => number) {
+    this.#lowestMiBOf = lowestMiBOf
+  }
 
   get(id: string): Measurement | undefined {
     return this.#last.get(id)
+  }
+
+  /** A look at a replica between two measurements. Undefined unless its program runs. */
+  observe(replica: MeasuredReplica, now: number): Observation | undefined {
+    const { vm, fact } = replica
+    const mib = residentMiBOf(replica)
+    if (mib === null) return undefined
+    const use = nextUse(this.get(vm.id)?.use ?? firstUse(fact), { fact, mib, now })
+    return observationOf(vm, use, mib + swappedBytes(groupOf(replica)) / MIB)
   }
 
   /**
    * @param isUpgraded - whether the log has the capability `PRESENT_MEMORY`
    * @returns whether a measurement has changed
    */
-  measure(replicas: readonly MeasuredReplica[], isUpgraded: boolean, isNearlyFull: boolean): boolean {
+  measure(replicas: readonly MeasuredReplica[], isUpgraded: boolean): boolean {
     const before = this.#last
-    this.#last = new Map(replicas.map(replica => [replica.vm.id, this.#measure(replica, isUpgraded, isNearlyFull)]))
+    this.#last = new Map(replicas.map(replica => [replica.vm.id, this.#measure(replica, isUpgraded)]))
     return !isDeepStrictEqual(this.#last, before)
   }
 
-  #measure(replica: MeasuredReplica, isUpgraded: boolean, isNearlyFull: boolean): Measurement | undefined {
+  #measure(replica: MeasuredReplica, isUpgraded: boolean): Measurement | undefined {
     const { vm, directory, fact } = replica
     const path = join(directory, 'memory-use.json')
     const known = this.get(vm.id)?.use ?? readUse(path)
-    const reading = { fact, mib: presentMiBOf(replica), now: steadyNow(), isNearlyFull }
+    const reading = { fact, mib: residentMiBOf(replica), now: steadyNow(), lowestMiB: this.#lowestMiBOf(vm.replica) }
     if (reading.mib === null && known === null) return undefined
     const use = nextUse(known ?? firstUse(fact, expectedMiBOf(vm.replica)), reading)
     if (!isDeepStrictEqual(use, known)) unlessFull(() => replaceFileSync(path, JSON.stringify(use), { durable: false }))

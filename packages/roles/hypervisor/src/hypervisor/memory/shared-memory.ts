@@ -1,38 +1,58 @@
 /**
  * Caps the control group of the replicas without a memory limit at what the node has beyond its reserve and its other
- * guests. When these replicas need more, one of them is killed (`memory-pressure.ts`), and no process outside.
+ * guests. When these replicas need more, one of them is killed (`watch.ts`), and no process outside.
  */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { addMemory, MEMORY_MARGIN, type Memory, type MemoryReport, memoryOf, NO_MEMORY } from '@hivemind/contracts'
+import { addMemory, type MemoryReport, memoryOf, NO_MEMORY } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
 import PQueue from 'p-queue'
 import { promisedCapMiB } from '../../compat.ts'
 import type { GuestFact } from '../../shared/facts.ts'
-import { declared, isGuest, isReplica, type Vm } from '../../shared/vm.ts'
-import { cgroupOf, guestIdOf, sharedCgroupOf } from '../drivers/container/cgroup-paths.ts'
+import { isGuest, isReplica, type Replica, type Vm } from '../../shared/vm.ts'
+import { guestIdOf, sharedCgroupOf } from '../drivers/container/cgroup-paths.ts'
 import type { GuestWorker } from '../guests/guest-worker.ts'
-import { countRecentKills, recordedSuspect, recordKill } from '../guests/incidents.ts'
-import { cgroupUsage, groupsBelow, killProcesses, limitMemory, memoryLimitOf, removeGroup } from '../os/cgroups.ts'
+import { countRecentKills, recordedSuspect } from '../guests/incidents.ts'
+import {
+  groupsBelow,
+  hasZram,
+  limitMemory,
+  memoryLimitOf,
+  removeGroup,
+  swapLimitOf,
+  swappedBytes,
+  unreclaimableBytes
+} from '../os/cgroups.ts'
 import { MIB } from '../os/files.ts'
+import type { LimitAdvice, ServiceName } from '../problem-types/node.ts'
 import { memoryKillProblem, memoryPressureProblem, sharedMemoryProblem } from '../problems.ts'
-import { type MeasuredReplica, MemoryMeter } from './memory-meter.ts'
-import { PressureWatch, suspectAmong } from './memory-pressure.ts'
+import { adviseLimit } from './advice.ts'
+import {
+  type CapInputs,
+  type GroupState,
+  groupLimits,
+  limitedMiB,
+  sharedCapMiB,
+  sharesMemory,
+  shouldRun
+} from './cap.ts'
+import { type MeasuredReplica, MemoryMeter } from './meter.ts'
+import { mostGrownAmong, suspectAmong, victimAmong } from './victims.ts'
+import { PressureWatch } from './watch.ts'
 
 /** The cap also follows guests that end, and is restored if systemd has removed the group while it was empty. */
 export const ADJUST_MS = 1_000
 
-/**
- * How a lower cap is retried. Caches get time to be written out before a replica is killed, and the killed replica gets
- * time to free its memory.
- */
-const RELEASE = { killAt: 10, tries: 20, pauseMs: 50 } as const
+/** How a lower cap is retried, while caches are written out. */
+const RELEASE = { tries: 20, pauseMs: 50 } as const
 const HAS_PROCESS: ReadonlySet<GuestFact['state'] | undefined> = new Set(['running', 'restarting', 'stopping'] as const)
 
 /** Functions that read the current state of the node. */
 export interface SharedMemoryOptions {
   /** Where each guest has its directory. */
   readonly directory: () => string
+  /** Where the lowest use of each service is kept. */
+  readonly lowsFile: () => string
   /** The memory of the node without its reserve. */
   readonly offeredMiB: () => number
   /** Whether the log has the capability `MEASURED_MEMORY`. */
@@ -45,50 +65,17 @@ export interface SharedMemoryOptions {
   readonly warn: (message: string) => void
 }
 
-const sharesMemory = ({ replica }: Vm): boolean => replica?.sharesMemory === true
-const shouldRun = ({ wanted }: Vm): boolean => wanted === 'running'
-const sum = (numbers: Iterable<number>): number => [...numbers].reduce((total, one) => total + one, 0)
-
-/**
- * The memory of the guests with a limit.
- *
- * @param runningMiB - by id, the limits that guests still run with, whatever the log says by now
- */
-export function limitedMiB(vms: readonly Vm[], runningMiB: ReadonlyMap<string, number>): number {
-  const limits = new Map(runningMiB)
-  for (const vm of vms.filter(isGuest).filter(shouldRun))
-    if (!sharesMemory(vm)) limits.set(vm.id, Math.max(vm.memoryMiB, limits.get(vm.id) ?? 0))
-  return sum(limits.values())
-}
-
-export interface CapInputs {
-  /** What the node has beyond its reserve and the guests with a limit. */
-  readonly leftMiB: number
-  /** What the replicas without a limit count as. */
-  readonly needed: Memory
-  /** The present cap, less what guests with a limit have taken since it was set; 0 without a cap. */
-  readonly keptMiB: number
-  /** Whether the reserve or the guests have changed since the cap was set. */
-  readonly hasChanged: boolean
-}
-
-/**
- * The cap never grows into the reserve. It may already reach into it, if an admin has raised the reserve or an earlier
- * release has set the cap. It then falls only as far as the replicas allow, so that none is killed for it. It does
- * not follow their use in between, or it would end at the size of their quietest moment.
- */
-export const sharedCapMiB = ({ leftMiB, needed, keptMiB, hasChanged }: CapInputs): number =>
-  Math.max(
-    leftMiB,
-    Math.min(keptMiB, needed.estimatedMiB, hasChanged ? needed.measuredMiB : Infinity),
-    MEMORY_MARGIN.leastMiB
-  )
+const stateOf = (group: string): GroupState => ({
+  limits: { memoryMiB: memoryLimitOf(group) / MIB || Infinity, swapMiB: swapLimitOf(group) / MIB },
+  used: { memoryMiB: (unreclaimableBytes(group) ?? 0) / MIB, swapMiB: swappedBytes(group) / MIB },
+  hasZram: hasZram()
+})
 
 export class SharedMemory {
   readonly #node: SharedMemoryOptions
   readonly #queue = new PQueue({ concurrency: 1 })
-  readonly #meter = new MemoryMeter()
-  readonly #pressure = new PressureWatch(this.#meter)
+  readonly #meter: MemoryMeter = new MemoryMeter(service => this.#watch.lowestMiBOf(service))
+  #startedWatch: PressureWatch | undefined
   /** 0 while the group has no cap. */
   #capMiB = 0
   /** What the guests with a limit had when this process last set the cap. */
@@ -98,6 +85,12 @@ export class SharedMemory {
 
   constructor(node: SharedMemoryOptions) {
     this.#node = node
+  }
+
+  /** It begins late, because the directory of its file is unknown until the role runs. */
+  get #watch(): PressureWatch {
+    this.#startedWatch ??= new PressureWatch(this.#meter, this.#node.lowsFile())
+    return this.#startedWatch
   }
 
   /** A replica without a limit waits for the cap, because runc would create a missing group without one. */
@@ -111,7 +104,10 @@ export class SharedMemory {
 
   /** @returns whether a report has changed */
   measure(): boolean {
-    return this.#meter.measure(this.#measuredReplicas(), this.#node.countsPresentUse(), this.#pressure.isNearlyFull)
+    const replicas = this.#measuredReplicas()
+    const hasChanged = this.#meter.measure(replicas, this.#node.countsPresentUse())
+    this.#watch.noteGrowth(replicas)
+    return hasChanged
   }
 
   #measuredReplicas(): readonly MeasuredReplica[] {
@@ -135,30 +131,46 @@ export class SharedMemory {
 
   watchPressure(): void {
     if (!this.#node.countsPresentUse()) return
-    const killed = this.#pressure.round(sharedCgroupOf(this.#node.directory()), this.#capMiB, this.#measuredReplicas())
+    const killed = this.#watch.round(sharedCgroupOf(this.#node.directory()), this.#capMiB, this.#measuredReplicas())
     if (killed === undefined) return
     this.#node.warn(
       `the services without mem_limit stall for lack of memory, so a replica of ${killed.application}/` +
-        `${killed.service} was killed, which had grown by ${killed.grownMiB} MiB`
+        `${killed.service} was killed, which used ${killed.usedMiB} MiB`
     )
   }
 
   problems(node: string): readonly Problem[] {
-    const kills = this.#node
-      .vms()
-      .filter(isReplica)
-      .flatMap(vm => {
-        const directory = this.#directoryOf(vm.id)
-        const count = countRecentKills(directory)
-        return count === 0 ? [] : memoryKillProblem(vm, node, count, this.#capMiB, recordedSuspect(directory))
-      })
-    const { consumers } = this.#pressure
-    const shortage = { node, consumers, capMiB: this.#capMiB, suspect: suspectAmong(consumers) }
+    const replicas = this.#node.vms().filter(isReplica)
     return [
-      ...kills,
-      ...(consumers.length === 0 ? [] : [memoryPressureProblem(shortage)]),
+      ...replicas.flatMap(vm => this.#killProblems(vm, node)),
+      ...this.#pressureProblems(node),
       ...(this.#failure === '' ? [] : [sharedMemoryProblem(node, this.#failure)])
     ]
+  }
+
+  #killProblems(vm: Replica, node: string): readonly Problem[] {
+    const directory = this.#directoryOf(vm.id)
+    const kills = countRecentKills(directory)
+    if (kills === 0) return []
+    const suspect = recordedSuspect(directory)
+    const advice = this.#adviseLimit(suspect ?? vm.replica)
+    return [memoryKillProblem({ vm, node, kills, sharedMiB: this.#capMiB, suspect, advice })]
+  }
+
+  #pressureProblems(node: string): readonly Problem[] {
+    const { consumers } = this.#watch
+    if (consumers.length === 0) return []
+    const lasting = consumers.filter(({ isTransient }) => !isTransient)
+    const suspect = suspectAmong(lasting) ?? mostGrownAmong(lasting)
+    const isVictim = suspect === victimAmong(consumers)
+    const advice = suspect && this.#adviseLimit(suspect)
+    return [memoryPressureProblem({ node, consumers, capMiB: this.#capMiB, suspect, isVictim, advice })]
+  }
+
+  #adviseLimit(service: ServiceName): LimitAdvice | undefined {
+    const running = this.#node.vms().filter(isReplica).filter(sharesMemory).filter(shouldRun)
+    const tenants = running.map(vm => ({ vm, memory: this.reportOf(vm.id) }))
+    return adviseLimit(service, tenants, this.#capMiB, this.#watch.lowestMiBOf(service))
   }
 
   #directoryOf(id: string): string {
@@ -177,9 +189,10 @@ export class SharedMemory {
     // If no such replica should run, those that still shut down keep their cap.
     if (inputs.leftMiB <= 0 && inputs.needed.estimatedMiB === 0) return
     const capMiB = this.#node.measures() ? sharedCapMiB(inputs) : promisedCapMiB(inputs.leftMiB, inputs.needed)
-    for (let tries = 0; !(await limitMemory(group, capMiB * MIB)); tries++) {
-      if (tries === RELEASE.tries) throw new Error(`they still use more than ${capMiB} MiB`)
-      if (tries === RELEASE.killAt) this.#makeRoom(group, vms)
+    for (let tries = 0; ; tries++) {
+      const { memoryMiB, swapMiB } = groupLimits(capMiB, stateOf(group))
+      if (await limitMemory(group, memoryMiB * MIB, swapMiB * MIB)) break
+      if (tries === RELEASE.tries) throw new Error(`they still use more than ${memoryMiB} MiB`)
       await delay(RELEASE.pauseMs)
     }
     this.#capMiB = capMiB
@@ -188,7 +201,8 @@ export class SharedMemory {
   }
 
   #capInputs(group: string, vms: readonly Vm[], limited: number): CapInputs {
-    const presentMiB = Math.floor(memoryLimitOf(group) / MIB)
+    // The limit of the group may still be above its cap.
+    const presentMiB = Math.min(this.#capMiB || Infinity, Math.floor(memoryLimitOf(group) / MIB))
     const leftMiB = this.#node.offeredMiB() - limited
     const needed = vms
       .filter(isGuest)
@@ -213,18 +227,5 @@ export class SharedMemory {
         .filter(({ id, fact }) => HAS_PROCESS.has(fact?.state) && !members.has(id))
         .map(({ id, startedWith }) => [id, Number(startedWith['memoryMiB'] ?? 0)])
     )
-  }
-
-  /** Version 1 of control groups leaves it to us to make room for a lower cap. */
-  #makeRoom(group: string, vms: readonly Vm[]): void {
-    if (this.#node.countsPresentUse() && this.#pressure.killSuspect(this.#measuredReplicas())) return
-    const bytesOf = (member: string): number => cgroupUsage(member)?.memoryBytes ?? 0
-    const [largest] = groupsBelow(group).toSorted((one, other) => bytesOf(other) - bytesOf(one))
-    if (largest === undefined) return
-    const place = vms
-      .map(vm => ({ vm: declared(vm), directory: this.#directoryOf(vm.id) }))
-      .find(one => cgroupOf(one) === largest)
-    if (place !== undefined) recordKill(place)
-    killProcesses(largest)
   }
 }
