@@ -12,6 +12,7 @@ import { declaresRights } from './access/protected-kinds.ts'
 import { readAccessToken, TOKEN_KIND } from './access/tokens.ts'
 import type { Draft, EntryBodies, RoleSource, RoleSpec } from './entries/envelope.ts'
 import { errorOf } from './errors.ts'
+import { TAKEOVER_SINCE } from './events/declarations.ts'
 import { namesReplaced, returnsUse, setsTags } from './members/join-tokens.ts'
 import { textFields } from './registry/schema.ts'
 import { hasSelector } from './roles/placement.ts'
@@ -20,6 +21,7 @@ import type { Control } from './state.ts'
 import { put } from './state-hash.ts'
 
 type Content = Pick<Draft, 'type' | 'body'>
+type Owners = Pick<Control, 'eventTypes' | 'roles'>
 
 /** Whether an entry names an archive, which members of 0.1.0 do not understand. */
 function namesArchive({ type, body }: Content): boolean {
@@ -121,13 +123,23 @@ function createsProducer({ type, body }: Content): boolean {
   return kind === TOKEN_KIND && readAccessToken({ definition })?.permission === 'producer'
 }
 
+/** Whether an entry declares an event type of another role that is disabled. Members of 0.1.7 would refuse it. */
+function takesOverEventType(entry: Content, { eventTypes, roles }: Owners): boolean {
+  return manifestsIn(entry).some(manifest =>
+    [manifest.events?.declares].flat().some(one => {
+      const owner = eventTypes.get(Object(one).type)?.role
+      return owner !== undefined && owner !== Object(manifest).role && !roles.has(owner)
+    })
+  )
+}
+
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
   readonly name: string
   /** The first release that applies it. */
   readonly since: string
-  /** Whether an entry is of the new type, or has the new field or value. */
-  readonly isIn: (entry: Content) => boolean
+  /** Whether an entry is of the new type, has the new field or value, or has a new effect on the state before it. */
+  readonly isIn: (entry: Content, control: Owners) => boolean
 }
 
 /** Every addition since 0.1.0, in order. It stays here while clusters may have members of an older release. */
@@ -152,7 +164,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'finishing the upgrade', since: '0.1.8', isIn: ({ type }) => type === 'upgrade-finished' },
   { name: 'a consumer with each', since: '0.1.8', isIn: usesEach },
   { name: 'the usage events of ssh users', since: '0.1.8', isIn: setsUsageEvents },
-  { name: 'a producer token', since: PRODUCERS_SINCE, isIn: createsProducer }
+  { name: 'a producer token', since: PRODUCERS_SINCE, isIn: createsProducer },
+  { name: 'taking over an event type', since: TAKEOVER_SINCE, isIn: takesOverEventType }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */
@@ -187,8 +200,8 @@ export const heldBack = (control: Members, additions = ADDITIONS): readonly Held
 const NAMES_SHOWN = 5
 
 /** Leader: the error for an entry that some member would not understand. */
-export function checkUnderstood(control: Members, entry: Content, additions = ADDITIONS): ErrorDetails | null {
-  const [first] = heldBack(control, additionsIn(entry, additions))
+export function checkUnderstood(control: Members & Owners, entry: Content, additions = ADDITIONS): ErrorDetails | null {
+  const [first] = heldBack(control, additionsIn(control, entry, additions))
   if (first === undefined) return null
   const { name, since, behind } = first
   const more = behind.length > NAMES_SHOWN ? ` and ${behind.length - NAMES_SHOWN} more` : ''
@@ -202,15 +215,15 @@ export function checkUnderstood(control: Members, entry: Content, additions = AD
 /**
  * What a role writes is inside another entry. Events, which most entries are, contain nothing that a node must know.
  */
-function additionsIn(entry: Content, additions: readonly Addition[]): readonly Addition[] {
+function additionsIn(control: Owners, entry: Content, additions: readonly Addition[]): readonly Addition[] {
   if (entry.type === 'event-appended') return []
   const written = entry.type === 'role-wrote' ? (entry.body as { readonly fact: Content }).fact : entry
-  return additions.filter(({ isIn }) => isIn(entry) || isIn(written))
+  return additions.filter(({ isIn }) => isIn(entry, control) || isIn(written, control))
 }
 
-/** An entry was applied: remember the releases that every member needs from now on, also those that join later. */
+/** Before an entry takes effect: remember the releases that every member needs from now on, also later ones. */
 export function recordAdditions(control: Control, entry: Content, index: Index): void {
-  for (const { name, since } of additionsIn(entry, ADDITIONS))
+  for (const { name, since } of additionsIn(control, entry, ADDITIONS))
     if (!control.releases.has(since)) put(control, 'releases', since, { id: since, addition: name, index })
 }
 

@@ -189,8 +189,8 @@ export const errors = defineErrors({
   HIVE_EVENT_TYPE_UNKNOWN: missing('No role has declared this event type.', 'List them: hivemind event-type list.'),
   HIVE_EVENT_TYPE_TAKEN: conflict(
     'Another role has declared this event type.',
-    'Leave it out of "events", and list it only where the role consumes or proposes it. If the other role is gone: ' +
-      'hivemind event-type remove TYPE.'
+    'Leave it out of "events", and list it only where the role consumes or proposes it. To take the type over, as ' +
+      'when you rename a role, disable the other role first, and keep the schema and "needs".'
   ),
   HIVE_EVENT_TYPE_NARROWED: conflict(
     'The new schema of an event type refuses payloads that the present one accepts.',

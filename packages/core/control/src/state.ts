@@ -257,7 +257,7 @@ export interface Retirement {
   readonly index: Index
   /** The types that it has consumed. */
   readonly events: readonly string[]
-  /** The consumers that have since worked for any of those types. */
+  /** The consumers that have since worked for any of those types. One of another role is `role/name`. */
   readonly successors: readonly string[]
   /** The entry after which another consumer has read its types; absent if that is unknown, or if none has. */
   readonly takenOverAfter?: Index

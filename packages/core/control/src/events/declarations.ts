@@ -3,11 +3,12 @@
  *
  * Pure. Consumers may read an event long after it was appended, so a schema only ever gets wider: a new version must
  * accept what the earlier ones did, and a rollback leaves the wider schema in force. A declaration outlasts its role,
- * or anybody could append restricted events while the role is disabled.
+ * or anybody could append restricted events while the role is disabled. Another role can then take it over, as after
+ * a rename, and the restriction stays in force without a gap.
  *
  * The `format` of a string is the exception. Like `needs`, it follows the latest declaration in both directions.
  */
-import { type ErrorDetails, fingerprint, fingerprintText, type Index, LIMITS } from '@hivemind/base'
+import { type ErrorDetails, fingerprint, fingerprintText, type Index, isOlder, LIMITS } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import type { EntryBodies, RoleSpec } from '../entries/envelope.ts'
 import type { EventTypeSpec } from '../entries/events.ts'
@@ -18,11 +19,13 @@ import { definition } from '../registry/shape.ts'
 import type { Control, EventType, Schema } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
 
-export type EventTypeTable = Pick<Control, 'eventTypes'>
+export type EventTypeTables = Pick<Control, 'eventTypes' | 'roles' | 'members'>
 type Declaring = Pick<RoleSpec, 'events'>
 type Removed = EntryBodies['event-type-removed']
 
 const VERSIONS_MAX = 16
+/** The first takeover is recorded as an addition (compat.ts), so that no older member can come back after it. */
+export const TAKEOVER_SINCE = '0.1.8'
 
 export const declaredBy = (spec: Declaring | undefined): readonly EventTypeSpec[] => spec?.events?.declares ?? []
 
@@ -32,7 +35,17 @@ const versionOf = ({ schema }: EventTypeSpec): string => fingerprintText(fingerp
 export const wasDeclared = (type: EventType | undefined, spec: EventTypeSpec): boolean =>
   type?.versions.includes(versionOf(spec)) === true
 
-export function checkRoleEvents(control: EventTypeTable, role: string, spec: Declaring): ErrorDetails | null {
+/** The present declarations that a version of a role would take from other roles. */
+export const typesTakenOver = (
+  { eventTypes }: Pick<Control, 'eventTypes'>,
+  role: string,
+  spec: Declaring
+): EventType[] =>
+  declaredBy(spec)
+    .flatMap(({ type }) => eventTypes.get(type) ?? [])
+    .filter(before => before.role !== role)
+
+export function checkRoleEvents(control: EventTypeTables, role: string, spec: Declaring): ErrorDetails | null {
   const declared = declaredBy(spec)
   const types = new Set(declared.map(({ type }) => type))
   if (types.size < declared.length) return errorOf('HIVE_FACT_MALFORMED', `role ${role} declares an event type twice`)
@@ -45,21 +58,47 @@ export function checkRoleEvents(control: EventTypeTable, role: string, spec: Dec
   return declared.map(one => checkDeclaration(control, role, one)).find(error => error !== null) ?? null
 }
 
-function checkDeclaration({ eventTypes }: EventTypeTable, role: string, spec: EventTypeSpec): ErrorDetails | null {
+function checkDeclaration(control: EventTypeTables, role: string, spec: EventTypeSpec): ErrorDetails | null {
   const { type } = spec
   const problem = schemaProblem(spec.schema)
   if (problem !== null) return errorOf('HIVE_FACT_MALFORMED', `event type ${type} of role ${role}: ${problem}`)
-  const before = eventTypes.get(type)
+  const before = control.eventTypes.get(type)
   if (before === undefined) return null
-  if (before.role !== role)
-    return errorOf('HIVE_EVENT_TYPE_TAKEN', `role ${role} declares ${type}, which role ${before.role} has declared`)
+  if (before.role !== role) return checkTakeover(control, role, before, spec)
+  const flaw = schemaFlaw(before, spec)
+  if (flaw === null) return null
+  return errorOf('HIVE_EVENT_TYPE_NARROWED', `the new schema of ${type} does not accept all earlier events: ${flaw}`)
+}
+
+/** Sessions store the code of a refusal, so every refusal has the code that members of 0.1.7 give it. */
+function checkTakeover(
+  control: EventTypeTables,
+  role: string,
+  before: EventType,
+  spec: EventTypeSpec
+): ErrorDetails | null {
+  const found = `role ${role} declares ${spec.type}, which role ${before.role} has declared`
+  const hasOlderMember = [...control.members.values()].some(({ version }) => isOlder(version, TAKEOVER_SINCE))
+  if (control.roles.has(before.role) || hasOlderMember) return errorOf('HIVE_EVENT_TYPE_TAKEN', found)
+  const needs = before.restriction?.needs
+  if (needs !== spec.needs) {
+    const restriction = needs === undefined ? 'without needs' : `with needs: '${needs}'`
+    const hint = `To take the type over, declare it ${restriction}. A later update can change that.`
+    return errorOf('HIVE_EVENT_TYPE_TAKEN', `${found} ${restriction}`, { hint })
+  }
+  const flaw = schemaFlaw(before, spec)
+  if (flaw === null) return null
+  const hint = 'To take the type over, accept all its earlier events. Otherwise declare a type with a new name.'
+  return errorOf('HIVE_EVENT_TYPE_TAKEN', `${found} with another schema: ${flaw}`, { hint })
+}
+
+function schemaFlaw(before: EventType, spec: EventTypeSpec): string | null {
   const schema = schemaAfter(before, spec)
-  const flaw =
+  return (
     narrowingOf(before.schema, schema, 'payload') ??
     schemaProblem(schema) ??
     (definition.holds(schema) ? null : 'it is too large together with the fields that it has dropped')
-  if (flaw === null) return null
-  return errorOf('HIVE_EVENT_TYPE_NARROWED', `the new schema of ${type} does not accept all earlier events: ${flaw}`)
+  )
 }
 
 function schemaAfter(before: EventType | undefined, spec: EventTypeSpec): Schema {

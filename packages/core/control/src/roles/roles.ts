@@ -16,7 +16,7 @@ import type { RoleEvents } from '../entries/events.ts'
 import type { ProcessTemplate } from '../entries/processes.ts'
 import { OPTIONAL_LEVELS } from '../entries/protections.ts'
 import { errorOf } from '../errors.ts'
-import { checkRoleEvents, declareRoleEvents, type EventTypeTable } from '../events/declarations.ts'
+import { checkRoleEvents, type EventTypeTables } from '../events/declarations.ts'
 import { checkNumbering, retirementOfFollowUp } from '../events/high-water-marks.ts'
 import { type Control, type Grant, isUnreachable, type Role } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
@@ -25,6 +25,7 @@ import { handOver, putRole } from './handovers.ts'
 import { checkRoleKinds, defineRoleKinds, type KindTables } from './kinds.ts'
 import { runsOn } from './placement.ts'
 import { copySource, previousVersion } from './source.ts'
+import { declareAndTakeOver } from './takeover.ts'
 
 type HolderTables = Pick<Control, 'roles' | 'grants' | 'members' | 'failures'>
 
@@ -123,14 +124,14 @@ function checkConsumerHolders(role: string, { consumes, holders, degraded }: Rol
 
 /** Whether a version of a role fits what the cluster has. */
 export const checkManifest = (
-  control: KindTables & EventTypeTable,
+  control: KindTables & EventTypeTables,
   role: string,
   spec: RoleSpec
 ): ErrorDetails | null =>
   checkConsumerHolders(role, spec) ?? checkRoleKinds(control, role, spec.kinds) ?? checkRoleEvents(control, role, spec)
 
 export function checkRoleEnabled(
-  control: Pick<Control, 'roles' | 'members'> & KindTables & EventTypeTable,
+  control: KindTables & EventTypeTables,
   body: EntryBodies['role-enabled']
 ): ErrorDetails | null {
   const { role, from, members } = body
@@ -165,7 +166,7 @@ export function applyRoleEnabled(
   }
   putRole(control, role)
   defineRoleKinds(control, id, role.kinds, index, at)
-  declareRoleEvents(control, id, role, index)
+  declareAndTakeOver(control, id, role, index)
   const kept = role.holders
   for (const [place, grant] of grantsOf(control, id)
     .filter(({ member }) => runsOn(control, role, member))

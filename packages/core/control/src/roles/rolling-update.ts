@@ -18,6 +18,7 @@ import { putRole } from './handovers.ts'
 import { defineRoleKinds } from './kinds.ts'
 import { checkManifest, copySpec, fenceOf, holdersOf } from './roles.ts'
 import { copySource, previousVersion } from './source.ts'
+import { declareAndTakeOver } from './takeover.ts'
 
 const roleInUpdate = (control: Control, name: string): (Role & { readonly update: RoleUpdate }) | null => {
   const role = control.roles.get(name)
@@ -57,7 +58,7 @@ export function applyRoleUpdateBegun(
   const { role: _role, from: _from, source, ...rest } = body
   const to = { ...copySpec(rest), source: copySource(source) }
   defineRoleKinds(control, role.id, to.kinds, index, at) // The first holder with the new version needs them.
-  declareRoleEvents(control, role.id, to, index)
+  declareAndTakeOver(control, role.id, to, index)
   return nextTurn(control, role, { to, revision: role.revision + 1, done: [], turn: '', failed: null }, index, at)
 }
 

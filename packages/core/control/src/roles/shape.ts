@@ -236,7 +236,7 @@ const retirement = shaped(
   {
     index: whole(0),
     events: consumedTypes,
-    successors: listOf(name),
+    successors: listOf(shape.bounded(256)),
     takenOverAfter: either(exactly(undefined), whole(0)),
     isWaiting: shape.marked,
     isFinishing: shape.marked

@@ -4,15 +4,17 @@ import t from 'tap'
 import {
   type Control,
   checkWriter,
+  consumerAt,
   type EventTypeSpec,
   exportState,
   importState,
+  isTooOld,
   mayHold,
   precheck,
   type Role
 } from '../../src/index.ts'
 import { apply, claimOf, draftOf, enabling } from '../fixtures/entries.ts'
-import { a, b, declare, eventCluster, loadBy } from '../fixtures/event-cluster.ts'
+import { a, b, declare, eventCluster, loadBy, upgrade } from '../fixtures/event-cluster.ts'
 
 const load = (properties = {}, more = {}): EventTypeSpec => ({
   type: 'load',
@@ -141,6 +143,89 @@ t.test('a declaration outlasts its role and a snapshot, until an admin removes i
   t.equal(declare(control, 'other', [load()]).error?.code, 'HIVE_EVENT_TYPE_TAKEN')
   apply(control, 'event-type-removed', { type: 'load' })
   t.equal(declare(control, 'other', [load()]).error, null)
+})
+
+const RESTRICTED: EventTypeSpec = { ...load({ x: { type: 'integer' } }), needs: 'operator' }
+const TAKEOVERS: ReadonlyArray<readonly [string, EventTypeSpec, RegExp?]> = [
+  ['the same declaration', RESTRICTED],
+  ['a wider schema', { ...RESTRICTED, ...load({ x: { type: 'number' } }) }],
+  ['a narrower schema', { ...RESTRICTED, ...load({ x: { type: 'string' } }) }, /another schema: payload\.x changes/],
+  ['a stricter restriction', { ...RESTRICTED, needs: 'admin' }, /declared with needs: 'operator'$/],
+  ['no restriction', { ...RESTRICTED, needs: undefined }, /declared with needs: 'operator'$/]
+]
+
+/** The `web` role has declared the type, and is disabled. */
+function abandoned(...upgraded: ReadonlyArray<typeof a>): Control {
+  const control = eventCluster()
+  upgrade(control, ...upgraded)
+  declare(control, 'web', [RESTRICTED])
+  apply(control, 'role-disabled', { role: 'web', from: 1 })
+  return control
+}
+
+t.test('a role takes over the type of a disabled one, if it keeps the restriction and accepts its events', async t => {
+  for (const [name, spec, message] of TAKEOVERS) {
+    const control = abandoned(a, b)
+    const before = control.eventTypes.get('load')
+    const { error } = declare(control, 'shop', [spec])
+    const after = control.eventTypes.get('load')
+    t.strictSame(
+      [error?.code, after?.role, isTooOld(control, '0.1.7')],
+      message === undefined ? [undefined, 'shop', true] : ['HIVE_EVENT_TYPE_TAKEN', 'web', false],
+      name
+    )
+    if (message !== undefined) t.match(error?.message, message, name)
+    t.strictSame([after?.restriction, after?.declaredIndex], [before?.restriction, before?.declaredIndex], name)
+  }
+})
+
+t.test('the former owner gets its type back only when the present one is disabled', async t => {
+  const control = abandoned(a, b)
+  const before = control.eventTypes.get('load')
+  declare(control, 'shop', [RESTRICTED])
+  t.equal(declare(control, 'web', [RESTRICTED]).error?.code, 'HIVE_EVENT_TYPE_TAKEN')
+  apply(control, 'role-disabled', { role: 'shop', from: 1 })
+  t.equal(declare(control, 'web', [RESTRICTED]).error, null)
+  t.strictSame(control.eventTypes.get('load'), before)
+})
+
+t.test('a kind that both roles define goes with the type, so that the new owner can change it', async t => {
+  const control = eventCluster()
+  upgrade(control, a, b)
+  const defining = (properties = {}) => ({ kinds: [{ kind: 'customer', schema: load(properties).schema }] })
+  declare(control, 'web', [RESTRICTED], defining())
+  apply(control, 'role-disabled', { role: 'web', from: 1 })
+  declare(control, 'shop', [RESTRICTED], defining())
+  t.equal(apply(control, 'kind-removed', { kind: 'customer', from: 1 }).error?.code, 'HIVE_KIND_OF_ROLE')
+  t.equal(declare(control, 'shop', [RESTRICTED], defining({ plan: { type: 'string' } })).error, null)
+})
+
+t.test('beside a member of 0.1.7, a takeover is not written, and is refused if it is in the log', async t => {
+  const control = abandoned(a)
+  const body = enabling('shop', { events: { declares: [RESTRICTED], imports: [] } })
+  t.equal(precheck(control, draftOf('role-enabled', body))?.code, 'HIVE_UPGRADE_PENDING')
+  t.equal(apply(control, 'role-enabled', body).error?.code, 'HIVE_EVENT_TYPE_TAKEN')
+  t.equal(declare(control, 'web', [RESTRICTED]).error, null)
+  t.notOk(isTooOld(control, '0.1.7'), 'the return of the owner is no takeover')
+})
+
+t.test('after a takeover, the consumer of the former owner waits when it returns', async t => {
+  const consumerOf = (name: string) => ({ name, events: ['load'], from: 'now', resumes: false }) as const
+  for (const holders of [0, 1]) {
+    for (const isFinished of [false, true]) {
+      const control = eventCluster()
+      upgrade(control, a, b)
+      if (isFinished) apply(control, 'upgrade-finished', { release: '0.1.8' })
+      for (const role of ['web', 'shop']) {
+        declare(control, role, [RESTRICTED], { holders, consumes: [consumerOf('sums'), consumerOf('mails')] })
+        apply(control, 'role-disabled', { role, from: 1 })
+      }
+      const restored = importState(exportState(control)) as Control
+      declare(restored, 'web', [RESTRICTED], { holders, consumes: [consumerOf('sums')] })
+      const { isWaiting, successors } = consumerAt(restored, { id: 'web', holders }, 'sums', b)?.retirement ?? {}
+      t.strictSame({ isWaiting, successors }, { isWaiting: true, successors: ['shop/sums'] })
+    }
+  }
 })
 
 t.test('the leader refuses the name of an entry, and any declaration beside an earlier release', async t => {

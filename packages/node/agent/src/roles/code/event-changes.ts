@@ -14,7 +14,8 @@ import {
   type Placement,
   type RoleSpec,
   runsOn,
-  type Schema
+  type Schema,
+  typesTakenOver
 } from '@hivemind/control'
 import { consumersOf, producersOf } from '../../events/type-users.ts'
 import { consumerWarnings, type NextRole } from './consumer-changes.ts'
@@ -35,6 +36,9 @@ export function eventWarnings(control: Tables, next: NextRole): string[] {
         type => !control.eventTypes.has(type) && !present?.events?.imports.includes(type) && !isShippedEvent(type)
       )
       .map(type => `uses ${type}, which no role has declared yet; it is unchecked until a role lists it in "events"`),
+    ...typesTakenOver(control, next.role, next).map(
+      ({ id, role }) => `takes over the event type ${id} from the disabled role ${role}`
+    ),
     ...declaredBy(next).flatMap(spec => [
       ...affectedRoles(control, next, spec),
       ...loosening(control, spec),

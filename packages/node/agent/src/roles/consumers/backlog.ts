@@ -39,7 +39,8 @@ interface Progress {
   readonly scanned: number
 }
 
-const namesOf = (consumers: readonly Progress[]): string => consumers.map(({ record }) => record.name).join(', ')
+const namesOf = (consumers: readonly Progress[], within: string): string =>
+  consumers.map(({ record: { role, name } }) => (role === within ? name : `${role}/${name}`)).join(', ')
 
 /** A count is only a lower bound, so a long backlog need not be read to its end. */
 const READS_MAX = 16
@@ -90,6 +91,14 @@ export class BacklogReader {
     return consumerAt(this.#node.control(), this.#role, name, this.#node.self.id)
   }
 
+  /** @param successor - its name, or `role/name` if it belongs to another role, which may have other holders */
+  #successorOf(successor: string): Consumer | undefined {
+    const [id = '', name] = successor.split('/')
+    if (name === undefined) return this.recordOf(successor)
+    const recordWith = (holders: number) => consumerAt(this.#node.control(), { id, holders }, name, this.#node.self.id)
+    return recordWith(0) ?? recordWith(1)
+  }
+
   async checkpointOf(record: Consumer): Promise<Checkpoint> {
     if (record.member === '') return record.checkpoint
     return await localCheckpoints(checkpointPath(this.#node, record), this.#node.events).read(record)
@@ -129,7 +138,7 @@ export class BacklogReader {
    */
   async waitOf(record: Consumer, { events, successors, takenOverAfter }: Retirement, reached = 0): Promise<Obstacle> {
     const own = Math.max(reached, (await this.checkpointOf(record)).scanned ?? 0)
-    const records = successors.flatMap(name => this.recordOf(name) ?? [])
+    const records = successors.flatMap(name => this.#successorOf(name) ?? [])
     const others = await Promise.all(records.map(async one => await this.#progressOf(one, events)))
     const worked = others.filter(({ applied }) => applied > own)
     const skipTo = Math.max(own, ...worked.map(({ scanned }) => scanned))
@@ -140,7 +149,7 @@ export class BacklogReader {
     const uncovered = events.filter(type => worked.length > 0 && !others.some(({ types }) => types.includes(type)))
     const error = [
       worked.length > 0
-        ? `${namesOf(worked)} has replaced it up to entry ${skipTo}`
+        ? `${namesOf(worked, record.role)} has replaced it up to entry ${skipTo}`
         : `${successors.join(', ')} has replaced it, but has recorded no work`,
       ...(left === null ? [] : [`it had itself left ${eventSpanText(left)} unread`]),
       ...(repeated === null ? [] : [`${eventSpanText(repeated)} may be repeated, if that work was interrupted`]),
@@ -181,8 +190,8 @@ export class BacklogReader {
     }
   }
 
-  #typesOf({ name, retirement }: Consumer): readonly string[] {
-    const { consumes = [], update } = this.#node.control().roles.get(this.#role.id) ?? {}
+  #typesOf({ role, name, retirement }: Consumer): readonly string[] {
+    const { consumes = [], update } = this.#node.control().roles.get(role) ?? {}
     const running = [...(update?.to.consumes ?? []), ...consumes].find(spec => spec.name === name)
     return retirement?.events ?? running?.events ?? []
   }
