@@ -1,6 +1,6 @@
 /**
- * Goal: a team replays, renames and rolls back a consumer, follows what the commands print, and nothing is lost or
- * doubled without being named. Method: a real agent, and a role that bills into SQLite and appends invoices.
+ * Goal: a team replays, renames and rolls back a consumer or its role, follows what the commands print, and nothing is
+ * lost or doubled without being named. Method: a real agent, and a role that bills into SQLite and appends invoices.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ let releases = 0
 const TRAFFIC_MS = 20
 
 /** Write a version. @returns its folder */
-function release(consumer: string, statement = '', sibling = ''): string {
+function release(consumer: string, statement = '', sibling = '', role = 'billing'): string {
   const source = join(fleet.directory, `billing-${++releases}`)
   mkdirSync(source)
   writeFileSync(
@@ -33,11 +33,11 @@ import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as pause } from 'node:timers/promises'
 import { defineEvent, defineRole, inSqlite } from '@hivemind/role'
 import { z } from 'zod'
-const USED = defineEvent('used', { cents: z.int() })
+const USED = defineEvent('used', { cents: z.int() }, { needs: 'operator' })
 const INVOICED = defineEvent('invoiced', { usage: z.int() })
 const invoice = (event, context) => context.append(INVOICED, { usage: event.index }, { after: event })
 export const role = defineRole({
-  name: 'billing', version: '1.${releases}.0', holders: 'one', events: [USED, INVOICED],
+  name: '${role}', version: '1.${releases}.0', holders: 'one', events: [USED, INVOICED],
   consumes: {
     ${sibling}
     ${consumer}: inSqlite(() => new DatabaseSync(${JSON.stringify(file)}), [USED], async (event, db, context) => {
@@ -204,4 +204,31 @@ t.test('work moves to a new consumer and back at one entry, while the old one ke
   await whileBehind('role update billing --rollback')
   t.strictSame(await books(), bookedOnce())
   t.match((await type(`role update billing ${split} --dry-run`)).stderr, 'if bills has done its work meanwhile')
+})
+
+/** The command that a warning advises. */
+const seekIn = (stderr: string): string => /hivemind (role seek .*)/.exec(stderr)?.[1] ?? ''
+
+t.test('a renamed role takes over its event types, and its advice applies the events from in between', async t => {
+  const renamed = release('bills', '', '', 'shop')
+  t.match(await type(`role enable ${renamed}`), { code: 6, stderr: 'disable the other role first' })
+  expectOk(await type('role disable billing --yes'))
+  const events = `at least 2 events (entries ${await use()} to ${await use()})`
+  const warning = `starts bills after ${events} that the consumer bills of the disabled role billing has left unread`
+  t.match(expectOk(await type(`role enable ${renamed} --dry-run`)).stderr, warning)
+  const { stderr } = expectOk(await type(`role enable ${renamed}`))
+  t.match(stderr, 'takes over the event type used from the disabled role billing')
+  t.match(stderr, warning)
+  expectOk(await type(seekIn(stderr)))
+  t.strictSame(await books(), bookedOnce())
+})
+
+t.test('a role that gets its former name back waits, and is offered the entry after the other role', async t => {
+  expectOk(await type('role disable shop --yes'))
+  await use()
+  const { stderr } = expectOk(await type(`role enable ${release('bills')}`))
+  t.match(stderr, 'brings back the consumer bills, which shop/bills had replaced; it waits')
+  await use()
+  expectOk(await type(seekIn(stderr)))
+  t.strictSame(await books(), bookedOnce())
 })

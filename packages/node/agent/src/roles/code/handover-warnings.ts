@@ -1,21 +1,27 @@
 /**
- * Which events a version skips or repeats, because it adds, removes or brings back consumers. Each warning completes
- * "this ...". Pure.
+ * Which events a version skips or repeats, because it adds, removes or brings back consumers, or follows a disabled
+ * role. Each warning completes "this ...". Pure.
  */
-import { type ErrorDetails, type EventSpan, eventSpanText } from '@hivemind/base'
+import type { ConsumerBacklog } from '@hivemind/api'
+import { type ErrorDetails, type EventSpan, eventSpanText, shellWord } from '@hivemind/base'
 import {
+  type Consumer,
   type ConsumerSpec,
   type Control,
   errorOf,
+  formerEvents,
+  heirsAmong,
   isUnreachable,
+  positionsOf,
   type Retirement,
   recordsHandovers,
   runsOn,
-  shareEvents
+  shareEvents,
+  typesTakenOver
 } from '@hivemind/control'
 import { consumerOf, type NextRole } from './consumer-changes.ts'
 
-type Tables = Pick<Control, 'roles' | 'consumers' | 'releases' | 'members' | 'failures'>
+type Tables = Pick<Control, 'roles' | 'consumers' | 'releases' | 'members' | 'failures' | 'eventTypes'>
 type Subscriber = Pick<ConsumerSpec, 'name' | 'events'>
 
 /** The consumers of a role, by what a change does with them. */
@@ -152,5 +158,93 @@ function returningWarning(
   return [
     `${replaced}, and which may apply ${events} a second time; to make it wait for an admin instead, first run: ` +
       'hivemind upgrade finish'
+  ]
+}
+
+/** A consumer of a disabled role, whose types a consumer of the next version reads from now on. */
+export interface Predecessor extends Subscriber {
+  readonly role: string
+  readonly holders: number
+  readonly record: Consumer
+  readonly heir: ConsumerSpec
+}
+
+const stoppedAt = ({ retirement, movedIndex }: Consumer): number => retirement?.index ?? movedIndex
+
+/** For each consumer that the role does not have at present, the predecessor that has stopped last. */
+export function predecessorsOf(control: Tables, next: NextRole): Predecessor[] {
+  const specs = next.consumes ?? []
+  const owners = new Set([...control.consumers.values()].map(({ role }) => role))
+  const found = [...owners]
+    .filter(role => role !== next.role && !control.roles.has(role))
+    .flatMap(role => positionsOf(control, role))
+    .filter(({ retirement }) => !retirement?.successors.length)
+    .sort((one, other) => stoppedAt(other) - stoppedAt(one))
+    .flatMap(record => {
+      const { role, name, member } = record
+      const former = { name, events: formerEvents(record, specs) }
+      return heirsAmong(specs, former).map(heir => {
+        const events = former.events.filter(type => heir.events.includes(type))
+        return { role, name, events, holders: member === '' ? 1 : 0, record, heir }
+      })
+    })
+  return specs
+    .filter(({ name }) => consumerOf(control.roles.get(next.role), name) === undefined)
+    .flatMap(spec => {
+      const own = found.filter(one => one.heir === spec && !isOvertaken(control, next, one))
+      return own.find(({ name }) => name === spec.name) ?? own[0] ?? []
+    })
+}
+
+/**
+ * Whether a consumer of its types has begun since it stopped. That change gave the warning, and we repeat it only for
+ * what looks like its rename: a role that takes over its event types, or the first consumer with its name.
+ */
+function isOvertaken(control: Tables, next: NextRole, former: Predecessor): boolean {
+  if (typesTakenOver(control, next.role, next).some(({ role }) => role === former.role)) return false
+  const isNamesake = former.name === former.heir.name
+  return [...control.consumers.values()].some(({ role, name, member, movedIndex, retirement }) => {
+    if (role === former.role || member !== '' || movedIndex <= stoppedAt(former.record)) return false
+    const { events = [] } = consumerOf(control.roles.get(role), name) ?? retirement ?? {}
+    return shareEvents({ events }, former) && (!isNamesake || name === former.name)
+  })
+}
+
+const NODES_SHOWN = 5
+
+/** @param backlogs - what the predecessor has not read, for each of its holders */
+export function predecessorWarning(
+  control: Tables,
+  next: NextRole,
+  { role, name, holders, record, heir }: Predecessor,
+  backlogs: ReadonlyArray<Pick<ConsumerBacklog, 'node' | 'unread'>>
+): string[] {
+  const former = `the consumer ${name} of the disabled role ${role}`
+  const hasWorked = holders === 0 || record.checkpoint.applied !== null
+  const own = positionsOf(control, next.role).filter(one => one.name === heir.name)
+  if (own.length > 0) {
+    // One with a successor waits for an admin, and `returningWarning` says so.
+    const repeats = own.some(one => !one.retirement?.successors.length && stoppedAt(one) < record.movedIndex)
+    const advice = `if ${former} has done its work meanwhile, give ${heir.name} a new name instead`
+    return repeats && hasWorked ? [`may double work: ${advice}`] : []
+  }
+  const unless = heir.resumes && heir.startsEmpty !== true ? ', unless its store supplies a position' : ''
+  if (heir.from === 'oldest') {
+    const found = `starts ${heir.name} at the oldest event, so it repeats the work of ${former}${unless}`
+    return hasWorked ? [`${found}; to continue that work instead, leave out from: 'oldest'`] : []
+  }
+  const spans = backlogs.flatMap(({ node, unread }) => (unread === null ? [] : { ...unread, node }))
+  const [largest] = spans.toSorted((one, other) => other.count - one.count)
+  // Without a counted event, the log has most likely dropped those entries, as for a role that is long gone.
+  if (largest === undefined || (largest.count === 0 && name !== heir.name)) return []
+  const seek = (first: number): string => `hivemind role seek ${next.role} ${heir.name} --to ${first}`
+  const isUniform = next.holders !== 0 || backlogs.every(({ unread }) => unread?.first === largest.first)
+  const commands = isUniform
+    ? [seek(largest.first)]
+    : spans.map(({ node, first }) => `${seek(first)} --node ${shellWord(node ?? '')}`)
+  const more = commands.length > NODES_SHOWN ? `, and likewise on ${commands.length - NODES_SHOWN} more nodes` : ''
+  return [
+    `starts ${heir.name} after ${eventSpanText(largest)} that ${former} has left unread${unless}; to apply them, ` +
+      `run this before producers append more: ${commands.slice(0, NODES_SHOWN).join(' && ')}${more}`
   ]
 }

@@ -1,11 +1,17 @@
 /** What handlers need for the handovers of consumers: above all, it asks the holders what is still unread. */
 import type { ConsumerBacklog } from '@hivemind/api'
 import { type EventSpan, HivemindError, type NodeId } from '@hivemind/base'
-import { consumerAt, everyoneRuns, fenceOf, isUnreachable, recordsHandovers } from '@hivemind/control'
+import { consumerAt, everyoneRuns, fenceOf, isUnreachable, positionsOf, recordsHandovers } from '@hivemind/control'
 import { oneLine } from '@hivemind/role/protocol'
 import { BACKLOGS_MAX, type Input, type Output } from '../../../calls/table.ts'
 import type { NextRole } from '../../../roles/code/consumer-changes.ts'
-import { backlogWarnings, consumersAtStake } from '../../../roles/code/handover-warnings.ts'
+import {
+  backlogWarnings,
+  consumersAtStake,
+  type Predecessor,
+  predecessorsOf,
+  predecessorWarning
+} from '../../../roles/code/handover-warnings.ts'
 import { VERSION } from '../../../version.ts'
 import type { AnyCall } from '../../call/call.ts'
 import { draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
@@ -72,13 +78,24 @@ async function askNode(
 const copySpan = (span: EventSpan | null): EventSpan | null =>
   span && { count: span.count, first: span.first, last: span.last }
 
-/** What a change means for the consumers that it removes or brings back. Each warning completes "this ...". */
+/** What a change means for the consumers that it adds, removes or brings back. Each warning completes "this ...". */
 export async function warnOfBacklogs(call: AnyCall, next: NextRole): Promise<string[]> {
   const consumers = consumersAtStake(call.node.control(), next)
   const largest = new Map<string, EventSpan>()
   for (const { consumer, unread } of await backlogsOf(call, { role: next.role, holders: next.holders, consumers }))
     if (unread !== null && unread.count >= (largest.get(consumer)?.count ?? 0)) largest.set(consumer, unread)
-  return backlogWarnings(call.node.control(), next, largest)
+  const ofOtherRoles = predecessorsOf(call.node.control(), next).map(async former =>
+    predecessorWarning(call.node.control(), next, former, await leftBy(call, former))
+  )
+  return [...backlogWarnings(call.node.control(), next, largest), ...(await Promise.all(ofOtherRoles)).flat()]
+}
+
+/** A disabled role has no holders. If it ran on every node, those nodes still have its checkpoints. */
+async function leftBy(call: AnyCall, { role, holders, name, events }: Predecessor): Promise<ConsumerBacklog[]> {
+  const question = { role, holders, consumers: [{ name, events }] }
+  const records = positionsOf(call.node.control(), role).filter(record => record.name === name)
+  const nodes = records.slice(0, HOLDERS_MAX).map(({ member }) => member || call.node.view().self)
+  return (await Promise.all(nodes.map(async id => await backlogsOn(call, id, question)))).flat()
 }
 
 /**
