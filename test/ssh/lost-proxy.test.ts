@@ -5,7 +5,7 @@
  * Roles: ssh-proxy.
  */
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { addMonths, monthOf } from '@hivemind/system'
@@ -49,7 +49,7 @@ t.test('two proxies and one voter', { skip }, async t => {
   for (const name of ['b', 'c']) await fleet.join(name, 'a')
   const settings = { port, address: HOSTS, targets: [`127.0.0.1:${sink.port}`] }
   await hivemind('role', 'enable', 'ssh-proxy', '--on', 'b,c', '--config', JSON.stringify(settings))
-  for (const user of ['ada', 'bob', 'eve']) {
+  for (const user of ['ada', 'bob', 'eve', 'kim']) {
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(room, user)])
     await hivemind('user', 'add', user, readFileSync(join(room, `${user}.pub`), 'utf8'))
   }
@@ -82,6 +82,29 @@ t.test('two proxies and one voter', { skip }, async t => {
     }
     await synced()
     t.notMatch(await hivemind('user', 'remove', 'eve'), /warning/)
+  })
+
+  await t.test('a proxy that returns with an old ledger loses no traffic, and doubles none', async t => {
+    const megabytes = async (): Promise<number> => Math.floor((await usageOf('kim')) / 1e6)
+    const ledger = join(fleet.agent('c').dataDir, 'roles/ssh-proxy/usage.json')
+    t.ok(await send('kim', 'c', 1e6))
+    await until('the saved count', async () => JSON.parse(readFileSync(ledger, 'utf8')).users.kim?.bytes > 1e6)
+    const old = readFileSync(ledger)
+    t.ok(await send('kim', 'c', 7e6))
+    await until('the report', async () => (await megabytes()) === 8)
+    expectOk(await fleet.run('c', ['agent', 'stop', '--processes']))
+    writeFileSync(ledger, old)
+    await fleet.start('c')
+    await until('a login', async () => await send('kim', 'c', 2e6))
+    const changed = await until('the new traffic', async () => {
+      const now = await megabytes()
+      return now !== 8 && now
+    })
+    t.ok(changed > 8, `the count went from 8 to ${changed} MB`)
+    if (changed > 8) await until('all of it', async () => (await megabytes()) >= 10)
+    await hivemind('role', 'restart', 'accounts')
+    await until('the role', async () => (await megabytes()) > 1)
+    t.equal(await megabytes(), 10)
   })
 
   await t.test('a used-up quota holds at once, and after all clocks have stepped over midnight', async t => {

@@ -121,6 +121,11 @@ export class UsageModel {
       [WHOLE_MONTHS, months.map(ms => dayOf(ms).slice(0, 7))],
       ...Array.from(this.#rates, ([name, rate]) => [name, byRate.get(rate)] as const)
     ])
+    this.publish(origins, facts)
+  }
+
+  publish(origins: readonly string[], facts: FeedRow['facts']): void {
+    const { now } = this
     const put = origins.map(origin => ({ topic: USAGE, origin, boot: 1, seq: now, at: now, facts }))
     for (const row of put) this.#reports.set(row.origin, row)
     this.#apply({ feeds: { ...NONE, put } })

@@ -6,6 +6,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type RoleFact, steadyNow } from '@hivemind/role'
 import { quotaOf } from '../shared/admission.ts'
 import { ALLOWANCES, shareOf } from '../shared/allowances.ts'
+import { KEPT_COUNTS } from '../shared/kept-counts.ts'
 import { bytesIn } from '../shared/quota.ts'
 import { type User, userOf } from '../shared/user.ts'
 import { announceWithdrawn } from '../shared/withdrawals.ts'
@@ -28,6 +29,7 @@ export async function checkChanged({ users }: AccountsView, context: AccountsCon
   const known = new Set(context.before?.users)
   const changed = users.filter(user => !known.has(user))
   if (context.before) await resetNewcomers(changed, context.before.users, context)
+  else context.view.usage.renewKept()
   await checkUsers(changed, context, Boolean(context.before))
   if (context.before) await saveRemoved(context.before.users, context)
 }
@@ -74,6 +76,12 @@ export async function checkReported(context: AccountsContext): Promise<void> {
   await context
     .broadcast(ALLOWANCES, due)
     .catch((error: Error) => context.log('debug', `proxies get no allowances: ${error.message}`))
+}
+
+/** Tell the proxies which of their earlier counts they have lost. */
+export function publishKept({ view, publish }: AccountsContext): void {
+  const facts = view.mayPublishKept() ? view.usage.takeKept() : null
+  if (facts !== null) publish(KEPT_COUNTS, facts)
 }
 
 /** @param areChanged - whether the users were just edited, in which case that edit is recorded as the cause */

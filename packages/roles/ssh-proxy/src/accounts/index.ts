@@ -9,11 +9,20 @@ import { defineRole, steadyNow } from '@hivemind/role'
 import { OWN_PERIODS, USAGE_EVENTS } from '../compat.ts'
 import { USAGE } from '../shared/accounting.ts'
 import { ALLOWANCES } from '../shared/allowances.ts'
+import { KEPT_COUNTS } from '../shared/kept-counts.ts'
 import { USERS } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
 import { userAsks, userCommands } from './commands/users.ts'
 import { config } from './config.ts'
-import { checkAll, checkChanged, checkReported, compactUsage, recordMonths, saveUsage } from './enforcement.ts'
+import {
+  checkAll,
+  checkChanged,
+  checkReported,
+  compactUsage,
+  publishKept,
+  recordMonths,
+  saveUsage
+} from './enforcement.ts'
 import { lossesOf } from './losses.ts'
 import { userMetrics } from './metrics.ts'
 import { eventProblems, keyProblems, usageProblems } from './problems.ts'
@@ -31,6 +40,7 @@ export const role = defineRole({
   watches: { members: true, resources: [USER.name, USAGE_KIND, MACHINE.name], feeds: [USAGE, USERS] },
   proposes: { resources: [USER.name, USAGE_KIND] },
   events: [SSH_USAGE],
+  publishes: [KEPT_COUNTS],
   broadcasts: [WITHDRAWN, ALLOWANCES],
   protects: { privileged: ['user', 'ssh-usage'] },
   kinds: { ...logSchemas(USER), [USAGE_KIND]: { type: 'object' } },
@@ -41,6 +51,7 @@ export const role = defineRole({
   reconcile: checkChanged,
   every: {
     reported: { ms: 200, run: checkReported },
+    kept: { ms: 200, run: publishKept },
     usage: { ms: 5_000, run: checkAll },
     saved: { ms: 5_000, run: saveUsage },
     months: { ms: 5_000, run: recordMonths },

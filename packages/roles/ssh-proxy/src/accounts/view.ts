@@ -9,7 +9,7 @@ import {
   steadyNow
 } from '@hivemind/role'
 import PQueue from 'p-queue'
-import { upgradeProblem } from '../compat.ts'
+import { mayPublishKept, upgradeProblem } from '../compat.ts'
 import { AllowanceQueue } from '../shared/allowances.ts'
 import { type User, userOf } from '../shared/user.ts'
 import type { Config } from './config.ts'
@@ -31,6 +31,7 @@ export interface AccountsView {
   readonly events: UsageEvents
   readonly proxies: Proxies
   readonly allowances: AllowanceQueue
+  readonly mayPublishKept: () => boolean
   /** @returns why a node of the previous release would misread one of these users, or null */
   readonly upgradeProblem: (users: Parameters<typeof upgradeProblem>[0]) => string | null
   /** @throws if a node of the previous release would misread one of these users */
@@ -95,6 +96,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
       events: this.#events,
       proxies: this.#proxies,
       allowances: this.#allowances,
+      mayPublishKept: () => mayPublishKept(this.#capabilities),
       upgradeProblem: users => upgradeProblem(users, this.#capabilities),
       expectSupported: this.#expectSupported
     }

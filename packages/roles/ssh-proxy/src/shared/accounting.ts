@@ -33,6 +33,9 @@ export interface UserUsage {
   readonly bytes: number
 }
 
+/** The traffic of a user: the total, and the bytes by day. */
+export type UserBytes = Pick<UserUsage, 'bytes' | 'days'>
+
 export interface Ledger {
   readonly users: Readonly<Record<string, UserUsage>>
   /** Bytes that are counted already, by connection. */
@@ -97,6 +100,20 @@ export function countUsage(ledger: Ledger, measurements: readonly Measurement[],
     users: Object.fromEntries([...users].map(([user, usage]) => [user, withOldDaysSummed(usage, month, day)])),
     counted: Object.fromEntries(counted)
   }
+}
+
+export function addUsage(users: Ledger['users'], user: string, { bytes, days }: UserBytes): Ledger['users'] {
+  const usage = usageOf(users, user) ?? NOTHING
+  return { ...users, [user]: { ...usage, bytes: usage.bytes + bytes, days: sumOfDays([usage.days, days]) } }
+}
+
+export const usageOf = (users: Ledger['users'], user: string): UserUsage | undefined =>
+  Object.hasOwn(users, user) ? users[user] : undefined
+
+export function sumOfDays(all: readonly DailyBytes[]): DailyBytes {
+  const sums = new Map<string, number>()
+  for (const days of all) for (const [day, bytes] of Object.entries(days)) sums.set(day, (sums.get(day) ?? 0) + bytes)
+  return Object.fromEntries(sums)
 }
 
 function firstKeptMonth(users: Iterable<UserUsage>, now: number): string {

@@ -7,6 +7,7 @@ import { defineRole, SERVICES, steadyNow } from '@hivemind/role'
 import { LagGuard, SelfCheck } from '@hivemind/system'
 import { PUBLISHED_KIB, USAGE } from '../shared/accounting.ts'
 import { ALLOWANCES } from '../shared/allowances.ts'
+import { KEPT_COUNTS } from '../shared/kept-counts.ts'
 import { USERS } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
 import { reportAsks, reportCommands } from './commands.ts'
@@ -33,7 +34,7 @@ export const role = defineRole({
   watches: {
     members: true,
     resources: [USER.name, MACHINE.name, POOL.name, GUEST_KINDS.network],
-    feeds: [USERS, SESSIONS, NAME_SERVERS.name]
+    feeds: [USERS, SESSIONS, NAME_SERVERS.name, KEPT_COUNTS]
   },
   publishes: { [SERVICES]: {}, [USERS]: {}, [SESSIONS]: {}, [CONNECTIONS.name]: {}, [USAGE]: { kiB: PUBLISHED_KIB } },
   receives: {

@@ -175,6 +175,7 @@ export class SshProxy {
   }
 
   async publishUsage(context: ProxyContext): Promise<void> {
+    this.#statistics.restore(context.view.keptCounts(), context)
     await this.#statistics.publishUsage(context, this.#isConfirmed && !context.degraded)
   }
 

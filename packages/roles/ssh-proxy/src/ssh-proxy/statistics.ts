@@ -4,6 +4,7 @@ import { type Context, steadyNow } from '@hivemind/role'
 import { IS_FINAL, type Ledger, totalOf, USAGE, usageFacts } from '../shared/accounting.ts'
 import { ownPeriodsOf } from '../shared/admission.ts'
 import { Allowances } from '../shared/allowances.ts'
+import type { KeptCount } from '../shared/kept-counts.ts'
 import { Accounting } from './accounting/journal.ts'
 import { bandwidthOf, type Config, capacityOf, isAccepting } from './config.ts'
 import { chooseCandidates, type Load, SESSIONS } from './discovery/candidates.ts'
@@ -142,6 +143,17 @@ export class Statistics {
     if (text !== this.#publishedUsage) publish(USAGE, facts)
     this.#publishedUsage = text
     await this.#accounting.save()
+  }
+
+  /** Add the traffic that the cluster has kept and the ledger has lost, and report the result at once. */
+  restore(counts: readonly KeptCount[], { view, log }: ProxyContext): void {
+    if (counts.length === 0) return
+    const bytes = this.#accounting.restore(counts, steadyNow(), ownPeriodsOf(view.users))
+    if (bytes === 0) return
+    log('warn', `the saved usage lacked ${bytes} bytes that this node had reported; they are counted again`)
+    this.#countedMs = -Infinity
+    // This is no present traffic, and must not use up the bandwidth.
+    this.#totals = this.#totals.map(total => ({ ...total, bytes: total.bytes + bytes }))
   }
 
   /** A role that was removed cannot publish. Its last traffic waits in the ledger, under its day, until it returns. */

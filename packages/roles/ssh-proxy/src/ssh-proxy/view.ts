@@ -24,6 +24,7 @@ import {
   type StateChanges,
   type StateTracker
 } from '@hivemind/role'
+import { KEPT_COUNTS, type KeptCount, keptIn } from '../shared/kept-counts.ts'
 import { USERS, type User, userOf } from '../shared/user.ts'
 import { type Candidate, candidatesOf, type Load, loadOf, SESSIONS } from './discovery/candidates.ts'
 import { bestHostOf, isOpenToAll, type Place, proxyOf, type RunningProxy } from './discovery/endpoints.ts'
@@ -71,6 +72,8 @@ export interface View extends Place {
   /** The pool that adds proxies, if any proxy is a machine of one. */
   readonly proxyPool: () => string | undefined
   readonly isVoter: (node: string) => boolean
+  /** What this node has reported earlier and has lost. Only the holder of `accounts` is trusted with that. */
+  readonly keptCounts: () => readonly KeptCount[]
   /** The node is drained, or the role `fleet` deletes this machine or has not reached it. So it gets no new clients. */
   readonly isDraining: boolean
   /** It is a spare of its pool, and gets clients only while no other node has room. */
@@ -94,6 +97,7 @@ class ViewTracker implements StateTracker<View> {
   readonly #rows = new Map<string, ResourceRow>()
   readonly #loads = new Map<string, FeedRow>()
   readonly #nameServers = new Map<string, FeedRow>()
+  readonly #kept = new Map<string, FeedRow>()
   /** Machines, pools and networks. */
   readonly #others = new Map<string, ResourceRow>()
   #view: View | null = null
@@ -154,6 +158,7 @@ class ViewTracker implements StateTracker<View> {
       rows: this.#rows,
       nodes: () => this.#nodes(),
       isVoter: node => this.#members.get(node)?.isVoter === true,
+      keptCounts: () => this.#keptCounts(self.id),
       proxyPool: () => this.#proxyPool(),
       proxies: () => this.#proxies(self.id),
       hasOpenProxy: () => this.#proxies(self.id).some(isOpenToAll),
@@ -164,7 +169,15 @@ class ViewTracker implements StateTracker<View> {
   }
 
   #rowsOf(topic: string): Map<string, FeedRow> {
+    if (topic === KEPT_COUNTS) return this.#kept
     return topic === SESSIONS ? this.#loads : topic === NAME_SERVERS.name ? this.#nameServers : this.#feeds
+  }
+
+  #keptCounts(self: string): readonly KeptCount[] {
+    return [...this.#kept.values()]
+      .filter(({ origin }) => this.#members.get(origin)?.publishes?.includes(KEPT_COUNTS) === true)
+      .flatMap(keptIn)
+      .filter(({ node }) => node === self)
   }
 
   #proxies(self: string): readonly RunningProxy[] {

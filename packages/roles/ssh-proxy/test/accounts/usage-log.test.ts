@@ -3,14 +3,8 @@ import assert from 'node:assert/strict'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
 import fc from 'fast-check'
 import t from 'tap'
-import {
-  addUp,
-  planCompaction,
-  readUsage,
-  type SavedUsage,
-  type UserBytes,
-  unsavedParts
-} from '../../src/accounts/usage/usage-log.ts'
+import { addUp, planCompaction, readUsage, type SavedUsage, unsavedParts } from '../../src/accounts/usage/usage-log.ts'
+import type { UserBytes } from '../../src/shared/accounting.ts'
 
 const NOW = Date.parse('2030-01-16T12:00:00Z') // A Wednesday.
 const TODAY = '2030-01-16'

@@ -19,6 +19,7 @@ t.test('nobody is admitted before a quorum has confirmed the users, unless the s
       nodes: () => [],
       candidates: () => [],
       isVoter: () => false,
+      keptCounts: () => [],
       degraded,
       isDraining: false,
       adminNetworks: [],

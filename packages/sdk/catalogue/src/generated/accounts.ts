@@ -7,7 +7,7 @@ export const accounts: ShippedRole = {
   module: "@hivemind/role-ssh-proxy/accounts",
   holders: "one",
   systemPackages: [],
-  topics: [],
+  topics: ["hivemind-ssh-kept-counts"],
   secrets: [],
   settings: [
     {"name":"megabitsMax","type":"number, 1 to 1000000","about":"Megabits a second that one node can carry; by default 10000. What it reports beyond that counts later.","required":false},

@@ -1,9 +1,8 @@
 /** Reads the usage that a proxy publishes. A proxy may be compromised, so its reports are validated. Pure. */
 import type { FeedRow } from '@hivemind/role'
 import * as z from 'zod'
-import { periodStarts, usageFact } from '../../shared/accounting.ts'
+import { periodStarts, type UserBytes, usageFact } from '../../shared/accounting.ts'
 import type { DailyBytes, OwnPeriods, Period } from '../../shared/quota.ts'
-import type { UserBytes } from './usage-log.ts'
 
 type Facts = FeedRow['facts']
 

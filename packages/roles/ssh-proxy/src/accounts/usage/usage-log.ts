@@ -14,7 +14,14 @@ import { createHash } from 'node:crypto'
 import type { ResourceFields, ResourceRow, RoleFact } from '@hivemind/role'
 import { addMonths, monthOf, previousMonth } from '@hivemind/system'
 import * as z from 'zod'
-import { bytesInMonth, mayAffectQuota, sumsByPeriod, sumsSince } from '../../shared/accounting.ts'
+import {
+  bytesInMonth,
+  mayAffectQuota,
+  sumOfDays,
+  sumsByPeriod,
+  sumsSince,
+  type UserBytes
+} from '../../shared/accounting.ts'
 import type { DailyBytes, OwnPeriods, Period } from '../../shared/quota.ts'
 
 /** Resources that each have the usage of up to 72 users, so that a definition stays below 16 KiB. */
@@ -38,11 +45,6 @@ const definition = z.object({
 })
 type UsageDefinition = z.output<typeof definition>
 
-/** The traffic of a user: the total, and the bytes by day. */
-export interface UserBytes {
-  readonly bytes: number
-  readonly days: DailyBytes
-}
 export type NodeUsage = ReadonlyMap<string, UserBytes>
 
 /** The saved usage of a node, or a sum. */
@@ -280,12 +282,6 @@ function usageIn(parts: readonly SavedUsage[], month: string): NodeUsage {
   for (const { users } of parts)
     for (const [name, usage] of users) all.set(name, keepingMonth(month, usage, all.get(name)))
   return all
-}
-
-function sumOfDays(all: readonly DailyBytes[]): DailyBytes {
-  const sums = new Map<string, number>()
-  for (const days of all) for (const [day, bytes] of Object.entries(days)) sums.set(day, (sums.get(day) ?? 0) + bytes)
-  return Object.fromEntries(sums)
 }
 
 export const removalOf = ({ row: { id, version: from } }: { readonly row: ResourceRow }): RoleFact => ({

@@ -12,8 +12,9 @@ import {
 import { monthOf, previousMonth } from '@hivemind/system'
 import * as z from 'zod'
 import { assumedWholeMonths } from '../../compat.ts'
-import { bytesInMonth, IS_FINAL, USAGE, usageFact, WHOLE_MONTHS } from '../../shared/accounting.ts'
+import { bytesInMonth, IS_FINAL, USAGE, type UserBytes, usageFact, WHOLE_MONTHS } from '../../shared/accounting.ts'
 import { ownPeriodsOf } from '../../shared/admission.ts'
+import { type KeptCount, keptFacts, lostSince, withLaterMonths } from '../../shared/kept-counts.ts'
 import { bytesIn, type DailyBytes, type OwnPeriods, type Period } from '../../shared/quota.ts'
 import type { User } from '../../shared/user.ts'
 import type { ReportHealth } from '../problems.ts'
@@ -31,7 +32,6 @@ import {
   readReset,
   readUsage,
   USAGE_KIND,
-  type UserBytes,
   usageByNode,
   usageSince
 } from './usage-log.ts'
@@ -58,6 +58,9 @@ export class UsageTable implements RecentUsage {
   readonly #formerUsers = new Map<string, string>()
   readonly #published = new Map<string, FeedRow>()
   readonly #last = new Map<string, FeedRow>()
+  /** The counts in `#last` that are higher than what their node reports now, by its id. */
+  readonly #kept = new Map<string, readonly KeptCount[]>()
+  #hasKeptChanged = false
   /** By the name of the user. */
   readonly #resets = new Map<string, Reset>()
   /** Names of facts that have changed. */
@@ -106,6 +109,7 @@ export class UsageTable implements RecentUsage {
       this.#members.delete(id)
       this.#limit.forget(id)
       this.#aheadMs.delete(id)
+      this.#setKept(id, [])
     }
     for (const row of members.put) this.#members.set(row.id, row)
     for (const row of feeds.put) if (row.topic === USAGE) this.#admit(row)
@@ -175,10 +179,44 @@ export class UsageTable implements RecentUsage {
     if (!this.#limit.admits(origin, growth, savedAt, now)) return
     // A proxy that stops leaves a row without facts, which must not replace counts that the log still lacks.
     if (Object.keys(row.facts).length === 0) return
-    this.#last.set(origin, row)
+    this.#last.set(origin, this.#withKeptCounts(row, before, now))
     // The first report that a holder gets may be an old one, and tells nothing about the clock.
     if (last !== undefined) this.#aheadMs.set(origin, row.at - now)
     for (const [name] of changed) this.#reported.add(name)
+  }
+
+  /** Where a report lacks traffic that its node has reported before, the earlier count stays. */
+  #withKeptCounts(row: FeedRow, before: FeedRow['facts'], now: number): FeedRow {
+    const known = new Map(this.#kept.get(row.origin)?.map(count => [count.user, count]))
+    const kept: KeptCount[] = []
+    const facts = new Map<string, UserBytes>()
+    for (const user of namesIn({ facts: before }).filter(name => this.#isKnown(name))) {
+      const earlier = known.get(user) ?? publishedBy({ facts: before }, user)
+      const reported = publishedBy(row, user)
+      if (earlier === undefined || lostSince(earlier, reported, now, this.#periods.get(user)) === null) continue
+      kept.push({ node: row.origin, user, bytes: earlier.bytes, days: earlier.days })
+      facts.set(usageFact(user), withLaterMonths(earlier, reported))
+    }
+    this.#setKept(row.origin, kept)
+    if (kept.length === 0) return row
+    return { ...row, facts: { ...row.facts, ...Object.fromEntries(facts) } }
+  }
+
+  #setKept(node: string, counts: readonly KeptCount[]): void {
+    if (this.#kept.delete(node) || counts.length > 0) this.#hasKeptChanged = true
+    if (counts.length > 0) this.#kept.set(node, counts)
+  }
+
+  /** Facts are withdrawn when the role stops, so they must be published again. */
+  renewKept(): void {
+    this.#hasKeptChanged ||= this.#kept.size > 0
+  }
+
+  /** @returns the facts that tell the proxies of their kept counts; null if nothing has changed since the last call */
+  takeKept(): ReturnType<typeof keptFacts> | null {
+    if (!this.#hasKeptChanged) return null
+    this.#hasKeptChanged = false
+    return keptFacts([...this.#kept.values()])
   }
 
   /**

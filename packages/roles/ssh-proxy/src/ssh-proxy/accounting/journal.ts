@@ -13,7 +13,18 @@ import { join } from 'node:path'
 import type { Context } from '@hivemind/role'
 import { readIfAny, replaceFile } from '@hivemind/system'
 import * as z from 'zod'
-import { countUsage, dayOf, EMPTY_LEDGER, forgetUsers, type Ledger, type Measurement } from '../../shared/accounting.ts'
+import {
+  addUsage,
+  countUsage,
+  dayOf,
+  EMPTY_LEDGER,
+  forgetUsers,
+  type Ledger,
+  type Measurement,
+  usageOf
+} from '../../shared/accounting.ts'
+import { type KeptCount, lostSince } from '../../shared/kept-counts.ts'
+import type { OwnPeriods } from '../../shared/quota.ts'
 import { isLoggedIn } from '../limits.ts'
 import { type Connection, readState } from '../sessions.ts'
 import { connectionName, measureSockets } from './socket-counters.ts'
@@ -83,7 +94,9 @@ function readLedger(node: string): NodeLedger {
     const { users, counted, node: owner = node, day, unreported } = ledgerSchema.parse(JSON.parse(text))
     return { users: owner === node ? users : unreported, counted, node, day, unreported }
   } catch {
-    throw new Error(`${join(process.cwd(), LEDGER)} is damaged, so no bytes are counted; delete it to begin at zero`)
+    throw new Error(
+      `${join(process.cwd(), LEDGER)} is damaged, so no bytes are counted; delete it to go on from the counts that the cluster has`
+    )
   }
 }
 
@@ -98,6 +111,8 @@ async function withEndDay(session: Measurement, lastCount: string, today: string
 
 export class Accounting {
   #ledger: NodeLedger | null = null
+  /** The first count of this process, which has all that the journal and the open sessions could still tell. */
+  #first: Ledger['users'] | null = null
   #saved = ''
   /** Sessions whose damaged files are reported. */
   readonly #damaged = new Set<string>()
@@ -129,8 +144,30 @@ export class Accounting {
       day: today,
       unreported: isHeard ? {} : countUsage({ users: unreported, counted }, measured, now).users
     }
+    this.#first ??= this.#ledger.users
     this.#complete = new Set(ended)
     return this.#ledger
+  }
+
+  /**
+   * Add what earlier processes have reported beyond the first count of this one. This can be repeated.
+   *
+   * @returns the bytes that were added
+   */
+  restore(counts: readonly KeptCount[], now: number, periods: OwnPeriods): number {
+    if (this.#ledger === null || this.#first === null) return 0
+    let bytes = 0
+    for (const kept of counts) {
+      const { user } = kept
+      // A count that the ledger has reached may come from this process, whose traffic would then count twice.
+      if (kept.bytes <= (usageOf(this.#ledger.users, user)?.bytes ?? 0)) continue
+      const lost = lostSince(kept, usageOf(this.#first, user), now, periods.get(user))
+      if (lost === null) continue
+      this.#first = addUsage(this.#first, user, lost)
+      this.#ledger = { ...this.#ledger, users: addUsage(this.#ledger.users, user, lost) }
+      bytes += lost.bytes
+    }
+    return bytes
   }
 
   /** The traffic of some users since the last count, by name. This is cheap enough to run several times a second. */
