@@ -107,6 +107,26 @@ t.test('two proxies and one voter', { skip }, async t => {
     t.equal(await megabytes(), 10)
   })
 
+  await t.test(
+    'without a quorum, a restarted agent keeps its users, and a proxy that starts admits nobody',
+    async t => {
+      await fleet.kill('a')
+      expectOk(await fleet.run('b', ['agent', 'stop']))
+      expectOk(await fleet.run('c', ['agent', 'stop', '--processes']))
+      const statusOn = async (node: string): Promise<string> => {
+        await fleet.start(node)
+        const shown = async () => (await fleet.run(node, ['role', 'show', 'ssh-proxy', '-o', 'json'])).stdout
+        return await until('the status', async () => /waits for a quorum[^"]*/.exec(await shown())?.[0] ?? false)
+      }
+      const [b, c] = await Promise.all(['b', 'c'].map(statusOn))
+      t.same([await send('kim', 'b', 1), await send('kim', 'c', 1)], [true, false])
+      t.match([b, c], [/admits those that it last knew/, /admits nobody/])
+      await fleet.start('a')
+      await until('the confirmation', async () => await send('kim', 'c', 1))
+      await synced()
+    }
+  )
+
   await t.test('a used-up quota holds at once, and after all clocks have stepped over midnight', async t => {
     t.ok(await send('bob', 'b', 6_000_000))
     await until('the report', async () => (await usageOf('bob')) > 6_000_000)

@@ -48,7 +48,8 @@ export const config = z.strictObject({
     .boolean()
     .default(false)
     .describe(
-      'Whether a node that starts without a quorum admits the users that it knew, until the quorum is ' + 'back.'
+      'Whether a proxy starts its sshd without a quorum, for the users that it last knew. An sshd that has outlived ' +
+        'its agent admits them in any case.'
     ),
   login: z
     .string()

@@ -4,7 +4,7 @@ import { type HiddenProxy, problem } from './problem-types.ts'
 
 export interface ProxyHealth {
   readonly node: string
-  /** Whether it admits nobody until a quorum has confirmed the users. */
+  /** Whether it waits for a quorum to confirm the users. */
   readonly isWaiting: boolean
   /** Why it has not applied the latest users; empty if it has. */
   readonly failure: string

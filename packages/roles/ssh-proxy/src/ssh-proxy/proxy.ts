@@ -16,10 +16,12 @@ import {
   SelfCheck
 } from '@hivemind/system'
 import { type Access, decideAccess, nextChange } from '../shared/access.ts'
-import { USERS } from '../shared/user.ts'
+import { decideAdmission } from '../shared/admission.ts'
+import { USERS, type User } from '../shared/user.ts'
 import { Withdrawals } from '../shared/withdrawals.ts'
 import { addressOf, allTargets, type Config, groupsWithTargets } from './config.ts'
 import { type Endpoint, isHidden, isOpenToAll, onlyAddressOf } from './discovery/endpoints.ts'
+import { grantOf } from './gate/key-lines.ts'
 import { type NodeState, saysCurrent } from './gate/node-state.ts'
 import { partlyClosed } from './gate/targets.ts'
 import { proxyMetrics } from './metrics.ts'
@@ -84,8 +86,6 @@ export class SshProxy {
       await context.refresh()
       this.#isConfirmed = true
     }
-    if (!this.#isConfirmed && !context.config.admitUnconfirmed)
-      return context.report('waits for a quorum to confirm the users')
     // Traffic is booked by this clock. By another one, a suspension could end before the period does.
     const now = steadyNow()
     const { view } = context
@@ -95,9 +95,10 @@ export class SshProxy {
       { degraded: view.degraded, behind: context.behind },
       now
     )
-    const access = decideAccess(users, context.config, now)
     const next = nextChange(users, now)
     if (next < Infinity) context.again(Date.now() + next - now)
+    if (!this.#isConfirmed && !context.config.admitUnconfirmed) return await this.#awaitQuorum(users, now, context)
+    const access = decideAccess(users, context.config, now)
     const digest = digestOfAccess(access)
     try {
       await replaceOldListener(context)
@@ -128,6 +129,20 @@ export class SshProxy {
     this.#isServing = true
     if (context.before === null) this.#statistics.renew()
     await this.publishSessions(context)
+  }
+
+  /** Users go on expiring, as they would without the restart. Nothing else changes in what a running sshd permits. */
+  async #awaitQuorum(users: readonly User[], now: number, context: ProxyContext): Promise<void> {
+    const isRunning = (await context.process(PROGRAM).status()).pid !== null
+    context.report(
+      `waits for a quorum to confirm the users, and admits ${isRunning ? 'those that it last knew' : 'nobody'}`
+    )
+    const refused = new Set(users.filter(user => !decideAdmission(user, null, now).admitted).map(({ name }) => name))
+    const present = splitLines(readIfAny(FILES.authorizedKeys) ?? '')
+    await this.#applyWithdrawals(
+      present.filter(line => !refused.has(grantOf(line).user)),
+      context
+    )
   }
 
   /**

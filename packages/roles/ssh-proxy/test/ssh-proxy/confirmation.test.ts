@@ -1,4 +1,5 @@
 /** Users on a node whose state may be out of date: after a start, and before the log has a withdrawal. */
+import { readFileSync, writeFileSync } from 'node:fs'
 import { USER } from '@hivemind/contracts'
 import type { Context, ResourceRow } from '@hivemind/role'
 import t from 'tap'
@@ -6,6 +7,7 @@ import { NEW_USER, type User } from '../../src/shared/user.ts'
 import { Withdrawals } from '../../src/shared/withdrawals.ts'
 import { type Config, config } from '../../src/ssh-proxy/config.ts'
 import { SshProxy } from '../../src/ssh-proxy/proxy.ts'
+import { digestOf, FILES } from '../../src/ssh-proxy/sessions.ts'
 import type { View } from '../../src/ssh-proxy/view.ts'
 
 const NOW = Date.parse('2030-01-01')
@@ -38,6 +40,7 @@ t.test('nobody is admitted before a quorum has confirmed the users, unless the s
       },
       publish: () => {},
       progress: () => {},
+      process: () => ({ status: async () => ({ pid: null }) }),
       refresh: async () => {
         throw new Error('no quorum to ask')
       },
@@ -50,7 +53,7 @@ t.test('nobody is admitted before a quorum has confirmed the users, unless the s
   }
   t.equal(await start(false), 'no quorum to ask', 'a node that has just started does not know yet that it has none')
   t.equal(await start(true), undefined)
-  t.same(calls, ['waits for a quorum to confirm the users'])
+  t.same(calls, ['waits for a quorum to confirm the users, and admits nobody'])
   t.equal(await start(true, { admitUnconfirmed: true }), 'sshd starts')
   t.match(
     await start(true, { admitUnconfirmed: true, address: 'node' }),
@@ -70,6 +73,32 @@ const row = (version: number): ResourceRow => ({
   version
 })
 const ada: User = { ...NEW_USER, id: 'R1', name: 'ada' }
+
+t.test('an sshd that has outlived its agent keeps its users without a quorum, until they expire', async t => {
+  const lineOf = (name: string): string => `restrict ssh-ed25519 KEY-${name} ${name} \n`
+  t.chdir(t.testdir({ [FILES.authorizedKeys]: ['ada', 'bob', 'new'].map(lineOf).join(''), [FILES.settings]: '{}' }))
+  const keys = (): string => readFileSync(FILES.authorizedKeys, 'utf8')
+  const signal = async () =>
+    writeFileSync(FILES.state, JSON.stringify({ applied: digestOf(keys(), '{}'), connections: [] }))
+  const listener = { status: async () => ({ pid: 1 }), start: async () => ({ pid: 1 }), signal }
+  const users = [
+    { ...ada, expires: '2100-01-01' },
+    { ...ada, id: 'R2', name: 'bob', expires: '2020-01-01' }
+  ]
+  const view = { users, rows: new Map(), degraded: true } as unknown as View
+  const [reports, times]: [string[], number[]] = [[], []]
+  const context = {
+    view,
+    config: config.parse({}),
+    process: () => listener,
+    report: (text: string) => reports.push(text),
+    again: (ms: number) => times.push(ms)
+  } as unknown as Context<Config, View>
+  await new SshProxy().reconcile(view, context)
+  t.equal(keys(), lineOf('ada') + lineOf('new'), 'a user whom the state on the disk lacks stays too')
+  t.equal(times.length, 1, 'it returns when the next user expires')
+  t.same(reports, ['waits for a quorum to confirm the users, and admits those that it last knew'])
+})
 
 t.test('a broadcast takes access away until the log contains the change', t => {
   const withdrawals = new Withdrawals()

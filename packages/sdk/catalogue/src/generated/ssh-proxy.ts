@@ -14,7 +14,7 @@ export const sshProxy: ShippedRole = {
     {"name":"address","type":"text or object","about":"Address to listen on, or one for each node by name, `*` for the others; by default all addresses of a node. With `node`, it is the first one that the node advertises.","required":false},
     {"name":"targets","type":"list of text","about":"`HOST:PORT` that every user may connect to. The host may be a range such as `10.0.0.0/8`, and the port one such as `8000-8099`. `*` stands for any public address, or any port.","required":false,"default":"[]"},
     {"name":"groups","type":"object","about":"Where the users of a group may connect to as well.","required":false,"default":"{}"},
-    {"name":"admitUnconfirmed","type":"true or false","about":"Whether a node that starts without a quorum admits the users that it knew, until the quorum is back.","required":false,"default":"false"},
+    {"name":"admitUnconfirmed","type":"true or false","about":"Whether a proxy starts its sshd without a quorum, for the users that it last knew. An sshd that has outlived its agent admits them in any case.","required":false,"default":"false"},
     {"name":"login","type":"text","about":"System account with which all users log in; by default that of the role, or `nobody` instead of root.","required":false},
     {"name":"accounts","type":"\"shared\", \"system\"","about":"Whether all users log in as `login`, or each as a system account that the role creates.","required":false,"default":"\"shared\""},
     {"name":"capacity","type":"whole number, 1 to 100000 or object","about":"Sessions with which a node is full; or a number for each node by name, `*` for the others. By default, a machine of the role `fleet` has what its pool says.","required":false},
@@ -48,6 +48,6 @@ export const sshProxy: ShippedRole = {
     {"name":"user sync","ask":"user-sync","reads":true,"permission":{"needs":"viewer"},"fields":[],"about":"Show which nodes have applied all users.","examples":["hivemind user sync"],"arguments":[],"columns":["node","state","index","users","allowed","problem"]}
   ],
   monitoring: {"serves":[{"kind":"user","noun":"user","list":"user list"}]},
-  compat: {"manifests":[{"releases":["0.1.5"],"resources":["user","machine","pool","network"],"performs":[],"feeds":["ssh-users","ssh-sessions"]}]},
+  compat: {"manifests":[{"releases":["0.1.5"],"resources":["user","machine","pool","network"],"performs":[],"feeds":["ssh-users","ssh-sessions"]},{"releases":["0.1.6","0.1.7"],"resources":["user","machine","pool","network"],"performs":[],"feeds":["ssh-users","ssh-sessions","dns"]}]},
   companion: "accounts"
 }
