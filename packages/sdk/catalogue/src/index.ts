@@ -39,15 +39,23 @@ export const kindsOf = ({ kinds, protects: { reserved, privileged } }: ShippedRo
   ...new Set([...kinds.map(({ name }) => name), ...reserved, ...privileged])
 ]
 
+type EnabledRoles = Pick<ReadonlySet<string>, 'has'>
+
 /** The command that enables a shipped role; undefined for any other name. */
-export function enableCommandOf(role: string): string | undefined {
-  const enabled = roleToEnable(role)
+export function enableCommandOf(role: string, present?: EnabledRoles): string | undefined {
+  const enabled = roleToEnable(role, present)
   return enabled === undefined ? undefined : `hivemind role enable ${enabled}`
 }
 
-/** A companion is enabled through its main role. @returns undefined for a role that is not shipped */
-export const roleToEnable = (role: string): string | undefined =>
-  (SHIPPED_ROLES.find(({ companion }) => companion === role) ?? SHIPPED_ROLES.find(({ name }) => name === role))?.name
+/**
+ * A companion is enabled through its main role, unless that is enabled already and would lose its settings.
+ *
+ * @returns undefined for a role that is not shipped
+ */
+export function roleToEnable(role: string, present?: EnabledRoles): string | undefined {
+  const main = SHIPPED_ROLES.find(({ name, companion }) => companion === role && present?.has(name) !== true)
+  return (main ?? SHIPPED_ROLES.find(({ name }) => name === role))?.name
+}
 
 /** @param role - the name of a shipped role; empty for the agent */
 export const declaredProblem = (role: string, type: string): DeclaredProblem | undefined =>

@@ -17,6 +17,7 @@ import {
   workingHolders
 } from '@hivemind/control'
 import { type BrokenLink, obstacleToHolding } from '@hivemind/kernel'
+import { consumersOf, versionsOf } from '../events/type-users.ts'
 import type { Finding } from './finding.ts'
 import { NAMES_SHOWN, someNames } from './problem-types/cluster.ts'
 import { finding } from './problem-types/index.ts'
@@ -44,6 +45,7 @@ export const clusterFindings = (
     ...unusedSecrets(control, role)
   ]),
   ...unattendedKinds(control),
+  ...SHIPPED_ROLES.flatMap(role => eventsOff(control, role)),
   ...manyJoinTokens(control),
   ...[...control.roles.values()].flatMap(role => [
     ...missingHolder(control, role, cutOff, links),
@@ -178,6 +180,18 @@ function unserved(control: Control, { name, monitoring: { serves = [] } = {} }: 
   const serve = servingStep(needed)
   const advice = role !== undefined && { remedy: serve.text, steps: [serve] }
   return [{ cause: `${general.cause}: ${someNames(names)}`, ...problem, ...advice, role: '', object: general.object }]
+}
+
+/** A role consumes the events that a shipped role appends only if a setting asks for them. */
+function eventsOff(control: Control, { name, optionalEvents }: ShippedRole): readonly Finding[] {
+  if (optionalEvents === undefined) return []
+  const role = control.roles.get(name)
+  const consumers = consumersOf(control, optionalEvents.type)
+  if (consumers.length === 0 || versionsOf(role).some(({ config }) => config[optionalEvents.setting] !== undefined))
+    return []
+  return [
+    finding('events-off', `role/${name}`, { ...optionalEvents, role: name, isDisabled: role === undefined, consumers })
+  ]
 }
 
 const isShipped = (role: string): boolean => SHIPPED_ROLES.some(({ name }) => name === role)

@@ -38,6 +38,38 @@ t.test('routes, users, applications and running guests need their roles', async 
   )
 })
 
+const enabled = (id: string, fields: object = {}): [string, Role] => [
+  id,
+  { ...MANIFEST, id, requires: [], members: [], selector: 'a=b', config: {}, ...fields } as unknown as Role
+]
+const commandsFor = (control: Control, wanted: string): string[] =>
+  clusterFindings(control)
+    .filter(({ type }) => type === wanted)
+    .flatMap(({ steps = [] }) => steps[0]?.command?.join(' ') ?? [])
+
+t.test('the remedy for a disabled companion leaves its main role alone', async t => {
+  for (const [kind, main, companion] of [
+    ['user', 'ssh-proxy', 'accounts'],
+    ['vm', 'hypervisor', 'placement']
+  ] as const) {
+    const control = clusterWith([{ kind, definition: { wanted: 'running' } }])
+    control.kinds.set(kind, { id: kind, role: companion } as Kind)
+    t.same(commandsFor({ ...control, roles: new Map([enabled(main)]) }, 'unattended'), [
+      `hivemind role enable ${companion}`
+    ])
+  }
+})
+
+t.test('a consumer of events that are turned off is a problem', async t => {
+  const bill = enabled('bill', { consumes: [{ name: 'totals', events: ['hivemind.ssh-usage'] }] })
+  const remedyWith = (...roles: Array<[string, Role]>) =>
+    commandsFor({ ...start(), roles: new Map(roles) }, 'events-off')
+  t.same(remedyWith(bill, enabled('accounts')), ['hivemind role update accounts --set usageEvents=1h'])
+  t.same(remedyWith(bill), ['hivemind role enable accounts --set usageEvents=1h'])
+  t.same(remedyWith(bill, enabled('accounts', { config: { usageEvents: '5m' } })), [])
+  t.same(remedyWith(enabled('accounts')), [])
+})
+
 t.test('a stopped guest needs no role', async t => {
   t.same(findings('vm', 'placement', { wanted: 'stopped' }), [])
 })

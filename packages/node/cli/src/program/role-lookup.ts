@@ -137,7 +137,7 @@ function withRoleChecks(command: AnyCommand, enabled: Enabled | null, doubt: Hiv
       if (!isOff || !(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ELSEWHERE') throw error
       throw usageError(
         `"hivemind ${name.split(' ')[0]}" needs the role ${role}, which is not enabled`,
-        `Enable it with: ${enableCommandOf(role)}`
+        `Enable it with: ${enableCommandOf(role, new Set(enabled?.shipped))}`
       )
     })
   }

@@ -42,6 +42,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' process-failed': {"about":["process"],"reporter":"own-node"},
   ' unserved': {"about":["role"],"reporter":"voter","impact":"outage","hidesOthers":true},
   ' unattended': {"about":["role"],"reporter":"voter","impact":"aside","hidesOthers":true},
+  ' events-off': {"about":["role"],"reporter":"voter","impact":"aside"},
   ' no-holder': {"about":["role"],"reporter":"voter","impact":"outage","hidesOthers":true},
   ' role-failing': {"about":["role"],"reporter":"own-node","impact":"outage","hidesOthers":true},
   ' role-not-ready': {"about":["role"],"reporter":"own-node","impact":"outage","hidesOthers":true},

@@ -278,7 +278,7 @@ export class DependencyGraph {
     if (kind === 'role' && !this.#control.roles.has(name)) {
       return missing(
         `role ${name} is not enabled`,
-        step('Enable it: ', hivemind`role enable ${roleToEnable(name) ?? 'SOURCE'}`)
+        step('Enable it: ', hivemind`role enable ${roleToEnable(name, this.#control.roles) ?? 'SOURCE'}`)
       )
     }
     if (kind === 'secret' && !this.#control.secrets.has(name))

@@ -1,8 +1,8 @@
 /** The types of problems that agents find with roles. Pure. */
 import { defineProblem, hivemind, type Step, step } from '@hivemind/base'
-import { roleToEnable } from '@hivemind/catalogue'
+import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { SCHEDULE_FAILED } from '@hivemind/role/protocol'
-import { countText } from './cluster.ts'
+import { countText, someNames } from './cluster.ts'
 
 export interface RecentUpdate {
   readonly from: string
@@ -59,7 +59,7 @@ export interface Unserved {
 export const enablingStep = (role: string, end = ''): Step =>
   step(
     'Enable it, with the nodes and settings that it had: ',
-    hivemind`role enable ${roleToEnable(role) ?? 'SOURCE'}`,
+    hivemind`role enable ${SHIPPED_ROLES.some(({ name }) => name === role) ? role : 'SOURCE'}`,
     end
   )
 
@@ -77,6 +77,15 @@ const removalSteps = ({ noun, list, secrets }: Unserved): readonly Step[] =>
   ]
 
 const unservedSteps = (unserved: Unserved): readonly Step[] => [servingStep(unserved, '.'), ...removalSteps(unserved)]
+
+export interface EventsOff {
+  readonly role: string
+  readonly isDisabled: boolean
+  readonly type: string
+  readonly setting: string
+  readonly example: string
+  readonly consumers: readonly string[]
+}
 
 export const ROLE_TYPES = {
   unserved: defineProblem({
@@ -102,6 +111,26 @@ export const ROLE_TYPES = {
     advice: 'Enable the role, or remove what needs it.',
     cause: unservedText,
     remedy: unservedSteps
+  }),
+
+  'events-off': defineProblem({
+    about: ['role'],
+    reporter: 'voter',
+    severity: 'warning',
+    impact: 'aside',
+    meaning: 'A role consumes events that are turned off, such as [usage events](../how-to/ssh-proxy.md#usage-events).',
+    advice: 'Turn them on, or disable the consumer.',
+    cause: ({ role, isDisabled, type, setting, consumers }: EventsOff) =>
+      `${isDisabled ? `role ${role} is disabled` : `the setting ${setting} of role ${role} is off`}, ` +
+      `so no ${type} events reach ${someNames(consumers)}`,
+    remedy: ({ role, isDisabled, setting, example }) => [
+      step(
+        'Turn them on: ',
+        isDisabled
+          ? hivemind`role enable ${role} --set ${`${setting}=${example}`}`
+          : hivemind`role update ${role} --set ${`${setting}=${example}`}`
+      )
+    ]
   }),
 
   'no-holder': defineProblem({

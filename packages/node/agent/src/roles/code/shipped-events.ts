@@ -86,7 +86,7 @@ function newConsumers({ roles }: Roles, next: NextRole, producer: Producer): str
       `consumes ${type}, which ${name} appends only when something changes; to get everything once, run ` +
         `afterwards: hivemind role restart ${name}`
     ]
-  const first = enabled === undefined ? `${enableCommandOf(name)}, and then: ` : ''
+  const first = enabled === undefined ? `${enableCommandOf(name, roles)}, and then: ` : ''
   return [
     `consumes ${type}, which is turned off; to turn it on, run: ` +
       `${first}hivemind role update ${name} --set ${setting}=${example}`

@@ -278,7 +278,7 @@ const isSilent = (error: unknown): boolean =>
   error instanceof HivemindError && ['HIVE_ROLE_ELSEWHERE', 'HIVE_ROLE_ENDED', 'HIVE_TIMEOUT'].includes(error.code)
 
 function withoutHolder({ roles }: Readonly<Control>, name: string): HivemindError {
-  const enable = enableCommandOf(name)
+  const enable = enableCommandOf(name, roles)
   return new HivemindError(
     roles.has(name)
       ? roleErrorOf('HIVE_ROLE_ELSEWHERE', `role ${name} works on no node that can be reached`)
