@@ -18,8 +18,8 @@ async function enable(name: string, definition: string, ...options: string[]) {
   const path = join(fleet.directory, `${name}.ts`)
   writeFileSync(
     path,
-    `import { defineAsk, defineRole, isRefusal } from '@hivemind/role'
-    import { USER } from '@hivemind/role/ssh'
+    `import { defineAsk, defineEvent, defineRole, isRefusal } from '@hivemind/role'
+    import { SSH_USAGE, USER } from '@hivemind/role/ssh'
     import { z } from 'zod'
     const resultOf = error => !error ? 'written' : (isRefusal(error) ? 'refused: ' : 'retry: ') + error.message
     export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'every', ${definition} })`
@@ -30,6 +30,7 @@ async function enable(name: string, definition: string, ...options: string[]) {
 const SHOP = `
   watches: { resources: [USER] },
   proposes: { resources: [USER] },
+  events: [defineEvent('signed-up', {}, { needs: 'admin' })],
   checkResource: ({ name }) => name === 'zoe' ? 'the writer was asked' : null,
   asks: {
     write: defineAsk(z.any(), async ({ way, users }, { resources, propose, proposeAll }) => {
@@ -77,14 +78,18 @@ t.test('every invalid user is refused for good, and changes nothing', async t =>
   const before = await userNamed('zoe')
   const cases: ReadonlyArray<readonly [...Order, RegExp]> = [
     ['aaa', { keys: [`from="10.0.0.1" ${ZOE} another comment`] }, /key SHA256:\S+ belongs to zoe$/],
-    ['zoe', { keys: [newKey()] }, /name-user\/zoe is held by/],
+    ['zoe', { keys: [newKey()] }, /the name "zoe" is taken by another user$/],
+    ['zoe.', { keys: [newKey()] }, /the name "zoe." is taken by another user$/],
     ['Ada', {}, /the name "Ada" is invalid/],
-    ['', {}, /name/],
-    ['a'.repeat(300), {}, /name/],
+    ['', {}, /the name "" is invalid/],
+    ['a'.repeat(300), {}, /is invalid; expected 1 to 63 lower-case/],
+    ['a'.repeat(5_000), {}, /is invalid; expected 1 to 63 lower-case/],
+    ['Ada Lovelace', {}, /is invalid; expected 1 to 63 lower-case/],
     ['ada', { keys: ['hello'] }, /is no public key/],
     ['ada', { keys: [`command="sh" ${newKey()}`] }, /options other than from=/],
     ['ada', { keys: 7 }, /keys of user\/ada/],
     ['ada', { quota: 'much' }, /expected one such as 50GB/],
+    ['ada', { quota: ' ' }, /expected one such as 50GB/],
     ['ada', { suspended: 'unpaid' }, /set "enabled" to false/]
   ]
   for (const node of ['a', 'b']) {
@@ -97,6 +102,12 @@ t.test('every invalid user is refused for good, and changes nothing', async t =>
   t.match(await write([['aaa', { keys: [ZOE] }]], { options: ['--dry-run'] }), [/belongs to zoe/], 'also in a dry run')
   t.strictSame(await userNamed('zoe'), before)
   t.equal(JSON.parse(await hivemind('resource', 'list', 'user', '-o', 'json')).items.length, 1)
+})
+
+t.test('the commands refuse a taken name and a blank quota in the same words', async t => {
+  const refusalOf = async (...words: string[]) => (await fleet.run('a', ['user', ...words])).stderr
+  t.match(await refusalOf('add', 'zoe', newKey()), 'the name "zoe" is taken by another user')
+  t.match(await refusalOf('quota', 'zoe', ' '), 'found only spaces')
 })
 
 t.test('of several users with one key, only the first is written', async t => {
@@ -130,4 +141,35 @@ t.test('a disabled accounts role holds up the writes of roles, and a copied key 
   await hivemind('role', 'enable', 'accounts')
   const problem = /key-shared .*\n +user aaa has the key \S+ of the older user batch-d/
   t.ok(await until('the problem', async () => problem.test((await fleet.run('a', ['problems'])).stdout)))
+})
+
+t.test('the remedies bring back accounts and its usage events, and keep the settings of the proxies', async t => {
+  const client = fleet.agent('a').client
+  const find = async (type: string) => (await client.call('problem-list', {})).items.find(one => one.type === type)
+  async function follow(type: string): Promise<void> {
+    const { steps = [] } = await until(type, async () => await find(type))
+    await hivemind(...(steps[0]?.command ?? []).slice(1))
+    await until(`the end of ${type}`, async () => (await find(type)) === undefined)
+  }
+  const configOf = async (role: string) => JSON.parse(await hivemind('role', 'show', role, '-o', 'json')).item.config
+  await hivemind('role', 'enable', 'ssh-proxy', '-l', 'proxy=yes', '--set', 'targets=db:5432')
+  await hivemind('role', 'update', 'accounts', '--set', 'usageEvents=5m')
+  await enable('bill', "holders: 'one', consumes: { totals: { events: [SSH_USAGE], each() {} } }")
+  await hivemind('role', 'disable', 'accounts', '--yes')
+  await follow('unattended')
+  t.same((await configOf('ssh-proxy')).targets, ['db:5432'])
+  await follow('events-off')
+  t.equal((await configOf('accounts')).usageEvents, '1h')
+})
+
+t.test('a token warns of a type that nobody declares, and its name can be taken', async t => {
+  const create = async () =>
+    (await fleet.run('a', ['access-token', 'create', 'web', '--events', 'signed-up,typo'])).stderr
+  t.same(
+    (await create()).match(/warning: .*/g)?.map(line => /"(.*?)"/.exec(line)?.[1]),
+    ['typo']
+  )
+  const refusal = await create()
+  t.match(refusal, 'the name "web" is taken by another access-token')
+  t.notMatch(refusal, 'another key')
 })

@@ -173,7 +173,9 @@ function refusalOf(
 
 /** @returns what is wrong with the name of a user; null for nothing */
 export const problemOfName = ({ name }: Pick<User, 'name'>): string | null =>
-  NAME.test(name) ? null : `the name "${name}" is invalid; expected lower-case letters, digits, ".", "_" and "-"`
+  NAME.test(name)
+    ? null
+    : `the name "${name.slice(0, 80)}" is invalid; expected 1 to 63 lower-case letters, digits, ".", "_" and "-"`
 
 /** When a suspension ends; Infinity if it does not end by itself. */
 const suspensionEnd = ({ suspendedUntil }: User): number => expiryTime(suspendedUntil)

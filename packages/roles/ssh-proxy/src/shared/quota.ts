@@ -51,6 +51,16 @@ export function quotaText(quota: Quota | null): string {
   return `${formatExactSize(quota.bytes)}/${quota.period}`
 }
 
+/** Spaces alone are probably an unfilled field of a form. Where they are stored already, they mean no limit. */
+export const isBlank = (quota: string): boolean => quota !== '' && quota.trim() === ''
+export const NOT_BLANK = 'one such as 50GB/month, or "none" for no limit; found only spaces'
+
+/** What to store for a quota that somebody has typed. @throws {SyntaxError} whose message completes "expected" */
+export function typedQuota(text: string): string {
+  if (isBlank(text)) throw new SyntaxError(NOT_BLANK)
+  return quotaText(parseQuota(text))
+}
+
 /** The period that contains a time: its first day, and the first one after it. In milliseconds. */
 export function periodAt(period: Period, now: number): { readonly start: number; readonly end: number } {
   const date = new Date(now)

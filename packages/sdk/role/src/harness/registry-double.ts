@@ -168,6 +168,8 @@ export class RegistryDouble {
   #checkFree(key: string, watched: readonly ResourceRow[], resource: string): void {
     const row = this.all(watched).find(row => row.id !== resource && keysOf(row).includes(key))
     const holder = row === undefined ? this.#keys.get(key) : `${row.kind}/${row.name}`
+    if (row !== undefined && key === `name-${row.kind}/${row.name}`)
+      throw refusal('HIVE_KEY_TAKEN', `the name "${row.name}" is taken by another ${row.kind}`)
     if (holder !== undefined) throw refusal('HIVE_KEY_TAKEN', `${key} is held by ${holder}`)
   }
 

@@ -82,6 +82,8 @@ const member = z.object({
 })
 /** The input of `CHECK_RESOURCE`. Earlier releases neither send nor read `write`. */
 export const checkedResource = resource.extend({
+  /** A guard also gets names that the log would refuse, so that it can say what it expects. */
+  name: z.string(),
   write: z
     .object({ isAdmin: z.boolean(), isRemoval: z.boolean(), before: resource.shape.definition })
     .partial()

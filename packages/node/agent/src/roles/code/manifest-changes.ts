@@ -5,7 +5,15 @@
  */
 import { canonical, type ErrorDetails } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
-import { type Control, type Draft, type EntryBodies, errorFromCode, kindIn, type RoleSpec } from '@hivemind/control'
+import {
+  type Control,
+  type Draft,
+  type EntryBodies,
+  errorFromCode,
+  kindIn,
+  nameKey,
+  type RoleSpec
+} from '@hivemind/control'
 import type { Answer, Request } from '@hivemind/kernel'
 
 const PARTS = [
@@ -45,15 +53,22 @@ function laterFields({ roles, kinds }: Tables, kind: string): readonly string[] 
     .filter(name => !Object.hasOwn(logged, name))
 }
 
+/** The log stores its errors, so their texts cannot change there. It speaks of a name as of any unique key. */
+function explainName(kind: string, name: string, error: ErrorDetails): ErrorDetails {
+  if (!error.message.startsWith(`${nameKey(kind, name)} is held by ${kind}/`)) return error
+  return { ...error, message: `the name "${name}" is taken by another ${kind}`, hint: 'Choose another name.' }
+}
+
 /**
- * Turn the error about an unknown field into HIVE_UPGRADE_PENDING, if this release has added the field. Other errors
- * are returned unchanged.
+ * Turn the error about an unknown field into HIVE_UPGRADE_PENDING, if this release has added the field, and say plainly
+ * that a name is taken. Other errors are returned unchanged.
  */
 export function explainError(control: Tables, entry: Entry, error: ErrorDetails): ErrorDetails {
-  if (error.code !== 'HIVE_RESOURCE_DEFINITION') return error
+  if (error.code !== 'HIVE_RESOURCE_DEFINITION' && error.code !== 'HIVE_KEY_TAKEN') return error
   const written = entry.type === 'role-wrote' ? (entry.body as EntryBodies['role-wrote']).fact : entry
-  const { name, definition = {} } = written.body as Partial<EntryBodies['resource-created']>
+  const { name = '', definition = {} } = written.body as Partial<EntryBodies['resource-created']>
   const kind = kindIn(control, written)
+  if (error.code === 'HIVE_KEY_TAKEN') return explainName(kind, name, error)
   const field = laterFields(control, kind).find(one => Object.hasOwn(definition, one))
   return field === undefined
     ? error

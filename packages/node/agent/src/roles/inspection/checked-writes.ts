@@ -6,11 +6,12 @@
  */
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { operatorRightsOf } from '@hivemind/catalogue'
-import { type Draft, type EntryBodies, kindIn, precheck } from '@hivemind/control'
+import { type Control, type Draft, type EntryBodies, kindIn, precheck } from '@hivemind/control'
 import type { Answer } from '@hivemind/kernel'
 import { type ResourceRow, roleErrorOf } from '@hivemind/role/protocol'
 import PQueue from 'p-queue'
 import { checkReserves } from '../../calls/reserves.ts'
+import { explainError } from '../code/manifest-changes.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { isOfTeam } from '../process/withheld-errors.ts'
 import type { ImportedKinds, WriteChecks } from '../requests/proposals.ts'
@@ -18,6 +19,8 @@ import { type CheckTerms, catalogueOwnerOf, shippedOwnerOf } from './shipped-kin
 
 /** Includes the wait for earlier writes, and the start of a process that checks. */
 const CHECK_MS = 10_000
+/** This is longer than any valid name, and leaves room for the reason in a refusal. */
+const NAME_SHOWN_MAX = 128
 
 interface CheckingNode extends Pick<NodeServices, 'control' | 'catchUp'> {
   /** @throws {HivemindError} HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED */
@@ -25,6 +28,15 @@ interface CheckingNode extends Pick<NodeServices, 'control' | 'catchUp'> {
 }
 
 const writeIn = ({ body }: Draft): EntryBodies['role-wrote'] => body as EntryBodies['role-wrote']
+
+/** The guard has stricter rules for names than the log, so its refusal tells what is really expected. */
+function hasOnlyInvalidName(control: Control, draft: Draft, error: ErrorDetails): boolean {
+  const wrote = writeIn(draft)
+  const { id, name } = wrote.fact.body as { readonly id: unknown; readonly name: unknown }
+  if (error.code === 'HIVE_KEY_TAKEN' || typeof name !== 'string') return false
+  const fact = { ...wrote.fact, body: { ...wrote.fact.body, name: id } }
+  return precheck(control, { ...draft, body: { ...wrote, fact } } as Draft) === null
+}
 
 export class CheckedWrites implements WriteChecks {
   readonly #node: CheckingNode
@@ -57,17 +69,20 @@ export class CheckedWrites implements WriteChecks {
     const control = this.#node.control()
     // The guard could not read a malformed resource, which would look like a failure that is worth a retry.
     const malformed = precheck(control, draft)
-    if (malformed !== null) return malformed
+    if (malformed !== null && !hasOnlyInvalidName(control, draft, malformed))
+      return explainError(control, draft, malformed)
     const { role, fact } = writeIn(draft)
     const body = fact.body as EntryBodies['resource-created' | 'resource-changed']
-    const resource = { ...body, kind: kindIn(control, fact), version: 'from' in body ? body.from + 1 : 1 }
+    const name = body.name.slice(0, NAME_SHOWN_MAX)
+    const resource = { ...body, name, kind: kindIn(control, fact), version: 'from' in body ? body.from + 1 : 1 }
     try {
       checkReserves(control, fact) // Strangers may cause these writes, through a public form.
       const terms = { isAdmin: false, guard, isRemoval: false, actor: `role:${role}`, writer: role, deadlineMs }
       await this.#node.checkResource(resource, terms)
-      return null
+      return malformed
     } catch (error) {
-      if (error instanceof HivemindError) return error.details
+      if (error instanceof HivemindError)
+        return error.code === 'HIVE_ROLE_DECLINED' ? error.details : (malformed ?? error.details)
       throw error
     }
   }

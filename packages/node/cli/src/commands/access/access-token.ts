@@ -1,5 +1,5 @@
 /** `hivemind access-token`: creates, lists and revokes access tokens. Each is a resource that holds only a hash. */
-import { newAccessToken } from '@hivemind/api'
+import { type Client, newAccessToken } from '@hivemind/api'
 import { EXIT, type ExitCode, ipFamily, readEventTypes, readScope, type TokenScope } from '@hivemind/base'
 import { type Context, chosen, defineCommand, usageError } from '@hivemind/command'
 import {
@@ -46,6 +46,13 @@ async function checkScope(context: Context, scope: TokenScope): Promise<readonly
 
 const NAME = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/
 
+async function undeclaredWarnings(client: Client, types: readonly string[]): Promise<readonly string[]> {
+  const { items } = await client.call('event-type-list', {})
+  return types
+    .filter(type => !items.some(declared => declared.type === type))
+    .map(type => `no role declares the event type "${type}"; check its spelling with: hivemind event-type list`)
+}
+
 export const accessTokenCreate = defineCommand({
   name: 'access-token create',
   about: 'Create a token with which a person or a program may use the cluster from anywhere.',
@@ -91,7 +98,10 @@ export const accessTokenCreate = defineCommand({
     if ((scope ?? events) !== undefined && owner !== '')
       throw usageError(`a ${permission} has rights of its own: remove --person, and name the token after its user`)
     const client = await context.client()
-    const warnings = scope === undefined ? [] : await checkScope(context, scope)
+    const warnings = [
+      ...(scope === undefined ? [] : await checkScope(context, scope)),
+      ...(events === undefined ? [] : await undeclaredWarnings(client, events))
+    ]
     const limits = {
       ...(scope && { scope: { ...scope, apps: [...scope.apps], hosts: [...scope.hosts], grants: [...scope.grants] } }),
       ...(events && { events })

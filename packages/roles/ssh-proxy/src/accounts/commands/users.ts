@@ -8,7 +8,7 @@ import * as z from 'zod'
 import { describeUser, isSuspended, userProblem } from '../../shared/access.ts'
 import { expiryNotes, parseExpiry } from '../../shared/expiry.ts'
 import { parsePublicKeys } from '../../shared/public-key.ts'
-import { parseQuota, quotaText } from '../../shared/quota.ts'
+import { typedQuota } from '../../shared/quota.ts'
 import {
   hasQuotaSuspension,
   NEW_USER,
@@ -110,7 +110,7 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
         keys: key === undefined ? [] : storedKeyLines(key),
         groups,
         expires: parseField(() => parseExpiry(expires)),
-        quota: parseField(() => quotaText(parseQuota(quota)))
+        quota: parseField(() => typedQuota(quota))
       }
       const { users, expectSupported } = context.view
       expectSupported([definition])
@@ -157,9 +157,7 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
       quota: z.string().max(40).describe('Such as 50GB/month, "50GB/month from 15", 2GB/day, or none.')
     }),
     async ({ name, quota }, context) =>
-      await editUser(name, context, user =>
-        withImpliedFields({ quota: parseField(() => quotaText(parseQuota(quota))) }, user)
-      ),
+      await editUser(name, context, user => withImpliedFields({ quota: parseField(() => typedQuota(quota)) }, user)),
     WRITE
   ),
   'user-disable': defineAsk(
