@@ -16,7 +16,7 @@ export interface Observation extends ServiceName {
   readonly startedAt: number
   readonly isSettled: boolean
   readonly isTransient: boolean
-  /** The use with which it got its node; undefined unless it is still new there. */
+  /** While it is new: the use with which it got its node, or Infinity if it only takes back an unknown amount. */
   readonly admittedMiB: number | undefined
 }
 

@@ -16,7 +16,7 @@ import { swappedBytes, unreclaimableBytes } from '../os/cgroups.ts'
 import { MIB, unlessFull } from '../os/files.ts'
 import { jsonReader } from '../os/polled-files.ts'
 import type { ServiceName } from '../problem-types/node.ts'
-import type { Observation } from './growth.ts'
+import type { Consumer, Observation } from './growth.ts'
 
 /** A program has this long to grow to the size that it, or its predecessor, had before. */
 const STARTING_MS = 180_000
@@ -102,7 +102,7 @@ export function reportOf({ usedMiB, earlierMiB, startedAt, settledMiB }: MemoryU
 /** Pure. */
 export const observationOf = (
   { id, replica }: Replica,
-  { startedAt, settledMiB, isNew }: MemoryUse,
+  { startedAt, settledMiB, isNew }: Pick<MemoryUse, 'startedAt' | 'settledMiB' | 'isNew'>,
   usedMiB: number
 ): Observation => ({
   id,
@@ -112,7 +112,14 @@ export const observationOf = (
   startedAt,
   isSettled: settledMiB !== null,
   isTransient: replica.isTransient === true,
-  admittedMiB: isNew ? (expectedMiBOf(replica) ?? 0) : undefined
+  admittedMiB: isNew ? (expectedMiBOf(replica) ?? (replica.isReturning ? Infinity : 0)) : undefined
+})
+
+/** A replica whose program is about to start, for the first time unless it has a `use`. Pure. */
+export const beforeStart = (vm: Replica, use: MemoryUse | undefined): Consumer => ({
+  ...observationOf(vm, { startedAt: 0, settledMiB: null, isNew: use?.isNew ?? true }, 0),
+  grownMiB: 0,
+  recentMiB: 0
 })
 
 const readUse = jsonReader(memoryUse)

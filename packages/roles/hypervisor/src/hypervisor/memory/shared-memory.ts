@@ -119,7 +119,7 @@ export class SharedMemory {
     })
   }
 
-  /** Bring the cap up to date. A failure is not thrown, but reported by `problems`. */
+  /** Bring the cap and the kernel's first victims up to date. A failure is not thrown, but reported by `problems`. */
   async adjust(): Promise<void> {
     this.#failure = await this.#queue
       .add(async () => await this.#adjust())
@@ -127,11 +127,21 @@ export class SharedMemory {
         () => '',
         (error: Error) => error.message
       )
+    this.#mark()
+  }
+
+  #mark(): void {
+    if (this.#node.countsPresentUse()) this.#watch.mark(this.#measuredReplicas(), this.#wantedReplicas())
+  }
+
+  #wantedReplicas(): readonly Replica[] {
+    return this.#node.vms().filter(isReplica).filter(sharesMemory).filter(shouldRun)
   }
 
   watchPressure(): void {
     if (!this.#node.countsPresentUse()) return
     const killed = this.#watch.round(sharedCgroupOf(this.#node.directory()), this.#capMiB, this.#measuredReplicas())
+    this.#mark()
     if (killed === undefined) return
     this.#node.warn(
       `the services without mem_limit stall for lack of memory, so a replica of ${killed.application}/` +
@@ -161,16 +171,17 @@ export class SharedMemory {
     const { consumers } = this.#watch
     if (consumers.length === 0) return []
     const lasting = consumers.filter(({ isTransient }) => !isTransient)
-    const suspect = suspectAmong(lasting) ?? mostGrownAmong(lasting)
+    const growing = suspectAmong(lasting)
+    const suspect = growing ?? mostGrownAmong(lasting)
     const isVictim = suspect === victimAmong(consumers)
-    const advice = suspect && this.#adviseLimit(suspect)
+    // One that has stopped growing may be a cache that needs all it has.
+    const advice = suspect && this.#adviseLimit(suspect, growing === undefined ? suspect.usedMiB : undefined)
     return [memoryPressureProblem({ node, consumers, capMiB: this.#capMiB, suspect, isVictim, advice })]
   }
 
-  #adviseLimit(service: ServiceName): LimitAdvice | undefined {
-    const running = this.#node.vms().filter(isReplica).filter(sharesMemory).filter(shouldRun)
-    const tenants = running.map(vm => ({ vm, memory: this.reportOf(vm.id) }))
-    return adviseLimit(service, tenants, this.#capMiB, this.#watch.lowestMiBOf(service))
+  #adviseLimit(service: ServiceName, leastMiB = this.#watch.lowestMiBOf(service)): LimitAdvice | undefined {
+    const tenants = this.#wantedReplicas().map(vm => ({ vm, memory: this.reportOf(vm.id) }))
+    return adviseLimit(service, tenants, this.#capMiB, leastMiB)
   }
 
   #directoryOf(id: string): string {

@@ -4,6 +4,7 @@
  * Left alone, the kernel chooses the largest process, which is usually a database. What a command has just started goes
  * first here, so that no command harms a bystander, and after that the replica that is leaking.
  */
+import { FIRST_VICTIM } from '../os/cgroups.ts'
 import type { Consumer } from './growth.ts'
 
 /** A suspect has grown by at least this much in the last minute, and in the last hour. */
@@ -37,11 +38,24 @@ export const victimAmong = (consumers: readonly Consumer[]): Consumer | undefine
   largest(consumers.filter(isGrowing), excessMiB, GROWTH_MIB.minute) ??
   suspectAmong(consumers)
 
-/** The IDs of those whom the kernel should prefer, if the memory runs out before a stall has lasted. */
-export function firstVictimsAmong(consumers: readonly Consumer[], isNearlyFull: boolean): ReadonlySet<string> {
+/**
+ * By ID, the scores of those whom the kernel should prefer if the memory runs out before a stall has lasted. It kills
+ * the largest of those with equal scores, so only the first rank that has a member gets the full score.
+ *
+ * @param consumers - also the replicas whose programs are about to start, which may take all memory in an instant
+ */
+export function killScoresOf(consumers: readonly Consumer[], isNearlyFull: boolean): ReadonlyMap<string, number> {
   const victim = isNearlyFull ? victimAmong(consumers) : undefined
-  const isStarting = (one: Consumer): boolean => one.admittedMiB !== undefined && (!one.isSettled || isGrowing(one))
-  const isFirst = (one: Consumer): boolean =>
-    one.isTransient || (victim === undefined ? isStarting(one) : one === victim)
-  return new Set(consumers.filter(isFirst).map(({ id }) => id))
+  const ranks: ReadonlyArray<(one: Consumer) => boolean> = [
+    one => one.isTransient || (!one.isSettled && excessMiB(one) >= 0),
+    one => one === victim,
+    one => one.admittedMiB !== undefined && (!one.isSettled || isGrowing(one))
+  ]
+  const first = ranks.map(isMember => consumers.filter(isMember)).find(members => members.length > 0) ?? []
+  // The death of a small run may free too little, and the kernel then kills again at once.
+  const next = consumers.filter(one => isGrowing(one) && excessMiB(one) >= GROWTH_MIB.minute)
+  return new Map([
+    ...next.map(({ id }) => [id, FIRST_VICTIM / 2] as const),
+    ...first.map(({ id }) => [id, FIRST_VICTIM] as const)
+  ])
 }

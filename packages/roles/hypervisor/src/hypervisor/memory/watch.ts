@@ -2,15 +2,16 @@
 import { NEARLY_FULL_SHARE } from '@hivemind/contracts'
 import { steadyNow } from '@hivemind/role'
 import { replaceFileSync } from '@hivemind/system'
+import type { Replica } from '../../shared/vm.ts'
 import { recordKill, recordSuspect } from '../guests/incidents.ts'
-import { killProcesses, markAsFirstVictim, pagingOf, unreclaimableBytes } from '../os/cgroups.ts'
+import { killProcesses, pagingOf, setKillScore, unreclaimableBytes } from '../os/cgroups.ts'
 import { MIB, unlessFull } from '../os/files.ts'
 import { jsonReader } from '../os/polled-files.ts'
 import type { ServiceName } from '../problem-types/node.ts'
 import { type Consumer, Growth, lows } from './growth.ts'
-import { groupOf, type MeasuredReplica, type MemoryMeter } from './meter.ts'
+import { beforeStart, groupOf, type MeasuredReplica, type MemoryMeter } from './meter.ts'
 import { isStalled, nextPressure, type Pressure } from './pressure.ts'
-import { firstVictimsAmong, suspectAmong, victimAmong } from './victims.ts'
+import { killScoresOf, suspectAmong, victimAmong } from './victims.ts'
 
 /** A kill is noticed only after it has freed the memory, so a suspect is remembered for this long. */
 const SUSPICION_MS = 10_000
@@ -61,12 +62,11 @@ export class PressureWatch {
     const share = capMiB === 0 ? 0 : (unreclaimableBytes(group) ?? 0) / MIB / capMiB
     const pressure = nextPressure(this.#pressure, { ...pagingOf(group), share, atMs: performance.now() })
     this.#pressure = pressure
-    if (pressure.isNearlyFull) this.#consumers = this.#observe(replicas)
+    if (pressure.isNearlyFull || replicas.some(one => this.#isStarting(one))) this.#consumers = this.#observe(replicas)
     const suspect = suspectAmong(this.consumers)
     const recent = this.#suspicions.filter(({ atMs }) => pressure.atMs - atMs < SUSPICION_MS)
     this.#suspicions = suspect === undefined ? recent : [...recent, { ...suspect, atMs: pressure.atMs }]
     this.#explainKills(replicas, (NEARLY_FULL_SHARE - share) * capMiB)
-    this.#mark(replicas, pressure.isNearlyFull)
 
     const victim = isStalled(pressure) ? victimAmong(this.#consumers) : undefined
     const replica = replicas.find(({ vm }) => vm.id === victim?.id)
@@ -101,14 +101,27 @@ export class PressureWatch {
     for (const { directory } of killed) recordSuspect(directory, suspect)
   }
 
-  /** A program may fork while its mark changes, so all marks are checked again as long as they matter. */
-  #mark(replicas: readonly MeasuredReplica[], isNearlyFull: boolean): void {
-    const marked = firstVictimsAmong(this.#consumers, isNearlyFull)
+  #isStarting({ vm, fact }: MeasuredReplica): boolean {
+    const use = this.#meter.get(vm.id)?.use
+    return fact.state === 'running' && (use?.settledMiB == null || use.restarts !== (fact.allRestarts ?? 0))
+  }
+
+  /**
+   * Tell the kernel whom to kill first. A program may fork while its mark changes, so all marks are checked again as
+   * long as they matter.
+   *
+   * @param wanted - the replicas that should run
+   */
+  mark(replicas: readonly MeasuredReplica[], wanted: readonly Replica[]): void {
+    const isNearlyFull = this.#pressure?.isNearlyFull === true
+    const seen = new Set(this.#consumers.map(({ id }) => id))
+    const coming = wanted.filter(({ id }) => !seen.has(id)).map(vm => beforeStart(vm, this.#meter.get(vm.id)?.use))
+    const marked = killScoresOf([...this.#consumers, ...coming], isNearlyFull)
     const unmarked = new Map(this.#consumers.filter(({ id }) => !marked.has(id)).map(one => [one.id, one.startedAt]))
     for (const replica of replicas) {
       const { id } = replica.vm
       const needsClearing = unmarked.has(id) && (isNearlyFull || unmarked.get(id) !== this.#unmarked.get(id))
-      if (marked.has(id) || needsClearing) markAsFirstVictim(groupOf(replica), marked.has(id))
+      if (marked.has(id) || needsClearing) setKillScore(groupOf(replica), marked.get(id) ?? 0)
     }
     this.#unmarked = unmarked
   }

@@ -151,15 +151,18 @@ export function killProcesses(group: string): void {
     } catch {} // The process may have ended.
 }
 
-const FIRST_VICTIM = '1000\n'
+/** With this score, a process counts as larger by all the memory that has run out; see proc_pid_oom_score_adj(5). */
+export const FIRST_VICTIM = 1_000
 
-/** Make the kernel kill the processes of a group before larger ones, or undo that; see proc_pid_oom_score_adj(5). */
-export function markAsFirstVictim(group: string, isMarked: boolean): void {
+/** Make the kernel kill the processes of a group before larger ones, or undo that with 0. */
+export function setKillScore(group: string, score: number): void {
   for (const pid of processesOf(group)) {
     const path = `/proc/${pid}/oom_score_adj`
-    if ((readOrEmpty(path) === FIRST_VICTIM) === isMarked) continue
+    const present = Number(readOrEmpty(path))
+    // A program may have chosen a score for itself.
+    if (present === score || (score === 0 && ![FIRST_VICTIM, FIRST_VICTIM / 2].includes(present))) continue
     try {
-      writeFileSync(path, isMarked ? FIRST_VICTIM : '0')
+      writeFileSync(path, String(score))
     } catch {} // The process may have ended.
   }
 }

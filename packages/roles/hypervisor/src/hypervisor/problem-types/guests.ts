@@ -15,7 +15,7 @@ import { restoreAdvice, showCommand, titleOf } from '../../shared/advice.ts'
 import { isVolume, markName, type Replica, type Vm, type Volume } from '../../shared/vm.ts'
 import { volumeNameOf } from '../../shared/volume.ts'
 import { MIB } from '../os/files.ts'
-import { type LimitAdvice, limitStep, MORE_MEMORY, STOP_ANOTHER, type Suspect, serviceOf } from './node.ts'
+import { type LimitAdvice, limitStep, MORE_MEMORY, type Suspect, serviceOf } from './node.ts'
 
 export interface GuestStatus {
   readonly name: string
@@ -49,7 +49,7 @@ function killRemedy({ vm: { replica }, suspect, advice }: MemoryKill): readonly 
   if (!replica.sharesMemory) return [raise]
   if (replica.isTransient && suspect === undefined)
     return [replica.keepsLimit ? raise : step('Try it again when more memory is free.'), MORE_MEMORY]
-  return [advice ? limitStep(`Give ${serviceOf(suspect ?? replica)}`, advice) : STOP_ANOTHER, MORE_MEMORY]
+  return [limitStep(suspect ?? replica, advice), MORE_MEMORY]
 }
 
 /** A restore whose backup is damaged never ends by itself. @param name - of the resource that it would replace */

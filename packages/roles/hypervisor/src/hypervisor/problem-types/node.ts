@@ -40,15 +40,16 @@ const LARGEST_SHOWN = 3
 
 export const serviceOf = ({ application, service }: ServiceName): string => `${application}/${service}`
 
-/** @param opening - the sentence up to the limit, such as `Give shop/web` */
-export function limitStep(opening: string, advice: LimitAdvice): Step {
+export function limitStep(service: ServiceName, advice: LimitAdvice | undefined): Step {
+  if (advice === undefined) return STOP_ANOTHER
   const order = advice.needsStopFirst ? ' and deploy.update_config.order: stop-first' : ''
   return step(
-    `${opening} a mem_limit of at most ${advice.limitMiB}m${order} in the Compose file, and apply the file again.`
+    `If ${serviceOf(service)} needs less than ${advice.limitMiB} MiB when it is healthy, give it a mem_limit of at ` +
+      `most ${advice.limitMiB}m${order} in the Compose file, and apply the file again.`
   )
 }
 
-export const STOP_ANOTHER = step('Stop a service that you can do without.')
+const STOP_ANOTHER = step('Stop a service that you can do without.')
 export const MORE_MEMORY = step("Otherwise add memory or a node, or lower the hypervisor's setting reservedMiB.")
 
 function shortageText({ node, capMiB, consumers, suspect, isVictim }: MemoryShortage): string {
@@ -125,10 +126,7 @@ export const nodeProblemTypes = {
     meaning: 'The services without `mem_limit` use more than 85 % of the memory that they share.',
     advice: 'Limit [the service that has grown](../concepts/healing.md#memory-runs-out), or add memory.',
     cause: shortageText,
-    remedy: ({ suspect, advice }) => [
-      suspect && advice ? limitStep(`If ${serviceOf(suspect)} leaks, give it`, advice) : STOP_ANOTHER,
-      MORE_MEMORY
-    ]
+    remedy: ({ suspect, advice }) => [suspect === undefined ? STOP_ANOTHER : limitStep(suspect, advice), MORE_MEMORY]
   }),
 
   'shared-memory-fails': defineProblem({

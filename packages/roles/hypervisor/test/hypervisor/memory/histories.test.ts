@@ -54,6 +54,17 @@ t.test('on a nearly full node, a limit is replaced in place and a run starts, bu
   )
 })
 
+t.test('a run or a new service that takes all memory at once does not kill a cache that is filling', async t => {
+  const history = serving({ ...DB, limitMiB: 380 }, { ...CACHE, sizeMiB: 700, warmMs: 9 * MINUTE })
+  const hog = { sizeMiB: 900, warmMs: 4 * SECOND }
+  history.wait(3.5 * MINUTE)
+  t.ok(history.runOnce({ ...hog, name: 'run' }, MINUTE))
+  history.wait(21 * SECOND)
+  t.ok(history.deploy({ ...hog, name: 'new' }))
+  history.wait(MINUTE)
+  t.strictSame([...new Set(history.kills.map(({ service }) => service))], ['run', 'new'])
+})
+
 t.test(`${SEEDS} seeded histories`, async t => {
   const histories = Array.from({ length: SEEDS }, (_, index) => randomHistory(randomFrom(index + 1)))
   const total = (name: keyof History['counts']): number => histories.reduce((sum, { counts }) => sum + counts[name], 0)

@@ -6,9 +6,16 @@ import { hasMemoryLimit, type MemoryReport, type ReplicaOrder, startedReplica } 
 import { MEASURE_MS } from '../../../src/hypervisor/guests/usage-meter.ts'
 import { type Amounts, groupLimits, limitedMiB } from '../../../src/hypervisor/memory/cap.ts'
 import { type Consumer, Growth, lows } from '../../../src/hypervisor/memory/growth.ts'
-import { firstUse, type MemoryUse, nextUse, observationOf, reportOf } from '../../../src/hypervisor/memory/meter.ts'
+import {
+  beforeStart,
+  firstUse,
+  type MemoryUse,
+  nextUse,
+  observationOf,
+  reportOf
+} from '../../../src/hypervisor/memory/meter.ts'
 import { isStalled, nextPressure, type Pressure } from '../../../src/hypervisor/memory/pressure.ts'
-import { firstVictimsAmong, victimAmong } from '../../../src/hypervisor/memory/victims.ts'
+import { killScoresOf, victimAmong } from '../../../src/hypervisor/memory/victims.ts'
 import { type Replica, restoreVm } from '../../../src/shared/vm.ts'
 import { replicaOf } from '../../placement/replica-order.ts'
 import { isAdmitted } from './admission.ts'
@@ -148,6 +155,7 @@ export class SmallNode {
       used: { memoryMiB: this.#residentMiB, swapMiB: this.#swappedMiB },
       hasZram: this.#swap === 'zram'
     })
+    if (starting.length > 0) this.#mark()
     for (const guest of starting) {
       const dumpMiB = this.#dumpsMiB.get(guest.service.name) ?? 0
       guest.program = new Program(guest.service, this.now, dumpMiB)
@@ -165,7 +173,8 @@ export class SmallNode {
   #runKernel(elapsedMs: number): void {
     for (const guest of this.sharing)
       if (hasMemoryLimit(guest.vm.replica) && guest.program.usedMiB > guest.vm.memoryMiB) this.#kill(guest, 'kernel')
-    const badness = ({ program }: { program: Program }): number => program.usedMiB + (program.isMarked ? 1e6 : 0)
+    const badness = ({ program }: { program: Program }): number =>
+      program.usedMiB + (program.killScore / 1_000) * (this.#limits.memoryMiB + this.#swappedMiB)
     while (this.#residentMiB > this.#limits.memoryMiB)
       this.#kill(
         this.sharing.reduce((one, other) => (badness(one) >= badness(other) ? one : other)),
@@ -195,20 +204,31 @@ export class SmallNode {
     })
     this.#pressure = pressure
     const measures = now >= agent.measuredAt + MEASURE_MS
-    if (measures || pressure.isNearlyFull) agent.consumers = this.#observe(measures)
+    const isStarting = this.sharing.some(({ use, kills }) => use?.settledMiB == null || use.restarts !== kills)
+    if (measures || pressure.isNearlyFull || isStarting) agent.consumers = this.#observe(measures)
     if (measures) {
       agent.measuredAt = now
       agent.growth.note(agent.consumers, now)
     }
-    const marked = firstVictimsAmong(agent.consumers, pressure.isNearlyFull)
-    for (const { vm, program } of this.sharing)
-      if (agent.consumers.some(({ id, startedAt }) => id === vm.id && startedAt >= program.startedAt))
-        program.isMarked = marked.has(vm.id)
+    this.#mark()
     const victim = isStalled(pressure) ? victimAmong(agent.consumers) : undefined
     const guest = this.sharing.find(({ vm }) => vm.id === victim?.id)
     if (guest === undefined) return
     this.#kill(guest, 'node')
     this.#pressure = { ...pressure, thrashingMs: 0 }
+  }
+
+  #mark(): void {
+    const { consumers } = this.#agent
+    const coming = this.guests
+      .filter(
+        ({ vm }) => vm.replica.sharesMemory && vm.wanted === 'running' && !consumers.some(({ id }) => id === vm.id)
+      )
+      .map(({ vm, use }) => beforeStart(vm, use))
+    const marked = killScoresOf([...consumers, ...coming], this.#pressure?.isNearlyFull === true)
+    for (const { vm, program } of this.sharing)
+      if (consumers.some(({ id, startedAt }) => id === vm.id && startedAt >= program.startedAt))
+        program.killScore = marked.get(vm.id) ?? 0
   }
 
   #observe(keeps: boolean): readonly Consumer[] {

@@ -4,7 +4,7 @@ import { adviseLimit, type Tenant } from '../../../src/hypervisor/memory/advice.
 import { groupLimits } from '../../../src/hypervisor/memory/cap.ts'
 import { type Consumer, Growth, type Observation } from '../../../src/hypervisor/memory/growth.ts'
 import { isStalled, nextPressure, type Pressure } from '../../../src/hypervisor/memory/pressure.ts'
-import { firstVictimsAmong, victimAmong } from '../../../src/hypervisor/memory/victims.ts'
+import { killScoresOf, victimAmong } from '../../../src/hypervisor/memory/victims.ts'
 import { type Replica, restoreVm } from '../../../src/shared/vm.ts'
 import { replicaOf } from '../../placement/replica-order.ts'
 import { isAdmitted } from './admission.ts'
@@ -95,11 +95,20 @@ const VICTIMS: ReadonlyArray<readonly [string, readonly Consumer[], victim?: str
 ]
 for (const [title, consumers, victim] of VICTIMS) t.test(title, async t => t.equal(victimAmong(consumers)?.id, victim))
 
-t.test('the kernel prefers runs, and a replica that starts unless there is a victim', async t => {
-  const run = consumer('run', 0, 0, { isTransient: true, usedMiB: 1 })
-  const consumers = [LEAK, run, consumer('new', 0, 0, { admittedMiB: 200, isSettled: false })]
-  t.strictSame([...firstVictimsAmong(consumers, false)], ['run', 'new'])
-  t.strictSame([...firstVictimsAmong(consumers, true)], ['leak', 'run'])
+t.test('the kernel gets only the first rank: runs and unknown starts, the victim, and expected starts', async t => {
+  const ranks = [
+    consumer('run', 0, 0, { isTransient: true, usedMiB: 1 }),
+    consumer('new', 0, 0, { admittedMiB: 0, usedMiB: 0, isSettled: false }),
+    LEAK,
+    consumer('successor', 0, 0, { admittedMiB: 300, isSettled: false })
+  ]
+  t.strictSame(
+    ranks.map((_, first) => [...killScoresOf(ranks.slice(first), true).keys()]),
+    [['run', 'new'], ['new'], ['leak'], ['successor']]
+  )
+  t.equal(killScoresOf([LEAK], false).size, 0, 'with room, there is no victim')
+  const greedy = consumer('greedy', 9, 9, { admittedMiB: 0 })
+  t.strictSame(Object.fromEntries(killScoresOf([greedy, ...ranks], true)), { greedy: 500, run: 1_000, new: 1_000 })
 })
 
 type Step = readonly [atMs: number, usedMiB: number, more?: Partial<Observation>]

@@ -41,7 +41,7 @@ export class Program {
   leakedMiB = 0
   healthyMiB = 0
   usedMiB = 0
-  isMarked = true
+  killScore = 1_000
 
   /** @param dumpMiB - what the last program of its service had */
   constructor(service: Service, now: number, dumpMiB: number) {

@@ -10,7 +10,7 @@ import { signalNumber } from '../../../shared/run-options.ts'
 import { isJob, isReplica } from '../../../shared/vm.ts'
 import type { Process } from '../../driver.ts'
 import { routesOf } from '../../networks/routes.ts'
-import { cgroupUsage, limitSwap, markAsFirstVictim } from '../../os/cgroups.ts'
+import { cgroupUsage, FIRST_VICTIM, limitSwap, setKillScore } from '../../os/cgroups.ts'
 import { MIB, unlessFull } from '../../os/files.ts'
 import { watchPath } from '../../os/polled-files.ts'
 import { exists, ownEntries } from '../../os/untrusted-paths.ts'
@@ -151,8 +151,8 @@ async function start(guest: Guest): Promise<void> {
   keepOutput(guest)
   // As under Docker, a container may swap as much as its limit.
   if (hasMemoryLimit(guest.vm.replica)) limitSwap(cgroupOf(guest), guest.vm.memoryMiB * MIB)
-  // It could fill the shared memory before `memory/watch.ts` has seen it and decides about this mark.
-  if (guest.vm.replica?.sharesMemory === true) markAsFirstVictim(cgroupOf(guest), true)
+  // It could fill the shared memory before `memory/watch.ts` has seen it and decides about this score.
+  if (guest.vm.replica?.sharesMemory === true) setKillScore(cgroupOf(guest), FIRST_VICTIM)
   if (record.systemdGroup !== undefined) limitGroups(record.systemdGroup)
   try {
     // runc has found the namespace by its owner's pid, which another process may have got meanwhile.
