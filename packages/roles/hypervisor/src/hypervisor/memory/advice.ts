@@ -1,5 +1,5 @@
 /** Finds the largest `mem_limit` that `placement` will admit for a service that shares memory on this node. Pure. */
-import { addMemory, type MemoryReport, memoryOf, NO_MEMORY } from '@hivemind/contracts'
+import { addMemory, MEMORY_MARGIN, type MemoryReport, memoryOf, NO_MEMORY } from '@hivemind/contracts'
 import { declared, type Replica } from '../../shared/vm.ts'
 import { type LimitAdvice, type ServiceName, serviceOf } from '../problem-types/node.ts'
 
@@ -22,7 +22,7 @@ const countedMiB = (tenants: readonly Tenant[]): number =>
  * The other services keep their margins, so that the limit still fits when the owner gets to it.
  *
  * @param tenants - all replicas that should run within the cap
- * @param lowestMiB - the least that the service is known to need
+ * @param lowestMiB - the least that the service is known to need, without its code and other cached files
  * @returns undefined if no useful limit fits
  */
 export function adviseLimit(
@@ -36,6 +36,6 @@ export function adviseLimit(
   const own = tenants.filter(isOwn)
   const freeMiB = capMiB - countedMiB(tenants.filter(one => !isOwn(one)))
   const limitMiB = Math.floor(freeMiB / own.length / STEP_MIB) * STEP_MIB
-  if (own.length === 0 || limitMiB <= lowestMiB) return undefined
+  if (own.length === 0 || limitMiB < lowestMiB * (1 + MEMORY_MARGIN.share) + MEMORY_MARGIN.leastMiB) return undefined
   return { limitMiB, needsStopFirst: !own.every(({ vm }) => stopsAnyway(vm)) }
 }

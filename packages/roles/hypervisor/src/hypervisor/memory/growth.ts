@@ -78,9 +78,15 @@ export class Growth {
   }
 
   of(replica: Observation, now: number): Consumer {
-    const { usedMiB, isSettled, isTransient } = replica
-    const lowestMiB = isTransient ? 0 : (this.lowestMiBOf(replica) ?? (isSettled ? usedMiB : 0))
-    return { ...replica, grownMiB: usedMiB - lowestMiB, recentMiB: usedMiB - this.#minuteAgoMiB(replica, now) }
+    const { usedMiB, isSettled, isTransient, admittedMiB } = replica
+    const lowestMiB = isTransient ? 0 : this.lowestMiBOf(replica)
+    return {
+      ...replica,
+      // A new replica that has settled once is expected to have that size again.
+      admittedMiB: admittedMiB === undefined ? undefined : Math.max(admittedMiB, lowestMiB ?? 0),
+      grownMiB: usedMiB - (lowestMiB ?? (isSettled ? usedMiB : 0)),
+      recentMiB: usedMiB - this.#minuteAgoMiB(replica, now)
+    }
   }
 
   #minuteAgoMiB(replica: Observation, now: number): number {

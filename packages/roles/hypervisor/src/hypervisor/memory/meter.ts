@@ -16,7 +16,7 @@ import { swappedBytes, unreclaimableBytes } from '../os/cgroups.ts'
 import { MIB, unlessFull } from '../os/files.ts'
 import { jsonReader } from '../os/polled-files.ts'
 import type { ServiceName } from '../problem-types/node.ts'
-import type { Consumer, Observation } from './growth.ts'
+import type { Observation } from './growth.ts'
 
 /** A program has this long to grow to the size that it, or its predecessor, had before. */
 const STARTING_MS = 180_000
@@ -116,11 +116,8 @@ export const observationOf = (
 })
 
 /** A replica whose program is about to start, for the first time unless it has a `use`. Pure. */
-export const beforeStart = (vm: Replica, use: MemoryUse | undefined): Consumer => ({
-  ...observationOf(vm, { startedAt: 0, settledMiB: null, isNew: use?.isNew ?? true }, 0),
-  grownMiB: 0,
-  recentMiB: 0
-})
+export const beforeStart = (vm: Replica, use: MemoryUse | undefined): Observation =>
+  observationOf(vm, { startedAt: 0, settledMiB: null, isNew: use?.isNew ?? true }, 0)
 
 const readUse = jsonReader(memoryUse)
 const readPeaks = jsonReader(STORED_PEAKS.schema)
@@ -130,6 +127,8 @@ export interface MeasuredReplica {
   readonly directory: string
   readonly fact: Fact
 }
+
+const fileOf = ({ directory }: MeasuredReplica): string => join(directory, 'memory-use.json')
 
 export const groupOf = ({ vm, directory }: MeasuredReplica): string => cgroupOf({ vm: declared(vm), directory })
 
@@ -160,7 +159,7 @@ export class MemoryMeter {
     const { vm, fact } = replica
     const mib = residentMiBOf(replica)
     if (mib === null) return undefined
-    const use = nextUse(this.get(vm.id)?.use ?? firstUse(fact), { fact, mib, now })
+    const use = nextUse(this.#knownUse(replica) ?? firstUse(fact), { fact, mib, now })
     return observationOf(vm, use, mib + swappedBytes(groupOf(replica)) / MIB)
   }
 
@@ -174,14 +173,18 @@ export class MemoryMeter {
     return !isDeepStrictEqual(this.#last, before)
   }
 
+  #knownUse(replica: MeasuredReplica): MemoryUse | null {
+    return this.get(replica.vm.id)?.use ?? readUse(fileOf(replica))
+  }
+
   #measure(replica: MeasuredReplica, isUpgraded: boolean): Measurement | undefined {
     const { vm, directory, fact } = replica
-    const path = join(directory, 'memory-use.json')
-    const known = this.get(vm.id)?.use ?? readUse(path)
+    const known = this.#knownUse(replica)
     const reading = { fact, mib: residentMiBOf(replica), now: steadyNow(), lowestMiB: this.#lowestMiBOf(vm.replica) }
     if (reading.mib === null && known === null) return undefined
     const use = nextUse(known ?? firstUse(fact, expectedMiBOf(vm.replica)), reading)
-    if (!isDeepStrictEqual(use, known)) unlessFull(() => replaceFileSync(path, JSON.stringify(use), { durable: false }))
+    if (!isDeepStrictEqual(use, known))
+      unlessFull(() => replaceFileSync(fileOf(replica), JSON.stringify(use), { durable: false }))
     const report = reportOf(use, reading)
     if (isUpgraded) return { use, report }
     return { use, report: withStoredPeaks(report, readPeaks(join(directory, STORED_PEAKS.file)), reading.now) }

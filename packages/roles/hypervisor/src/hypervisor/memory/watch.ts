@@ -114,8 +114,11 @@ export class PressureWatch {
    */
   mark(replicas: readonly MeasuredReplica[], wanted: readonly Replica[]): void {
     const isNearlyFull = this.#pressure?.isNearlyFull === true
-    const seen = new Set(this.#consumers.map(({ id }) => id))
-    const coming = wanted.filter(({ id }) => !seen.has(id)).map(vm => beforeStart(vm, this.#meter.get(vm.id)?.use))
+    const isUnseen = (id: string): boolean => !this.#consumers.some(one => one.id === id)
+    this.#consumers = [...this.#consumers, ...this.#observe(replicas.filter(({ vm }) => isUnseen(vm.id)))]
+    const coming = wanted
+      .filter(({ id }) => isUnseen(id))
+      .map(vm => this.#growth.of(beforeStart(vm, this.#meter.get(vm.id)?.use), steadyNow()))
     const marked = killScoresOf([...this.#consumers, ...coming], isNearlyFull)
     const unmarked = new Map(this.#consumers.filter(({ id }) => !marked.has(id)).map(one => [one.id, one.startedAt]))
     for (const replica of replicas) {

@@ -65,6 +65,18 @@ t.test('a run or a new service that takes all memory at once does not kill a cac
   t.strictSame([...new Set(history.kills.map(({ service }) => service))], ['run', 'new'])
 })
 
+t.test('a young JVM that has died for a leak while the agent was away is not killed again', async t => {
+  const history = serving({ ...DB, limitMiB: 500 }, WEB)
+  history.deploy(JVM)
+  history.wait(MINUTE)
+  history.node.restartAgent(MINUTE)
+  history.leak('web', { mibPerMinute: 270 })
+  t.strictSame(
+    history.kills.map(({ service }) => service),
+    ['jvm', 'web']
+  )
+})
+
 t.test(`${SEEDS} seeded histories`, async t => {
   const histories = Array.from({ length: SEEDS }, (_, index) => randomHistory(randomFrom(index + 1)))
   const total = (name: keyof History['counts']): number => histories.reduce((sum, { counts }) => sum + counts[name], 0)

@@ -224,7 +224,7 @@ export class SmallNode {
       .filter(
         ({ vm }) => vm.replica.sharesMemory && vm.wanted === 'running' && !consumers.some(({ id }) => id === vm.id)
       )
-      .map(({ vm, use }) => beforeStart(vm, use))
+      .map(({ vm, use }) => this.#agent.growth.of(beforeStart(vm, use), this.now))
     const marked = killScoresOf([...consumers, ...coming], this.#pressure?.isNearlyFull === true)
     for (const { vm, program } of this.sharing)
       if (consumers.some(({ id, startedAt }) => id === vm.id && startedAt >= program.startedAt))

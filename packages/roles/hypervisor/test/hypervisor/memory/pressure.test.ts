@@ -212,7 +212,7 @@ t.test('the scheduler admits the advised limit, and needs stop-first exactly whe
   }
   t.strictSame(advice('web', 60), { limitMiB: 624, needsStopFirst: true })
   t.strictSame([admits('web', 624, {}), admits('web', 624, {}, true)], [false, true])
-  t.strictSame(advice('db', 40), { limitMiB: 64, needsStopFirst: false })
+  t.strictSame(advice('db', 32), { limitMiB: 64, needsStopFirst: false })
   t.ok(admits('db', 64, VOLUME))
-  t.equal(advice('db', 250), undefined, 'a limit below its need is not advised')
+  t.equal(advice('db', 44), undefined, 'a limit without a margin is not advised')
 })
