@@ -79,7 +79,7 @@ local function reset(request, plan, now)
   request.plan, request.route, request.pool, request.slots = plan, plan.route, plan.pool, plan.slots or false
   request.tried, request.attempts, request.instance, request.status, request.now = NOTHING_TRIED, 0, false, false, now
   request.is_doubtful, request.is_websocket, request.situation, request.slow_ms = false, false, false, false
-  request.last_instances, request.fallback = false, false
+  request.last_instances, request.fallback, request.unanswered_ms = false, false, false
   return request
 end
 
@@ -117,7 +117,10 @@ local function finish_attempt(request, status, ms, handling_ms)
   end
   if request.plan.clusters then overload.ended(request, good_ms) end
   if is_answered then waits.count(request.route, ms, now) end
-  if not status and (now - request.started_at) * 1000 > math.max(ABANDONED_MS, ABANDONED_FACTOR * request.time) then
+  local waited_ms = (now - request.started_at) * 1000
+  local has_waited_in_vain = not ms and (not status or status == ngx.HTTP_GATEWAY_TIMEOUT)
+  request.unanswered_ms = has_waited_in_vain and (request.unanswered_ms or 0) + waited_ms
+  if not status and waited_ms > math.max(ABANDONED_MS, ABANDONED_FACTOR * request.time) then
     status = ngx.HTTP_GATEWAY_TIMEOUT
   end
   if status and instance.peers then groups.count(instance.peers, status, ms, now) end
@@ -277,6 +280,7 @@ function M.log()
   if plan then
     route, was_limited, request.now = request.route, status == 429 and request.attempts == 0, now
     if request.instance then finish_attempt(request, answers.final(request.plan.grpc)) end
+    if request.unanswered_ms then waits.count(route .. '#abandoned', request.unanswered_ms, now) end
     hold.leave(request)
     if request.tapped then taps.finish(request.tapped, answers.final()) end
     request.plan, request.tapped, request.journey = false, false, false

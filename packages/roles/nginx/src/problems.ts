@@ -58,6 +58,8 @@ export interface RouteStatus {
   readonly application?: string | undefined
   /** Its service there. A route of release 0.1.3 names none until it changes. */
   readonly service?: string | undefined
+  /** The pools of the role `fleet`, by their service. */
+  readonly machinePools?: Readonly<Record<string, string>>
   readonly exchange?: Exchange | undefined
   /** The problem of a target that leads to a closed address. */
   readonly closed?: Problem | undefined
@@ -86,6 +88,7 @@ const SHARES = { warning: 0.1, critical: 0.5 } as const
 const UNANSWERED_SHARE = 0.9
 /** A few impatient clients also leave a page that is only slow, so short waits need this number. */
 const SHORT_WAITS_MIN = 15
+const GATEWAY_TIMEOUT = 504
 
 export const proxyProblems = ({
   routes,
@@ -248,7 +251,16 @@ function serverErrors(served: RouteStatus): Problem | null {
   if (!isUnanswered && oversized > errors / 2)
     return problem('headers-too-large', object, { route, limitBytes, extent })
   if (!isUnanswered && malformed > errors / 2) return problem('headers-invalid', object, { application, extent })
-  return problem('server-errors', object, { extent, status, application })
+  const pool = isUnanswered || status === GATEWAY_TIMEOUT ? machinePoolOf(served) : undefined
+  const causes = pool === undefined ? {} : { dependsOn: [`pool/${pool}`] }
+  return problem('server-errors', object, { extent, status, application, pool }, causes)
+}
+
+function machinePoolOf({ route, machinePools = {} }: RouteStatus): string | undefined {
+  const [target] = route.targets
+  return target?.type === 'service' && Object.hasOwn(machinePools, target.service)
+    ? machinePools[target.service]
+    : undefined
 }
 
 function ejections({ route, ejected: [first, ...others], application }: RouteStatus): Problem | null {

@@ -322,6 +322,7 @@ export class WebProxy {
           ...one,
           ...view.applications[one.route.id],
           local: view.ownServices,
+          machinePools: view.machinePools,
           behindNat: this.tests.unreachedBehindNat(one.route, candidates),
           lookup: this.#servers.failureOf(one.route),
           isRelieved: view.isRelieved,

@@ -36,7 +36,7 @@ import { isProxied, type ProxiedTarget, poolNameOf } from './routes/target.ts'
 import type { TargetRule } from './routes/target-rule.ts'
 import { type Certificates, selectCertificates } from './selection/certificates.ts'
 import { selectClosedServices } from './selection/closed-services.ts'
-import { isCpuWatched, leavingNodes, scaledServices, spareNodes } from './selection/machines.ts'
+import { isCpuWatched, leavingNodes, machinePools, scaledServices, spareNodes } from './selection/machines.ts'
 import { type SeparatedOffer, separatedOffers, withoutNamesakes } from './selection/nat.ts'
 import { type Offer, type OwnOffer, selectOffers } from './selection/offers.ts'
 import { type SelectedShadow, selectShadows } from './selection/shadows.ts'
@@ -108,6 +108,7 @@ export interface View extends Certificates {
   readonly floating: readonly string[]
   /** Services that the role `fleet` scales; null if it needs no report. */
   readonly scaled: readonly string[] | null
+  readonly machinePools: ReturnType<typeof machinePools>
   /** Whether this node is a machine of a pool that scales by CPU load. */
   readonly isCpuWatched: boolean
   /** Servers outside the cluster, by the name of their pool. */
@@ -160,6 +161,7 @@ export function selectView(state: RoleState, config: LocalPaths & OwnOffer & Pic
     ...selectPools(state, routes, offers),
     agents,
     scaled: scaledServices(state, offers),
+    machinePools: machinePools(state),
     ...selectCertificates(state.resources),
     isCpuWatched: isCpuWatched(state),
     grouped: state.resources

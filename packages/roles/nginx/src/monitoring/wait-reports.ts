@@ -2,7 +2,7 @@
  * Builds the reports by which the role `fleet` scales a service: the response times of its routes, here called waits,
  * its rate of requests, and the open requests of each node. The fleet reads them in its `reports/wait-log.ts`. Pure.
  */
-import { fitToTopic, type RouteReport, slowness, WAITS, type WaitReport } from '@hivemind/contracts'
+import { ABANDONED_MS_MIN, fitToTopic, type RouteReport, slowness, WAITS, type WaitReport } from '@hivemind/contracts'
 import type { Instance } from '../routes/instance.ts'
 
 /** A report covers the requests of so many seconds. `REPORTED_MS` of the role `fleet` must agree. */
@@ -21,16 +21,23 @@ type Counts = ReadonlyMap<number, number>
 const msOf = (answerClass: number): number => 1.05 ** (answerClass - 0.5)
 
 /** A quantile of the response times in milliseconds; null if there are too few answers. */
-export function quantileOfCounts(counts: Counts, part: number): number | null {
+export function quantileOfCounts(counts: Counts, part: number, totalMin = ANSWERS_MIN): number | null {
   const total = sumOf(counts)
   let seen = 0
   for (const [answerClass, count] of [...counts].sort(([one], [other]) => one - other)) {
     seen += count
-    if (total >= ANSWERS_MIN && seen >= total * part) return Math.round(msOf(answerClass) * 10) / 10
+    if (total >= totalMin && seen >= total * part) return Math.round(msOf(answerClass) * 10) / 10
   }
   return null
 }
 const sumOf = (counts: Counts): number => [...counts.values()].reduce((sum, count) => sum + count, 0)
+
+/** The requests that were abandoned after a real wait. Even one is reported, as the fleet adds up all balancers. */
+function abandonedIn(counts: Counts): Pick<RouteReport, 'abandoned'> {
+  const waited = new Map([...counts].filter(([waitClass]) => msOf(waitClass) >= ABANDONED_MS_MIN))
+  const medianMs = quantileOfCounts(waited, 0.5, 1)
+  return medianMs === null ? {} : { abandoned: { requests: sumOf(waited), medianMs } }
+}
 
 /** A sliding window over the histograms that were read from nginx in the last seconds. */
 export class AnswerWindow {
@@ -80,7 +87,7 @@ export function serviceReports(
     services.map(({ name, instances, routes }) => {
       const counts = routes.map(route => ({ ...route, counts: answers.countsOf(route.name) }))
       const perSecond = counts.reduce((sum, { counts }) => sum + sumOf(counts), 0) / WINDOW_SECONDS
-      // `clusters.lua` and `proxy.lua` count forwarded and failed requests under the key ROUTE#OUTCOME.
+      // `clusters.lua` and `proxy.lua` count forwarded, failed and abandoned requests under the key ROUTE#OUTCOME.
       const rateOf = (outcome: string): number =>
         routes.reduce((sum, { name }) => sum + sumOf(answers.countsOf(`${name}#${outcome}`)), 0) / WINDOW_SECONDS
       const away = rateOf('away')
@@ -91,7 +98,8 @@ export function serviceReports(
             route: name,
             requests: sumOf(counts),
             medianMs: quantileOfCounts(counts, 0.5),
-            baselineMs: baselineMs === null ? null : Math.max(BASELINE_MIN_MS, Math.round(baselineMs * 10) / 10)
+            baselineMs: baselineMs === null ? null : Math.max(BASELINE_MIN_MS, Math.round(baselineMs * 10) / 10),
+            ...abandonedIn(answers.countsOf(`${name}#abandoned`))
           })
         )
         .sort((one, other) => slowness(other) - slowness(one))

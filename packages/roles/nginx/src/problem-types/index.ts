@@ -26,6 +26,8 @@ import {
 interface Failures {
   readonly application: string | undefined
   readonly status: number
+  /** The machine pool of its service, if overload can explain the failures. */
+  readonly pool?: string | undefined
 }
 
 export interface Share {
@@ -116,8 +118,14 @@ export const problemTypes = {
       extent === 'unanswered'
         ? 'its instances do not answer, and clients give up waiting'
         : `${shareText({ extent })} fail, the last one with status ${status}`,
-    remedy({ extent, status, application }) {
-      if (extent === 'unanswered') return [logAdvice(application, '.'), HANG_ADVICE]
+    remedy({ extent, status, application, pool }) {
+      if (pool !== undefined)
+        return [
+          step(`The service may be overloaded. See whether pool ${pool} is growing (`, hivemind`pool list`, ').'),
+          logAdvice(application, '.')
+        ]
+      if (extent === 'unanswered')
+        return [logAdvice(application, '.'), step('If it is overloaded, add instances.'), HANG_ADVICE]
       if (status !== LOOP_DETECTED)
         return [logAdvice(application, ','), step('and that of nginx: ', hivemind`role logs nginx`)]
       return [

@@ -40,6 +40,14 @@ export function scaledServices(
   return services.length + left.size === 0 ? null : [...new Set(services)].sort()
 }
 
+/** The names of the pools that grow with the load of a service, by that service. */
+export const machinePools = ({ resources }: Pick<RoleState, 'resources'>): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    readRows(POOL_SERVICE, resources)
+      .filter(({ definition }) => definition.service !== '')
+      .map(({ row, definition }) => [definition.service, row.name])
+  )
+
 /** Nodes that get requests only while no other one can. */
 export const spareNodes = ({ resources }: RoleState): ReadonlySet<string> =>
   new Set(

@@ -68,6 +68,13 @@ const CASES: ReadonlyArray<readonly [string, Partial<RouteStatus>, RegExp]> = [
   ['timeouts behind a firewall', { instances: [instance(), instance('no answer')], ...timeouts(12) }, /^critical conn/],
   ['only errors', errors(3, 3), /^critical server-errors: most .*502/]
 ]
+t.test('clients that give up on the service of a pool are no reason to restart it', async t => {
+  const found = routeProblem({ ...WELL, ...allLeft(15, 15), machinePools: { shop: 'web' } })
+  t.match(found, { dependsOn: ['pool/web'], remedy: /overloaded. See whether pool web is growing/ })
+  t.notMatch(found?.remedy, /restart/)
+  t.notMatch(routeProblem({ ...WELL, ...errors(3, 3), machinePools: { shop: 'web' } })?.remedy, /pool/)
+})
+
 for (const [what, over, expected] of CASES) {
   t.test(what, async t => {
     const found = routeProblem({ ...WELL, ...over })

@@ -12,6 +12,21 @@ t.test('failed requests are reported apart from answers', async t => {
   t.match(serviceReports([shop], answers, {}), { shop: { perSecond: 1, failed: 10 } })
 })
 
+t.test('abandoned requests are reported apart from answers, unless their clients left at once', async t => {
+  const answers = new AnswerWindow()
+  answers.add({ 'busy|120': 6, 'hung#abandoned|165': 30, 'hung#abandoned|60': 6_000, 'busy#abandoned|135': 9 }, 0)
+  const routes = ['busy', 'hung'].map(name => ({ name, baselineMs: 50 }))
+  const services = serviceReports([{ name: 'shop', instances: [], routes }], answers, {})
+  t.strictSame(WAITS.schema.parse(waitFacts({ at: 1, services })).services['shop'], {
+    perSecond: 1,
+    open: {},
+    routes: [
+      { route: 'hung', requests: 0, medianMs: null, baselineMs: 50, abandoned: { requests: 30, medianMs: 3_059.4 } },
+      { route: 'busy', requests: 6, medianMs: 340.5, baselineMs: 50 }
+    ]
+  })
+})
+
 t.test('a report on many services keeps the slowest routes of each, so that it can be published', async t => {
   const answers = new AnswerWindow()
   answers.add({ 'customer-19.example.com|10': 60 }, 0)

@@ -198,6 +198,12 @@ await t.test('errors of the balancer have the headers of their route, and count 
   t.notOk((await first('app.test', { path: '/' })).headers['x-own'])
   const { counts } = JSON.parse((await nginx.ask('', '/waits', { socket: FILES.control })).text)
   t.equal(counts['cors.test-none#failed|0'], 1)
+  const abandoned = Object.keys(counts).filter(key => /^cors.test.*#abandoned/.test(key))
+  t.same(
+    abandoned.map(key => counts[key]),
+    [1],
+    'only the request that has timed out was abandoned'
+  )
 })
 
 await t.test('a request gets three attempts, also on reused connections', async t => {

@@ -9,6 +9,12 @@ import type { Topic } from '../topic.ts'
 /** The most nodes in one fact, so that it stays below the size limit of facts. */
 const NODES_MAX = 100
 
+/**
+ * A client that leaves sooner has changed its mind, and says nothing about the service. A timeout of one second is
+ * common, and part of it is over when the request reaches an instance.
+ */
+export const ABANDONED_MS_MIN = 900
+
 const count = z.number().min(0)
 const routeReport = z.object({
   route: z.string().max(256),
@@ -16,7 +22,12 @@ const routeReport = z.object({
   /** Null after too few requests. */
   medianMs: count.nullable(),
   /** Null while it is not known. */
-  baselineMs: count.nullable()
+  baselineMs: count.nullable(),
+  /**
+   * Requests that waited at an instance until their client left or the route's timeout ended. The other fields count
+   * only answers, as readers of release 0.1.7 expect. Absent for none, and in reports of that release.
+   */
+  abandoned: z.object({ requests: count, medianMs: count }).optional()
 })
 const serviceFact = z.object({
   perSecond: count,
@@ -41,9 +52,13 @@ export interface WaitReport {
   readonly cpuPercent?: number
 }
 
-/** The median as a multiple of the baseline; -1 without a baseline, so that such a route ranks last. */
-export const slowness = ({ medianMs, baselineMs }: RouteReport): number =>
-  baselineMs === null ? -1 : (medianMs ?? 0) / baselineMs
+/** The median wait on a route, which is that of the abandoned requests if they are the majority. */
+const medianWaitMs = ({ requests, medianMs, abandoned }: RouteReport): number =>
+  abandoned !== undefined && abandoned.requests > requests ? abandoned.medianMs : (medianMs ?? 0)
+
+/** The median wait as a multiple of the baseline; -1 without a baseline, so that such a route ranks last. */
+export const slowness = (report: RouteReport): number =>
+  report.baselineMs === null ? -1 : medianWaitMs(report) / report.baselineMs
 
 export const WAITS: Topic<WaitReport, WaitReport> = {
   name: 'waits',
