@@ -6,6 +6,7 @@
 import { type Provider, ProviderError } from '@hivemind/clouds'
 import { isLeaving } from '@hivemind/contracts'
 import type { Problem } from '@hivemind/role'
+import type { BudgetUse } from './budgets/budget-notices.ts'
 import { BudgetWatch, budgetUsesOf, type Notifier } from './budgets/budget-watch.ts'
 import { hasObstacle } from './compat.ts'
 import { type Config, hasProvider } from './config.ts'
@@ -26,6 +27,7 @@ import {
   hiddenProblems,
   leftoverRefusals,
   obstacleProblems,
+  overloadProblems,
   type PoolStatus,
   poolProblems,
   stalledDrains,
@@ -123,7 +125,7 @@ export class Fleet {
       [...this.#providers].map(async ([name, state]) => await this.#provision(name, state, context))
     )
     const exhausted = await this.scaler.scale(context)
-    const problem = await this.#budgetWatch.notify(exhausted, context)
+    const problem = await this.#budgetWatch.notify(this.budgetUses(context, exhausted), context)
     await this.loads.save(context)
     const failed = results.find(({ status }) => status === 'rejected')
     if (failed?.status === 'rejected') throw failed.reason
@@ -189,6 +191,13 @@ export class Fleet {
     }
   }
 
+  budgetUses(
+    context: Pick<FleetContext, 'view' | 'config'>,
+    exhausted: ReadonlySet<string | null>
+  ): readonly BudgetUse[] {
+    return budgetUsesOf(context, exhausted, pool => this.scaler.priceOf(pool), this.#environment.now())
+  }
+
   /** The status from which problems and metrics are derived. */
   status({ view, config }: Pick<FleetContext, 'view' | 'config'>): FleetStatus {
     const now = this.#environment.now()
@@ -203,7 +212,7 @@ export class Fleet {
     return {
       pools: pools.map(pool => this.#statusOf(pool, view)),
       invalid: [...view.invalid, ...unserved],
-      budgets: budgetUsesOf({ view, config }, new Set(exhausted), now),
+      budgets: this.budgetUses({ view, config }, new Set(exhausted)),
       now
     }
   }
@@ -223,13 +232,15 @@ export class Fleet {
   }
 
   #obstaclesOf(pool: PoolRow, view: FleetView): readonly Problem[] {
-    const { obstacles = {} } = this.scaler.decide(pool, view).decision
+    const explained = this.scaler.decide(pool, view)
+    const { obstacles = {} } = explained.decision
     const { surplus = [], outdated = [] } = obstacles
     const wanted = [...new Set([...surplus, ...outdated])].map(name => ({
       name,
       why: surplus.includes(name) ? 'its pool does not need it' : 'a refresh is to replace it'
     }))
     return [
+      ...overloadProblems(explained),
       ...obstacleProblems(pool, obstacles),
       ...dataProblems(wanted, view),
       ...uncheckedProblems(pool, view.machines)

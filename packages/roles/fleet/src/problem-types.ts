@@ -2,7 +2,7 @@
 import { type CommandWords, defineProblem, hivemind, problemFactory, type Step, step } from '@hivemind/role'
 import { monthOf } from '@hivemind/system'
 import { PROVIDERS } from './pool.ts'
-import { amountText } from './spending.ts'
+import { allowanceText, amountText, scopeText } from './spending.ts'
 
 /** A machine is usually ready in a minute or two. */
 export const LATE_MINUTES = 5
@@ -25,6 +25,19 @@ interface OfBudget {
   readonly budget: number
 }
 
+const OVERLOAD_STATES = {
+  growing: 'is about to get more machines',
+  limited: 'has reached its maximum or its budget',
+  paused: 'is paused',
+  stopped: 'has stopped growing, because more machines brought no more answers'
+}
+export interface Overload {
+  readonly pool: string
+  readonly route: string
+  readonly state: keyof typeof OVERLOAD_STATES
+  readonly isUnanswered: boolean
+}
+
 function setTokenCommand(provider: string): CommandWords {
   const secret = PROVIDERS.includes(provider) ? `${provider}-token` : `fleet-provider-${provider}`
   return hivemind`secret set ${secret} --add-roles fleet`
@@ -33,8 +46,7 @@ function setTokenCommand(provider: string): CommandWords {
 const raiseLimits = (pool: string): Step =>
   step('Raise the maximum or the budget (', hivemind`pool change ${pool} OPTIONS`, '),')
 
-const budgetText = ({ pool, budget }: OfBudget): string =>
-  `the budget of ${amountText(budget)} for ${pool === null ? 'all pools' : `pool ${pool}`}`
+const budgetText = ({ pool, budget }: OfBudget): string => `the budget of ${amountText(budget)} for ${scopeText(pool)}`
 
 const budgetSteps = ({ pool }: OfBudget): readonly Step[] => [
   step('See what is spent (', hivemind`scale budget`, ').'),
@@ -88,6 +100,27 @@ export const problemTypes = {
       step('See why (', hivemind`pool list`, '),'),
       step('and its machines: ', hivemind`fleet list --pool ${pool}`)
     ]
+  }),
+
+  'pool-overloaded': defineProblem({
+    about: ['pool'],
+    severity: {
+      rule: 'critical if almost nothing is answered, otherwise warning',
+      of: ({ isUnanswered }) => (isUnanswered ? 'critical' : 'warning')
+    },
+    meaning: "Most requests to a route of the pool's service wait until their clients give up.",
+    advice: 'Wait while the pool grows. If more machines do not help, check the database.',
+    cause: ({ pool, route, state }: Overload) =>
+      `most clients of route ${route} give up waiting, and pool ${pool} ${OVERLOAD_STATES[state]}`,
+    remedy({ pool, state }) {
+      const hang = 'check whether the service or its database hangs'
+      if (state === 'paused') return [step('See why, and resume it: ', hivemind`pool list`)]
+      if (state === 'limited') return [raiseLimits(pool), step(`and ${hang}.`)]
+      const compare = step('See whether the load has risen (', hivemind`scale load ${pool}`, `). If not, ${hang}.`)
+      return state === 'growing'
+        ? [step('Wait for the new machines (', hivemind`fleet list --pool ${pool}`, ').'), compare]
+        : [compare, step('If it has, order more machines: ', hivemind`pool change ${pool} --minimum NUMBER`)]
+    }
   }),
 
   'machine-not-joined': defineProblem({
@@ -256,9 +289,10 @@ export const problemTypes = {
   'budget-exhausted': defineProblem({
     about: ['budget'],
     severity: 'critical',
-    meaning: 'A machine is needed, and the budget does not allow it.',
+    meaning: 'A machine is needed, and the budget cannot pay for it until the end of the month.',
     advice: '[Raise the budget](../how-to/machine-pools.md#budgets).',
-    cause: (use: OfBudget) => `a machine is needed, and ${budgetText(use)} does not allow it`,
+    cause: (use: OfBudget & { machines: number | undefined }) =>
+      `a machine is needed, and ${budgetText(use)} allows ${allowanceText(use.machines)}`,
     remedy: budgetSteps
   })
 }

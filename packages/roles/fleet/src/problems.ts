@@ -7,8 +7,11 @@ import type { Problem } from '@hivemind/role'
 import type { BudgetUse } from './budgets/budget-notices.ts'
 import { REASON_PREFIXES } from './compat.ts'
 import type { Obstacles } from './policy/change.ts'
-import type { MachineRow, PoolRow } from './pool.ts'
-import { LATE_MINUTES, problem } from './problem-types.ts'
+import { isArriving } from './policy/load-policy.ts'
+import { hasHelped, isOverloaded, isUnanswered, overloadLimitOf, type Waits } from './policy/wait-policy.ts'
+import { isPaused, type MachineRow, type PoolRow, weightOf } from './pool.ts'
+import { LATE_MINUTES, type Overload, problem } from './problem-types.ts'
+import type { ExplainedDecision } from './scaler.ts'
 import type { FleetView, InvalidPool } from './view.ts'
 
 /** State of a machine, since when, and why. */
@@ -146,9 +149,9 @@ export function uncheckedProblems(
   return [problem('machine-not-reached', `pool/${name}`, { pool: name, machine: found.name, why: found.unchecked })]
 }
 
-function budgetProblems({ pool, spent, budget, isExhausted }: BudgetUse, now: number): readonly Problem[] {
+function budgetProblems({ pool, spent, budget, machines, isExhausted }: BudgetUse, now: number): readonly Problem[] {
   const object = `budget/${pool ?? '*'}` as const
-  if (isExhausted) return [problem('budget-exhausted', object, { pool, budget })]
+  if (isExhausted) return [problem('budget-exhausted', object, { pool, budget, machines })]
   const percent = BUDGET_PERCENTS.find(percent => spent * 100 >= budget * percent)
   return percent === undefined ? [] : [problem(`budget-${percent}`, object, { pool, budget, now })]
 }
@@ -162,6 +165,26 @@ export function obstacleProblems({ name: pool, refresh }: PoolRow, obstacles: Ob
     ...stopped(obstacles.refresh, false),
     ...(refresh?.cancelled === true ? [] : stopped(refresh?.failure, true))
   ]
+}
+
+export function overloadProblems(explained: ExplainedDecision): readonly Problem[] {
+  const { pool, waits } = explained.inputs
+  if (typeof waits !== 'object' || !isOverloaded(waits)) return []
+  const state = overloadState(waits, explained)
+  return [
+    problem('pool-overloaded', `pool/${pool}`, { pool, route: waits.route, state, isUnanswered: isUnanswered(waits) })
+  ]
+}
+
+function overloadState(waits: Waits, { inputs: { policy, machines }, decision }: ExplainedDecision): Overload['state'] {
+  if (isPaused(policy)) return 'paused'
+  if (decision.change.create > 0 || machines.some(one => isArriving(one) && one.spare !== true)) return 'growing'
+  const ready = machines.filter(({ state, spare }) => state === 'ready' && spare !== true)
+  if (decision.isOverBudget || ready.length >= policy.maximum) return 'limited'
+  const changedAt = Math.max(0, ...ready.map(({ since }) => since))
+  return weightOf(ready) < overloadLimitOf(waits) && hasHelped(waits, weightOf(ready), changedAt)
+    ? 'growing'
+    : 'stopped'
 }
 
 /** @param wanted - machines that the fleet would delete, and why */

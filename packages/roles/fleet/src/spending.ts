@@ -147,3 +147,11 @@ export function affordable(
     )
   )
 }
+
+/** A budget pays for each machine until the end of the month, so it can refuse one although little is spent. */
+export const allowanceText = (machines: number | undefined): string =>
+  machines === undefined
+    ? 'no new machine while its price is unknown'
+    : `${machines} ${machines === 1 ? 'machine' : 'machines'} for the rest of the month`
+
+export const scopeText = (pool: string | null): string => (pool === null ? 'all pools' : `pool ${pool}`)

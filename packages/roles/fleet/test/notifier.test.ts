@@ -79,14 +79,13 @@ t.test('a channel that does not answer is tried once, whatever is due', async t 
       throw new Error('no answer')
     }
   })
-  const pools = ['a', 'b'].map(name => ({ name, budget: 1_000 }))
+  const uses = ['a', 'b'].map(pool => ({ pool, budget: 1_000, spent: 0, isExhausted: true }))
   const context = {
     ...contextOf({}),
     cluster: { id: 'C1', name: 'prod' },
-    config: { budget: 0 },
     log() {},
-    view: { pools, machines: [], ledger: ledger.parse({}) }
+    view: { ledger: ledger.parse({}) }
   } as unknown as FleetContext
-  t.match(await watch.notify(new Set(['a', 'b']), context), /no answer/)
+  t.match(await watch.notify(uses, context), /no answer/)
   t.same(tried, ['webhook a', 'mail a'])
 })

@@ -63,7 +63,7 @@ t.test('the budget is never exceeded', async () => {
 
 t.test('each share of a budget is reported once a month', async t => {
   const cluster = { id: 'C1', name: 'prod' }
-  const use = (spent: number, isExhausted = false) => [{ pool: 'px', budget: 1_000, spent, isExhausted }]
+  const use = (spent: number, isExhausted = false) => [{ pool: 'px', budget: 1_000, spent, machines: 2, isExhausted }]
   const november = ledger.parse({ month: '2026-11' })
   const percents = (spent: number, known = november, isExhausted = false): readonly number[] =>
     dueNotices('mail', cluster, use(spent, isExhausted), known).map(({ percent }) => percent)
@@ -72,6 +72,11 @@ t.test('each share of a budget is reported once a month', async t => {
     [[], [50], [50], [80], [100]]
   )
   t.same(percents(10, november, true), [100], 'a machine is needed, and not created')
+  t.equal(
+    dueNotices('mail', cluster, use(2, true), november)[0]?.text,
+    'prod: the budget for pool px allows 2 machines for the rest of the month, and another one is needed: ' +
+      '0.02 of 10.00 spent in 2026-11'
+  )
   const [notice] = dueNotices('mail', cluster, use(800), november)
   if (notice === undefined) throw new Error('a notice is due')
   t.equal(notice.text, 'prod: the budget for pool px has reached 80 %: 8.00 of 10.00 spent in 2026-11')

@@ -69,6 +69,7 @@ export function makeFleet(settings = {}, ...others: readonly ResourceRow[]) {
     soldOut: '',
     perMachine: 100,
     isDatabaseSlow: false,
+    isHung: false,
     sendsAway: false,
     failed: 0,
     lostBalancer: '',
@@ -87,8 +88,9 @@ export function makeFleet(settings = {}, ...others: readonly ResourceRow[]) {
   const report = (origin: string, names: readonly string[], load: number): FeedRow => {
     const most = names.length * world.perMachine
     const medianMs = load > most || world.isDatabaseSlow ? 500 : 50
-    const perSecond = Math.min(load, most)
-    const routes = [{ route: 'shop.test', requests: perSecond * 3, medianMs, baselineMs: 50 }]
+    const perSecond = world.isHung ? 0 : Math.min(load, most)
+    const times = world.isHung ? { medianMs: null, abandoned: { requests: load * 3, medianMs: 3_000 } } : { medianMs }
+    const routes = [{ route: 'shop.test', requests: perSecond * 3, baselineMs: 50, ...times }]
     const away = world.sendsAway && { sentAway: (load - perSecond) / 2 }
     const served = world.passes ? names : []
     const open = Object.fromEntries(served.map(name => [name, load > 0 && !isDraining(name) ? 1 : world.lingering]))

@@ -1,5 +1,5 @@
 /** Notices about budgets: which are due, and their text. Pure. */
-import { amountText, type Ledger } from '../spending.ts'
+import { allowanceText, amountText, type Ledger, scopeText } from '../spending.ts'
 
 export const CHANNELS = ['webhook', 'mail'] as const
 export type Channel = (typeof CHANNELS)[number]
@@ -9,6 +9,8 @@ export interface BudgetUse {
   readonly pool: string | null
   readonly spent: number
   readonly budget: number
+  /** How many machines it allows for the rest of the month, with the present ones; absent without a price. */
+  readonly machines?: number
   /** Whether a machine is needed, and this budget forbids it. */
   readonly isExhausted: boolean
 }
@@ -36,14 +38,14 @@ export function dueNotices(
   uses: readonly BudgetUse[],
   { month, notified }: Ledger
 ): readonly BudgetNotice[] {
-  return uses.flatMap(({ pool, spent, budget, isExhausted }) => {
+  return uses.flatMap(({ pool, spent, budget, machines, isExhausted }) => {
     const percent = isExhausted ? 100 : PERCENTS.find(percent => spent * 100 >= budget * percent)
     if (percent === undefined || percent <= (notified[keyOf(channel, pool)] ?? 0)) return []
-    const what = pool === null ? 'all pools' : `pool ${pool}`
     const found = `${amountText(spent)} of ${amountText(budget)} spent in ${month}`
-    const text =
-      `${cluster.name}: the budget for ${what} has reached ${percent} %: ${found}` +
-      (isExhausted ? '; another machine is needed, and not created' : '')
+    const state = isExhausted
+      ? `allows ${allowanceText(machines)}, and another one is needed`
+      : `has reached ${percent} %`
+    const text = `${cluster.name}: the budget for ${scopeText(pool)} ${state}: ${found}`
     const id = `${cluster.id}.${month}.${pool ?? ''}.${percent}`
     return [{ id, cluster: cluster.name, month, pool, percent, spent, budget, text }]
   })

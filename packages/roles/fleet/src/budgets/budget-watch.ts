@@ -6,8 +6,9 @@
 import { postJson, sendMail, urlIn } from '@hivemind/system/notices'
 import { MAIL_SECRET, WEBHOOK_SECRET } from '../config.ts'
 import { changeLedger } from '../machines/machine-records.ts'
-import { budgetsOf, presentLedger, spendingOf } from '../spending.ts'
-import type { FleetContext } from '../view.ts'
+import { billedOf, type PoolRow } from '../pool.ts'
+import { affordable, budgetsOf, presentLedger, spendingOf } from '../spending.ts'
+import type { FleetContext, FleetView } from '../view.ts'
 import {
   type BudgetNotice,
   type BudgetUse,
@@ -35,14 +36,12 @@ export class BudgetWatch {
    * Send what is due. A notice is remembered in the log after it was accepted, so a crash in between sends it twice,
    * with the same id.
    *
-   * @param exhausted - the budgets that forbid a machine which is needed
    * @returns why a notice could not be sent, or null
    */
-  async notify(exhausted: ReadonlySet<string | null>, context: FleetContext): Promise<string | null> {
+  async notify(uses: readonly BudgetUse[], context: FleetContext): Promise<string | null> {
     const now = this.#now()
     if (now < this.#retryAt) return this.#problem
     this.#problem = null
-    const uses = budgetUsesOf(context, exhausted, now)
     for (const channel of CHANNELS) {
       for (const notice of dueNotices(channel, context.cluster, uses, presentLedger(context.view.ledger, now))) {
         try {
@@ -64,19 +63,45 @@ export class BudgetWatch {
   }
 }
 
-/** Every budget, and what is spent of it. */
+/**
+ * Every budget, and what is spent of it.
+ *
+ * @param exhausted - the budgets that forbid a machine which is needed
+ * @param priceOf - a new machine; null if that is not known
+ */
 export function budgetUsesOf(
-  { view: { pools, machines, ledger }, config: { budget: total } }: Pick<FleetContext, 'view' | 'config'>,
+  { view, config: { budget: total } }: Pick<FleetContext, 'view' | 'config'>,
   exhausted: ReadonlySet<string | null>,
+  priceOf: (pool: PoolRow) => number | null,
   now: number
 ): readonly BudgetUse[] {
+  const { pools, machines, ledger } = view
   const budgets = [...pools.flatMap(pool => budgetsOf(pool, 0)), ...(total > 0 ? [{ cents: total, pool: null }] : [])]
   return budgets.map(({ cents: budget, pool }) => ({
     pool,
     budget,
     spent: spendingOf(pool, machines, ledger, now).spent,
+    ...allowanceOf(budget, pool, view, priceOf, now),
     isExhausted: exhausted.has(pool)
   }))
+}
+
+/** The budget of all pools counts further machines at the highest price. */
+function allowanceOf(
+  cents: number,
+  pool: string | null,
+  view: FleetView,
+  priceOf: (pool: PoolRow) => number | null,
+  now: number
+): Pick<BudgetUse, 'machines'> {
+  const own = billedOf(view.machines).filter(machine => pool === null || machine.pool === pool)
+  const prices = view.pools.filter(({ name }) => pool === null || name === pool).flatMap(one => priceOf(one) ?? [])
+  const price = Math.max(0, ...prices)
+  if (price === 0) return {}
+  const machines = own.length + affordable(price, [{ cents, pool }], billedOf(view.machines), view.ledger, now)
+  // A pool drains the machines that its lowered budget does not pay for.
+  const isLowered = pool !== null && own.reduce((sum, one) => sum + one.price, 0) > cents
+  return { machines: isLowered ? Math.min(machines, Math.floor(cents / price)) : machines }
 }
 
 export type Notifier = (channel: Channel, notice: BudgetNotice, context: FleetContext) => Promise<boolean>

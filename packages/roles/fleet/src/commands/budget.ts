@@ -4,7 +4,7 @@ import { MONTH_PATTERN, MONTHS_KEPT, monthOf } from '@hivemind/system'
 import * as z from 'zod'
 import { budgetUsesOf } from '../budgets/budget-watch.ts'
 import type { FleetHolder } from '../holder.ts'
-import { amountText, costsIn, spendingOf } from '../spending.ts'
+import { allowanceText, amountText, costsIn, spendingOf } from '../spending.ts'
 import { spendingHistory } from '../spending-history.ts'
 import type { CommandContext, FleetAsks } from './shared.ts'
 
@@ -16,21 +16,25 @@ const input = z.strictObject({
     .describe(`Show one of the last ${MONTHS_KEPT} months, such as 2030-01.`)
 })
 
-export const budgetAsk = ({ environment }: FleetHolder): FleetAsks[string] =>
+export const budgetAsk = (holder: FleetHolder): FleetAsks[string] =>
   defineAsk(
     input,
     ({ month }, context) => {
-      const now = environment.now()
-      return month === undefined || month === monthOf(now) ? presentRows(context, now) : pastRows(month, context, now)
+      const now = holder.environment.now()
+      return month === undefined || month === monthOf(now)
+        ? presentRows(holder, context, now)
+        : pastRows(month, context, now)
     },
     { fromLog: true }
   )
 
 export const budgetCommand: CommandInput = {
   about: 'Show what each pool has spent in a month, and the budgets.',
-  details: 'The forecast includes what the current machines cost until the end of the month.',
+  details:
+    'The forecast includes what the current machines cost until the end of the month. A budget allows only the ' +
+    'machines that it can pay for until then, however briefly they are needed.',
   examples: ['hivemind scale budget', 'hivemind scale budget --month 2030-01 -o csv'],
-  columns: ['pool', 'budget', 'spent', 'percent', 'forecast']
+  columns: ['pool', 'budget', 'spent', 'percent', 'forecast', 'allows']
 }
 
 /** @param pool - null for all together */
@@ -42,19 +46,23 @@ const rowOf = (pool: string | null, month: string, cents: number) => ({
 })
 
 /** The budgets come first, and then whatever has none. */
-function presentRows(context: CommandContext, now: number): readonly object[] {
+function presentRows(holder: FleetHolder, context: CommandContext, now: number): readonly object[] {
   const { machines, ledger, pools } = context.view
   const month = monthOf(now)
-  const budgets = new Map(budgetUsesOf(context, new Set(), now).map(({ pool, budget }) => [pool, budget]))
+  // Only the holder knows the prices of the providers.
+  const uses = holder.find(context)?.budgetUses(context, new Set()) ?? budgetUsesOf(context, new Set(), () => null, now)
+  const budgets = new Map(uses.map(use => [use.pool, use]))
   const names = [...pools.map(({ name }) => name), ...Object.keys(costsIn(month, machines, ledger))].sort()
   return Array.from(new Set([...budgets.keys(), ...names, null]), pool => {
     const { spent, committed } = spendingOf(pool, machines, ledger, now)
-    const budget = budgets.get(pool)
+    const { budget, machines: allowed } = budgets.get(pool) ?? {}
     return {
       ...rowOf(pool, month, spent),
       forecast: amountText(committed),
       budget: budget === undefined ? '' : amountText(budget),
-      percent: budget === undefined ? null : Math.floor((spent * 100) / budget)
+      percent: budget === undefined ? null : Math.floor((spent * 100) / budget),
+      machines: allowed ?? null,
+      allows: allowed === undefined ? '' : allowanceText(allowed)
     }
   })
 }

@@ -103,7 +103,7 @@ function serviceNumbers(pool: Pool, measured: Measurements): readonly ExplainedN
 }
 
 function loadNumbers(pool: Pool, waits: Waits, { meter, inputs: { at } }: Measurements): readonly ExplainedNumber[] {
-  const { route, medianMs, baselineMs, demand } = waits
+  const { route, medianMs, baselineMs, demand, abandoned } = waits
   const target = baselineMs === null ? '' : `; slow above ${Math.round(targetMsOf(baselineMs, pool))} ms`
   const unknown = isDoubted(meter.learned.capacity, at)
     ? 'in doubt for a day: the service was slow, and load was not the cause'
@@ -123,6 +123,7 @@ function loadNumbers(pool: Pool, waits: Waits, { meter, inputs: { at } }: Measur
     )
   return [
     number('measured', 'load', meter.perSecond, RATE),
+    ...(abandoned ? [number('measured', 'abandoned', abandoned.perSecond, RATE, 'part of the load')] : []),
     ...(forecasts.length > 0 ? forecasts : [number('measured', 'forecast', null, '', 'too few minutes of load')]),
     number(
       demand?.origin === 'calibrated' ? 'set' : 'measured',

@@ -3,7 +3,15 @@
  */
 import type { RouteReport } from '@hivemind/contracts'
 import * as z from 'zod'
-import { type Demand, hasHelped, REPORTED_MS, type Target, targetMsOf, type Waits } from '../policy/wait-policy.ts'
+import {
+  type Demand,
+  hasHelped,
+  isUnanswered,
+  REPORTED_MS,
+  type Target,
+  targetMsOf,
+  type Waits
+} from '../policy/wait-policy.ts'
 import {
   capacityOf,
   doubt,
@@ -50,6 +58,7 @@ interface Sample extends Mix {
   readonly arriving: number
   readonly each: number
   readonly isSlow: boolean
+  readonly hasAbandoned: boolean
 }
 
 /** The least time between samples. More frequent samples would only repeat the same reports. */
@@ -59,6 +68,8 @@ const SAMPLE_MS = 1_000
  * slow.
  */
 const BUSY_MS_MIN = 500
+/** Machines that answer less than this part of what they did before an overload work for clients that have left. */
+const USEFUL_PART_MIN = 0.8
 
 export class DemandMeter {
   readonly #history: LoadHistory
@@ -111,17 +122,17 @@ export class DemandMeter {
     const window = this.#samples.filter(({ at }) => now - at <= slowMs)
     const usual = usualMix(window)
     const isLasting = waits.slowSince !== null && now - waits.slowSince >= slowMs
-    if (isLasting && now - this.#serving.since >= slowMs + REPORTED_MS) {
-      const each = medianOf(window.map(({ each }) => each))
+    const each = medianOf(window.map(({ each }) => each))
+    if (isLasting && now - this.#serving.since >= slowMs + REPORTED_MS && !hidesCapacity(waits, each)) {
       const isBusy = each * targetMsOf(usual.baselineMs, times) >= BUSY_MS_MIN
       this.#capacity =
         isBusy && hasHelped(waits, machines, this.#serving.since)
           ? learnSlow(this.#capacity, each, usual, now)
           : doubt(this.#capacity, now)
     }
-    // Clients that give up are in no report, so the demand on a slow service shows only while its queue grows.
+    // Unless the reports count the clients that give up, the demand on a slow service shows only while its queue grows.
     this.#perSecond = rounded(
-      isLasting
+      isLasting && !this.#samples.some(({ hasAbandoned }) => hasAbandoned)
         ? Math.max(...this.#samples.map(({ arriving }) => arriving))
         : medianOf(window.map(({ arriving }) => arriving))
     )
@@ -131,11 +142,11 @@ export class DemandMeter {
   }
 
   /**
-   * Take a sample. The arrival rate is the sum of answers, requests sent to other clusters, and the growth of the
-   * queue.
+   * Take a sample. The arrival rate is the sum of answers, abandoned requests, requests sent to other clusters, and
+   * the growth of the queue.
    */
   #sample(
-    { waits: { perSecond, open, slowSince }, sentAway = 0 }: Reading,
+    { waits: { perSecond, abandoned, open, slowSince }, sentAway = 0 }: Reading,
     mix: Mix,
     slowMs: number,
     now: number
@@ -149,9 +160,10 @@ export class DemandMeter {
       open,
       baselineMs,
       calibrated,
-      arriving: Math.max(0, perSecond + sentAway + queued),
+      arriving: Math.max(0, perSecond + (abandoned?.perSecond ?? 0) + sentAway + queued),
       each: perSecond / this.#serving.machines,
-      isSlow: slowSince !== null
+      isSlow: slowSince !== null,
+      hasAbandoned: abandoned !== undefined
     }
     this.#samples = [...kept, sample]
     return sample
@@ -197,6 +209,13 @@ export class DemandMeter {
             ...(forecast && { forecast })
           }
   }
+}
+
+/** Whether abandoned requests keep the machines so busy that `each`, their answers, understates the capacity. */
+function hidesCapacity(waits: Waits, each: number): boolean {
+  const { beforeOverload: before, abandoned } = waits
+  if (before === undefined || abandoned === undefined) return false
+  return isUnanswered(waits) || each < (USEFUL_PART_MIN * before.perSecond) / before.machines
 }
 
 function usualMix(samples: readonly Sample[]): Mix {

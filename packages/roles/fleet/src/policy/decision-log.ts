@@ -11,7 +11,7 @@ import type { FleetView } from '../view.ts'
 import { changeText, type Decision, isChange } from './change.ts'
 import { isStaying, livingIn, machineLimitOf, type Policy, type ScaledMachine, type Statistic } from './load-policy.ts'
 import { decidePool } from './pool-policy.ts'
-import { demand, type Growth, type Waits } from './wait-policy.ts'
+import { abandoned, beforeOverload, demand, type Growth, isUnanswered, type Waits } from './wait-policy.ts'
 
 /** The event that contains a decision. */
 export const DECISION_EVENT = 'fleet-scaled'
@@ -27,6 +27,8 @@ const waits = z.object({
   medianMs: amount.nullable(),
   baselineMs: amount.nullable(),
   perSecond: amount,
+  abandoned: abandoned.optional(),
+  beforeOverload: beforeOverload.optional(),
   open: amount,
   slowSince: z.int().nullable(),
   outage: z.string().optional(),
@@ -166,7 +168,10 @@ export function growthIn({
   const isGrowth = create + keep.length + promote.length > 0 && (demote ?? spare ?? replaces) === undefined
   const ready = weightOf(machines.filter(({ state, spare }) => state === 'ready' && spare !== true))
   if (typeof waits !== 'object' || waits.slowSince === null || !isGrowth || ready === 0) return null
-  return waits.medianMs === null ? null : { machines: ready, perSecond: waits.perSecond, medianMs: waits.medianMs }
+  const { perSecond, medianMs, abandoned, beforeOverload: before } = waits
+  if (!isUnanswered(waits)) return medianMs === null ? null : { machines: ready, perSecond, medianMs }
+  // The present answers would make the machines look so weak that the pool could never shrink again.
+  return before?.perSecond && abandoned ? { ...before, medianMs: abandoned.medianMs } : null
 }
 
 /** The least time between two records that change nothing. A late report may otherwise add a record each second. */

@@ -10,6 +10,8 @@ export interface Traffic {
   readonly failed: number
   /** What the balancers that are unreachable now have reported last. */
   readonly unseen: number
+  /** Whether most clients of a route give up. */
+  readonly isOverloaded?: boolean
 }
 
 /** A few requests always fail, so an outage needs this part of them, and at least this rate. */
@@ -28,13 +30,14 @@ export class OutageWatch {
   #unseenSince: number | null = null
   #last: { readonly sign: string; readonly at: number } | null = null
 
-  observe({ answered, failed, unseen }: Traffic, now: number): void {
+  observe({ answered, failed, unseen, isOverloaded }: Traffic, now: number): void {
     const matters = (rate: number): boolean => rate >= Math.max(PER_SECOND_MIN, OUTAGE_PART * (answered + rate))
     this.#unseenSince = matters(unseen) ? (this.#unseenSince ?? now) : null
     if (this.#followRun(answered + failed, now)) this.#last = { sign: 'requests have suddenly ceased', at: now }
     if (this.#unseenSince !== null && now - this.#unseenSince < ABSENT_MS_MAX)
       this.#last = { sign: 'a busy balancer has been unreachable', at: now }
     if (matters(failed)) this.#last = { sign: 'many requests have failed', at: now }
+    if (isOverloaded) this.#last = { sign: 'most clients have given up', at: now }
   }
 
   /** The latest sign of an outage, or undefined. It counts for the pool's idle time, in which clients may come back. */

@@ -1,20 +1,31 @@
 /** The load of a service, from the reports of all balancers. Pure. */
 
-import type { RouteReport } from '@hivemind/contracts'
+import type { RouteReport, ServiceReport } from '@hivemind/contracts'
 import { medianOf } from '../demand/load-history.ts'
-import { targetMsOf, type Waits } from '../policy/wait-policy.ts'
+import {
+  type Abandoned,
+  isOverloaded,
+  REPORTED_MS,
+  type Target,
+  targetMsOf,
+  type Waits
+} from '../policy/wait-policy.ts'
 import { bootMsOf, type MachineRow, type Pool } from '../pool.ts'
 import type { Balancer, FleetView } from '../view.ts'
 import type { Traffic } from './outage-watch.ts'
 
 export interface ServiceLoad {
-  readonly times: Omit<Waits, 'slowSince' | 'growth' | 'demand'>
+  readonly times: Omit<Waits, 'slowSince' | 'growth' | 'demand' | 'beforeOverload'>
   readonly routes: readonly RouteReport[]
   /** Requests a second that other clusters answer. */
   readonly sentAway: number
   /** The nodes that get requests for the service, or are finishing them. */
   readonly nodes: readonly string[]
 }
+
+/** Fewer abandoned requests may come from a single slow client: in number, or in how many wait at the same time. */
+const ABANDONED_MIN = 3
+const WAITING_MIN = 2
 
 /** @returns why it is not known, as text */
 export function serviceLoad(
@@ -24,18 +35,31 @@ export function serviceLoad(
   const { service } = pool
   const reports = balancers.flatMap(({ services }) => services[service] ?? [])
   if (reports.length === 0) return `no balancer has service ${service}`
+  if (reports.every(({ routes }) => routes.length === 0)) return `no route sends requests to service ${service}`
+  return mergeReports(reports, pool)
+}
+
+/** @param reports - of the balancers on one service, with at least one route */
+export function mergeReports(reports: readonly ServiceReport[], pool: Target): ServiceLoad {
   const routes = [
     ...Map.groupBy(
       reports.flatMap(({ routes }) => routes),
       ({ route }) => route
     ).values()
-  ].map(combine)
+  ].map(own => combine(own, pool))
   const slowness = ({ medianMs, baselineMs }: RouteReport): number =>
     baselineMs === null ? -1 : (medianMs ?? 0) / targetMsOf(baselineMs, pool)
-  const [slowest] = routes.toSorted((one, other) => slowness(other) - slowness(one))
-  if (slowest === undefined) return `no route sends requests to service ${service}`
+  const overload = (report: RouteReport): number => {
+    const abandoned = abandonedOn([report], report)
+    return isOverloaded({ abandoned }) ? (abandoned?.perSecond ?? 0) : 0
+  }
+  const slowest = routes.reduce((one, other) =>
+    (overload(other) - overload(one) || slowness(other) - slowness(one)) > 0 ? other : one
+  )
   const { route, medianMs, baselineMs } = slowest
+  const abandoned = abandonedOn(routes, slowest)
   const times = {
+    ...(abandoned && { abandoned }),
     route,
     medianMs,
     baselineMs,
@@ -44,6 +68,13 @@ export function serviceLoad(
   }
   const sentAway = sum(reports.map(({ sentAway = 0 }) => sentAway))
   return { times, routes, sentAway, nodes: [...new Set(reports.flatMap(({ open }) => Object.keys(open)))] }
+}
+
+function abandonedOn(routes: readonly RouteReport[], slowest: RouteReport): Abandoned | undefined {
+  const perSecond = sum(routes.map(({ abandoned }) => ((abandoned?.requests ?? 0) * 1_000) / REPORTED_MS))
+  const { requests = 0, medianMs = 0 } = slowest.abandoned ?? {}
+  const share = requests === 0 ? 0 : Math.round((100 * requests) / (requests + slowest.requests)) / 100
+  return perSecond === 0 ? undefined : { perSecond, share, medianMs }
 }
 
 /** @param balancers - all, also unreachable ones */
@@ -84,19 +115,30 @@ export function serviceProblem(
  * Merge the reports of all balancers on a route. The lowest baseline counts, as the others may have been measured under
  * load.
  */
-function combine(reports: readonly RouteReport[]): RouteReport {
+function combine(reports: readonly RouteReport[], target: Target): RouteReport {
   const baselines = reports.flatMap(({ baselineMs }) => baselineMs ?? [])
+  const baselineMs = baselines.length === 0 ? null : Math.min(...baselines)
   const requests = sum(reports.map(({ requests }) => requests))
   return {
     route: reports[0]?.route ?? '',
     requests,
     medianMs: weightedMedian(reports),
-    baselineMs: baselines.length === 0 ? null : Math.min(...baselines)
+    baselineMs,
+    ...(baselineMs !== null && combineAbandoned(reports, targetMsOf(baselineMs, target)))
   }
 }
 
+/** Clients that leave before the target of the route would also have left a service that is fast enough. */
+function combineAbandoned(reports: readonly RouteReport[], targetMs: number): Pick<RouteReport, 'abandoned'> {
+  const late = reports.flatMap(({ abandoned }) => abandoned ?? []).filter(({ medianMs }) => medianMs > targetMs)
+  const requests = sum(late.map(({ requests }) => requests))
+  const medianMs = weightedMedian(late) ?? 0
+  const areMany = requests >= ABANDONED_MIN && requests * medianMs >= WAITING_MIN * REPORTED_MS
+  return areMany ? { abandoned: { requests, medianMs } } : {}
+}
+
 /** The median of the balancers' medians, weighted by their numbers of requests. */
-function weightedMedian(reports: readonly RouteReport[]): number | null {
+function weightedMedian(reports: ReadonlyArray<Pick<RouteReport, 'requests' | 'medianMs'>>): number | null {
   const known = reports
     .flatMap(({ medianMs, requests }) => (medianMs === null ? [] : [{ medianMs, requests }]))
     .sort((one, other) => one.medianMs - other.medianMs)

@@ -1,16 +1,17 @@
 /**
  * Follows the balancers' reports on response times, and gives the policy its `Waits`. For each pool it remembers since
- * when the service has been slow, at which load the pool last grew, and any signs of an outage.
+ * when the service has been slow, at which load the pool last grew, and any signs of an outage or overload.
  */
 
 import { isLeaving } from '@hivemind/contracts'
 import type { LoadLog } from '../demand/load-log.ts'
 import { growthIn, type RecordedDecision } from '../policy/decision-log.ts'
-import { type Growth, isSlow, type Waits } from '../policy/wait-policy.ts'
+import { type Growth, isOverloaded, isSlow, type Waits } from '../policy/wait-policy.ts'
 import { hasService, type MachineRow, type PoolRow, weightOf } from '../pool.ts'
 import type { Balancer, FleetView, Report } from '../view.ts'
 import { ReportLog } from './connection-reports.ts'
 import { OutageWatch } from './outage-watch.ts'
+import { OverloadWatch } from './overload-watch.ts'
 import { type ServiceLoad, START_MS, serviceLoad, trafficOf, usualStartMs } from './service-load.ts'
 
 export class WaitLog {
@@ -20,6 +21,7 @@ export class WaitLog {
   readonly #slowSince = new Map<string, number>()
   readonly #growth = new Map<string, Growth>()
   readonly #outages = new Map<string, OutageWatch>()
+  readonly #overloads = new Map<string, OverloadWatch>()
 
   constructor(periodMs: number, loads: LoadLog) {
     this.#reports = new ReportLog(periodMs)
@@ -40,19 +42,21 @@ export class WaitLog {
       this.#measure(pool, load, view, now)
       const watch = this.#outages.get(pool.name) ?? new OutageWatch()
       this.#outages.set(pool.name, watch)
-      watch.observe(trafficOf(pool.service, balancers), now)
+      watch.observe({ ...trafficOf(pool.service, balancers), isOverloaded: isOverloaded(load.times) }, now)
     }
   }
 
   #measure(pool: PoolRow, load: ServiceLoad, view: FleetView, now: number): void {
     const own = view.machines.filter(one => one.pool === pool.name && load.nodes.includes(one.name))
+    const machines = weightOf(own.filter(one => !isLeaving(one) && one.spare !== true))
+    this.#overloadOf(pool.name).observe(load.times, machines, now)
     this.#loads.of(pool, view).meter.observe(
       {
         waits: this.#waitsOf(pool, load),
         routes: load.routes,
         capacities: view.capacities,
         sentAway: load.sentAway,
-        machines: weightOf(own.filter(one => !isLeaving(one) && one.spare !== true)),
+        machines,
         outside: load.nodes.length - own.length,
         startMs: usualStartMs(pool, view.machines) ?? START_MS
       },
@@ -62,7 +66,19 @@ export class WaitLog {
   }
 
   #waitsOf({ name }: PoolRow, { times }: ServiceLoad): Waits {
-    return { ...times, slowSince: this.#slowSince.get(name) ?? null, growth: this.#growth.get(name) ?? null }
+    const beforeOverload = this.#overloadOf(name).before
+    return {
+      ...times,
+      slowSince: this.#slowSince.get(name) ?? null,
+      growth: this.#growth.get(name) ?? null,
+      ...(beforeOverload && { beforeOverload })
+    }
+  }
+
+  #overloadOf(pool: string): OverloadWatch {
+    const watch = this.#overloads.get(pool) ?? new OverloadWatch()
+    this.#overloads.set(pool, watch)
+    return watch
   }
 
   /** The load of the service of a pool; why it is not known, as text; undefined for a pool without a service. */
@@ -75,10 +91,11 @@ export class WaitLog {
     return { ...this.#waitsOf(pool, load), ...(demand && { demand }), ...(outage && { outage }) }
   }
 
-  /** Remember the load at which a pool has grown. */
+  /** Remember the load at which a pool has grown, and its size before an overload. */
   learn(record: RecordedDecision): void {
     const growth = growthIn(record)
     if (growth !== null) this.#growth.set(record.pool, growth)
+    if (typeof record.waits === 'object') this.#overloadOf(record.pool).resume(record.waits, record.at)
   }
 
   /**

@@ -20,12 +20,12 @@ import {
   type Spending,
   spendingOf
 } from '../spending.ts'
+import { DroppingQueue, type Queue, TICK_SECONDS } from './queues.ts'
 import {
   connectionWorkload,
   type PoolUsage,
   QueueWorkload,
   type SimulatedService,
-  TICK_SECONDS,
   thresholdWorkload,
   type Workload
 } from './workloads.ts'
@@ -154,6 +154,8 @@ export interface Replay {
   readonly startSeconds: number
   /** Whether a steady pool decides only once a minute, so that weeks are replayed in seconds. */
   readonly isCoarse?: boolean
+  /** How machines and clients behave under overload; a `DroppingQueue` by default. It serves only one replay. */
+  readonly queue?: Queue
 }
 
 /** The costs are counted from the start of the replay. */
@@ -175,8 +177,16 @@ const START = Date.UTC(2030, 0, 1)
 
 /** Replay the requests to a service in ticks of a few seconds. The pool begins with its minimum of machines. */
 export function* replayTrace(replay: Replay, decider: Decider = { decideOn, growthIn }): Generator<ReplayedStep> {
-  const { policy, service, loads, everySeconds, startSeconds, isCoarse = false } = replay
-  const workload = new QueueWorkload(policy, service, startSeconds * 1_000)
+  const {
+    policy,
+    service,
+    loads,
+    everySeconds,
+    startSeconds,
+    isCoarse = false,
+    queue = new DroppingQueue(service)
+  } = replay
+  const workload = new QueueWorkload(policy, service, startSeconds * 1_000, queue)
   const pool = new SimulatedPool(policy, workload)
   const bill = new Bill(pool)
   let now = START
@@ -203,7 +213,7 @@ export function* replayTrace(replay: Replay, decider: Decider = { decideOn, grow
     while (now < end) {
       for (const reason of tick(load)) reasons.add(reason)
       if (workload.isSlow) slowSeconds += TICK_SECONDS
-      const maySkip = isCoarse && workload.keepsUp && pool.ready === pool.machines.length
+      const maySkip = isCoarse && !workload.isSlow && !queue.hasBacklog && pool.ready === pool.machines.length
       now = Math.min(end, now + 1_000 * (maySkip ? COARSE_TICK_SECONDS : TICK_SECONDS))
     }
     yield {

@@ -2,11 +2,15 @@
  * The workloads of the simulator. A workload is a model of clients and machines: it turns a number of connections, or
  * of requests a second, into the reports that real machines and balancers would send. Pure.
  */
+import { ABANDONED_MS_MIN, type RouteReport } from '@hivemind/contracts'
 import { DemandMeter } from '../demand/demand-meter.ts'
 import { LoadHistory } from '../demand/load-history.ts'
 import type { Policy } from '../policy/load-policy.ts'
-import { type Growth, isSlow, type Waits } from '../policy/wait-policy.ts'
+import { type Growth, isOverloaded, isSlow, REPORTED_MS, type Waits } from '../policy/wait-policy.ts'
 import { OutageWatch } from '../reports/outage-watch.ts'
+import { OverloadWatch } from '../reports/overload-watch.ts'
+import { mergeReports, type ServiceLoad } from '../reports/service-load.ts'
+import type { Queue, Served } from './queues.ts'
 
 export interface SimulatedService {
   readonly route: string
@@ -51,15 +55,15 @@ const OVERLOAD_FACTOR = 2
 /** Each machine answers a known number of requests a second. If more arrive, all requests are slow. */
 export const thresholdWorkload = (policy: Policy, { route, baselineMs, perMachine }: SimulatedService): Workload => ({
   report(load, { ready, growth }) {
-    const isOverloaded = load > ready * perMachine
+    const isFull = load > ready * perMachine
     const waits: Waits = {
       route,
       baselineMs,
       growth,
       open: 0,
-      medianMs: isOverloaded ? baselineMs * policy.waitMultiplier * OVERLOAD_FACTOR : baselineMs,
+      medianMs: isFull ? baselineMs * policy.waitMultiplier * OVERLOAD_FACTOR : baselineMs,
       perSecond: Math.min(load, ready * perMachine),
-      slowSince: isOverloaded ? 0 : null,
+      slowSince: isFull ? 0 : null,
       demand: { perSecond: load, peak: load, capacity: perMachine, origin: 'measured', outside: 0 }
     }
     return { waits }
@@ -67,59 +71,42 @@ export const thresholdWorkload = (policy: Policy, { route, baselineMs, perMachin
   free: (load, { ready }) => Math.max(0, ready * perMachine - load)
 })
 
-/** The time that each report of a `QueueWorkload` covers. */
-export const TICK_SECONDS = 5
-const CLIENT_TIMEOUT_SECONDS = 30
-const SERVERS = 4
-/** The formula for the waiting time has no limit near 1. Above this value, the backlog accounts for the wait. */
-const UTILISATION_MAX = 0.97
 const NO_CAPACITIES: ReadonlyMap<string, number> = new Map()
 
 /**
- * Each machine is a queue with four servers, whose waiting time is Sakasegawa's approximation. Requests that the
- * machines cannot answer wait in a backlog until their clients give up. The policy is not told the capacity of a
- * machine: it must learn that from the reports, as in a real pool.
+ * The reports of a balancer on a queue (`queues.ts`), read as the role reads them. The policy is not told the capacity
+ * of a machine: it must learn that from the reports, as in a real pool.
  */
 export class QueueWorkload implements Workload {
   readonly #policy: Policy
   readonly #service: SimulatedService
   readonly #startMs: number
+  readonly #queue: Queue
   readonly #meter = new DemandMeter(new LoadHistory())
   readonly #outages = new OutageWatch()
-  #backlog = 0
+  readonly #overloads = new OverloadWatch()
   #slowSince: number | null = null
 
   /** @param startMs - the time that a machine takes to start, which is how far the forecast must look ahead */
-  constructor(policy: Policy, service: SimulatedService, startMs: number) {
+  constructor(policy: Policy, service: SimulatedService, startMs: number, queue: Queue) {
     this.#policy = policy
     this.#service = service
     this.#startMs = startMs
+    this.#queue = queue
   }
 
   get isSlow(): boolean {
     return this.#slowSince !== null
   }
 
-  get keepsUp(): boolean {
-    return !this.isSlow && this.#backlog === 0
-  }
-
-  report(load: number, pool: PoolUsage, now: number): Reports {
-    const waits = this.#answer(load, pool, now)
-    const { route, medianMs, baselineMs, perSecond } = waits
-    this.#meter.observe(
-      {
-        waits,
-        routes: [{ route, medianMs, baselineMs, requests: perSecond }],
-        capacities: NO_CAPACITIES,
-        machines: pool.ready,
-        outside: 0,
-        startMs: this.#startMs
-      },
-      this.#policy,
-      now
-    )
-    this.#outages.observe({ answered: perSecond, failed: 0, unseen: 0 }, now)
+  report(load: number, { ready, growth }: PoolUsage, now: number): Reports {
+    const { times, routes } = this.#measure(this.#queue.serve(load, Math.max(1, ready)))
+    this.#slowSince = isSlow(times, this.#policy) ? (this.#slowSince ?? now) : null
+    this.#overloads.observe(times, ready, now)
+    const waits = { ...times, growth, slowSince: this.#slowSince, beforeOverload: this.#overloads.before }
+    const reading = { waits, routes, capacities: NO_CAPACITIES, machines: ready, outside: 0, startMs: this.#startMs }
+    this.#meter.observe(reading, this.#policy, now)
+    this.#outages.observe({ answered: times.perSecond, failed: 0, unseen: 0, isOverloaded: isOverloaded(times) }, now)
     return { waits: { ...waits, demand: this.#meter.demand, outage: this.#outages.sign(this.#policy, now) } }
   }
 
@@ -127,27 +114,16 @@ export class QueueWorkload implements Workload {
     return Math.max(0, Math.round(ready * this.#service.perMachine - load))
   }
 
-  /** Answer the requests of one tick. Requests whose clients have given up are in no report. */
-  #answer(load: number, { ready, growth }: PoolUsage, now: number): Waits {
-    const { route, baselineMs, perMachine } = this.#service
-    const capacity = Math.max(1, ready) * perMachine
-    const answered = Math.min(capacity, load + this.#backlog / TICK_SECONDS)
-    const left = Math.max(0, this.#backlog + (load - answered) * TICK_SECONDS)
-    // A request is open until its client gives up, even if its turn would never come.
-    this.#backlog = Math.min(Math.max(load, capacity) * CLIENT_TIMEOUT_SECONDS, left)
-    const busy = Math.min(UTILISATION_MAX, answered / capacity)
-    const handlingMs = baselineMs * (1 + busy ** (Math.sqrt(2 * (SERVERS + 1)) - 1) / (SERVERS * (1 - busy)))
-    const backlogMs = 1_000 * Math.min(CLIENT_TIMEOUT_SECONDS, this.#backlog / capacity)
-    const medianMs = Math.round(10 * (handlingMs + backlogMs)) / 10
-    this.#slowSince = isSlow({ medianMs, baselineMs }, this.#policy) ? (this.#slowSince ?? now) : null
-    return {
+  #measure({ answered, medianMs, abandoned, waitedMs, open }: Served): ServiceLoad {
+    const { route, baselineMs } = this.#service
+    const seconds = REPORTED_MS / 1_000
+    const report: RouteReport = {
       route,
       baselineMs,
-      medianMs,
-      perSecond: Math.round(10 * answered) / 10,
-      slowSince: this.#slowSince,
-      open: Math.round(this.#backlog + (answered * handlingMs) / 1_000),
-      growth
+      requests: answered * seconds,
+      medianMs: medianMs === null ? null : Math.round(10 * medianMs) / 10,
+      ...(waitedMs >= ABANDONED_MS_MIN && { abandoned: { requests: abandoned * seconds, medianMs: waitedMs } })
     }
+    return mergeReports([{ perSecond: answered, routes: [report], open: { all: Math.round(open) } }], this.#policy)
   }
 }

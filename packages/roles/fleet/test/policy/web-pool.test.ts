@@ -36,6 +36,19 @@ t.test('machines follow the load up to the budget, and each decision can be repl
   ])
 })
 
+t.test('the budget says how many machines it allows, before and when it refuses one', async t => {
+  const { cluster, follow } = makeFleet({ price: 500 })
+  const allowance = '2 machines for the rest of the month'
+  const rows = [{ pool: 'web', percent: 0, machines: 2, allows: allowance }]
+  t.equal(await follow(50, 6), 1)
+  t.match(await cluster.ask('scale-budget'), rows)
+  t.equal(await follow(900, 15), 2)
+  t.match(await cluster.ask('scale-budget'), rows)
+  t.match(await cluster.problems(), [{ type: 'budget-exhausted', cause: `12.00 for pool web allows ${allowance}` }])
+  await cluster.ask('pool-change', { name: 'web', budget: 6 })
+  t.match(await cluster.ask('scale-budget'), [{ machines: 1 }])
+})
+
 t.test('a pool that makes no sense is refused, also if it leaves out fields with defaults', async t => {
   const { role } = makeFleet()
   const view = { machines: [], pools: [{ name: 'web', service: 'shop' }] }

@@ -107,6 +107,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   // fleet
   'fleet provider-refuses': {"about":["pool"]},
   'fleet below-minimum': {"about":["pool"]},
+  'fleet pool-overloaded': {"about":["pool"]},
   'fleet machine-not-joined': {"about":["pool"]},
   'fleet machine-not-reached': {"about":["pool"]},
   'fleet machine-unreachable': {"about":["pool"]},
