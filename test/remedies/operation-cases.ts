@@ -8,6 +8,7 @@ import {
   fleetUnconfirmed,
   hiddenProblems,
   obstacleProblems,
+  overloadProblems,
   stalledDrains,
   uncheckedProblems
 } from '../../packages/roles/fleet/src/problems.ts'
@@ -44,6 +45,23 @@ const FLEET = casesOf('fleet', [
       const machine = { name, pool: 'px', provider: 'hetzner', state: 'draining', since: 0, reason: 'a refresh' }
       const view = { machines: [machine as never], poolNames: [], nodes: [] }
       return [...hiddenProblems([machine]), ...stalledDrains(view, NOTHING.now)]
+    }
+  },
+  {
+    raises: ['pool-overloaded'],
+    values: { OPTIONS: '--maximum 2', NUMBER: '1' },
+    compute() {
+      const waits = { route: 'shop', abandoned: { share: 1 }, beforeOverload: { machines: 1 } }
+      const overloaded = (policy: object, ready: number) => {
+        const inputs = { pool: 'px', policy, waits, machines: Array(ready).fill({ state: 'ready', since: 0 }) }
+        return overloadProblems({ inputs, decision: { change: { create: 0 } } } as never)
+      }
+      return [
+        ...overloaded({ maximum: 9 }, 1),
+        ...overloaded({ maximum: 9 }, 4),
+        ...overloaded({ maximum: 1 }, 1),
+        ...overloaded({ paused: 'by an admin' }, 1)
+      ]
     }
   },
   { raises: ['fleet-unconfirmed'], compute: () => [fleetUnconfirmed({ lineage: '1' })] },
