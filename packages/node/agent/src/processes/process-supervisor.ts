@@ -9,6 +9,7 @@ import type { ChildProcess } from 'node:child_process'
 import { closeSync, constants, existsSync, mkdirSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { isAbsolute, join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { openPlaces } from '@hivemind/api/open-permissions'
 import { environmentOf, type Process, type ProcessDefinition } from '@hivemind/control'
 import { hasOthersInGroup, identityOf, isAlive, type ProcessIdentity, runProbe } from '@hivemind/system'
@@ -34,8 +35,10 @@ import {
   initialLifecycle,
   isRunning,
   type Lifecycle,
+  START_MS,
   step
 } from './state-machine.ts'
+import { takenPorts, takenText } from './taken-ports.ts'
 
 interface ProcessSupervisorOptions {
   /** Name of this node. */
@@ -55,6 +58,8 @@ interface ProcessSupervisorOptions {
   readonly endsChildren?: boolean
   /** Whether the check is repeated after it has passed. A role checks its own programs, in their protocol. */
   readonly keepsChecking?: boolean
+  /** Whether a start looks for other programs on the ports of the process. */
+  readonly checksPorts?: boolean
   /** How often `tick` is called. */
   readonly ticksEveryMs: number
 }
@@ -65,6 +70,10 @@ export type SupervisedProcess = Pick<Process, 'definition'> & {
 }
 
 const PROBLEM_MAX = 120
+const CLOSING_POLL_MS = 100
+
+/** How long a start waits for children of the last run. It leaves the new process a third of its time to start. */
+const closingMs = ({ stop }: DesiredState): number => Math.min(stop.ms + 1_000, (START_MS * 2) / 3)
 
 const desiredStateOf = (
   { resource: { version }, definition: { wanted, restarted = 0, restarts, stop, check } }: SupervisedProcess,
@@ -81,8 +90,12 @@ export class ProcessSupervisor {
   #process: SupervisedProcess
   #identity: ProcessIdentity | null = null
   #child: ChildProcess | null = null
-  /** Identifies the account lookup in progress, so that the result of an outdated one is ignored. */
-  #accountLookup: symbol | null = null
+  /** Identifies the start that is being prepared, so that the result of an outdated one is ignored. */
+  #preparation: symbol | null = null
+  /** Until this time, the children of the last run may hold its ports. */
+  #closingUntilMs = 0
+  /** Names a port that was taken when the process started; empty for none. */
+  #portConflict = ''
   #isChecking = false
   #lastStatus = ''
   /** Null after a failure, so that each tick tries again. */
@@ -166,7 +179,8 @@ export class ProcessSupervisor {
     const { version, phase, ends, restarts, problem, startedVersion, born } = saved
     const lifecycle = this.#lifecycle
     const startedMs = this.#time.ms - Math.max(0, Date.now() - saved.startedMs)
-    Object.assign(lifecycle, { ends, restarts, startedVersion, startedMs })
+    const stopSignal = saved.stop?.signal ?? lifecycle.stopSignal
+    Object.assign(lifecycle, { ends, restarts, startedVersion, startedMs, stopSignal })
     this.#startedAt = saved.startedMs
     this.#since = saved.sinceMs
     const running = born === null ? findByHome(this.#options.home) : isAlive(born) ? born : null
@@ -206,7 +220,7 @@ export class ProcessSupervisor {
 
   /** Saved before a start, without a pid: if the agent dies in between, the next one looks for the process. */
   #save(isStarting = false): void {
-    const { desired, phase, ends, restarts, problem, startedVersion } = this.#lifecycle
+    const { desired, phase, ends, restarts, problem, startedVersion, stopSignal } = this.#lifecycle
     const { wanted, version, stop } = desired
     if (wanted === 'watched') return
     const born = isStarting ? null : this.#identity
@@ -220,7 +234,7 @@ export class ProcessSupervisor {
       startedVersion,
       sinceMs: this.#since,
       born,
-      stop
+      stop: { ...stop, signal: stopSignal }
     }
     const text = JSON.stringify(state)
     if (text === this.#lastSaved) return
@@ -247,25 +261,44 @@ export class ProcessSupervisor {
   }
 
   #start(): void {
-    const {
-      definition: {
-        command: [program = ''],
-        user
-      }
-    } = this.#process
-    if (user === undefined) return this.#spawn(null)
-    const lookup = Symbol(user)
-    this.#accountLookup = lookup
-    this.#options.account(user, this.#workingDirectory, program).then(
+    const { definition } = this.#process
+    const taken = this.#options.checksPorts === true ? takenPorts(definition) : []
+    if (definition.user === undefined && taken.length === 0) return this.#spawn(null)
+    const preparation = Symbol('start')
+    const isWanted = (): boolean => this.#preparation === preparation && !this.#detached
+    this.#preparation = preparation
+    this.#prepare(taken, isWanted).then(
       account => {
-        if (this.#accountLookup !== lookup || this.#detached) return
-        this.#accountLookup = null
+        if (!isWanted()) return
+        this.#preparation = null
         this.#spawn(account)
       },
       (error: Error) => {
-        if (this.#accountLookup === lookup) this.#handleExit(error.message)
+        if (isWanted()) this.#handleExit(error.message)
       }
     )
+  }
+
+  /**
+   * A program that would answer the check of the process prevents its start. Any other listener may use a different
+   * address or protocol than the process, so it is only named if the process exits.
+   *
+   * @throws when the process cannot start
+   */
+  async #prepare(taken: readonly number[], isWanted: () => boolean): Promise<Account | null> {
+    const { command, user, check } = this.#process.definition
+    if (check.type === 'tcp' && taken.includes(check.port)) await this.#awaitFreePort(check.port, isWanted)
+    const [other] = taken.length === 0 ? [] : takenPorts(this.#process.definition)
+    if (other !== undefined && isWanted()) this.#portConflict = takenText(other)
+    return user === undefined ? null : await this.#options.account(user, this.#workingDirectory, command[0] ?? '')
+  }
+
+  /** @throws when the port still accepts connections after the children of the last run have had their time to stop */
+  async #awaitFreePort(port: number, isWanted: () => boolean): Promise<void> {
+    while (isWanted() && (await checkTcp(port)).verdict === 'up') {
+      if (performance.now() >= this.#closingUntilMs) throw new Error(takenText(port))
+      await delay(CLOSING_POLL_MS, undefined, { ref: false })
+    }
   }
 
   /** The agent's own files about the process are one level up, where its account cannot write. */
@@ -318,7 +351,10 @@ export class ProcessSupervisor {
   }
 
   #signal(name: NodeJS.Signals): void {
-    if (this.#accountLookup !== null) return this.#exitLater('it was stopped before it started')
+    if (this.#preparation !== null) {
+      this.#preparation = null
+      return this.#exitLater('it was stopped before it started')
+    }
     if (this.#identity === null) return
     // The pid of a process that is not our child may belong to another process by now.
     if (this.#child === null && !isAlive(this.#identity)) return this.#exitLater('it exited')
@@ -327,7 +363,8 @@ export class ProcessSupervisor {
   }
 
   async #check(): Promise<void> {
-    if (this.#isChecking) return
+    // Before the process has started, only another program could pass the check.
+    if (this.#isChecking || this.#preparation !== null) return
     this.#isChecking = true
     const { startedMs } = this.#lifecycle
     const result = await checkHealth(this.#process.definition.check)
@@ -340,8 +377,9 @@ export class ProcessSupervisor {
   #stopChildren(leader: Pick<ProcessIdentity, 'pid'>): void {
     const {
       phase,
+      stopSignal,
       desired: {
-        stop: { signal, ms, kills }
+        stop: { ms, kills }
       }
     } = this.#lifecycle
     // If a process has the leader's pid again, the group of that number is another one.
@@ -353,18 +391,21 @@ export class ProcessSupervisor {
       } // Without a free file descriptor, the agent cannot tell whose group it is.
     }
     if (!areLeft()) return
-    if (phase === 'starting' || phase === 'on') signalGroup(leader, signal as NodeJS.Signals)
+    if (phase === 'starting' || phase === 'on') signalGroup(leader, stopSignal as NodeJS.Signals)
     if (kills)
       setTimeout(() => {
         if (areLeft()) signalGroup(leader, 'SIGKILL')
       }, ms).unref()
   }
 
-  #handleExit(reason: string): void {
+  #handleExit(cause: string): void {
+    const reason = this.#portConflict === '' ? cause : `${cause}; ${this.#portConflict}`
     // A quick script may have exited before its identity was read.
     const pid = this.#identity?.pid ?? this.#child?.pid
     if (this.#options.endsChildren === true && pid !== undefined) this.#stopChildren({ pid })
-    this.#accountLookup = null
+    if (pid !== undefined) this.#closingUntilMs = performance.now() + closingMs(this.#lifecycle.desired)
+    this.#preparation = null
+    this.#portConflict = ''
     this.#child = null
     this.#identity = null
     this.#log(reason)

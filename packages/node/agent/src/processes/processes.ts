@@ -79,6 +79,7 @@ export class Processes {
         ticksEveryMs: TICK_MS,
         endsChildren: true,
         keepsChecking: true,
+        checksPorts: true,
         account: async (user, directory, program) =>
           await accountFor(user, {
             what: 'a process',

@@ -37,6 +37,8 @@ export interface Lifecycle {
   startedMs: number
   /** Version of the desired state under which it was started. */
   startedVersion: number
+  /** The stop signal of that version. An update may name another one, which the running program does not expect. */
+  stopSignal: string
   /** End of the present backoff or timeout. */
   deadlineMs: number
   nextCheckMs: number
@@ -87,6 +89,7 @@ export const initialLifecycle = (desired: DesiredState, nowMs: number): Lifecycl
   state: null,
   startedMs: nowMs,
   startedVersion: 0,
+  stopSignal: desired.stop.signal,
   deadlineMs: nowMs,
   nextCheckMs: nowMs,
   ends: 0,
@@ -226,6 +229,7 @@ function start(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   lifecycle.restarts = lifecycle.phase === 'pausing' && !needsRestart(lifecycle) ? lifecycle.restarts + 1 : 0
   lifecycle.startedMs = nowMs
   lifecycle.startedVersion = lifecycle.desired.version
+  lifecycle.stopSignal = lifecycle.desired.stop.signal
   lifecycle.deadlineMs = nowMs + START_MS
   lifecycle.nextCheckMs = nowMs + CHECK_MS / 5
   enter(lifecycle, 'starting', isRetrying(lifecycle) ? 'FAILED' : 'STARTING', lifecycle.problem)
@@ -272,10 +276,9 @@ function reconcileOffline(lifecycle: Lifecycle, nowMs: number): readonly Effect[
 }
 
 function stop(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
-  const { signal, ms } = lifecycle.desired.stop
-  lifecycle.deadlineMs = nowMs + ms
+  lifecycle.deadlineMs = nowMs + lifecycle.desired.stop.ms
   enter(lifecycle, 'stopping', 'STOPPING')
-  return [{ type: 'signal', signal }]
+  return [{ type: 'signal', signal: lifecycle.stopSignal }]
 }
 
 /** Wait for a signalled process; when its time is over, kill it if that is allowed. */

@@ -5,8 +5,9 @@
  */
 
 import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
+import { createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { nodeId } from '@hivemind/base'
@@ -233,6 +234,21 @@ t.test('a restart replaces the process once, even when the agent restarts in bet
   t.same(await node.becomes('p1', 'ONLINE'), third, 'it is restarted once for each request')
 })
 
+t.test('an updated process is stopped with the signal of its old template, also by the next agent', async t => {
+  const node = startNode()
+  const script = `for name in TERM HUP; do trap "echo $name; exit" $name; done; echo trapped; ${FOREVER}`
+  const lines = (): string[] => node.processes.outputLines('p1', 20).filter(line => /^(trapped|TERM|HUP)$/.test(line))
+  node.put('p1', shell(script))
+  await until('it has trapped the signals', () => lines().length === 1)
+  node.processes.stop()
+  node.want('p1', 'online', { restarted: 2, stop: { signal: 'SIGHUP', ms: 5_000, kills: true } })
+  node.restart()
+  await until('the new version', () => lines().length === 3)
+  node.want('p1', 'offline')
+  await node.becomes('p1', 'OFFLINE')
+  t.same(lines(), ['trapped', 'TERM', 'trapped', 'HUP'])
+})
+
 t.test('a process that exited while no agent ran is started again', async t => {
   const node = startNode()
   node.put('p1', shell(FOREVER))
@@ -265,17 +281,72 @@ t.test('a process that ignores its signal is killed, or is FAILED where killing 
 })
 
 t.test('a process with a tcp check becomes ONLINE when its port answers', async t => {
-  const server = createServer()
-  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
-  const { port } = server.address() as { port: number }
-  await new Promise(resolve => server.close(resolve))
+  const port = await freePort()
   const node = startNode()
   node.put('p1', shell(FOREVER, { check: { type: 'tcp', port } }))
   await until('its status names the port', () => node.status('p1')?.problem.includes(`port ${port}`) === true)
   t.equal(node.status('p1')?.state, 'STARTING')
-  server.listen(port, '127.0.0.1')
+  const server = await occupy(port, '127.0.0.1')
   await node.becomes('p1', 'ONLINE')
   server.close()
+})
+
+const LISTEN = `${process.execPath} -e "net.createServer().listen(process.env.PORT_HTTP, '127.0.0.1')"`
+const listening = (port: number, script = `exec ${LISTEN}`, over: Partial<ProcessDefinition> = {}): ProcessDefinition =>
+  shell(script, { endpoints: [{ name: 'http', port }], check: { type: 'tcp', port }, restarts: 0, ...over })
+
+async function occupy(port: number, host: string): Promise<Server> {
+  const server = createServer().unref()
+  await once(server.listen(port, host), 'listening')
+  return server
+}
+
+async function freePort(): Promise<number> {
+  const server = await occupy(0, '127.0.0.1')
+  const { port } = server.address() as { port: number }
+  await once(server.close(), 'close')
+  return port
+}
+
+t.test('a process whose port is taken fails with that cause, and starts when the port is free', async t => {
+  const port = await freePort()
+  const other = await occupy(port, '127.0.0.1')
+  const taken = `port ${port} is taken by .+ \\(pid ${process.pid}\\)`
+  const node = startNode()
+  node.put('p1', listening(port))
+  t.match((await node.becomes('p1', 'FAILED'))?.problem, new RegExp(`^${taken}`))
+  t.same(startedPids(node, 'p1'), [])
+  node.put('p2', listening(port, `exec ${LISTEN}`, { check: { type: 'none' } }))
+  t.match(
+    (await node.becomes('p2', 'FAILED'))?.problem,
+    new RegExp(`^it exited with code 1; ${taken}`),
+    'without a check'
+  )
+  await once(other.close(), 'close')
+  node.want('p1', 'online')
+  const online = await node.becomes('p1', 'ONLINE')
+  node.restart()
+  t.same(await node.becomes('p1', 'ONLINE'), online, 'the port of an adopted process is its own')
+})
+
+t.test('a program on another address does not take the port', async t => {
+  const port = await freePort()
+  const other = await occupy(port, '127.0.0.2')
+  const node = startNode()
+  node.put('p1', listening(port))
+  t.equal((await node.becomes('p1', 'ONLINE'))?.problem, '')
+  other.close()
+})
+
+t.test('a restart waits until the children of the last run have closed the port', async t => {
+  const node = startNode()
+  const lingers = LISTEN.replace('"net', `"process.on('SIGTERM', () => setTimeout(process.exit, 1000)); net`)
+  node.put('p1', listening(await freePort(), `${lingers} & echo $! >> began; wait`))
+  await node.becomes('p1', 'ONLINE')
+  const [, child] = startedPids(node, 'p1')
+  node.want('p1', 'online', { restarted: 2 })
+  t.equal((await node.becomes('p1', 'ONLINE'))?.ends, 0)
+  t.notOk(isRunning(Number(child)), 'the old child has not passed the check')
 })
 
 t.test('an unmanaged process is watched by its pid file, and never started or signalled', async t => {
