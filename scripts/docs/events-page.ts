@@ -65,6 +65,7 @@ const MEANINGS: Readonly<Record<EntryType, string>> = {
   'cron-removed': 'A cron job was removed.',
   'processes-added': 'Roles or managed processes were assigned to a node.',
   'process-wanted': 'A managed process was told to start, stop or restart.',
+  'process-updated': 'A managed process got the current template of its role.',
   'process-removed': 'A managed process was removed.',
   'secret-set': 'A secret was set. Its value is encrypted.',
   'secret-removed': 'A secret was removed.',

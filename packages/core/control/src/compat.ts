@@ -114,6 +114,7 @@ const setsUsageEvents = (entry: Content): boolean =>
   performsAny(['accounts.usage-events/1'])(entry) &&
   manifestsIn(entry).some(({ config }) => Object(config).usageEvents !== undefined)
 
+export const PROCESS_UPDATES_SINCE = '0.1.8'
 export const PRODUCERS_SINCE = '0.1.8'
 
 /** Whether an entry creates the token of a producer. Members of 0.1.7 would not limit the number of its sessions. */
@@ -164,6 +165,7 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'finishing the upgrade', since: '0.1.8', isIn: ({ type }) => type === 'upgrade-finished' },
   { name: 'a consumer with each', since: '0.1.8', isIn: usesEach },
   { name: 'the usage events of ssh users', since: '0.1.8', isIn: setsUsageEvents },
+  { name: 'updating a process', since: PROCESS_UPDATES_SINCE, isIn: ({ type }) => type === 'process-updated' },
   { name: 'a producer token', since: PRODUCERS_SINCE, isIn: createsProducer },
   { name: 'taking over an event type', since: TAKEOVER_SINCE, isIn: takesOverEventType }
 ]

@@ -233,6 +233,10 @@ export const errors = defineErrors({
     'The process is not managed: hivemind only monitors it.',
     'Start or stop it on its host.'
   ),
+  HIVE_PROCESS_UPDATE: conflict(
+    'The process cannot be updated to the current template of its role.',
+    'Remove the process, and add it again: hivemind process add ROLE.'
+  ),
   HIVE_PROCESS_ONLINE: conflict(
     'The process may still be running, and would no longer be managed after its removal.',
     'Stop it first: hivemind process stop NAME. Or remove it anyway: --force --reason TEXT.'
@@ -243,7 +247,7 @@ export const errors = defineErrors({
   ),
   HIVE_PROCESS_RESERVED: conflict(
     'Processes are resources with commands of their own.',
-    'Use: hivemind process add, start, stop or remove.'
+    'Use: hivemind process add, start, stop, update or remove.'
   ),
   HIVE_UPGRADE_PENDING: {
     ...conflict(

@@ -27,6 +27,7 @@ export {
   heldBackCapabilities,
   isTooOld,
   manifestsIn,
+  PROCESS_UPDATES_SINCE,
   PRODUCERS_SINCE
 } from './compat.ts'
 export { NOT_RUN_NOTE, resolveJobTask } from './cron/jobs.ts'
@@ -67,6 +68,7 @@ export {
   processId,
   processOf
 } from './processes/processes.ts'
+export { planProcessUpdate, templateStateOf } from './processes/update.ts'
 export { withUsualKeys, withUsualSpelling } from './registry/new-keys.ts'
 export { textFields } from './registry/schema.ts'
 export { addedFields, narrowingOf, withFormatsOf } from './registry/schema-versions.ts'

@@ -26,6 +26,7 @@ import { checkDeparture, checkMemberRemoved } from './members/members.ts'
 import { checkMemberReadmitted } from './members/shut-out.ts'
 import { checkVoterReplaced, checkVoterWanted } from './members/voters.ts'
 import { checkProcessesAdded, checkProcessRemoved, checkProcessWanted, checkReserved } from './processes/processes.ts'
+import { checkProcessUpdated } from './processes/update.ts'
 import { checkKindDefined, checkKindRemoved } from './registry/kinds.ts'
 import { checkSpelling } from './registry/new-keys.ts'
 import { checkResourceChanged, checkResourceCreated, checkResourceRemoved } from './registry/resources.ts'
@@ -194,6 +195,8 @@ function checkWorkEntry(control: Control, entry: Work): ErrorDetails | null {
       return checkProcessesAdded(control, entry.body)
     case 'process-wanted':
       return checkProcessWanted(control, entry.body)
+    case 'process-updated':
+      return checkProcessUpdated(control, entry.body)
     case 'process-removed':
       return checkProcessRemoved(control, entry)
     case 'member-drained':

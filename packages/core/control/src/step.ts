@@ -30,6 +30,7 @@ import { readmit } from './members/shut-out.ts'
 import { applyVoterReplaced, applyVotersChanged, setWanted } from './members/voters.ts'
 import { checkEntry } from './precheck.ts'
 import { applyProcessesAdded, applyProcessRemoved, applyProcessWanted } from './processes/processes.ts'
+import { applyProcessUpdated } from './processes/update.ts'
 import { applyKindDefined, applyKindRemoved } from './registry/kinds.ts'
 import { applyResourceChanged, applyResourceCreated, applyResourceRemoved } from './registry/resources.ts'
 import { applyKeyClaimed, applyKeyReleased } from './registry/unique-keys.ts'
@@ -244,6 +245,8 @@ function applyWorkEntry(control: Control, entry: Work, at: Index): readonly Chan
       return applyProcessesAdded(control, entry, at)
     case 'process-wanted':
       return applyProcessWanted(control, entry, at)
+    case 'process-updated':
+      return applyProcessUpdated(control, entry, at)
     case 'process-removed':
       return applyProcessRemoved(control, entry)
     case 'member-drained':

@@ -120,6 +120,7 @@ export const SHAPES: { readonly [Type in EntryType]: Shape } = {
   'role-wrote': roles.wrote,
   'processes-added': processes.added(roles.enabled),
   'process-wanted': processes.wantedState,
+  'process-updated': processes.updated,
   'process-removed': processes.removed,
   'member-drained': processes.drained,
   'role-update-begun': roles.updateBegun,

@@ -122,6 +122,7 @@ export const wantedState: Shape = {
   from: whole(1),
   wanted: oneOf('online', 'offline', 'restarted')
 }
+export const updated: Shape = { id: shape.identifier, from: whole(1), revision: whole(1) }
 export const removed: Shape = {
   id: shape.identifier,
   from: whole(1),

@@ -94,6 +94,8 @@ export interface ProcessBodies {
    * after a stop.
    */
   'process-wanted': { readonly id: string; readonly from: number; readonly wanted: 'online' | 'offline' | 'restarted' }
+  /** Give a process the template that its role has at `revision`. It is restarted if it runs. */
+  'process-updated': { readonly id: string; readonly from: number; readonly revision: number }
   /** `state` is the last one that its member reported, `UNKNOWN` for none. `forced` needs a reason. */
   'process-removed': {
     readonly id: string

@@ -143,14 +143,17 @@ function addProcess(
   const account = user === undefined ? {} : { user }
   const names = { name, member: member.name }
   const definition = { ...fillTemplate(template, role, instance, own, ports, names), ...account }
-  if (!storable.holds(definition)) {
-    const most = LIMITS.definitionBytesMax
-    return errorOf('HIVE_PROCESS_LIMIT', `the definition of ${name} has more than ${most} bytes with its settings`)
-  }
+  if (!storable.holds(definition)) return tooLarge(name)
   taken.add(nameKey('process', name))
   processes.push({ name, definition, keys: [...ports.values()].map(port => portKey(member, port)) })
   return null
 }
+
+export const tooLarge = (name: string): ErrorDetails =>
+  errorOf(
+    'HIVE_PROCESS_LIMIT',
+    `the definition of ${name} has more than ${LIMITS.definitionBytesMax} bytes with its settings`
+  )
 
 /** The lowest free instance number and the name, such as `b.web-1`. */
 function firstFreeInstance({ control, member, taken }: Plan, template: string): readonly [number, string] {
@@ -161,17 +164,22 @@ function firstFreeInstance({ control, member, taken }: Plan, template: string): 
   }
 }
 
-/** Operators claim ports by the name of the member, so that key must be free as well. */
-function freePort(
-  { control, member, taken }: Plan,
-  { name, port: first, most }: ProcessTemplate['endpoints'][number]
+/**
+ * Operators claim ports by the name of the member, so that key must be free as well.
+ *
+ * @param released - keys that the same entry releases
+ */
+export function freePort(
+  { control, member, taken }: Omit<Plan, 'processes'>,
+  { name, port: first, most }: ProcessTemplate['endpoints'][number],
+  released: readonly string[] = []
 ): number | ErrorDetails {
   const holders: string[] = []
   const last = Math.min(first + most - 1, 65_535)
   for (let port = first; port <= last; port++) {
     const key = portKey(member, port)
     const claim = control.keys.get(key) ?? control.keys.get(`port-${member.name}/${port}`)
-    if (claim === undefined && !taken.has(key)) return port
+    if ((claim === undefined || released.includes(key)) && !taken.has(key)) return port
     holders.push(`${port} by ${claim === undefined ? 'this command' : holderText(control, claim)}`)
   }
   const shown = holders.slice(0, HOLDERS_SHOWN).join(', ')
@@ -184,7 +192,7 @@ function freePort(
 /** Holders in an error; all of them might not fit into a message. */
 const HOLDERS_SHOWN = 8
 
-function fillTemplate(
+export function fillTemplate(
   template: ProcessTemplate,
   role: string,
   instance: number,

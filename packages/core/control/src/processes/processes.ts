@@ -104,9 +104,12 @@ export const environmentOf = (
   ...environment
 })
 
-const unknownProcess = (id: string): ErrorDetails => errorOf('HIVE_PROCESS_UNKNOWN', `there is no process ${id}`)
+export const unknownProcess = (id: string): ErrorDetails => errorOf('HIVE_PROCESS_UNKNOWN', `there is no process ${id}`)
 
-function checkVersion({ resource: { name, version } }: Process, from: number): ErrorDetails | null {
+export const withoutMember = (name: string): ErrorDetails =>
+  errorOf('HIVE_MEMBER_UNKNOWN', `the node of process ${name} is no longer a member`)
+
+export function checkVersion({ resource: { name, version } }: Process, from: number): ErrorDetails | null {
   if (version === from) return null
   return errorOf(
     'HIVE_RESOURCE_CHANGED',
@@ -125,8 +128,7 @@ export function checkProcessWanted(
     definition
   } = found
   if (!definition.managed) return errorOf('HIVE_PROCESS_UNMANAGED', `process ${name} is not managed, only monitored`)
-  if (!control.members.has(parent as NodeId))
-    return errorOf('HIVE_MEMBER_UNKNOWN', `the node of process ${name} is no longer a member`)
+  if (!control.members.has(parent as NodeId)) return withoutMember(name)
   return checkVersion(found, from)
 }
 

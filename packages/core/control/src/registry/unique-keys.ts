@@ -12,6 +12,8 @@ import { errorOf } from '../errors.ts'
 import type { Control, KeyClaim, Resource } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
 
+type KeyTables = Pick<Control, 'keys' | 'resources'>
+
 /** The key by which a resource's name is unique among those of its kind. */
 export const nameKey = (kind: string, name: string): string => `name-${kind}/${name}`
 
@@ -31,7 +33,7 @@ export function holderText({ resources }: Pick<Control, 'resources'>, { resource
 }
 
 /** Whether a resource can hold these keys; it may hold some of them already. */
-export function checkKeys(control: Control, keys: readonly string[], resource: string): ErrorDetails | null {
+export function checkKeys(control: KeyTables, keys: readonly string[], resource: string): ErrorDetails | null {
   if (new Set(keys).size < keys.length) {
     return errorOf('HIVE_KEY_TWICE', `keys are ${keys.join(', ').slice(0, 300)}, each expected once`)
   }
@@ -44,10 +46,10 @@ export function checkKeys(control: Control, keys: readonly string[], resource: s
   return control.keys.size + extra <= LIMITS.keysMax ? null : keysFull(control)
 }
 
-const keyTaken = (control: Control, claim: KeyClaim): ErrorDetails =>
+const keyTaken = (control: KeyTables, claim: KeyClaim): ErrorDetails =>
   errorOf('HIVE_KEY_TAKEN', `${claim.id} is held by ${holderText(control, claim)} since index ${claim.index}`)
 
-const keysFull = ({ keys }: Control): ErrorDetails =>
+const keysFull = ({ keys }: KeyTables): ErrorDetails =>
   errorOf('HIVE_KEY_LIMIT', `the cluster has ${keys.size} unique keys, at most ${LIMITS.keysMax}`)
 
 /** Release the keys that a resource no longer has, and claim the new ones. */

@@ -91,6 +91,7 @@ const TYPES: Readonly<Record<EntryType, 'yes' | 'no' | 'own'>> = {
   'role-wrote': 'yes',
   'processes-added': 'no',
   'process-wanted': 'no',
+  'process-updated': 'no',
   'process-removed': 'no',
   'member-drained': 'own',
   'role-update-begun': 'no',
