@@ -1,12 +1,12 @@
 /**
- * Goal: the processes of a cluster stop, start, are reset and are removed with one command, in the order of their
- * roles, and what is not done is never reported as done. Method: two real agents, and two roles whose processes note
+ * Goal: the processes of a cluster stop, start, and are reset, updated and removed with one command, in the order of
+ * their roles, and what is not done is never reported as done. Method: two real agents, and roles whose processes note
  * their starts and ends in one file.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, expectOk as ok, until } from '../support/fleet.ts'
+import { Fleet, expectOk as ok, startCommand, until } from '../support/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(async () => {
@@ -161,4 +161,92 @@ t.test('all processes of a node are stopped and removed, and the node stays', as
       ['b', false]
     ]
   )
+})
+
+/** A role whose `web` processes note their version when they start. Only the first version has the `mail` template. */
+function shop(version: number): string {
+  const web = {
+    opens: ['instances'],
+    settings: { release: String(version) },
+    command: ['/bin/sh', '-c', `echo {{name}} {{release}} >> ${pathOf('notes')}; exec sleep 3600`]
+  }
+  const processes = { web, ...(version === 1 && { mail: { command: ['/bin/sleep', '3600'] } }) }
+  writeFileSync(
+    pathOf(`shop-${version}.ts`),
+    `import { defineRole } from '@hivemind/role'
+  import { z } from 'zod'
+  export const role = defineRole({
+    name: 'shop', version: '${version}.0.0', holders: 'one', config: z.object({}), select: () => 0, reconcile () {},
+    processes: ${JSON.stringify(processes)}
+  })`
+  )
+  return pathOf(`shop-${version}.ts`)
+}
+const UPDATE = 'process update --all --role shop --steady 0s'
+
+t.test('processes keep their template until they are updated, and a stopped one stays stopped', async t => {
+  ok(await onA(`role enable ${shop(1)} --timeout 60s`))
+  for (const line of ['add shop --on a --set instances=2', 'add shop --on b --template web', 'stop a.web-2'])
+    ok(await onA(`process ${line}`))
+  t.match(
+    ok(await onA(`role update shop ${shop(2)} --timeout 60s`)).stderr,
+    /outdated template: a\.web-1, a\.web-2, b\.web-1\. Update .*\n.*shop no longer has: a\.mail-1\./
+  )
+  t.match(ok(await onA('process list')).stdout, /a\.mail-1 .* template removed\na\.web-1 .* template outdated\n/)
+  takeNotes()
+  ok(await onA('process restart a.web-1'))
+  t.match(ok(await onA(`${UPDATE} --dry-run`)).stdout, /a\.web-1 .* planned +setting release: 1 -> 2\n/)
+  t.same(takeNotes(), ['a.web-1 1'])
+  t.match(await onA('process update a.mail-1'), { code: 5, stderr: /HIVE_PROCESS_TEMPLATE/ })
+  t.same(await results(UPDATE), {
+    code: 0,
+    'a.mail-1': 'skipped ONLINE',
+    'a.web-1': 'done ONLINE',
+    'a.web-2': 'done OFFLINE',
+    'b.web-1': 'done ONLINE'
+  })
+  t.same(takeNotes(), ['a.web-1 2', 'b.web-1 2'])
+  ok(await onA('process start a.web-2'))
+  t.same(takeNotes(), ['a.web-2 2'])
+})
+
+t.test('an update continues after Ctrl-C, skips an unreachable node, and needs a quorum', async t => {
+  ok(await onA(`role update shop ${shop(3)} --timeout 60s`))
+  const { child, ended } = startCommand([
+    'process',
+    'update',
+    '--all',
+    '--steady',
+    '1h',
+    '--data-dir',
+    fleet.agent('a').dataDir
+  ])
+  await until('the first process', () => readFileSync(pathOf('notes'), 'utf8') !== '')
+  child.kill('SIGINT')
+  await ended
+  t.equal(child.exitCode, 130)
+  ok(await fleet.run('b', ['agent', 'stop']))
+  await until('b to be unreachable', async () => (await onA('process show b.web-1')).stdout.includes('UNKNOWN'))
+  t.match(await results(UPDATE), {
+    code: 10,
+    'a.web-1': 'unchanged ONLINE',
+    'a.web-2': 'done ONLINE',
+    'b.web-1': 'blocked UNKNOWN'
+  })
+  t.same(takeNotes(), ['a.web-1 3', 'a.web-2 3'])
+  await fleet.start('b')
+  ok(await fleet.run('a', ['agent', 'stop']))
+  await until('the loss of the quorum', async () => (await fleet.agent('b').client.status()).degraded)
+  t.equal((await fleet.run('b', UPDATE.split(' '))).code, 7)
+  await fleet.start('a')
+  await until('b to be back', async () => /^state +ONLINE/m.test((await onA('process show b.web-1')).stdout))
+  t.match(await results(UPDATE), { code: 0, 'b.web-1': 'done ONLINE' })
+  t.same(takeNotes(), ['b.web-1 3'])
+})
+
+t.test('role disable names the processes that it leaves running', async t => {
+  const { stderr } = ok(await onA('role disable shop --yes'))
+  t.match(stderr, 'leaves these processes running: a.mail-1, a.web-1, a.web-2, b.web-1.')
+  const [, command = ''] = /Stop them with: hivemind (.*)/.exec(stderr) ?? []
+  t.match(ok(await onA(`${command} --yes`)).stdout, 'stop: 4 done')
 })

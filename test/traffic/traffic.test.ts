@@ -5,7 +5,7 @@
  * Roles: host, nginx.
  */
 import { spawnSync } from 'node:child_process'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { type Agent, createServer, type IncomingMessage, request, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -86,6 +86,35 @@ const answered = async (host: string, text: string, path = '/'): Promise<void> =
 }
 const home = (): string => join(fleet.agent('a').dataDir, 'roles/nginx')
 const nginxPid = (): number => Number(readFileSync(join(home(), 'nginx.pid'), 'utf8'))
+
+/** This version passes its check, and exits a second later. */
+const BAD_VERSION = '3.0.0'
+
+/** A role with four web servers that answer with its version. They are slow, so a stop interrupts some requests. */
+function writeSite(version: string, firstPort: number): string {
+  const code =
+    `http.createServer((_, answer) => setTimeout(() => answer.end('${version}'), 30)).listen(process.env.PORT_HTTP);` +
+    (version === BAD_VERSION ? 'setTimeout(() => process.exit(3), 1000)' : '')
+  const web = {
+    multiplicity: 4,
+    command: [process.execPath, '-e', code],
+    endpoints: [{ name: 'http', port: firstPort }],
+    check: { type: 'tcp', endpoint: 'http' }
+  }
+  // A rollback needs a directory, because the cluster keeps no copy of a single file.
+  const path = join(fleet.directory, `site-${version}`)
+  mkdirSync(path)
+  writeFileSync(
+    join(path, 'index.ts'),
+    `import { defineRole } from '@hivemind/role'
+    import { z } from 'zod'
+    export const role = defineRole({
+      name: 'site', version: '${version}', holders: 'one', config: z.object({}), select: () => 0, reconcile () {},
+      processes: ${JSON.stringify({ web })}
+    })`
+  )
+  return path
+}
 
 t.test('web traffic', { skip }, async t => {
   await fleet.init()
@@ -359,6 +388,55 @@ t.test('web traffic', { skip }, async t => {
     t.match(await hivemind('route', 'show', 'weak.test'), /^capacity +[\d.]+$/m)
     await hivemind('route', 'change', 'weak.test', '--capacity', '0')
     t.notMatch(await hivemind('route', 'show', 'weak.test'), /capacity/)
+  })
+
+  await t.test('four managed processes are updated without a failed request', async t => {
+    const first = await freePort(4)
+    const release = async (command: string, version: string): Promise<string> =>
+      expectOk(await fleet.run('a', ['role', ...command.split(' '), writeSite(version, first)])).stderr
+    const update = async () => await fleet.run('a', ['process', 'update', '--all', '--role', 'site', '--steady', '2s'])
+    const ports = [0, 1, 2, 3].map(offset => first + offset)
+    const versions = async (): Promise<string[]> =>
+      await Promise.all(
+        ports.map(
+          async at =>
+            await fetch(`http://127.0.0.1:${at}`).then(
+              one => one.text(),
+              () => ''
+            )
+        )
+      )
+    await release('enable', '1.0.0')
+    await hivemind('process', 'add', 'site', '--on', 'a')
+    for (const at of ports)
+      await hivemind('service', 'register', 'site', '--id', `p${at}`, '--port', String(at), '--address', '127.0.0.1')
+    await hivemind('route', 'add', 'site.test', '--to', 'service:site')
+    await answered('site.test', '1.0.0')
+
+    const statuses = new Set<number>()
+    let isLoading = true
+    const clients = [1, 2, 3, 4].map(async () => {
+      while (isLoading) statuses.add((await ask('site.test')).status)
+    })
+    t.teardown(() => {
+      isLoading = false
+    })
+    t.match(await release('update site', '2.0.0'), /outdated template: a.web-1, a.web-2, a.web-3, a.web-4\. Update/)
+    t.match(expectOk(await update()).stdout, /update: 4 done/)
+    t.same(await versions(), ['2.0.0', '2.0.0', '2.0.0', '2.0.0'])
+
+    await release('update site', BAD_VERSION)
+    for (const attempt of ['a bad version stops after the first instance', 'a second run does not spread it']) {
+      t.match(await update(), { code: 10, stdout: /a.web-1 .* failed .*incomplete: 1 failed, 3 blocked/s })
+      t.same((await versions()).slice(1), ['2.0.0', '2.0.0', '2.0.0'], attempt)
+    }
+    await hivemind('role', 'update', 'site', '--rollback')
+    t.match(expectOk(await update()).stdout, /update: 3 unchanged, 1 done/)
+    t.same(await versions(), ['2.0.0', '2.0.0', '2.0.0', '2.0.0'])
+    isLoading = false
+    await Promise.all(clients)
+    t.same([...statuses], [200])
+    await hivemind('process', 'stop', '--all', '--yes')
   })
 
   await t.test('requests are answered while agents and nginx are killed, and without a quorum', async t => {

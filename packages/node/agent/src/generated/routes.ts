@@ -33,7 +33,7 @@ export interface RoutesByNoun {
   'convergence': 'convergence-wait'
   'cron': 'cron-list' | 'cron-show' | 'cron-add' | 'cron-remove' | 'cron-pause' | 'cron-run'
   'ledger': 'ledger-list'
-  'processes': 'process-list' | 'process-show' | 'process-add' | 'process-want' | 'process-remove' | 'process-lines'
+  'processes': 'process-list' | 'process-show' | 'process-add' | 'process-want' | 'process-update' | 'process-remove' | 'process-lines'
   'role-asks': 'role-look' | 'role-ask'
   'role-code': 'role-code-send' | 'role-code-share'
   'role-consumers': 'role-backlogs' | 'role-seek'

@@ -152,7 +152,8 @@ export const resourceOf = (entry: Entry): string =>
   entry.type === 'resource-created' ||
   entry.type === 'resource-changed' ||
   entry.type === 'resource-removed' ||
-  entry.type === 'process-wanted'
+  entry.type === 'process-wanted' ||
+  entry.type === 'process-updated'
     ? entry.body.id
     : ''
 

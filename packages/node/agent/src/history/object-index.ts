@@ -52,7 +52,7 @@ function objectsIn({ type, body }: Pick<Envelope, 'type' | 'body'>): readonly st
   if (ABOUT_ROLE.has(type)) return texts(role).map(text => `role/${text}`)
   if (ABOUT_JOB.has(type)) return texts(id).map(text => `cron/${text}`)
   if (type === 'secret-set' || type === 'secret-removed') return texts(name).map(text => `secret/${text}`)
-  if (type === 'token-created' || type === 'process-wanted') return texts(id)
+  if (type === 'token-created' || type === 'process-wanted' || type === 'process-updated') return texts(id)
   if (!['cluster-created', 'join-requested', 'join-approved', 'join-denied'].includes(type)) return []
   const node = Object(claim ?? founder) as Readonly<Record<string, unknown>>
   return [...texts(request, node['id']), ...texts(node['name']).map(nameKey)]

@@ -101,6 +101,8 @@ async function actionOf(entry: Entry, object: string, history: History): Promise
       return `gave the vote of ${object} to ${await history.label(entry.body.by)}`
     case 'process-wanted':
       return `wanted ${object} ${entry.body.wanted}`
+    case 'process-updated':
+      return `updated ${object} to revision ${entry.body.revision} of its role`
     case 'processes-added':
       return `added processes to ${object}`
     case 'role-enabled':

@@ -147,6 +147,9 @@ export function stateCell({ state, last }: Pick<Process, 'state' | 'last'>): { t
 const portsText = ({ endpoints }: Process): string =>
   endpoints.map(({ name, port }) => `${name}:${port}`).join(',') || '-'
 
+const templateNote = ({ templateState = 'current' }: Process): string =>
+  templateState === 'current' ? '' : `template ${templateState}`
+
 export const processTable = (
   processes: readonly Process[],
   style: Style,
@@ -178,16 +181,24 @@ export const processTable = (
         process.pid ?? '-',
         portsText(process),
         process.restarts ?? '-',
-        process.problem || '-'
+        [process.problem, templateNote(process)].filter(text => text !== '').join('; ') || '-'
       ]),
       empty: emptyText('no processes', filters, 'add some with: hivemind process add ROLE')
     },
     style
   )
 
+const templateAdvice = ({ name, role, templateState = 'current' }: Process): string =>
+  ({
+    current: '',
+    outdated: `outdated; run: hivemind process update ${name}`,
+    removed: `removed: role ${role} is disabled, or no longer has it`
+  })[templateState]
+
 export function processText(style: Style, process: Process): string {
   const { name, id, node, role, template, instance, managed, wanted, ends, problem, command } = process
   const state = stateCell(process)
+  const advice = templateAdvice(process)
   const since = process.since === null ? '' : ` since ${ageText(style, process.since)}`
   const {
     stop: { signal, ms, kills },
@@ -199,6 +210,7 @@ export function processText(style: Style, process: Process): string {
     ['id', id || '-'],
     ['node', node || '- (removed)'],
     ['created from', `role ${role}, template ${template}, instance ${instance}`],
+    ...(advice === '' ? [] : [['template', advice] as const]),
     ['desired', managed ? wanted : 'not managed: hivemind only watches it'],
     ['state', paint(style, state.paint, state.text) + since + (process.settled ? '' : ', changing')],
     ['pid', process.pid ?? '-'],

@@ -124,6 +124,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AnyCommand>>> = {
   'process start': async () => anyCommand((await import('./workloads/process/commands.ts')).processStart),
   'process stop': async () => anyCommand((await import('./workloads/process/commands.ts')).processStop),
   'process restart': async () => anyCommand((await import('./workloads/process/commands.ts')).processRestart),
+  'process update': async () => anyCommand((await import('./workloads/process/commands.ts')).processUpdate),
   'process reset': async () => anyCommand((await import('./workloads/process/commands.ts')).processReset),
   'process remove': async () => anyCommand((await import('./workloads/process/commands.ts')).processRemove),
   'process logs': async () => anyCommand((await import('./workloads/process/commands.ts')).processLogs),

@@ -134,6 +134,7 @@ export const PATHS = {
   'event-type-remove': remove('/v1/event-types/{type}'),
   'upgrade-finish': post('/v1/upgrade/finish'),
   'role-backlogs': get('/v1/roles/{name}/backlogs'),
+  'process-update': post('/v1/processes/{name}/update'),
 } as const satisfies Record<string, RoutePath>
 
 export type RouteName = keyof typeof PATHS

@@ -67,6 +67,7 @@ export const PERMISSIONS = {
   'process-show': 'viewer',
   'process-add': 'operator',
   'process-want': 'operator',
+  'process-update': 'operator',
   'process-remove': 'operator',
   'process-lines': 'viewer',
   'member-drain': 'operator',

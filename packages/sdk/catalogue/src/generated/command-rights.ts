@@ -149,6 +149,7 @@ export const COMMAND_RIGHTS = new Map<string, CommandRight>([
   ['process show', {"needs":"viewer"}],
   ['process start', {"needs":"operator"}],
   ['process stop', {"needs":"operator"}],
+  ['process update', {"needs":"operator"}],
   ['recover apply', {"needs":"root","ownNode":true}],
   ['recover inspect', {"needs":"root","ownNode":true}],
   ['recover plan', {"needs":"root","ownNode":true}],

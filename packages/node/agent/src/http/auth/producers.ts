@@ -4,16 +4,8 @@
  */
 import { hash } from 'node:crypto'
 import { errorOf, type Meta, type RouteName, readAccessToken } from '@hivemind/api'
-import { type ErrorDetails, HivemindError, index, isOlder } from '@hivemind/base'
-import {
-  checkVoterOnly,
-  type EntryBodies,
-  errorFromCode,
-  PRODUCERS_SINCE,
-  producerSession,
-  TOKEN_KIND
-} from '@hivemind/control'
-import type { LocalNode } from '../../status/local-node.ts'
+import { type ErrorDetails, HivemindError } from '@hivemind/base'
+import { producerSession } from '@hivemind/control'
 import type { Caller } from './authentication.ts'
 
 /** @throws {HivemindError} HIVE_API_FORBIDDEN */
@@ -63,31 +55,4 @@ export const PRODUCER_META: Meta = {
   ageMs: 0,
   leader: null,
   degraded: false
-}
-
-/**
- * The first producer's token keeps earlier releases out of the cluster, so it must wait for `upgrade finish`. A cluster
- * that was founded by a release with producers has no upgrade to finish.
- *
- * @throws {HivemindError} HIVE_UPGRADE_PENDING
- */
-export async function checkUpgradeFinished(node: LocalNode, kind: string, permission: unknown): Promise<void> {
-  const control = node.control()
-  if (kind !== TOKEN_KIND || permission !== 'producer' || control.releases.has(PRODUCERS_SINCE)) return
-  // The leader refuses this node's write, and a voter then decides.
-  if (checkVoterOnly(control, node.view().self, '') !== null) return
-  const version = await foundingVersion(node)
-  if (version !== undefined && !isOlder(version, PRODUCERS_SINCE)) return
-  const message = `a producer token can be created only after the upgrade to ${PRODUCERS_SINCE} is finished`
-  throw new HivemindError(errorFromCode('HIVE_UPGRADE_PENDING', message))
-}
-
-/** The entry that founds a cluster is among so many first ones. */
-const FOUNDING_ENTRIES = 3
-
-/** @returns undefined if the beginning of the log was compacted */
-async function foundingVersion(node: LocalNode): Promise<string | undefined> {
-  const rows = node.firstIndex() > 1 ? [] : await node.readLog(index(1), FOUNDING_ENTRIES)
-  const founding = rows.find(({ envelope }) => envelope?.type === 'cluster-created')?.envelope
-  return (founding?.body as EntryBodies['cluster-created'] | undefined)?.founder.version
 }

@@ -1,10 +1,10 @@
 /** Admission control for every resource that a caller creates, changes or removes: first its rights, then the roles. */
 import { operatorRightsOf } from '@hivemind/catalogue'
-import type { Draft, EntryBodies, Resource } from '@hivemind/control'
+import { type Draft, type EntryBodies, PRODUCERS_SINCE, type Resource, TOKEN_KIND } from '@hivemind/control'
 import { type CheckTerms, shippedOwnerOf } from '../../roles/inspection/shipped-kinds.ts'
 import { askerOf, checkDraft } from '../auth/authorisation.ts'
-import { checkUpgradeFinished } from '../auth/producers.ts'
 import type { AnyCall } from './call.ts'
+import { checkUpgradeFinished } from './upgrade-gate.ts'
 
 export type ResourceDraft = Draft & { readonly body: EntryBodies['resource-created' | 'resource-changed'] }
 
@@ -27,7 +27,8 @@ export async function admitWrite<Entry extends ResourceDraft>(
     const kept = 'from' in body ? control.resources.get(body.id)?.definition : {}
     checkDraft(call.caller, control, { ...entry, body: { ...body, definition: { ...kept, ...body.definition } } })
   }
-  await checkUpgradeFinished(call.node, kind, body.definition['permission'])
+  if (kind === TOKEN_KIND && body.definition['permission'] === 'producer')
+    await checkUpgradeFinished(call.node, PRODUCERS_SINCE, 'a producer token can be created')
   const version = 'from' in body ? body.from + 1 : 1
   const definition = await call.node.checkResource({ ...body, kind, version }, terms)
   return { ...entry, body: { ...body, definition } }

@@ -29,6 +29,14 @@ const process = z
     nodeId: z.string(),
     role: roleName,
     template,
+    templateState: z
+      .enum(['current', 'outdated', 'removed'])
+      .optional()
+      .meta({
+        description:
+          'Whether it has the current template of its role. `removed`: the role is disabled, or no longer has the ' +
+          'template. Agents before 0.1.8 omit it.'
+      }),
     instance: z.int().min(1),
     managed: z.boolean().meta({ description: 'Whether hivemind starts and stops it, or only watches it.' }),
     wanted: z.enum(['online', 'offline', 'watched']),
@@ -151,6 +159,21 @@ export const routes = {
       reason: reason.optional()
     }),
     response: one('ProcessWanted', processWritten),
+    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+  },
+
+  'process-update': {
+    about: 'Give a process the current template of its role, and restart it if it runs. A current one is left alone.',
+    method: 'POST',
+    path: '/v1/processes/{name}/update',
+    permission: 'operator',
+    params: byProcess,
+    body: z.strictObject({
+      revision: z.int().min(1).optional().meta({ description: 'Refuse unless the role is at this revision.' }),
+      dryRun: z.boolean().default(false),
+      reason: reason.optional()
+    }),
+    response: one('ProcessUpdated', processWritten),
     errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
   },
 

@@ -1,5 +1,5 @@
 /** The handlers for processes. The log has the desired state of a process, and its node reports the actual state. */
-import { type Process as ApiProcess, errorOf } from '@hivemind/api'
+import { type Process as ApiProcess, errorOf, type ProcessWritten } from '@hivemind/api'
 import {
   type ErrorDetails,
   HivemindError,
@@ -17,13 +17,16 @@ import {
   environmentOf,
   isUnreachable,
   type PlannedProcess,
+  PROCESS_UPDATES_SINCE,
   type Process,
   planProcesses,
+  planProcessUpdate,
   processesOf,
   processId,
   processOf,
   type Role,
-  runsOn
+  runsOn,
+  templateStateOf
 } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
 import { timeText } from '../../../os/time.ts'
@@ -31,6 +34,7 @@ import { type ProcessStatus, readStatus } from '../../../processes/process-statu
 import { requirePermission } from '../../auth/authorisation.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { memberNamed } from '../../call/lookups.ts'
+import { checkUpgradeFinished } from '../../call/upgrade-gate.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { withKeptFields } from './kind-adoption.ts'
 
@@ -101,6 +105,27 @@ export const handlers: HandlersOf<'processes'> = {
     const now = requireProcess(call, resource.id)
     const process = shownOf(call, now, await statusesOf(call, [now]))
     return one(call, 'ProcessWanted', { place, process }, 'linearizable')
+  },
+
+  async 'process-update'(call) {
+    const { revision, dryRun, reason } = call.body
+    await catchUp(call)
+    const control = call.node.control()
+    const found = requireProcess(call, call.params.name)
+    const { id, version: from } = found.resource
+    const fact = { id, from, revision: revision ?? control.roles.get(found.definition.role)?.revision ?? 1 }
+    const plan = planProcessUpdate(control, fact)
+    if ('code' in plan) throw new HivemindError(plan)
+    const answer = async (place: ProcessWritten['place'], now: Process) =>
+      one(call, 'ProcessUpdated', { place, process: shownOf(call, now, await statusesOf(call, [now])) }, 'linearizable')
+    if (templateStateOf(control, found) === 'current') return await answer(null, found)
+    await checkUpgradeFinished(call.node, PROCESS_UPDATES_SINCE, 'a process can be updated')
+    if (dryRun) return await answer(null, plan)
+    const place = await proposeOne(call, draft(call, 'process-updated', fact, { reason }))
+    await waitForApplied(call, place.index)
+    const now = requireProcess(call, id)
+    // An agent that lags shows the plan, so that the caller waits for the right version.
+    return await answer(place, now.resource.version > from ? now : plan)
   },
 
   async 'process-remove'(call) {
@@ -295,6 +320,7 @@ function shownOf({ node }: Pick<AnyCall, 'node'>, process: Process, statuses: St
     nodeId: parent,
     role,
     template,
+    templateState: templateStateOf(control, process),
     instance,
     managed,
     wanted,

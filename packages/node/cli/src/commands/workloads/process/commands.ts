@@ -28,11 +28,14 @@ import { removeAll, startAll, stopAll } from './all.ts'
 import { changeProcesses, isControlled, type Outcome, outcome, reasonFor, showOutcomes } from './batch.ts'
 import { configurationOf, configurationText } from './configuration-text.ts'
 import { nameOrAll, optionalProcessOperand, selectionOptions, selectProcesses } from './selection.ts'
+import { updateProcesses } from './update.ts'
 
 export const processList = defineCommand({
   name: 'process list',
   about: 'List processes with their desired and actual state.',
-  details: 'STATE is UNKNOWN while the node of a process is unreachable.',
+  details:
+    'STATE is UNKNOWN while the node of a process is unreachable. PROBLEM also shows if its role has changed or ' +
+    'removed its template.',
   examples: ['hivemind process list', 'hivemind process list -w', 'hivemind process list --on b -l role=pages'],
   operands: [],
   options: {
@@ -222,7 +225,8 @@ export const processRestart = defineCommand({
   about: 'Restart a process, or start one that is offline or failed.',
   details:
     'If the node of the process is unreachable, its agent restarts the process when it is back. Exit code 1 ' +
-    'means that the process failed. Unmanaged processes cannot be restarted.',
+    'means that the process failed. Unmanaged processes cannot be restarted. The process keeps its template; see ' +
+    'hivemind process update.',
   examples: [
     'hivemind process restart b.web-1',
     'hivemind process restart b.web-1 --reason "new certificate" --detach'
@@ -231,6 +235,32 @@ export const processRestart = defineCommand({
   options: stateOptions,
   run: ({ operands: [name = ''], options }, context) =>
     changeProcessState(context, name, 'restarted', 'restarting', options)
+})
+
+export const processUpdate = defineCommand({
+  name: 'process update',
+  about: 'Update processes to the current template of their role, one at a time.',
+  details:
+    'A process keeps its name, its ports, its files and the values of the settings that the template opens. A ' +
+    'running process is restarted, and must stay ONLINE for --steady before the next one follows; a stopped one ' +
+    'stays stopped. The update stops at the first process that fails, and skips unreachable nodes. Exit code 10 ' +
+    'means that some processes are left. Run the command again to continue, also after Ctrl-C. To go back, run ' +
+    'hivemind role update ROLE --rollback, and then this command again.',
+  examples: [
+    'hivemind process update --all --role pages',
+    'hivemind process update b.web-1',
+    'hivemind process update --all --dry-run'
+  ],
+  operands: [optionalProcessOperand],
+  options: {
+    ...selectionOptions,
+    steady: { kind: 'duration', value: 'TIME', default: '10s', about: 'How long each process must stay ONLINE.' },
+    wait: { kind: 'duration', value: 'TIME', default: '1m', about: 'Maximum time for each process to become ONLINE.' },
+    'dry-run': dryRunOption,
+    reason: reasonOption
+  },
+  run: ({ operands: [given], options }, context) =>
+    updateProcesses(context, nameOrAll('process update', given, options), options)
 })
 
 export const processReset = defineCommand({

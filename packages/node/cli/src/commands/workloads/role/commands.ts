@@ -26,6 +26,7 @@ import { isChosen, mayRunOn, type Node } from '../../../roles/departures.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
 import { backlogsOf, handoverNotes, reportHandovers, unreadByDisabling } from '../../../roles/handovers.ts'
 import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
+import { processesLeftRunning, reportOutdatedProcesses } from '../../../roles/role-processes.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption, isSameOrigin } from '../../../roles/source.ts'
 import { type NextVersion, settingsLosingValue, workLosingCode } from '../../../roles/version-forecast.ts'
 import { consumerRows, consumersTable } from '../../../terminal/consumers-text.ts'
@@ -215,6 +216,7 @@ export const roleEnable = defineCommand({
         '(it runs on the nodes that have these tags now: nodes of an earlier release know no ' +
           'others. Enable it again after hivemind upgrade status shows none.)'
       )
+    if (before(role.name) !== undefined) await reportOutdatedProcesses(context, role.name)
     if (options.detach) return EXIT.ok
     const code = await awaitReady(context, role, options.wait)
     if (role.consumers?.length) await reportHandovers(context, role.name, reply.item.index - 1)
@@ -228,7 +230,8 @@ export const roleDisable = defineCommand({
   about: 'Disable a role on all nodes or on one. Its process stops; its side effects remain.',
   details:
     'Disabled on all nodes, a role loses its settings. To use them again, save them first: hivemind role show ' +
-    'NAME -o json has them as item.config. Disabling it on one node cancels a running update.',
+    'NAME -o json has them as item.config. Disabling it on one node cancels a running update. Its managed processes ' +
+    'keep running.',
   examples: ['hivemind role disable pages', 'hivemind role disable pages --on b --yes'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
   options: {
@@ -247,6 +250,7 @@ export const roleDisable = defineCommand({
       await announce(context, await forecastRole(context, role, { isEligible, namesNodes: true }), { yes: true })
       const stopped = on === undefined ? [jobsLosingRole(client, name), unreadByDisabling(client, role)] : []
       await announce(context, (await Promise.all(stopped)).flat(), { yes: true })
+      await announce(context, await processesLeftRunning(client, name, on), { yes: true })
     }
     await confirm(context, yes, name, [action, ...losses].join(', and '))
     for (const loss of yes ? losses : []) context.progress.print(`warning: this will ${loss}`)
@@ -360,6 +364,7 @@ export const roleUpdate = defineCommand({
     if (detach || dryRun) return EXIT.ok
     const code = abort ? EXIT.ok : await followUpdate(context, name, wait)
     await reportHandovers(context, name, role.changedIndex)
+    await reportOutdatedProcesses(context, name)
     return code
   }
 })
