@@ -17,13 +17,14 @@ const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js'
 
 const USER_DATA = `exec hivemind join {{peers}} --name {{name}} --token {{token}} --listen "127.0.0.1:$PORT" --data-dir "$DIRECTORY"`
 
-/** Reports the connections of its node every second, as ssh-proxy does. */
+/** Reports the connections of its node every second, as ssh-proxy does. Its process leaves nothing running. */
 const CARRIER = `import { readFile } from 'node:fs/promises'
 import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
 export const role = defineRole({
   name: 'carrier', version: '1.0.0', holders: 'every', config: z.object({ directory: z.string() }),
   select: () => 0, publishes: ['connections'], reconcile () {},
+  processes: { helper: { command: ['/bin/false'], restarts: 0 } },
   every: { report: { ms: 1000, async run ({ config, self, publish }) {
     const active = Number(await readFile(config.directory + '/' + self.name, 'utf8').catch(() => 0))
     publish('connections', { active, capacity: 10, at: Date.now() })

@@ -28,6 +28,7 @@ import {
   type RoleState
 } from '@hivemind/role'
 import { MONTH_PATTERN } from '@hivemind/system'
+import { RETIRES_NODES } from './compat.ts'
 import type { Config } from './config.ts'
 import { readMarks } from './marks.ts'
 import { MACHINES, type MachineRow, POOLS, type PoolRow, poolProblem } from './pool.ts'
@@ -81,6 +82,8 @@ export interface FleetView {
   /** The lineage of the log, and the last one in which the role was allowed to work. */
   readonly lineage: string
   readonly confirmedLineage: string | undefined
+  /** Whether a node may be removed before its machine is deleted. False until an upgrade from 0.1.7 is finished. */
+  readonly retiresNodes: boolean
   /** Costs of machines that are gone. */
   readonly ledger: Ledger
   /** Costs of the months before that of the ledger. */
@@ -114,7 +117,7 @@ export const LOAD_KIND = 'hivemind-load'
 const PACKAGE_HASH = pickFields(PACKAGE, 'sha256')
 const ROUTE_CAPACITY = pickFields(ROUTE, 'capacity')
 
-export function selectView({ members, resources, feeds, lineage }: RoleState): FleetView {
+export function selectView({ members, resources, feeds, lineage, capabilities = [] }: RoleState): FleetView {
   const poolRows = resources.filter(({ kind }) => kind === POOLS.name)
   const machines = readRows(MACHINES, resources).map(({ row, definition }) => ({
     ...definition,
@@ -130,6 +133,7 @@ export function selectView({ members, resources, feeds, lineage }: RoleState): F
   return {
     lineage: lineage || FIRST_LINEAGE,
     confirmedLineage: spending?.tags[LINEAGE_TAG],
+    retiresNodes: capabilities.includes(RETIRES_NODES),
     ledger: ledger.safeParse(spending?.definition).data ?? ledger.parse({}),
     closedMonths: resources.filter(({ kind, name }) => kind === SPENDING_KIND && MONTH_PATTERN.test(name)),
     poolNames: [...names, ...poolRows.flatMap(({ id }) => oldNames.get(id) ?? [])],

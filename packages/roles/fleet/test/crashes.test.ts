@@ -1,7 +1,8 @@
 /**
  * Goal: whenever the holder or the leader is killed, or the provider's answer is lost, no machine is left over, none is
- * created twice, and none is deleted while somebody is connected. Method: the role on a provider in memory, with random
- * faults while a load comes and goes; then the faults end, and log and provider must agree.
+ * created twice, none is deleted while somebody is connected, and no node is seen to fail. Method: the role on a
+ * provider in memory, with random faults while a load comes and goes; then the faults end, and log and provider must
+ * agree. The provider takes a while to delete a machine, and lists it until then.
  *
  * FLEET_SEEDS sets the number of runs, and FLEET_FIRST the first seed.
  */
@@ -79,6 +80,11 @@ class World {
   leaders = 0
   lost = 0
   readonly deletedInUse: string[] = []
+  /** Machines that were deleted while their node was a member, or forgotten while the provider had them. */
+  readonly failed = new Set<string>()
+  readonly forgotten = new Set<string>()
+  /** Machines whose node has joined. A removed node does not join again. */
+  readonly #joined = new Set<string>()
 
   constructor() {
     const { provider } = this
@@ -94,7 +100,9 @@ class World {
     provider.interrupt = step => this.#disturb(step)
     provider.beforeDelete = name => {
       if ((this.active.get(name) ?? 0) > 0) this.deletedInUse.push(name)
+      if (this.cluster.members.some(member => member.name === name)) this.failed.add(name)
     }
+    provider.isSlow = true
     this.cluster.apply({ resources: [POOL] }).grant()
   }
 
@@ -138,7 +146,15 @@ class World {
   /** Five seconds pass: machines boot, users come to those that are ready and leave the others, and all report. */
   async step(load: number): Promise<void> {
     this.now += 5_000
-    const present = [...this.provider.instances.values()].map(({ machine }) => machine)
+    const existing = [...this.provider.instances.values()].map(({ machine }) => machine)
+    const recorded = this.machines.map(({ name }) => name)
+    for (const name of existing) if (!recorded.includes(name)) this.forgotten.add(name)
+    if (this.#reports % 4 === 0) this.provider.finishDeletions()
+    const members = this.cluster.members.map(({ name }) => name)
+    const present = [...this.provider.instances.values()]
+      .map(({ machine }) => machine)
+      .filter(name => members.includes(name) || !this.#joined.has(name))
+    for (const name of present) this.#joined.add(name)
     for (const name of this.active.keys()) if (!present.includes(name)) this.active.delete(name)
     const ready = new Set(this.machines.filter(({ state }) => state === 'ready').map(({ name }) => name))
     let left = load
@@ -194,6 +210,8 @@ async function run(seed: number): Promise<string | null> {
   if (twice.length > 0) return `created twice: ${twice.join(', ')}`
   if (orphans.length > 0) return `orphans: ${orphans.map(({ machine }) => machine).join(', ')}`
   if (world.deletedInUse.length > 0) return `deleted in use: ${world.deletedInUse.join(', ')}`
+  if (world.failed.size > 0) return `deleted before their node had left: ${[...world.failed].join(', ')}`
+  if (world.forgotten.size > 0) return `forgotten before they were gone: ${[...world.forgotten].join(', ')}`
   const nodes = world.cluster.members.filter(({ reachable }) => !reachable).map(({ name }) => name)
   if (nodes.length > 0) return `nodes without a machine: ${nodes.join(', ')}`
   const left = machines.map(({ state }) => state).join(', ')

@@ -9,6 +9,14 @@ export class ProviderDouble implements Provider {
   /** Called at each step of a request; it may throw, so that the answer is lost. */
   interrupt: (step: string) => void = () => {}
   beforeDelete: (machine: string) => void = () => {}
+  /** Whether a deleted machine stays listed until `finishDeletions`. */
+  isSlow = false
+  readonly #deleting = new Set<string>()
+
+  finishDeletions(): void {
+    for (const id of this.#deleting) if (this.instances.delete(id)) this.deleted.push(id)
+    this.#deleting.clear()
+  }
 
   readonly list = async (cluster: string): Promise<readonly Instance[]> => {
     await this.#step('list')
@@ -28,7 +36,8 @@ export class ProviderDouble implements Provider {
     await this.#step('before delete')
     const instance = this.instances.get(id)
     if (instance !== undefined) this.beforeDelete(instance.machine)
-    if (this.instances.delete(id)) this.deleted.push(id)
+    this.#deleting.add(id)
+    if (!this.isSlow) this.finishDeletions()
     await this.#step('after delete')
   }
 

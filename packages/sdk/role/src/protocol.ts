@@ -3,6 +3,7 @@ export * from './compat.ts'
 export { FOLLOW_UP_REQUEST, followUpRequest, SEQUENCE_REQUEST, sequenceRequest } from './context/appends.ts'
 export {
   MEMBERSHIP_REQUEST,
+  type MembershipRequest,
   membershipRequest,
   NEEDS_REQUEST,
   type NewJoinToken,

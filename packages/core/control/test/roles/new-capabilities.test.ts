@@ -9,6 +9,7 @@ for (const [capability, before, since] of [
   ['host.instance-ids/1', '0.1.6', '0.1.7'],
   ['hypervisor.present-memory/1', '0.1.6', '0.1.7'],
   ['backup.needed-space/1', '0.1.6', '0.1.7'],
+  ['fleet.retire-nodes/1', '0.1.7', '0.1.8'],
   ['hypervisor.long-arguments/1', '0.1.7', '0.1.8'],
   ['hypervisor.transient-memory/1', '0.1.7', '0.1.8']
 ] as const) {

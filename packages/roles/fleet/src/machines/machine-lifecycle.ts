@@ -52,6 +52,7 @@ export type Step =
     }
   /** Write `requested`, then ask the provider for the machine. */
   | { readonly type: 'request' }
+  /** Retire its node if that still answers, then ask the provider to delete it. */
   | { readonly type: 'delete'; readonly instance: string }
   /** The machine is gone, and its node must leave the cluster. */
   | { readonly type: 'remove-node' }
@@ -124,7 +125,10 @@ function deletionStep(machine: Machine, seen: Observation, now: number): Step {
   const { state, since, forced = false } = machine
   const { instance, node, report } = seen
   const joined = node === 'reachable'
-  if (!forced && report !== null && report.active > 0) return enter('draining', `${report.active} connections are open`)
+  // A removed node cannot return, whatever the balancers still report about it.
+  const isRemoved = state === 'deleting' && node === null
+  if (!forced && !isRemoved && report !== null && report.active > 0)
+    return enter('draining', `${report.active} connections are open`)
   // A missing report does not show that nobody is connected.
   if (!forced && joined && report === null && !isGivenUp(seen)) return { type: 'wait' }
   // Only a machine whose instance is in the log counts for the budgets.

@@ -99,16 +99,42 @@ export async function unreadyRoles({ name }: MachineRow, { view, membership }: F
   return unready.length === 0 ? null : unready.join('; ').slice(0, 400)
 }
 
-/** Errors with which a dead node stays in the cluster, because an operator wants that, or must decide. */
+/** Errors with which a node stays in the cluster, because an operator wants that, or must decide. */
 const KEPT = ['HIVE_MEMBER_KEPT', 'HIVE_MEMBER_IS_VOTER', 'HIVE_MEMBER_DATA']
 
+/**
+ * Remove the node of a drained machine while it still answers, so that the cluster never sees it fail.
+ *
+ * @returns whether the machine may be deleted now
+ */
+export async function retireNode({ name, state, reason, row }: MachineRow, context: FleetContext): Promise<boolean> {
+  const { view, membership } = context
+  const node = view.nodes.find(node => node.name === name)
+  if (!view.retiresNodes || state !== 'deleting' || node?.reachable !== true) return true
+  await context.confirm()
+  try {
+    await membership.removeNode(node, `its machine is being deleted: ${reason}`, {
+      cause: row.changedIndex,
+      retire: true
+    })
+    return true
+  } catch (error) {
+    const { code = '' } = error as { readonly code?: string }
+    if (code === 'HIVE_MEMBER_DATA' || code === 'HIVE_MEMBER_REACHABLE') return false
+    if (KEPT.includes(code)) return true // `removeNode` reports it when the machine is gone.
+    throw error
+  }
+}
+
+/** Remove the node of a machine that is gone. */
 export async function removeNode(machine: MachineRow, now: number, context: FleetContext): Promise<void> {
   const { name, row } = machine
   const { view, membership, log } = context
   const node = view.nodes.find(node => node.name === name)
   if (node === undefined) return
   try {
-    await membership.removeNode(node, `its machine was deleted: ${machine.reason}`, { cause: row.changedIndex })
+    const options = { cause: row.changedIndex, retire: view.retiresNodes }
+    await membership.removeNode(node, `its machine was deleted: ${machine.reason}`, options)
   } catch (error) {
     const { code, message } = error as Error & { readonly code?: string }
     if (code === 'HIVE_MEMBER_REACHABLE') return

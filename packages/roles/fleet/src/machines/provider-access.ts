@@ -6,12 +6,20 @@ export interface Listing {
   readonly at: number
   readonly account: Provider['account']
   readonly instances: readonly Instance[]
+  /** Names of the machines that were deleted since. Only the next listing confirms that they are gone. */
+  readonly deleted: readonly string[]
 }
 
 /** How old a listing may be while machines are created or deleted. */
 const BUSY_MS = 5_000
 /** How old a listing may be otherwise. Frequent listings reveal a revoked token, but a large fleet needs many pages. */
 const IDLE_MS = { least: 10_000, perMachine: 200, most: 60_000 } as const
+
+const afterDeletion = (listing: Listing, id: string): Listing => ({
+  ...listing,
+  instances: listing.instances.filter(one => one.id !== id),
+  deleted: [...listing.deleted, ...listing.instances.filter(one => one.id === id).map(({ machine }) => machine)]
+})
 
 export class ProviderAccess {
   readonly #now: () => number
@@ -47,19 +55,18 @@ export class ProviderAccess {
     const idleMs = Math.min(most, Math.max(least, perMachine * (this.#listing?.instances.length ?? 0)))
     if (this.#listing !== null && at - this.#listing.at < (isBusy ? BUSY_MS : idleMs)) return this.#listing
     const instances = await this.call(async () => await provider.list(cluster))
-    this.#listing = instances === null ? null : { at, account, instances }
+    this.#listing = instances === null ? null : { at, account, instances, deleted: [] }
     return this.#listing
   }
 
-  /** Delete a machine. @returns whether it is gone */
+  /** Delete a machine. @returns whether the provider has accepted that */
   async delete(provider: Provider, id: string): Promise<boolean> {
     const deleted =
       (await this.call(async () => {
         await provider.delete(id)
         return true
       })) ?? false
-    if (deleted && this.#listing !== null)
-      this.#listing = { ...this.#listing, instances: this.#listing.instances.filter(instance => instance.id !== id) }
+    if (deleted && this.#listing !== null) this.#listing = afterDeletion(this.#listing, id)
     return deleted
   }
 

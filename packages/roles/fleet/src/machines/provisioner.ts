@@ -25,7 +25,15 @@ import { serviceProblem } from '../reports/service-load.ts'
 import type { FleetContext, FleetView, NodeRow } from '../view.ts'
 import { FirstBoot, newBootKey, withChecks, withReport } from './first-boot.ts'
 import { nextStep, type Observation, type OrderError } from './machine-lifecycle.ts'
-import { enterState, mark, removeMachine, removeNode, revokeJoinToken, unreadyRoles } from './machine-records.ts'
+import {
+  enterState,
+  mark,
+  removeMachine,
+  removeNode,
+  retireNode,
+  revokeJoinToken,
+  unreadyRoles
+} from './machine-records.ts'
 import { hiddenMachines } from './ownership.ts'
 import type { Delay } from './port-checks.ts'
 import type { PriceList } from './price-list.ts'
@@ -132,6 +140,7 @@ export class Provisioner {
       case 'delete':
         if (!(await this.#dataGuard.allows(machine.name, context, now))) return
         await revokeJoinToken(machine, context)
+        if (!(await retireNode(machine, context))) return
         // The provider cannot tell a former holder of the role from the present one, so the lease is checked first.
         await context.confirm()
         if (await this.#access.delete(provider, step.instance))
@@ -158,14 +167,14 @@ export class Provisioner {
     return true
   }
 
-  #observe(machine: MachineRow, { at, instances }: Listing, view: FleetView): Observation {
+  #observe(machine: MachineRow, { at, instances, deleted }: Listing, view: FleetView): Observation {
     const { name, since, pool, retired, drainSeconds = DRAIN_SECONDS, drainLimitSeconds = 0 } = machine
     const instance = instances.find(({ machine }) => machine === name)?.id
     const node = view.nodes.find(node => node.name === name)
     const settings = view.pools.find(({ name }) => name === pool)
     return {
-      // A list from before the present state does not show that a machine is absent.
-      instance: instance ?? (at > since && !this.#hidden.has(name) ? null : undefined),
+      // A list from before the present state, or before the deletion, does not show that a machine is absent.
+      instance: instance ?? (at > since && !this.#hidden.has(name) && !deleted.includes(name) ? null : undefined),
       node: node === undefined ? null : node.reachable ? 'reachable' : 'unreachable',
       report: this.#reports.current(name, this.#now()),
       drainMs: 1_000 * Number(drainSeconds),

@@ -35,6 +35,11 @@ t.test('a node is removed only when its machine is gone and nobody can reach it'
   t.same(nextStep(machine('deleting'), { ...gone, node: null }, 1), { type: 'remove' })
 })
 
+t.test('a machine whose node has been removed does not drain again', async t => {
+  const seen = { ...joined, node: null, report: { active: 1, at: 1 } }
+  t.same(nextStep(machine('deleting'), seen, 1), { type: 'delete', instance: '7' })
+})
+
 t.test('a machine is ready when all roles of its node are, and given up if they never are', async t => {
   const seen = { instance: '7', node: 'reachable' as const, report: { active: 0, at: 1 }, drainMs: 0 }
   const unready = 'ssh-proxy is failing'

@@ -4,7 +4,7 @@ import type { FeedRow, MemberRow, ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { FleetHolder } from '../../src/holder.ts'
-import { fleetRole } from '../../src/index.ts'
+import { fleetRole, role } from '../../src/index.ts'
 import { ProviderDouble } from '../provider-double.ts'
 import { rowOf, START } from '../web-fleet.ts'
 
@@ -135,6 +135,22 @@ t.test('the drain limit of a removed pool still applies', async t => {
   t.same((await world.pass(50)).provider.deleted, [])
   t.same((await world.pass(30)).provider.deleted, ['7'])
 })
+
+for (const [title, capabilities, node, isMember] of [
+  ['a node is removed before its machine is deleted', role.manifest.performs, {}, false],
+  ['a node outlives its machine until the upgrade is finished', [], {}, true],
+  ['a voter outlives its machine', role.manifest.performs, { isVoter: true }, true]
+] as const) {
+  t.test(title, async t => {
+    const world = await Object.assign(new World(), { node }).pass(10)
+    const { cluster, provider } = world
+    const found: boolean[] = []
+    provider.beforeDelete = () => void found.push(cluster.members.length > 0)
+    await cluster.apply({ capabilities }).ask('delete', { machine: 'px-1', force: true })
+    await world.pass(10)
+    t.same(found, [isMember])
+  })
+}
 
 t.test('a drain without a limit is reported after an hour', async t => {
   const world = await new World().pass(10)

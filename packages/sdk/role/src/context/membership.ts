@@ -16,6 +16,14 @@ export interface JoinTokenOptions extends WriteOptions {
   readonly tags?: Tags
 }
 
+export interface RemoveNodeOptions extends WriteOptions {
+  /**
+   * Also remove its processes, and accept a reachable node if the `machine` resource of its name is `deleting`. Such a
+   * node leaves without a `node:failed` event. Agents before 0.1.8 refuse this option.
+   */
+  readonly retire?: boolean
+}
+
 export interface NewJoinToken {
   /** For `revokeToken`. Agents before 0.1.5 send none. */
   readonly id?: string
@@ -55,11 +63,11 @@ export interface Membership {
    *
    * The role must declare the event `member-removed` in `proposes`, by its name.
    *
-   * @throws {HivemindError} HIVE_ROLE_UNDECLARED; HIVE_MEMBER_REACHABLE while the node is not unreachable;
+   * @throws {HivemindError} HIVE_ROLE_UNDECLARED; HIVE_MEMBER_REACHABLE, but see `retire`;
    *   HIVE_MEMBER_IS_VOTER; HIVE_MEMBER_KEPT when the setting `members.failed` forbids it; HIVE_MEMBER_DATA while
    *   it `hasData`
    */
-  readonly removeNode: (node: Pick<MemberRow, 'id'>, reason: string, options?: WriteOptions) => Promise<void>
+  readonly removeNode: (node: Pick<MemberRow, 'id'>, reason: string, options?: RemoveNodeOptions) => Promise<void>
   /** Ask a node for the status of its roles. A new node is ready when all of its roles are. */
   readonly rolesOf: (node: Pick<MemberRow, 'id'>) => Promise<readonly RoleOnNode[]>
   /**
@@ -89,7 +97,8 @@ export const membershipRequest = z.discriminatedUnion('event', [
     event: z.literal('member-removed'),
     cause,
     member: named(NAMES.reference),
-    reason: z.string().max(512)
+    reason: z.string().max(512),
+    retire: z.literal(true).optional()
   }),
   z.strictObject({ event: z.literal('token-revoked'), cause, id: z.string().max(64) }),
   z.strictObject({ event: z.null(), member: named(NAMES.reference) })
@@ -114,8 +123,9 @@ export function makeMembership(
     async revokeToken(id, { cause } = {}) {
       await send({ event: 'token-revoked', id, cause: causeText(cause) ?? '' })
     },
-    async removeNode({ id }, reason, { cause } = {}) {
-      await send({ event: 'member-removed', member: id, reason: reason.slice(0, 512), cause: causeText(cause) ?? '' })
+    async removeNode({ id }, reason, { cause, retire = false } = {}) {
+      const grounds = { reason: reason.slice(0, 512), cause: causeText(cause) ?? '' }
+      await send({ event: 'member-removed', member: id, ...grounds, ...(retire && { retire }) })
     },
     rolesOf: async ({ id }) => (await send({ event: null, member: id })) as readonly RoleOnNode[],
     needsOf: async tags => (await request(NEEDS_REQUEST, { ...tags })) as NeedsOfRoles

@@ -145,11 +145,11 @@ export function eventsIn(written: ReadonlyArray<{ readonly fact: RoleFact }>, in
 /**
  * The answer of a test harness, and the members that are left. Its tokens are no real ones, and nodes have no roles.
  *
- * @throws {HivemindError} HIVE_MEMBER_REACHABLE as an agent does
+ * @throws {HivemindError} HIVE_MEMBER_REACHABLE, HIVE_MEMBER_IS_VOTER as an agent does
  */
 export function answerMembership(
   input: unknown,
-  { self, members }: Pick<RoleState, 'self' | 'members'>
+  { self, members, resources }: Pick<RoleState, 'self' | 'members' | 'resources'>
 ): { readonly members: readonly MemberRow[]; readonly answer: NewJoinToken | readonly RoleOnNode[] | null } {
   const request = membershipRequest.parse(input)
   if (request.event === null) return { members, answer: [] }
@@ -159,7 +159,10 @@ export function answerMembership(
     return { members, answer: { id: 'test', token: 'hmj_test', peers, expiresAt: Date.now() + request.ttlMs } }
   }
   const found = members.find(({ id }) => id === request.member)
-  if (found?.reachable === true)
+  const machine = resources.find(({ kind, name }) => kind === 'machine' && name === found?.name)
+  if (found?.reachable === true && !(request.retire && machine?.definition['state'] === 'deleting'))
     throw new HivemindError(errorFrom('HIVE_MEMBER_REACHABLE', `"${found.name}" is not unreachable`))
+  if (request.retire && found?.isVoter === true)
+    throw new HivemindError(errorFrom('HIVE_MEMBER_IS_VOTER', `"${found.name}" is a voter`))
   return { members: members.filter(member => member !== found), answer: null }
 }

@@ -1,21 +1,27 @@
 /**
- * The agent's side of `context.membership` in the SDK: creates join tokens, removes dead nodes, fetches the status of a
+ * The agent's side of `context.membership` in the SDK: creates join tokens, removes nodes, fetches the status of a
  * node's roles, and works out the packages and ports that a new node needs.
  */
 import { randomBytes } from 'node:crypto'
 import { HivemindError, type NodeId, nodeId, wallMs } from '@hivemind/base'
 import {
   type Control,
+  checkDeparture,
   type Draft,
   type EntryBodies,
   errorFromCode,
+  failedPolicy,
   fenceOf,
   isTokenSpent,
+  type Member,
   mayRunOn,
+  nameKey,
+  processesOf,
   type Role
 } from '@hivemind/control'
 import {
   MEMBERSHIP_REQUEST,
+  type MembershipRequest,
   membershipRequest,
   NEEDS_REQUEST,
   type NeedsOfRoles,
@@ -32,7 +38,7 @@ import type { LocalRoleStatus } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import type { RequestHandlers, RoleCaller } from './role-requests.ts'
 
-interface MembershipOptions extends Pick<NodeServices, 'self' | 'control' | 'now' | 'request' | 'calls'> {
+interface MembershipOptions extends Pick<NodeServices, 'self' | 'control' | 'now' | 'request' | 'calls' | 'hostFacts'> {
   readonly localStatus: (role: string) => LocalRoleStatus | null
 }
 
@@ -47,13 +53,13 @@ export const membershipRequests = (options: MembershipOptions): RequestHandlers<
     checkCaller(caller, event === 'token-revoked' ? 'token-created' : event, options)
     if (event === 'token-revoked') return await revokeToken(options, caller, request.id, cause)
     if (event === 'token-created') return await createToken(options, caller, request.ttlMs, request.tags, cause)
-    return await removeNode(options, caller, nodeId(request.member), request.reason, cause)
+    return await removeNode(options, caller, request)
   }
 })
 
 /**
  * These entries have no fence that the log could check, so this agent does. A new token and the removal of a dead node
- * do no harm even if this agent's state is out of date.
+ * do no harm even if this agent's state is out of date. Before it retires a live node, a role confirms its lease.
  */
 function checkCaller(
   { role: { id: role, proposes }, fence }: RoleCaller,
@@ -89,28 +95,72 @@ async function revokeToken(options: MembershipOptions, caller: RoleCaller, id: s
   await write(options, caller, { type: 'token-revoked', body: { id }, reason: '', cause })
 }
 
+type Removal = Extract<MembershipRequest, { readonly event: 'member-removed' }>
+
 /**
  * The entry names the failure that this agent knows of, so the log refuses the removal if the node has returned since.
  */
 async function removeNode(
   options: MembershipOptions,
   caller: RoleCaller,
-  member: NodeId,
-  reason: string,
+  { member: id, reason, cause, retire }: Removal
+): Promise<void> {
+  const control = options.control()
+  const member = nodeId(id)
+  const known = control.members.get(member)
+  if (known === undefined) return
+  const failure = control.failures.get(member)
+  const failed = failure?.returned === null ? failure.index : undefined
+  if (failed === undefined && !(retire && isBeingDeleted(control, known)))
+    throw new HivemindError(errorFromCode('HIVE_MEMBER_REACHABLE', `"${known.name}" is not unreachable`))
+  const facts = failed === undefined ? options.hostFacts(member) : null
+  expectNoData(control, known, facts && { facts })
+  if (retire) {
+    expectRetirable(control, known)
+    // The processes go first, because after the removal nothing says which node they belonged to.
+    await removeProcesses(options, caller, known, cause)
+  }
+  const body = { member, ...(failed !== undefined && { failed }) }
+  await write(options, caller, { type: 'member-removed', body, reason, cause }).catch(ignore('HIVE_MEMBER_UNKNOWN'))
+}
+
+/** A machine of a pool has the name of its node, and is `deleting` once its drain has ended. */
+function isBeingDeleted({ keys, resources }: Control, { name }: Member): boolean {
+  const machine = resources.get(keys.get(nameKey('machine', name))?.resource ?? '')
+  return machine?.definition['state'] === 'deleting'
+}
+
+/**
+ * A node that has to stay must keep its processes, so this cannot be left to the log. The log also applies
+ * `members.failed` only to unreachable nodes, which this one is about to become.
+ */
+function expectRetirable(control: Control, { id, name, wanted }: Member): void {
+  const error = checkDeparture(control, id)
+  if (error !== null) throw new HivemindError(error)
+  if (wanted === 'voter')
+    throw new HivemindError(errorFromCode('HIVE_MEMBER_IS_VOTER', `"${name}" is to become a voter`))
+  if (failedPolicy(control).type === 'never')
+    throw new HivemindError(errorFromCode('HIVE_MEMBER_KEPT', `"${name}" stays, because members.failed is "never"`))
+}
+
+async function removeProcesses(
+  options: MembershipOptions,
+  caller: RoleCaller,
+  node: Member,
   cause: string
 ): Promise<void> {
-  const { members, failures } = options.control()
-  const known = members.get(member)
-  if (known === undefined) return
-  const failure = failures.get(member)
-  if (failure?.returned !== null)
-    throw new HivemindError(errorFromCode('HIVE_MEMBER_REACHABLE', `"${known.name}" is not unreachable`))
-  expectNoData(options.control(), known)
-  const body = { member, failed: failure.index }
-  await write(options, caller, { type: 'member-removed', body, reason, cause }).catch((error: unknown) => {
-    if (!(error instanceof HivemindError) || error.code !== 'HIVE_MEMBER_UNKNOWN') throw error
-  })
+  const reason = `its node ${node.name} is retired`
+  for (const { resource } of processesOf(options.control(), node.id)) {
+    const body = { id: resource.id, from: resource.version, state: 'UNKNOWN', forced: true } as const
+    await write(options, caller, { type: 'process-removed', body, reason, cause }).catch(ignore('HIVE_PROCESS_UNKNOWN'))
+  }
 }
+
+const ignore =
+  (code: string) =>
+  (error: unknown): void => {
+    if (!(error instanceof HivemindError) || error.code !== code) throw error
+  }
 
 /** Every role that the log gives to a node, as its agent describes it. */
 async function rolesOf(
@@ -137,7 +187,7 @@ async function rolesOf(
   )
 }
 
-type WriteType = 'token-created' | 'token-revoked' | 'member-removed'
+type WriteType = 'token-created' | 'token-revoked' | 'member-removed' | 'process-removed'
 type Write = {
   [Type in WriteType]: Pick<Draft, 'reason' | 'cause'> & { readonly type: Type; readonly body: EntryBodies[Type] }
 }[WriteType]

@@ -1,7 +1,7 @@
-/** Goal: a role admits nodes and removes dead ones only while it holds its role, and never removes a live node. */
+/** Goal: a role admits and removes nodes only while it holds its role, and removes a live node only after its drain. */
 import { decodeJoinToken, proofHash, tokenProof } from '@hivemind/api'
 import { index, nodeId, wallMs } from '@hivemind/base'
-import { type Draft, start } from '@hivemind/control'
+import { type Control, type Draft, nameKey, type ProcessDefinition, start } from '@hivemind/control'
 import t from 'tap'
 import { PeerCalls } from '../../../src/calls/peer-calls.ts'
 import { membershipRequests } from '../../../src/roles/requests/membership.ts'
@@ -42,6 +42,7 @@ function makeNode(events = ['token-created', 'member-removed']) {
     now: () => wallMs(1_000),
     calls: new PeerCalls(),
     localStatus: () => null,
+    hostFacts: () => null,
     async request(request) {
       if (request.type === 'propose') drafts.push(...request.drafts)
       return { type: 'proposed', results: [{ type: 'applied', index: index(9) } as never] }
@@ -89,6 +90,66 @@ t.test('only an unreachable node is removed, once', async t => {
   await send(REMOVAL)
   t.match(drafts, [{ type: 'member-removed', body: { member: GONE, failed: 6 }, reason: 'deleted' }])
   t.equal(drafts.length, 1)
+})
+
+const RETIREMENT = { ...REMOVAL, retire: true }
+const PROCESS: ProcessDefinition = {
+  role: 'web',
+  template: 'web',
+  instance: 1,
+  managed: true,
+  wanted: 'online',
+  command: ['/bin/true'],
+  environment: {},
+  endpoints: [],
+  check: { type: 'none' },
+  restarts: 0,
+  stop: { signal: 'SIGTERM', ms: 1_000, kills: true },
+  settings: {}
+}
+
+function addResource(control: Control, kind: string, name: string, definition: object, parent = ''): void {
+  const id = `${kind}-${name}`
+  control.resources.set(id, { id, kind, name, definition, parent, tags: {}, keys: [], version: 3 } as never)
+  control.keys.set(nameKey(kind, name), { resource: id } as never)
+  if (parent !== '') control.children.set(parent, new Set([...(control.children.get(parent) ?? []), id]))
+}
+
+/** A reachable node with one process, whose machine is in the given state. */
+function makeMachine(state: string) {
+  const node = makeNode()
+  addResource(node.control, 'machine', 'px-1', { state })
+  addResource(node.control, 'process', 'web-1', PROCESS, GONE)
+  return node
+}
+
+t.test('a reachable node is retired with its processes once its machine is being deleted', async t => {
+  await t.rejects(makeNode().send(RETIREMENT), { code: 'HIVE_MEMBER_REACHABLE' }, 'it is no machine')
+  await t.rejects(makeMachine('draining').send(RETIREMENT), { code: 'HIVE_MEMBER_REACHABLE' })
+  const { drafts, send } = makeMachine('deleting')
+  await t.rejects(send(REMOVAL), { code: 'HIVE_MEMBER_REACHABLE' }, 'without the option')
+  await send(RETIREMENT)
+  t.strictSame(
+    drafts.map(({ type, body }) => [type, body]),
+    [
+      ['process-removed', { id: 'process-web-1', from: 3, state: 'UNKNOWN', forced: true }],
+      ['member-removed', { member: GONE }]
+    ]
+  )
+})
+
+t.test('a voter, data and members.failed keep a node from being retired, and it keeps its processes', async t => {
+  const obstacles: Record<string, (control: Control) => unknown> = {
+    HIVE_MEMBER_IS_VOTER: control => Object.assign(control, { voters: [SELF, GONE] }),
+    HIVE_MEMBER_KEPT: ({ settings }) => settings.set('members.failed', { value: 'never' } as never),
+    HIVE_MEMBER_DATA: control => addResource(control, 'vm', 'db', { installed: true }, GONE)
+  }
+  for (const [code, add] of Object.entries(obstacles)) {
+    const { control, drafts, send } = makeMachine('deleting')
+    add(control)
+    await t.rejects(send(RETIREMENT), { code })
+    t.strictSame(drafts, [], code)
+  }
 })
 
 t.test('a role without the grant or the declaration is refused', async t => {
