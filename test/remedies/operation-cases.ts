@@ -10,7 +10,8 @@ import {
   obstacleProblems,
   overloadProblems,
   stalledDrains,
-  uncheckedProblems
+  uncheckedProblems,
+  untrackedProblems
 } from '../../packages/roles/fleet/src/problems.ts'
 import { channelProblems } from '../../packages/roles/notifier/src/problems.ts'
 import { packageProblems } from '../../packages/roles/package-server/src/problems.ts'
@@ -63,6 +64,11 @@ const FLEET = casesOf('fleet', [
         ...overloaded({ paused: 'by an admin' }, 1)
       ]
     }
+  },
+  {
+    raises: ['machine-untracked'],
+    options: dryRun('node remove'),
+    compute: () => untrackedProblems([{ name: 'c', provider: 'hetzner', state: 'ready', untracked: 'yes' }])
   },
   { raises: ['fleet-unconfirmed'], compute: () => [fleetUnconfirmed({ lineage: '1' })] },
   {

@@ -15,6 +15,7 @@ import { recordLineage, updateMarks } from './machines/machine-records.ts'
 import { OrphanWatch } from './machines/orphans.ts'
 import { needsConfirmation } from './machines/ownership.ts'
 import { PriceList } from './machines/price-list.ts'
+import { ProviderTurns } from './machines/provider-turns.ts'
 import { Provisioner } from './machines/provisioner.ts'
 import { DECISION_EVENT, readDecision } from './policy/decision-log.ts'
 import { isLost, type Statistic } from './policy/load-policy.ts'
@@ -31,7 +32,8 @@ import {
   type PoolStatus,
   poolProblems,
   stalledDrains,
-  uncheckedProblems
+  uncheckedProblems,
+  untrackedProblems
 } from './problems.ts'
 import { Presence, ReportLog } from './reports/connection-reports.ts'
 import { WaitLog } from './reports/wait-log.ts'
@@ -63,6 +65,7 @@ export class Fleet {
   readonly #waits: WaitLog
   readonly #presence = new Presence()
   readonly #providers: ReadonlyMap<ProviderName, ProviderState>
+  readonly #turns = new ProviderTurns()
   readonly #budgetWatch: BudgetWatch
   /** Why the last turn at a provider has failed. */
   readonly #failures = new Map<ProviderName, Failure>()
@@ -121,14 +124,12 @@ export class Fleet {
     await recordLineage(context)
     await updateMarks(context)
     for (const pool of view.pools.filter(followsConnections)) this.#recordConnections(pool, view, now)
-    const results = await Promise.allSettled(
-      [...this.#providers].map(async ([name, state]) => await this.#provision(name, state, context))
-    )
-    const exhausted = await this.scaler.scale(context)
+    const provision = async (name: ProviderName, state: ProviderState) => await this.#provision(name, state, context)
+    const { busy, errors } = await this.#turns.take(this.#providers, provision, context)
+    const exhausted = await this.scaler.scale(context, busy)
     const problem = await this.#budgetWatch.notify(this.budgetUses(context, exhausted), context)
     await this.loads.save(context)
-    const failed = results.find(({ status }) => status === 'rejected')
-    if (failed?.status === 'rejected') throw failed.reason
+    if (errors.length > 0) throw errors[0]
     const states = context.view.machines.map(machine => this.conditionOf(machine, context.view).state)
     context.report([summaryOf(states, context), ...(problem === null ? [] : [problem])].join('; '))
   }
@@ -223,6 +224,7 @@ export class Fleet {
     const hidden = view.machines.filter(one => this.isHidden(one))
     return [
       ...hiddenProblems(hidden),
+      ...untrackedProblems(view.machines),
       ...view.pools.flatMap(pool => this.#obstaclesOf(pool, view)),
       ...dataProblems(leaving, view),
       ...stalledDrains(view, this.#environment.now()),

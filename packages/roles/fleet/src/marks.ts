@@ -21,7 +21,9 @@ const TAGS = {
   /** The `Obstacle` that its `reason` describes, if any. */
   obstacle: 'hivemind-obstacle',
   /** Present while an earlier machine of its pool did not start (`machines/start-failures.ts`). */
-  failedStart: 'hivemind-failed-start'
+  failedStart: 'hivemind-failed-start',
+  /** Present once its node has answered while the provider did not list it (`machines/untracked.ts`). */
+  untracked: 'hivemind-untracked'
 } as const
 type Name = keyof typeof TAGS
 

@@ -87,6 +87,10 @@ export const weightOf = (machines: ReadonlyArray<Pick<MachineDefinition, 'weight
 export const billedOf = (machines: readonly MachineRow[]): readonly MachineRow[] =>
   machines.filter(machine => machine.state !== 'failed' || wasCreated(machine))
 
+/** Whether lists count a machine. After a failed start, its successor is `wanted` until the backoff ends. */
+export const isCounted = ({ state }: Pick<MachineDefinition, 'state'>): boolean =>
+  state !== 'failed' && state !== 'wanted'
+
 /** Whether a pool scales by the response times of a service. */
 export const hasService = ({ service }: Pick<Pool, 'service'>): boolean => service !== ''
 

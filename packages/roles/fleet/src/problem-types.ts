@@ -206,6 +206,19 @@ export const problemTypes = {
     ]
   }),
 
+  'machine-untracked': defineProblem({
+    about: ['machine'],
+    severity: 'warning',
+    meaning: 'A machine has answered while its provider did not list it. The fleet keeps it, and cannot delete it.',
+    advice: 'Restore its labels at the provider, or delete it there and remove its node.',
+    cause: ({ machine, provider }: AtProvider) =>
+      `machine ${machine} has answered while ${provider} did not list it, so it may still cost money`,
+    remedy: ({ machine, provider }) => [
+      step(`Restore its labels hivemind-cluster and hivemind-machine at ${provider}.`),
+      step('Or delete it there, and remove its node: ', hivemind`node remove ${machine}`)
+    ]
+  }),
+
   'fleet-unconfirmed': defineProblem({
     about: ['role'],
     severity: 'warning',

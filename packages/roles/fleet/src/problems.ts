@@ -69,6 +69,13 @@ export const hiddenProblems = (hidden: ReadonlyArray<Pick<MachineRow, 'name' | '
     problem('machine-not-listed', `pool/${pool}`, { machine: name, provider })
   )
 
+export const untrackedProblems = (
+  machines: ReadonlyArray<Pick<MachineRow, 'name' | 'provider' | 'state' | 'untracked'>>
+): readonly Problem[] =>
+  machines
+    .filter(({ state, untracked }) => untracked !== undefined && state !== 'deleting')
+    .map(({ name, provider }) => problem('machine-untracked', `machine/${name}`, { machine: name, provider }))
+
 const STALLED_MS = 3_600_000
 
 /** Machines that somebody wants deleted or replaced, and that one idle session can keep for ever. */
@@ -78,7 +85,7 @@ export function stalledDrains(
 ): readonly Problem[] {
   const withData = new Set(nodes.filter(({ contents }) => contents !== '').map(({ name }) => name))
   return machines
-    .filter(one => one.state === 'draining' && now - one.since >= STALLED_MS)
+    .filter(one => one.state === 'draining' && one.untracked === undefined && now - one.since >= STALLED_MS)
     .filter(one => Number(one.drainLimitSeconds ?? 0) === 0)
     .filter(({ name, pool, retired }) => (retired || !poolNames.includes(pool)) && !withData.has(name))
     .map(({ name, reason }) => problem('drain-stalled', `machine/${name}`, { machine: name, why: reason }))

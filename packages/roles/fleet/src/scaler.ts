@@ -22,7 +22,7 @@ import {
 } from './policy/decision-log.ts'
 import type { ScaledMachine } from './policy/load-policy.ts'
 import { isOutdated } from './policy/refresh.ts'
-import { billedOf, MACHINES, type MachineRow, POOLS, type PoolRow, weightsOf } from './pool.ts'
+import { billedOf, MACHINES, type MachineRow, POOLS, type PoolRow, type ProviderName, weightsOf } from './pool.ts'
 import { outsideRoom, type ReportLog } from './reports/connection-reports.ts'
 import type { WaitLog } from './reports/wait-log.ts'
 import { affordable, budgetsOf } from './spending.ts'
@@ -96,21 +96,25 @@ export class Scaler {
     return { inputs, decision: decideOn(inputs) }
   }
 
-  /** @returns the budgets that forbid a machine which is needed: names of pools, and null for that of all */
-  async scale(context: FleetContext): Promise<ReadonlySet<string | null>> {
+  /**
+   * @param busy - the providers whose machines must not be changed in this round
+   * @returns the budgets that forbid a machine which is needed: names of pools, and null for that of all
+   */
+  async scale(context: FleetContext, busy: ReadonlySet<ProviderName>): Promise<ReadonlySet<string | null>> {
     const exhausted = new Set<string | null>()
     for (const pool of context.view.pools.filter(({ provider }) => context.config.providers[provider] !== undefined)) {
-      await this.#addPrice(pool, context)
+      const mayChange = !busy.has(pool.provider)
+      if (mayChange) await this.#addPrice(pool, context)
       await this.inTurn(async () => {
         const explained = this.decide(pool, context.view)
         const { isOverBudget = false } = explained.decision
         for (const budget of isOverBudget ? this.exhausted(pool, context.view) : []) exhausted.add(budget)
-        await this.#change(pool, explained, context)
+        if (mayChange) await this.#change(pool, explained, context)
       })
     }
     const { poolNames, machines } = context.view
     const removed = machines.filter(({ pool, state }) => EXISTING.has(state) && !poolNames.includes(pool))
-    for (const machine of removed) {
+    for (const machine of removed.filter(({ provider }) => !busy.has(provider))) {
       const change = { state: deletionStateOf(machine), reason: 'its pool was removed' }
       await enterState(machine, change, this.#options.now(), context, { removed: `${POOLS.name}/${machine.pool}` })
     }

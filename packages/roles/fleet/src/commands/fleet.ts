@@ -9,6 +9,7 @@ import { orphansOf } from '../machines/orphans.ts'
 import { changeText } from '../policy/change.ts'
 import { roomOf } from '../policy/growth.ts'
 import { isLost, machineLimitOf } from '../policy/load-policy.ts'
+import { isCounted } from '../pool.ts'
 import { simulate } from '../simulation/simulator.ts'
 import type { FleetView } from '../view.ts'
 import { forcedLosses } from './losses.ts'
@@ -137,7 +138,7 @@ const listPools = (fleet: Fleet, view: FleetView): readonly object[] =>
     return {
       name: pool.name,
       provider: pool.provider,
-      machines: view.machines.filter(one => one.pool === pool.name).length,
+      machines: view.machines.filter(one => one.pool === pool.name && isCounted(one)).length,
       limit: machineLimitOf(policy, living),
       price: fleet.scaler.priceOf(pool),
       change: changeText(change),

@@ -33,9 +33,13 @@ export function fleetLosses(
       return change.isLast ? unattended(machines) : []
     case 'node':
       return machines
-        .filter(one => change.tags === null && one.name === change.name && !isLeaving(one))
-        .map(
-          ({ name }) => `leaves machine ${name} running at its provider; to delete it: hivemind fleet delete ${name}`
+        .filter(
+          one => change.tags === null && one.name === change.name && (!isLeaving(one) || one.untracked !== undefined)
+        )
+        .map(({ name, untracked }) =>
+          untracked === undefined
+            ? `leaves machine ${name} running at its provider; to delete it: hivemind fleet delete ${name}`
+            : `forgets machine ${name} without deleting it, because its provider does not list it`
         )
   }
 }

@@ -11,6 +11,7 @@ import type { FleetHolder } from '../holder.ts'
 import { isOutdated } from '../policy/refresh.ts'
 import {
   ADMIN_FIELDS,
+  isCounted,
   isPaused,
   type MachineRow,
   POOLS,
@@ -173,7 +174,7 @@ function describe(pool: Pool & Pick<PoolRow, 'name'>, context: CommandContext) {
     name,
     state: stateOf(pool, context),
     ...settings,
-    machines: machinesOf(name, context).length,
+    machines: machinesOf(name, context).filter(isCounted).length,
     refresh: refreshText(pool, machinesOf(name, context)),
     price: pool.price === 0 ? null : amountText(pool.price),
     budget: pool.budget === 0 ? null : amountText(pool.budget)

@@ -33,6 +33,8 @@ export interface Observation {
   readonly orderError?: OrderError | undefined
   /** An operator wants it deleted, by its name or with its pool. */
   readonly isRetired?: boolean
+  /** It has answered while the provider did not list it. Then it may exist, but cannot be deleted. */
+  readonly isUntracked?: boolean
   /** For how long its node has been unreachable, or has had no report at all. */
   readonly silentMs?: number
   /** Its node has data of users, such as disks of guests. Then nothing deletes it. */
@@ -76,6 +78,14 @@ const enter = (state: MachineState, reason: string, instance?: string): Step => 
 type Machine = Pick<MachineDefinition, 'state' | 'since' | 'instance' | 'forced'>
 
 export function nextStep(machine: Machine, seen: Observation, now: number): Step {
+  const step = stepInState(machine, seen, now)
+  return seen.isUntracked && givesUp(step) ? { type: 'wait' } : step
+}
+
+const givesUp = (step: Step): boolean =>
+  step.type === 'remove-node' || (step.type === 'enter' && (step.state === 'failed' || step.state === 'deleting'))
+
+function stepInState(machine: Machine, seen: Observation, now: number): Step {
   const { state, since } = machine
   const { instance, node, report, unready, drainMs, drainLimitMs = 0, bootMs = PROVISION_MS } = seen
   const joined = node === 'reachable'

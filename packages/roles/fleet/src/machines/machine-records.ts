@@ -41,11 +41,16 @@ export async function enterState(
 }
 
 /** Write the marks of a machine, unless it has them. @returns the machine as it is now */
-export async function mark(machine: MachineRow, marks: Marks, { resources }: FleetContext): Promise<MachineRow> {
+export async function mark(
+  machine: MachineRow,
+  marks: Marks,
+  { resources }: FleetContext,
+  reason = 'its pool, its account or its disks have changed'
+): Promise<MachineRow> {
   const { row } = machine
   const tags = withMarks(row.tags, marks)
   if (isDeepStrictEqual(tags, { ...row.tags })) return machine
-  const grounds = { cause: row.changedIndex, reason: 'its pool, its account or its disks have changed' }
+  const grounds = { cause: row.changedIndex, reason }
   return { ...machine, ...marks, row: await resources.change(row, { tags }, grounds) }
 }
 

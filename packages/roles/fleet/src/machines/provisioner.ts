@@ -40,6 +40,7 @@ import type { PriceList } from './price-list.ts'
 import { type Listing, ProviderAccess } from './provider-access.ts'
 import { StartBackoff } from './start-backoff.ts'
 import { backoffKeyOf, StartFailures } from './start-failures.ts'
+import { markUntracked } from './untracked.ts'
 import { userDataOf } from './user-data.ts'
 
 /** States in which the provider's list decides what comes next. */
@@ -106,7 +107,8 @@ export class Provisioner {
     const steps = machines.map(async before => {
       const isVisible = before.state !== 'wanted' && !this.#hidden.has(before.name)
       const failedStart = this.startFailures.marksOf(before, context.view.pools)
-      const machine = await mark(before, { ...(isVisible && { account: listing.account }), ...failedStart }, context)
+      const marked = await mark(before, { ...(isVisible && { account: listing.account }), ...failedStart }, context)
+      const machine = await markUntracked(marked, this.#observe(marked, listing, context.view), context)
       await this.#advanceOne(machine, listing, provider, context).finally(context.progress)
     })
     const failed = (await Promise.allSettled(steps)).find(({ status }) => status === 'rejected')
@@ -183,6 +185,7 @@ export class Provisioner {
       orderError: this.#orderErrors.get(name),
       holdsData: node !== undefined && node.contents !== '',
       runsReplicas: node?.runsReplicas === true,
+      isUntracked: machine.untracked !== undefined,
       isRetired: retired || !view.poolNames.includes(pool),
       silentMs: this.#reports.silentMs(name, this.#now())
     }

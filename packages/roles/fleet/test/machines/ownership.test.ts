@@ -5,6 +5,7 @@ import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { FleetHolder } from '../../src/holder.ts'
 import { fleetRole, role } from '../../src/index.ts'
+import { markUntracked } from '../../src/machines/untracked.ts'
 import { ProviderDouble } from '../provider-double.ts'
 import { rowOf, START } from '../web-fleet.ts'
 
@@ -110,6 +111,58 @@ t.test('a new token of the same project shows when a machine is gone', async t =
   world.provider.instances.clear()
   world.node = null
   t.same(await (await world.pass(40)).states(), ['booting'])
+})
+
+/** The provider has stopped listing the machine, which goes on working. */
+async function withoutLabels(): Promise<World> {
+  const world = await new World().pass(10)
+  world.provider.instances.clear()
+  return await world.pass(15)
+}
+
+t.test('a machine that has answered while it was not listed outlives its silence and a new holder', async t => {
+  const world = await withoutLabels()
+  t.strictSame([await world.states(), await world.problems()], [['ready'], ['machine-untracked']])
+  world.node = { reachable: false }
+  world.cluster.restart().grant()
+  await world.pass(60)
+  t.strictSame([await world.states(), world.cluster.members.length], [['booting', 'unreachable'], 1])
+  t.strictSame(await world.problems(), ['machine-untracked', 'machine-unreachable'])
+  world.provider.instances.set('7', { id: '7', machine: 'px-1', cluster: 'C1' })
+  t.strictSame(await (await world.pass(15)).problems(), ['machine-unreachable'])
+})
+
+t.test('an untracked machine outlives its pool, and is forgotten when its node is removed', async t => {
+  const world = await withoutLabels()
+  await world.cluster.ask('pool-remove', { name: 'px' })
+  world.node = { reachable: false }
+  await world.pass(4_200, 600)
+  await world.pass(60)
+  t.strictSame([await world.states(), await world.problems()], [['unreachable'], ['machine-untracked']])
+  t.strictSame(await world.cluster.losses({ type: 'node', id: 'M1', name: 'px-1', tags: null }), [
+    'forgets machine px-1 without deleting it, because its provider does not list it'
+  ])
+  world.node = null
+  await world.pass(30)
+  t.strictSame([await world.states(), await world.problems()], [[], []])
+})
+
+t.test('a machine that is being deleted is not untracked', async t => {
+  const world = await withoutLabels()
+  await world.cluster.ask('delete', { machine: 'px-1', force: true })
+  t.strictSame(await (await world.pass(15)).problems(), [])
+  world.node = { reachable: false }
+  await world.pass(5)
+  t.strictSame(world.cluster.members, [])
+})
+
+t.test('a deleted machine whose node still counts as reachable is not untracked', async t => {
+  const machine = { name: 'px-1', state: 'ready', row: { tags: {} } }
+  const context = {
+    view: { nodes: [{ name: 'px-1' }] },
+    membership: { rolesOf: async () => [{ role: 'nginx', state: null, problem: 'no answer' }] }
+  }
+  t.equal(await markUntracked(machine as never, { instance: null, node: 'reachable' }, context as never), machine)
 })
 
 t.test('an agent that has stopped in order has three minutes to return', async t => {

@@ -47,6 +47,16 @@ t.test('the next holder reports the failed start, and orders only when the backo
   t.equal(fleet.provider.created.length, 3)
 })
 
+t.test('the lists of pools count neither a failed machine nor one that waits for the backoff', async t => {
+  const fleet = await afterTwoFailures()
+  const failed = { pool: 'web', provider: 'hetzner', state: 'failed', since: fleet.world.now, instance: '' }
+  await move(fleet, rows => [...rows, rowOf('machine', 'web-1', failed)])
+  const column = async (ask: string, name: string): Promise<unknown[]> =>
+    ((await fleet.cluster.ask(ask)) as Array<Record<string, unknown>>).map(row => row[name]).sort()
+  t.strictSame(await column('list', 'state'), ['failed', 'wanted'])
+  t.strictSame([await column('pool-list', 'machines'), await column('pool', 'machines')], [[0], [0]])
+})
+
 t.test('a pool that waits writes nothing about its machines', async t => {
   const fleet = await afterTwoFailures()
   const machines = (): readonly ResourceRow[] => fleet.cluster.resources.filter(({ kind }) => kind === 'machine')

@@ -114,6 +114,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'fleet machine-not-deleted': {"about":["pool"]},
   'fleet machine-orphaned': {"about":["provider"]},
   'fleet machine-not-listed': {"about":["pool"]},
+  'fleet machine-untracked': {"about":["machine"]},
   'fleet fleet-unconfirmed': {"about":["role"],"adminOnly":true},
   'fleet drain-stalled': {"about":["machine"]},
   'fleet spares-missing': {"about":["pool"]},
