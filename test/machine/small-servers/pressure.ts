@@ -71,11 +71,10 @@ export const readLargeFiles: Part = async machine => {
   } = JSON.parse(await type(machine, 'vm nodes -o json'))
   await inBackground(machine, 'leak', holding(Math.round(0.92 * memoryMiB) - usedMiB))
   assert.match(await causeWith(machine, /leak\/web has grown/), /largest: postgres\/db [\d.]+ MiB, leak\/web/)
-  await exec(
-    machine,
-    'end=$(($(date +%s) + 15)); while [ $(date +%s) -lt $end ]; do cat /large; done > /dev/null',
-    'leak'
-  )
+  // A busy machine's clock is too slow for the heartbeats of one long `exec`.
+  const reading = 'end=$(($(date +%s) + 15)); while [ $(date +%s) -lt $end ]; do cat /large; done; touch /read'
+  await inBackground(machine, 'leak', reading)
+  await until('the end of the reading', async () => (await exec(machine, 'ls /read || :', 'leak')) !== '', PATIENCE_MS)
   await assertUnharmed(machine, 'leak', 'site', 'postgres')
 }
 
