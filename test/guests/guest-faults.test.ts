@@ -63,3 +63,33 @@ t.test('a node with a guest is not removed before a drain has moved it', async t
   t.match((await hivemind('vm list --name db')).stdout, / b /)
   t.match(await hivemind('node remove d --yes'), { code: 0 })
 })
+
+t.test('a guest without volumes is reinstalled elsewhere once its dead node is fenced', async t => {
+  const { fleet } = cluster
+  const hivemind = async (line: string) => await fleet.run('a', line.split(' '))
+  const listed = async (): Promise<string> => (await hivemind('vm list --name box')).stdout
+  await fleet.join('e', 'a')
+  expectOk(await hivemind('node tag e place=box'))
+  expectOk(await hivemind('vm define box --driver sleeper --memory 8M --node-tags place=box'))
+  await until('the report of e', async () => /^e +ready /m.test((await hivemind('vm nodes')).stdout))
+  expectOk(await hivemind('vm provision box --name box'))
+  expectOk(await hivemind('node tag b place=box'))
+  await fleet.kill('e')
+  await until('the loss of e', async () => /unknown/.test(await listed()))
+  t.match(await hivemind('vm provision box --name box --wait 1s'), { code: 1 }, 'e may still run it')
+  t.match(await listed(), / e /)
+
+  const { remedy } = await until('its problem', async () =>
+    (await fleet.agent('a').client.call('problem-list', {})).items.find(({ object }) => object === 'vm/box')
+  )
+  t.match(remedy, /hivemind vm fence e .*hivemind vm provision box --name box/)
+  expectOk(await hivemind('vm fence e --reason unplugged'))
+  expectOk(await hivemind('vm provision box --name box'))
+  expectOk(await hivemind('vm start box'))
+  t.match(await listed(), /running +b /)
+
+  await fleet.start('e')
+  await until('the return of e', async () => /^e +ready /m.test((await hivemind('vm nodes')).stdout))
+  t.match(await listed(), /running +b /)
+  expectOk(await hivemind('vm stop box'))
+})

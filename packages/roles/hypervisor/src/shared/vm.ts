@@ -245,6 +245,10 @@ export const withChange = (vm: Vm, change: VmChange, parent = vm.parent): Declar
 
 export const isVolume = (vm: Vm): vm is Volume => vm.type === 'volume'
 
+/** Whether a guest can be reinstalled on any node, because nothing but its own disks ties it to one. */
+export const mayBeginElsewhere = (vm: Vm): boolean =>
+  vm.type !== 'volume' && vm.type !== 'replica' && (vm.volumes ?? []).length === 0
+
 export const isStandby = (vm: Vm): vm is Standby => vm.type === 'volume' && linkOf(vm) !== undefined
 
 /** A guest is anything that can run: a machine, a container or a replica. */

@@ -15,7 +15,7 @@ import {
   deprovision,
   migrate,
   type Order,
-  provision,
+  provisionAnywhere,
   reboot,
   shutdown,
   start,
@@ -148,9 +148,9 @@ export const orderAsks: Asks = {
       ...waitOptions
     }),
     ({ name, ...input }, context) =>
-      executeOrder(input, context, (_, vms) => {
+      executeOrder(input, context, (view, vms) => {
         checkWipe(vms, name, 'provision', context)
-        return provision
+        return provisionAnywhere(view)
       }),
     WRITE_GUESTS
   ),
@@ -206,7 +206,9 @@ export const orderCommands: Commands = {
   },
   'vm provision': {
     about: 'Reinstall guests from their images.',
-    details: 'The names of guests that have data must be repeated in --name. A running guest runs again afterwards.',
+    details:
+      'The names of guests that have data must be repeated in --name. A running guest runs again afterwards. ' +
+      'A guest without volumes gets another node if its own is fenced.',
     ...progress,
     examples: ['hivemind vm provision web --name web']
   },

@@ -6,16 +6,16 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { hasCompletedMove, isMoving, moveOf } from '@hivemind/contracts'
 import { type Context, incomplete, type ResourceRow } from '@hivemind/role'
 import { describeExit } from '../../shared/run-options.ts'
-import { type Vm, withChange } from '../../shared/vm.ts'
+import { type Vm, type VmChange, withChange } from '../../shared/vm.ts'
 import { expectVm } from '../cluster/lookup.ts'
 import { lastFact } from '../cluster/nodes.ts'
 import type { PlacementView } from '../view.ts'
-import { checkOrder, type Order, orderText } from './orders.ts'
+import { checkOrder, type Order, orderText, parentAfter } from './orders.ts'
 import { type GuestState, guestState } from './state.ts'
 
-const revised = (row: ResourceRow, order: Order): ResourceRow['definition'] => ({
-  ...row.definition,
-  ...order(expectVm(row))
+const revised = (row: ResourceRow, change: VmChange): Pick<ResourceRow, 'definition' | 'parent'> => ({
+  definition: { ...row.definition, ...change },
+  parent: parentAfter(expectVm(row), change)
 })
 
 /**
@@ -38,9 +38,8 @@ export async function giveOrder(
       ? []
       : await proposeAll(
           changed.map(({ row, change }) => {
-            const { id, version: from, name, tags, parent, keys } = row
-            const definition = { ...row.definition, ...change }
-            const body = { id, from, name, definition, tags, parent, keys }
+            const { id, version: from, name, tags, keys } = row
+            const body = { id, from, name, tags, keys, ...revised(row, change) }
             return { type: 'resource-changed' as const, body, reason: orderText(change) }
           })
         )
@@ -50,7 +49,7 @@ export async function giveOrder(
     if (result !== undefined && result.error === undefined) continue
     if (result !== undefined && result.error.code !== 'HIVE_RESOURCE_CHANGED') throw result.error
     // The reconcile loop may assign a node or an address at the same time, so apply the order to the latest row.
-    const present = await resources.change({ id: row.id }, now => ({ definition: revised(now, order) }), {
+    const present = await resources.change({ id: row.id }, now => revised(now, order(expectVm(now))), {
       reason: orderText(change)
     })
     ordered.set(row.id, expectVm(present))

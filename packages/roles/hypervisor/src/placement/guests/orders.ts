@@ -19,13 +19,26 @@ import {
   reasonsAgainst,
   refusalText,
   revokeSuspension,
+  unassignNode,
+  wasGivenToNode,
   wipeDisks
 } from '@hivemind/contracts'
 import { notFound, parseSelector, selects } from '@hivemind/role'
 import { hasFeature } from '../../shared/facts.ts'
 import { newStamp } from '../../shared/kept.ts'
 import { BEST, PROCESSOR_NAMES, processorFeature } from '../../shared/processors.ts'
-import { declared, isJob, isQemuMachine, isVolume, QEMU_DRIVER, type Vm, type VmChange } from '../../shared/vm.ts'
+import {
+  declared,
+  isJob,
+  isQemuMachine,
+  isVolume,
+  mayBeginElsewhere,
+  QEMU_DRIVER,
+  type Vm,
+  type VmChange,
+  withChange
+} from '../../shared/vm.ts'
+import { isOff } from '../cluster/nodes.ts'
 import { expectNoReplica, isReplaceable } from '../cluster/replicas.ts'
 import { machineRefusals } from '../scheduler/feasibility.ts'
 import type { ClusterCapacity } from '../scheduler/rank.ts'
@@ -84,6 +97,15 @@ export const provision: Order = (vm): VmChange => ({
   ...(vm.wanted === 'running' ? { run: vm.run + 1 } : {}),
   ...(isMoving(vm) && dropMove())
 })
+
+/** The same, on another node if its own is certainly off. */
+export const provisionAnywhere =
+  (view: Pick<PlacementView, 'hosts'>): Order =>
+  (vm): VmChange => ({ ...provision(vm), ...(mayBeginElsewhere(vm) && isOff(vm.parent, view) && unassignNode()) })
+
+/** The node of a guest after an order: none if the order has taken its installation away from that node. */
+export const parentAfter = (vm: Vm, change: VmChange): string =>
+  wasGivenToNode(withChange(vm, change)) || !('placed' in change) ? vm.parent : ''
 
 /** Wipe the disks of a stopped guest. */
 export const deprovision: Order = ({ name, wanted }): VmChange => {

@@ -2,7 +2,7 @@
 import { disksCommand, typedNameOf } from '@hivemind/contracts'
 import { defineProblem, hivemind, type Step, step } from '@hivemind/role'
 import { showCommand, titleOf } from '../../shared/advice.ts'
-import type { Vm } from '../../shared/vm.ts'
+import { mayBeginElsewhere, type Vm } from '../../shared/vm.ts'
 
 export interface UnmetOrder {
   readonly vm: Vm
@@ -15,9 +15,19 @@ export interface UnmetOrder {
   readonly recovery: readonly Step[] | undefined
 }
 
+function absenceRemedy(vm: Vm, node: string): readonly Step[] {
+  const steps = [step(`Bring ${node} back.`), step('For its state: ', showCommand(vm))]
+  if (!mayBeginElsewhere(vm)) return steps
+  return [
+    ...steps,
+    step(`To give up its files instead, switch ${node} off, and run: `, hivemind`vm fence ${node} --reason off`),
+    step('Then reinstall it on another node: ', hivemind`vm provision ${vm.name} --name ${vm.name}`)
+  ]
+}
+
 function orderRemedy({ vm, absentNode, recovery }: UnmetOrder): readonly Step[] {
   if (recovery !== undefined) return recovery
-  if (absentNode !== undefined) return [step(`Bring ${absentNode} back.`), step('For its state: ', showCommand(vm))]
+  if (absentNode !== undefined) return absenceRemedy(vm, absentNode)
   if (vm.type === 'replica' || vm.type === 'volume') return [step('See its state: ', showCommand(vm))]
   return [
     step('See its state (', showCommand(vm), '),'),
