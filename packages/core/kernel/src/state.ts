@@ -241,7 +241,7 @@ export interface Kernel {
   readonly joinRetryAt: Map<string, Ticks>
   /** Leader: join requests whose answer waits for the decision. */
   heldJoins: HeldJoin[]
-  /** Leader: reconcile at the next tick, because a join was requested or a learner made progress. */
+  /** Leader: reconcile at the next tick, because a join was requested, a learner made progress or a role changed. */
   reconcileSoon: boolean
   /** Leader: the applied index at which it first saw that a voter is to be removed; null while none is. */
   removalIndex: Index | null

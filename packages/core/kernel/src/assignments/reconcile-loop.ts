@@ -26,7 +26,7 @@ import { reconcileRoles } from './role-assignment.ts'
 import { proposeSuccession } from './role-succession.ts'
 import { collectEndedTasks } from './task-collection.ts'
 
-/** The interval is 100 ms by default, 200 ms on an idle leader. Join requests are handled at once. */
+/** The interval is 100 ms by default, 200 ms on an idle leader. Join requests and new roles are handled at once. */
 const RECONCILE_TICKS = 5
 const IDLE_RECONCILE_TICKS = 10
 const REPROPOSE_TICKS = 50

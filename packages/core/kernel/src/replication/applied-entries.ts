@@ -91,7 +91,7 @@ function handleChange(
   effects: Effects
 ): void {
   if (change.type === 'member-joined') watchJoin(kernel, change.member.id)
-  if (change.type === 'request-opened') kernel.reconcileSoon = true
+  if (change.type === 'request-opened' || change.type === 'roles-changed') kernel.reconcileSoon = true
   if (change.type === 'request-decided') joinDecided(kernel, change.request, effects)
   if (change.type === 'member-gone' && change.how === 'left') {
     if (change.id !== kernel.self) keepLeavingPeer(kernel, change.id, change.name)
