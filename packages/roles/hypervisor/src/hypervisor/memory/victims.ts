@@ -4,7 +4,7 @@
  * Left alone, the kernel chooses the largest process, which is usually a database. What a command has just started goes
  * first here, so that no command harms a bystander, and after that the replica that is leaking.
  */
-import { FIRST_VICTIM } from '../os/cgroups.ts'
+import { FIRST_VICTIM, lesserKillScore } from '../os/cgroups.ts'
 import type { Consumer } from './growth.ts'
 
 /** A suspect has grown by at least this much in the last minute, and in the last hour. */
@@ -52,10 +52,12 @@ export function killScoresOf(consumers: readonly Consumer[], isNearlyFull: boole
     one => one.admittedMiB !== undefined && (!one.isSettled || isGrowing(one))
   ]
   const first = ranks.map(isMember => consumers.filter(isMember)).find(members => members.length > 0) ?? []
-  // The death of a small run may free too little, and the kernel then kills again at once.
-  const next = consumers.filter(one => isGrowing(one) && excessMiB(one) >= GROWTH_MIB.minute)
+  // The death of a small run may free too little, and the kernel then kills again at once. With the share of all other
+  // replicas as its score, each process of a culprit counts as larger than theirs, and as smaller than the first rank.
+  const next = consumers.filter(one => one === victim || (isGrowing(one) && excessMiB(one) >= GROWTH_MIB.minute))
+  const totalMiB = consumers.reduce((sum, { usedMiB }) => sum + usedMiB, 0)
   return new Map([
-    ...next.map(({ id }) => [id, FIRST_VICTIM / 2] as const),
+    ...next.map(({ id, usedMiB }) => [id, lesserKillScore(1 - usedMiB / totalMiB)] as const),
     ...first.map(({ id }) => [id, FIRST_VICTIM] as const)
   ])
 }

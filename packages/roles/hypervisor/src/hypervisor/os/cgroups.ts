@@ -154,13 +154,16 @@ export function killProcesses(group: string): void {
 /** With this score, a process counts as larger by all the memory that has run out; see proc_pid_oom_score_adj(5). */
 export const FIRST_VICTIM = 1_000
 
+/** The score with which a process counts as larger by this share. It ends in 9, so that `setKillScore` knows it again. */
+export const lesserKillScore = (share: number): number => Math.max(1, Math.round(100 * share)) * 10 - 1
+
 /** Make the kernel kill the processes of a group before larger ones, or undo that with 0. */
 export function setKillScore(group: string, score: number): void {
   for (const pid of processesOf(group)) {
     const path = `/proc/${pid}/oom_score_adj`
     const present = Number(readOrEmpty(path))
     // A program may have chosen a score for itself.
-    if (present === score || (score === 0 && ![FIRST_VICTIM, FIRST_VICTIM / 2].includes(present))) continue
+    if (present === score || (score === 0 && present !== FIRST_VICTIM && present % 10 !== 9)) continue
     try {
       writeFileSync(path, String(score))
     } catch {} // The process may have ended.
