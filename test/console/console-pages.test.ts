@@ -8,19 +8,15 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import axe from 'axe-core'
-import type { Page } from 'playwright-core'
 import t from 'tap'
 import { endPrograms, stopBalancers } from '../support/balancers.ts'
 import { expectOk, Fleet } from '../support/fleet.ts'
 import { NO_BROWSER, openBrowser } from './browser.ts'
 import { addMadeUp, fillCluster, GUESTS, guestName, ROUTE } from './large-cluster.ts'
+import { DESKTOP, goTo, PHONE, timeOfDrawing, violationsInBothThemes } from './page-checks.ts'
 import { photograph } from './visitor.ts'
 
 const BUNDLE = join(import.meta.dirname, '../..', 'packages', 'node', 'ui', 'bundle')
-const COLOUR_RULES = ['color-contrast', 'link-in-text-block']
-const DESKTOP = { width: 1280, height: 800 }
-const PHONE = { width: 360, height: 740 }
 
 /** Each address, and what it shows only when its data is there. */
 const PAGES: Readonly<Record<string, string>> = {
@@ -53,47 +49,6 @@ const LARGEST = ['', 'nodes', 'guests', 'users']
 const fleet = new Fleet()
 t.teardown(() => stopBalancers(fleet))
 process.on('exit', () => endPrograms(fleet))
-
-/** Follow a link, and wait until the page before is gone. @returns the time of the click, on the page's clock */
-const goTo = async (page: Page, address: string): Promise<number> =>
-  await page.evaluate(`new Promise(resolve => {
-  const clickedMs = Math.round(performance.now())
-  addEventListener('hashchange', () => setTimeout(resolve, 0, clickedMs), { once: true })
-  location.hash = '#/${address}'
-})`)
-
-/** Wait until an element is there and nothing is loading. @returns milliseconds since the page began to load */
-async function timeOfDrawing(page: Page, selector: string): Promise<number> {
-  const loaded = `body:not(:has([aria-busy])) ${selector}`
-  // A locator looks only now and then, but it gives up in the end.
-  const [ms] = await Promise.all([
-    page.evaluate<number>(`new Promise(resolve => {
-    const look = () => document.querySelector('${loaded}') ? resolve(performance.now()) : requestAnimationFrame(look)
-    look()
-  })`),
-    page.locator(loaded).first().waitFor({ state: 'attached' })
-  ])
-  return Math.round(ms)
-}
-
-/** Rules that are broken seriously, each with the first element that does it. */
-async function violationsInBothThemes(page: Page): Promise<readonly string[]> {
-  if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axe.source)
-  const found: axe.Result[] = []
-  for (const colorScheme of ['dark', 'light'] as const) {
-    await page.emulateMedia({ colorScheme })
-    await page.locator(`html[style*=${colorScheme}]`).waitFor()
-    // The themes differ only in colours.
-    const rules = colorScheme === 'dark' && { runOnly: COLOUR_RULES }
-    const options = { resultTypes: ['violations'], preload: false, ...rules }
-    found.push(
-      ...(await page.evaluate<axe.Result[]>(`axe.run(${JSON.stringify(options)}).then(all => all.violations)`))
-    )
-  }
-  return found
-    .filter(({ impact }) => impact === 'serious' || impact === 'critical')
-    .map(({ id, nodes: [first] }) => `${id}: ${first?.html} ${first?.failureSummary}`)
-}
 
 t.test('the console has less than 200 KB, compressed', async t => {
   const bytes = readdirSync(BUNDLE).reduce((sum, name) => sum + gzipSync(readFileSync(join(BUNDLE, name))).length, 0)

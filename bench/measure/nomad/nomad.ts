@@ -52,6 +52,7 @@ const configOf = (node: string, directory: string): object => ({
 
 function jobOf(markFile: string, node?: string): object {
   const script = `echo "$NODE $(date +%s%3N)" > ${markFile}; exec sleep 86400`
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: Nomad fills in this variable.
   const Env = { NODE: '${node.unique.name}' }
   const task = { Name: 'program', Driver: 'raw_exec', Env, Config: { command: '/bin/sh', args: ['-c', script] } }
   const Affinities = node === undefined ? [] : [{ LTarget: Env.NODE, Operand: '=', RTarget: node, Weight: 100 }]

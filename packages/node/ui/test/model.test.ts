@@ -177,6 +177,11 @@ t.test('an action needs the agent and a quorum', async t => {
 t.test('the menu has the sections with content, and the one that is shown', async t => {
   const always = ['', 'problems', 'nodes']
   t.same(menuOf({ kinds: [], roles: [], services: 0 }, 'pools'), [...always, 'pools', 'log'])
+  t.match(menuOf({ kinds: [], roles: [{ name: 'till', consumes: [] }], services: 0 }, ''), [
+    ...always,
+    'roles',
+    'events'
+  ])
   const kinds = [
     { name: 'route', resources: 2 },
     { name: 'vm', resources: 0 }

@@ -1,6 +1,6 @@
 /**
- * The index for searches of the log by actor and object: for each block of entries, a summary of what occurs in it. A
- * search reads only the blocks that may have a match.
+ * The index for searches of the log by actor, object and event: for each block of entries, a summary of what occurs in
+ * it. A search reads only the blocks that may have a match.
  *
  * The first search that needs a summary makes it, so writes pay nothing, and logs of any release have an index. A
  * removal names only an ID; its name comes from `RemovalNames`, or else from the earlier entries of the resource.
@@ -8,7 +8,7 @@
 import { crc32 } from 'node:zlib'
 import { isActor, isObject, resourceIn, textsIn, type WrittenResource } from '@hivemind/api'
 import { type Index, index as toIndex } from '@hivemind/base'
-import type { Control } from '@hivemind/control'
+import { type Control, eventIn } from '@hivemind/control'
 import type { BlockSummary, Db, ResourceName } from '@hivemind/db'
 import type { Wal } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
@@ -19,6 +19,7 @@ const READ_BYTES = 128 * 1024
 /** Longer texts are no names. */
 const TEXT_MAX = 256
 const TEXTS_MAX = 16_384
+const ALL_EVENTS = '*'
 
 interface SearchIndexOptions {
   readonly db: Pick<Db, 'blockSummary' | 'putBlockSummary' | 'resourceNames' | 'putResourceNames'>
@@ -33,6 +34,8 @@ export interface Search {
   readonly actor: string
   /** Empty for any. */
   readonly object: string
+  /** Only events of this type, or `*` for all events; empty for any entry. */
+  readonly event: string
   /** Other texts that stand for the object. The search adds the IDs of the removed resources that it meets. */
   readonly ids: Set<string>
   readonly from: number
@@ -55,6 +58,8 @@ interface Entry {
   readonly index: Index
   readonly actor: string
   readonly texts: readonly string[]
+  /** Its type, if it is an event. */
+  readonly event: string | undefined
   readonly resource: WrittenResource | null
 }
 
@@ -132,7 +137,8 @@ export class SearchIndex {
         const envelope = kind === 'noop' ? null : decodeEnvelope(payload)
         if (envelope === null) continue
         const texts = textsIn(envelope.body).filter(({ length }) => length <= TEXT_MAX)
-        entries.push({ index, actor: envelope.actor, texts, resource: resourceIn(envelope.type, envelope.body) })
+        const resource = resourceIn(envelope.type, envelope.body)
+        entries.push({ index, actor: envelope.actor, texts, event: eventIn(envelope)?.event, resource })
       }
     }
     if (!this.#named.has(block)) await db.putResourceNames(namesIn(entries))
@@ -158,12 +164,15 @@ function summaryOf(entries: readonly Entry[]): BlockSummary {
   }
 }
 
-function mayMatch({ actors, texts }: BlockSummary, { actor, object, ids }: Search): boolean {
-  const hasObject = object === '' || texts === null || [object, ...ids].some(text => texts.includes(crc32(text)))
-  return hasObject && actors.some(one => isActor(one, actor))
+function mayMatch({ actors, texts }: BlockSummary, { actor, object, event, ids }: Search): boolean {
+  const has = (text: string): boolean => texts === null || texts.includes(crc32(text))
+  const hasObject = object === '' || [object, ...ids].some(has)
+  const hasEvent = event === '' || event === ALL_EVENTS || has(event)
+  return hasObject && hasEvent && actors.some(one => isActor(one, actor))
 }
 
-function matches({ actor, texts, resource }: Entry, { actor: part, object, ids }: Search): boolean {
+function matches({ actor, texts, event, resource }: Entry, { actor: part, object, event: type, ids }: Search): boolean {
+  if (type !== '' && (event === undefined || (type !== ALL_EVENTS && type !== event))) return false
   if (resource !== null && object !== '' && isObject(resource, object)) ids.add(resource.id)
   return isActor(actor, part) && (object === '' || texts.some(text => text === object || ids.has(text)))
 }

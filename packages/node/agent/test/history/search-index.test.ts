@@ -20,6 +20,9 @@ const WRITES: Readonly<Record<number, Partial<Envelope>>> = {
   5: byRole('resource-created', { ...spec, id: 'R1', kind: 'user', name: 'ada' }),
   6: { type: 'resource-created', body: { ...spec, id: 'R2', kind: 'shelf', name: 'left', parent: 'R1' } },
   [BLOCK_ENTRIES]: byRole('resource-changed', { ...spec, id: 'R1', from: 1, name: 'ada' }),
+  2000: eventEnvelope('shop.ordered'),
+  2001: byRole('event-appended', { event: 'shop.ordered', payload: null }),
+  2002: { body: { event: 'other', payload: 'shop.ordered' } },
   4000: byRole('resource-removed', { id: 'R1', from: 2 }),
   [END]: byRole('resource-removed', { id: 'R0', from: 1 })
 }
@@ -45,7 +48,16 @@ async function made(t: Test) {
 
 /** All pages of a search. */
 async function find(searchIndex: SearchIndex, given: Partial<Search>): Promise<string> {
-  const search = { actor: '', object: '', ids: new Set<string>(), from: 1, end: END, limit: 100, isLate: () => false }
+  const search = {
+    actor: '',
+    object: '',
+    event: '',
+    ids: new Set<string>(),
+    from: 1,
+    end: END,
+    limit: 100,
+    isLate: () => false
+  }
   const lines: string[] = []
   for (let through: number | null = END; through !== null; ) {
     const { found, next } = await searchIndex.find({ ...search, ...given, through })
@@ -65,7 +77,7 @@ t.test('an old log gets an index, in pages of any size', async t => {
     for (const object of ['ada', 'user/ada', 'R1']) t.equal(await find(searchIndex, { ...paging, object }), ADA)
     t.equal(
       await find(searchIndex, { ...paging, actor: 'person:ann' }),
-      `${END} /, 4000 user/ada, 1024 user/ada, 5 user/ada`
+      `${END} /, 4000 user/ada, 2001 undefined/undefined, 1024 user/ada, 5 user/ada`
     )
     t.equal(
       await find(searchIndex, { ...paging, actor: 'role:accounts', object: 'user/ada', from: 3000 }),
@@ -74,6 +86,15 @@ t.test('an old log gets an index, in pages of any size', async t => {
     t.equal(await find(searchIndex, { ...paging, actor: 'role:account' }), '')
     t.equal(await find(searchIndex, { ...paging, actor: 'ann', object: 'left' }), '')
   }
+})
+
+t.test('a search for events finds those of clients and roles, and no payload that names the type', async t => {
+  const searchIndex = new SearchIndex({ ...(await made(t)), ...NO_STATE })
+  const indexes = async (search: Partial<Search>) =>
+    (await find(searchIndex, search)).replaceAll(/ undefined\S+?(?=,|$)/g, '')
+  t.equal(await indexes({ event: 'shop.ordered' }), '2001, 2000')
+  t.equal(await indexes({ event: 'shop.ordered' }), '2001, 2000', 'also from the summaries')
+  t.equal(await indexes({ event: '*', from: END - 2 }), `${END - 1}, ${END - 2}`)
 })
 
 t.test('a later search reads only the blocks that may match, and the last one', async t => {

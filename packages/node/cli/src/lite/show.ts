@@ -1,5 +1,6 @@
 /** The commands of `hivemind-lite`. Each one prints the age of its data. */
-import type { LogRow, Meta, Role, RoleNode } from '@hivemind/api'
+import type { LogRow, Meta, RoleNode } from '@hivemind/api'
+import { allConsumerRows } from '@hivemind/api/consumer-rows'
 import { type LiteServices, type LiteSummary, liteInstance, verdictOf } from '@hivemind/api/health'
 import { EXIT, HivemindError } from '@hivemind/base'
 import type { LiteQuery } from '@hivemind/command/clients'
@@ -14,7 +15,7 @@ import {
   renderTable,
   type Style
 } from '@hivemind/command/output'
-import { consumerRows, consumersTable } from '../terminal/consumers-text.ts'
+import { consumersTable } from '../terminal/consumers-text.ts'
 import { readRange } from '../terminal/log-pages.ts'
 import { contactText, rowText } from '../terminal/log-text.ts'
 import { rolesText } from '../terminal/roles-text.ts'
@@ -208,15 +209,12 @@ async function showLog(reader: Reader, number: number): Promise<LiteResult> {
 
 async function showConsumers(reader: Reader): Promise<LiteResult> {
   const { items: roles, meta } = await reader.read('role-list')
-  const consuming = roles.filter(({ consumes }) => consumes !== undefined)
-  const rows = await Promise.all(consuming.map(async role => consumerRows(role, await holdersOf(reader, role))))
-  const items = rows.flat()
+  const items = await allConsumerRows(roles, async name => await holdersOf(reader, name))
   const text = withAge(meta, style => consumersTable(items, style))
   return { shown: { kind: 'ConsumerList', items, meta, text }, exit: EXIT.ok }
 }
 
-/** A role without a reachable holder must not hide the other roles. */
-async function holdersOf(reader: Reader, { name }: Role): Promise<readonly RoleNode[]> {
+async function holdersOf(reader: Reader, name: string): Promise<readonly RoleNode[]> {
   try {
     return (await reader.read('role-nodes', { params: { name } })).items
   } catch (error) {

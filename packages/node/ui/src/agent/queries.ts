@@ -1,5 +1,6 @@
 /** All that the console reads, and when it may have changed. */
 import type { Args, Reply, Resource, RouteName } from '@hivemind/api'
+import { allConsumerRows } from '@hivemind/api/consumer-rows'
 import { verdictOf } from '@hivemind/api/health'
 import type {
   AppStatus,
@@ -43,6 +44,9 @@ const OUTPUT_LINES = 1_000
 const OUTPUT_NODES = 16
 /** The agent answers a long search in parts of a second, which may be empty. */
 const SEARCH_ROUNDS = 5
+const RECENT_EVENTS = 50
+/** The search for them is repeated after each change of the log, so it does not go back further. */
+const RECENT_ENTRIES = 10_000
 
 const query = <Value>(
   identity: readonly unknown[],
@@ -153,17 +157,42 @@ export interface LogSearch {
   readonly limit: number
 }
 
+async function searchLog(search: NonNullable<Args<'log-search'>['query']> & { readonly limit: number }) {
+  let { items, page } = await call('log-search', { query: search })
+  for (let round = 1; round < SEARCH_ROUNDS && page.next !== null && items.length < search.limit; round++) {
+    const rest = { ...search, through: page.next, ids: page.ids, limit: search.limit - items.length }
+    const older = await call('log-search', { query: rest })
+    items = [...items, ...older.items]
+    page = older.page
+  }
+  return { entries: items, ...page }
+}
+
 export const log = (search: LogSearch) =>
-  query(['log', search], ['log'], SETTLED_MS, async () => {
-    let { items, page } = await call('log-search', { query: search })
-    for (let round = 1; round < SEARCH_ROUNDS && page.next !== null && items.length < search.limit; round++) {
-      const rest = { ...search, through: page.next, ids: page.ids, limit: search.limit - items.length }
-      const older = await call('log-search', { query: rest })
-      items = [...items, ...older.items]
-      page = older.page
-    }
-    return { value: { entries: items, ...page } }
+  query(['log', search], ['log'], SETTLED_MS, async () => ({ value: await searchLog(search) }))
+
+/** @param event - a type, or `*` for all */
+export const recentEvents = (event: string) =>
+  query(['recent-events', event], ['log'], SETTLED_MS, async () => {
+    const through = (await call('access-show', {})).meta.index
+    const from = Math.max(1, through - RECENT_ENTRIES + 1)
+    const {
+      entries,
+      next,
+      first = 1
+    } = await searchLog({ event, from, through, limit: RECENT_EVENTS, preview: 'true' })
+    return { value: { entries, first, from: Math.max(first, next === null ? from : next + 1), through } }
   })
+
+export const eventTypes = ofAgent('event-type-list', {}, ['roles'], ({ items }) => items)
+export const consumers = query(['consumers'], ['roles', 'problems'], MEASURED_MS, async () => {
+  const nodesOf = (name: string) =>
+    call('role-nodes', { params: { name } }).then(
+      ({ items }) => items,
+      () => []
+    )
+  return { value: await allConsumerRows((await call('role-list', {})).items, nodesOf) }
+})
 
 const APP_KINDS = ['hivemind-app', 'hivemind-release', 'vm']
 export const applications = ofRole<readonly answers.AppRow[]>(DEPLOYER, 'app-list', {}, APP_KINDS, WATCHED_MS)

@@ -18,7 +18,7 @@ import { Icon } from './icon.tsx'
 import { Card } from './layout.tsx'
 import { Remedy } from './remedy.tsx'
 import { Loaded } from './results.tsx'
-import { Age, Link, ObjectLink, State } from './values.tsx'
+import { Age, EntryLink, Link, ObjectLink, State } from './values.tsx'
 
 const PROBLEMS_STEP = 6
 const NODES_SHOWN = 3
@@ -163,7 +163,7 @@ function Problem({ problem: reported, suspect, under }: ListedProps): JSX.Elemen
         </p>
       ) : (
         <p>
-          {cause}
+          <Cause of={problem} />
           {quote}
         </p>
       )}
@@ -178,6 +178,19 @@ function Problem({ problem: reported, suspect, under }: ListedProps): JSX.Elemen
         </p>
       )}
     </div>
+  )
+}
+
+/** The entry that holds up a consumer is a link. */
+function Cause({ of: { type, cause } }: { readonly of: ClusterProblem }): JSX.Element {
+  const [, before, index, after] = (type.startsWith('consumer-') && /^(.*? at )entry (\d+)(.*)$/s.exec(cause)) || []
+  if (index === undefined) return <span>{cause}</span>
+  return (
+    <span>
+      {before}
+      <EntryLink index={index}>entry {index}</EntryLink>
+      {after}
+    </span>
   )
 }
 

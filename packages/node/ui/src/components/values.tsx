@@ -3,11 +3,12 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useMayOpen } from '../agent/rights.ts'
 import { Cell, useCell } from '../cell.ts'
-import { hrefOf, hrefOfProblem, parseAddress, type Section } from '../model/address.ts'
+import { hrefOf, hrefOfEntry, hrefOfProblem, parseAddress, type Section } from '../model/address.ts'
 import { partsOfObject } from '../model/events.ts'
 import { ageText, commandText, dateText, nodeText } from '../model/format.ts'
 import { type Tone, toneOf, toneOfShare } from '../model/states.ts'
 import { IconButton } from './icon.tsx'
+import type { Parent } from './layout.tsx'
 
 export const State = ({
   state,
@@ -26,6 +27,9 @@ export function Link({ to, name }: { readonly to: Section; readonly name: string
   const text = to === 'nodes' ? nodeText(name) : name
   return useMayOpen(to) && name !== '' ? <a href={hrefOf(to, name)}>{text}</a> : <span>{text}</span>
 }
+
+export const EntryLink = ({ index, children }: Parent & { readonly index: number | string }): JSX.Element =>
+  useMayOpen('log') ? <a class='entry' href={hrefOfEntry(index)}>{children}</a> : <span>{children}</span>
 
 /** @param object - such as `vm/db` @param type - of the problem that names it */
 export function ObjectLink({ object, type = '' }: { readonly object: string; readonly type?: string }): JSX.Element {

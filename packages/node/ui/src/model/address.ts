@@ -9,6 +9,7 @@ export const SECTIONS = [
   'traffic',
   'services',
   'roles',
+  'events',
   'pools',
   'users',
   'log'
@@ -58,6 +59,9 @@ function searchOf(parameters: Parameters): string {
 
 export const hrefOf = (section: Section, name = '', parameters: Parameters = {}): string =>
   `#/${section}${name && `/${encodeURIComponent(name)}`}${searchOf(parameters)}`
+
+/** The log, with this entry opened at its top. */
+export const hrefOfEntry = (index: number | string): string => hrefOf('log', '', { entry: String(index) })
 
 export const hrefOfTab = (app: string, tab: Tab, parameters: Parameters = {}): string =>
   `${hrefOf('applications', app)}${tab === 'overview' ? '' : `/${tab}`}${searchOf(parameters)}`

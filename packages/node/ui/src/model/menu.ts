@@ -7,7 +7,7 @@ export const SCOPED_SECTIONS: readonly Section[] = ['applications', 'problems']
 
 interface Content {
   readonly kinds: ReadonlyArray<Pick<Kind, 'name' | 'resources'>>
-  readonly roles: ReadonlyArray<Pick<Role, 'name'>>
+  readonly roles: ReadonlyArray<Pick<Role, 'name' | 'consumes' | 'eventTypes'>>
   readonly services: number
 }
 
@@ -21,6 +21,7 @@ const SOURCES: Readonly<Partial<Record<Section, { readonly kinds: readonly strin
 
 function hasContent(section: Section, { kinds, roles, services }: Content): boolean {
   if (section === 'roles') return roles.length > 0
+  if (section === 'events') return roles.some(({ consumes, eventTypes }) => Boolean(consumes ?? eventTypes?.length))
   if (section === 'services') return services > 0
   const source = SOURCES[section]
   if (source === undefined) return true

@@ -20,14 +20,20 @@ interface Search {
 }
 
 export function LogPage(): JSX.Element {
-  const { object = '', actor = '', through = '', ids = '' } = useCell(address).parameters
+  const { object = '', actor = '', entry = '', through = entry, ids = '' } = useCell(address).parameters
   const page = { ids, through: Number(through) || undefined, limit: PAGE_ENTRIES }
   const result = useQuery(queries.log({ object, actor, ...page }))
   const events = useEvents(result.value?.entries)
+  const isEventType = result.value?.entries.some(({ kind, type }) => kind === 'event' && type === object) === true
   return (
     <Page title='Log' about='Every change of the cluster, with who or what caused it.'>
       <SearchForm object={object} actor={actor} />
-      {object !== '' && <Why object={object} hasLogLink={false} />}
+      {isEventType && (
+        <p>
+          These are events of the type <a href={hrefOf('events', object)}>{object}</a>.
+        </p>
+      )}
+      {object !== '' && result.value !== undefined && !isEventType && <Why object={object} hasLogLink={false} />}
       <div class='card'>
         <Loaded result={result}>
           {({ next, ids }) => (
@@ -35,7 +41,7 @@ export function LogPage(): JSX.Element {
               {events.length > 0 ? (
                 <ol class='entries'>
                   {events.map(event => (
-                    <LogEntry key={event.entry.index} event={event} />
+                    <LogEntry key={event.entry.index} event={event} isWanted={String(event.entry.index) === entry} />
                   ))}
                 </ol>
               ) : (
@@ -87,9 +93,10 @@ function SearchForm(initial: Search): JSX.Element {
   )
 }
 
-function LogEntry({ event }: { readonly event: LogEvent }): JSX.Element {
+/** @param isWanted - whether the address names it */
+function LogEntry({ event, isWanted }: { readonly event: LogEvent; readonly isWanted: boolean }): JSX.Element {
   const { entry, object, actor, tone } = event
-  const [isOpen, setIsOpen] = useState(false)
+  const [isOpen, setIsOpen] = useState(isWanted)
   return (
     <li>
       <button

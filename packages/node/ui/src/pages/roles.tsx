@@ -1,8 +1,10 @@
 /** The enabled roles: where each one runs, how it does there, and its settings. */
-import type { Role, RoleConsumer, RoleNode } from '@hivemind/api'
+import type { Role, RoleNode } from '@hivemind/api'
+import { consumerRows } from '@hivemind/api/consumer-rows'
 import type { JSX } from 'preact'
 import { useQuery } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
+import { Consumers } from '../components/consumers.tsx'
 import { Why } from '../components/history.tsx'
 import { Card, Columns, Facts, Page } from '../components/layout.tsx'
 import { ProblemsOf } from '../components/problems.tsx'
@@ -65,19 +67,6 @@ const NODE_COLUMNS: ReadonlyArray<Column<RoleNode>> = [
   { title: 'Report', value: ({ here, problem = '' }) => here?.problem || here?.report || problem, weight: 5 }
 ]
 
-type ConsumerRow = RoleConsumer & Pick<RoleNode, 'node'>
-
-const consumersOn = ({ node, here }: RoleNode): readonly ConsumerRow[] =>
-  here?.consumers?.map(consumer => ({ ...consumer, node })) ?? []
-
-const CONSUMER_COLUMNS: ReadonlyArray<Column<ConsumerRow>> = [
-  { title: 'Consumer', value: row => `${row.name} on ${row.node}` },
-  { title: 'State', value: row => row.state, cell: row => <State state={row.state} /> },
-  { title: 'Position', value: row => row.position, weight: 3, isMinor: true },
-  { title: 'Lag', value: row => row.lag, weight: 1, isNumber: true },
-  { title: 'Problem', value: ({ entry, error }) => (entry === null ? error : `entry ${entry}: ${error}`), weight: 4 }
-]
-
 export const RolesPage = (): JSX.Element => (
   <Page title='Roles' about='The programs that the agents run for the cluster. Each feature is one.'>
     <div class='card'>
@@ -128,9 +117,7 @@ function RoleDetails({ role }: { readonly role: Role }): JSX.Element {
       </Card>
       {role.consumes !== undefined && (
         <Card title='Consumers'>
-          <Loaded result={nodes}>
-            {rows => <Table noun='consumer' columns={CONSUMER_COLUMNS} rows={rows.flatMap(consumersOn)} />}
-          </Loaded>
+          <Loaded result={nodes}>{rows => <Consumers rows={consumerRows(role, rows)} />}</Loaded>
         </Card>
       )}
       <Card title='Role'>

@@ -14,6 +14,7 @@ import { noticeOf } from '../model/notice.ts'
 import { address } from '../navigation.ts'
 import { ApplicationPage } from '../pages/applications/application.tsx'
 import { ApplicationsPage } from '../pages/applications/applications.tsx'
+import { EventsPage, EventTypePage } from '../pages/events/events.tsx'
 import { GuestPage, GuestsPage } from '../pages/guests.tsx'
 import { LogPage } from '../pages/log.tsx'
 import { NodePage } from '../pages/nodes/node.tsx'
@@ -38,6 +39,7 @@ const PAGES: Readonly<Record<Section, readonly [FunctionComponent, FunctionCompo
   traffic: [TrafficPage, RoutePage],
   services: [ServicesPage, ServicePage],
   roles: [RolesPage, RolePage],
+  events: [EventsPage, EventTypePage],
   pools: [PoolsPage, PoolPage],
   users: [UsersPage, UserPage],
   log: [LogPage]

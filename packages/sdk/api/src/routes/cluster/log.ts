@@ -95,7 +95,8 @@ const logMatches = list(
         .string()
         .optional()
         .meta({ description: 'KIND/NAME of the resource that the entry writes, if it is known.' }),
-      member: z.string().optional().meta({ description: 'Name of the removed node that the entry is about.' })
+      member: z.string().optional().meta({ description: 'Name of the removed node that the entry is about.' }),
+      preview: z.string().optional().meta({ description: 'The payload as JSON, shortened to 200 characters.' })
     })
     .meta({ id: 'LogMatch' })
 ).extend({
@@ -103,7 +104,8 @@ const logMatches = list(
     next: index
       .nullable()
       .meta({ description: '`through` of the next page; null after the last. A page may be empty.' }),
-    ids: z.string().meta({ description: 'Removed resources that had the name of the object.' })
+    ids: z.string().meta({ description: 'Removed resources that had the name of the object.' }),
+    first: index.optional().meta({ description: 'First index on the disk of this agent. Since 0.1.8.' })
   })
 })
 
@@ -202,13 +204,15 @@ export const routes = {
   },
 
   'log-search': {
-    about: 'Find entries on the disk of this agent by actor and object, the latest first.',
+    about: 'Find entries on the disk of this agent by actor, object and type of event, the latest first.',
     method: 'GET',
     path: '/v1/log-search',
     permission: 'viewer',
     query: z.strictObject({
       actor: z.string().max(256).optional().meta({ description: 'KIND:NAME, or another part of the actor.' }),
       object: z.string().max(256).optional().meta({ description: 'A name or an ID; for a resource also KIND/NAME.' }),
+      event: eventType.or(z.literal('*')).optional().meta({ description: 'Only events of this type, or * for all.' }),
+      preview: z.enum(['true', 'false']).optional().meta({ description: 'Return `preview`, and a null `payload`.' }),
       ids: z.string().max(4_096).optional().meta({ description: '`page.ids` of the page before.' }),
       from: queryNumber(1, Number.MAX_SAFE_INTEGER).optional().meta({ description: 'The lowest index.' }),
       through: queryNumber(1, Number.MAX_SAFE_INTEGER).optional().meta({ description: 'The highest index.' }),

@@ -25,6 +25,7 @@ const FILTER_READ_ROWS = 2_500
 const PAGE_MS = 1_000
 /** How many IDs of removed resources a page returns. They must fit into the query for the next page. */
 const IDS_MAX = 30
+const PREVIEW_MAX = 200
 
 export const handlers: HandlersOf<'log'> = {
   async 'log-append'(call) {
@@ -62,15 +63,20 @@ export const handlers: HandlersOf<'log'> = {
   async 'log-search'(call) {
     const { node, deadlineMs, query } = call
     const end = node.readableIndex()
-    const { actor = '', object = '', from = 1, through = end, limit = 100 } = query
+    const { actor = '', object = '', event = '', from = 1, through = end, limit = 100 } = query
     const present = idsOf(node, object)
     const ids = new Set([...present, ...(query.ids?.split(',').filter(id => id !== '') ?? [])])
     const lateMs = performance.now() + Math.min(PAGE_MS, deadlineMs / 4)
     const isLate = (): boolean => performance.now() > lateMs
-    const { found, next } = await node.searchLog({ actor, object, ids, from, through, end, limit, isLate })
-    const { items, omitted } = await readMatches(node, found)
+    const { found, next } = await node.searchLog({ actor, object, event, ids, from, through, end, limit, isLate })
+    const form: PageForm =
+      query.preview === 'true'
+        ? { shape: withPreview, isFull: bytes => bytes >= READ_BYTES_MAX && isLate() }
+        : { shape: row => row, isFull: bytes => bytes >= READ_BYTES_MAX }
+    const { items, omitted } = await readMatches(node, found, form)
     const learned = [...ids].filter(id => !present.includes(id)).slice(-IDS_MAX)
-    return { ...list(call, 'LogMatchList', items), page: { next: omitted ?? next, ids: learned.join() } }
+    const page = { next: omitted ?? next, ids: learned.join(), first: node.firstIndex() }
+    return { ...list(call, 'LogMatchList', items), page }
   },
 
   async 'log-show'(call) {
@@ -113,21 +119,34 @@ async function readRows(
   return { rows, next }
 }
 
+interface PageForm {
+  readonly shape: (row: LogRow) => LogRow
+  /** @param bytes - the stored size of the entries that were read for it */
+  readonly isFull: (bytes: number) => boolean
+}
+
+function withPreview(row: LogRow): LogRow & { preview: string } {
+  const json = JSON.stringify(row.payload ?? null)
+  const preview = json.length > PREVIEW_MAX ? `${json.slice(0, PREVIEW_MAX - 1).replace(/\p{Surrogate}$/u, '')}…` : json
+  return { ...row, payload: null, preview }
+}
+
 /** @returns the rows of a search, and the index of the first match that does not fit into the page any more */
 async function readMatches(
   node: LocalNode,
-  found: Matches['found']
+  found: Matches['found'],
+  { shape, isFull }: PageForm
 ): Promise<{ items: Array<LogRow & { object?: string; member?: string }>; omitted: Index | null }> {
   const removed = new Map<unknown, string>(node.view().tombstones.map(({ id, name }) => [id, name]))
   const items = []
   let bytes = 0
   for (const { index, resource } of found) {
-    if (bytes >= READ_BYTES_MAX) return { items, omitted: index }
+    if (isFull(bytes)) return { items, omitted: index }
     const named = resource?.name ? { object: resource.kind ? `${resource.kind}/${resource.name}` : resource.name } : {}
     for (const stored of await node.readLog(index, 1)) {
       const row = markedRowOf(stored, node.events)
       const member = removed.get(Object(row.payload).member)
-      items.push({ ...row, ...named, ...(member !== undefined && { member }) })
+      items.push({ ...shape(row), ...named, ...(member !== undefined && { member }) })
       bytes += stored.bytes
     }
   }

@@ -1,6 +1,6 @@
 /** Goal: a consumer stays in the list when nothing is known about it, and never shows a lag of 0 then. */
 import t from 'tap'
-import { consumerRows } from '../../src/terminal/consumers-text.ts'
+import { consumerRows } from '../src/health/consumer-rows.ts'
 
 t.test('a consumer whose holder is missing or silent is listed as unknown', async t => {
   const role = { name: 'ledger', consumes: [{ name: 'orders', events: ['a'], from: 'now' as const, resumes: true }] }
