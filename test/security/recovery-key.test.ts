@@ -3,7 +3,7 @@
  * secret; and where it cannot, a problem says so until a rotation.
  * Method: clusters of real agents lose their first voter, each in another way.
  */
-import { rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
@@ -71,6 +71,24 @@ for (const [absence, cause] of Object.entries(ABSENCES)) {
     t.equal(await verify(fleet, 'b', key), 0)
   })
 }
+
+t.test('init saves the key in a new file, which typing the line again does not harm', async t => {
+  const fleet = new Fleet()
+  t.teardown(async () => await fleet.stop())
+  const { address } = await fleet.addAgent('a')
+  const [first, second] = [join(fleet.directory, 'first.key'), join(fleet.directory, 'second.key')]
+  const init = async (file: string) =>
+    await fleet.run('a', ['init', '--name', 'a', '--listen', address, '--recovery-key-file', file])
+  t.equal(keyIn(expectOk(await init(first))), 'no key')
+  fleet.started('a')
+  t.match(await init(first), { code: 2, stderr: 'first.key exists' })
+  t.match(await init(second), { stderr: 'already belongs to an agent' })
+  t.strictSame([statSync(first).mode & 0o777, existsSync(second)], [0o600, false])
+  await setSecret(fleet, 'a')
+  t.equal(await verify(fleet, 'a', readFileSync(first, 'utf8')), 0)
+  expectOk(await fleet.run('a', ['secret', 'rotate', '--recovery-key-file', second]))
+  t.equal(await verify(fleet, 'a', readFileSync(second, 'utf8')), 0)
+})
 
 t.test('the first secret shows the key after init --foreground, which shows none', async t => {
   const fleet = new Fleet()

@@ -26,7 +26,7 @@ export {
   withPort
 } from './input/address.ts'
 export { escapeControls } from './input/control-characters.ts'
-export { didYouMean, nearest } from './input/did-you-mean.ts'
+export { didYouMean, distance, nearest } from './input/did-you-mean.ts'
 export { failureLine } from './input/failure-line.ts'
 export { checkParsed, parseJson } from './input/json.ts'
 export { isNestedTooDeeply, parseBoundedJson } from './input/json-depth.ts'

@@ -10,7 +10,7 @@ export interface Ran {
 }
 interface RunOptions {
   readonly env?: Record<string, string>
-  readonly stdin?: string
+  readonly stdin?: string | NodeJS.ReadableStream
   /** What a user types on a terminal. */
   readonly typed?: string
   readonly columns?: number
@@ -26,8 +26,8 @@ export const ranLite = (argv: readonly string[], given: RunOptions = {}): Promis
 async function capture(given: RunOptions, body: (io: CommandIo) => Promise<number>): Promise<Ran> {
   let out = ''
   let err = ''
-  const stdin = new PassThrough()
-  stdin.end(given.typed ?? given.stdin ?? '')
+  const input = given.typed ?? given.stdin ?? ''
+  const stdin = typeof input === 'string' ? new PassThrough().end(input) : input
   const screen = new PassThrough().on('data', chunk => {
     err += String(chunk)
   })

@@ -62,6 +62,8 @@ export interface Command<Table extends OptionTable = OptionTable> {
   readonly details?: string
   readonly examples: readonly string[]
   readonly operands: readonly Operand[]
+  /** The usual cause of too many operands. */
+  readonly excess?: string
   readonly options: Table
   /** Options that work and that no help lists, such as earlier spellings. */
   readonly unlisted?: OptionTable

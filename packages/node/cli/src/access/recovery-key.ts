@@ -1,5 +1,6 @@
 /** Shows a recovery key, for the commands that create one: `init`, `setup`, `secret set` and `secret rotate`. */
 import type { Context } from '@hivemind/command'
+import type { RecoveryKeyFile } from './recovery-key-file.ts'
 
 /** How a recovery key relates to those that were shown before. */
 const KEY_NOTES = {
@@ -25,4 +26,23 @@ export function showRecoveryKey(context: Context, recoveryKey: string | null, wh
     'Keep the recovery key outside of the cluster, such as in a password manager. Without it, ' +
       `the secrets in a backup cannot be restored. ${KEY_NOTES[which]}`
   )
+}
+
+/** For a key that the cluster already uses. If it cannot be written to the file, it is shown instead. */
+export function deliverRecoveryKey(
+  context: Context,
+  recoveryKey: string | null,
+  which: keyof typeof KEY_NOTES,
+  file: RecoveryKeyFile | undefined
+): void {
+  if (file === undefined) return showRecoveryKey(context, recoveryKey, which)
+  try {
+    if (recoveryKey === null) throw new Error('the cluster has a key already')
+    file.write(recoveryKey)
+    file.announce(context)
+  } catch (error) {
+    file.abandon(false)
+    context.progress.print(`warning: the recovery key is not in ${file.path}: ${(error as Error).message}`)
+    showRecoveryKey(context, recoveryKey, which)
+  }
 }

@@ -8,6 +8,10 @@ const PROXY_HINT =
   'which is usually http://. It must allow CONNECT to the port of the agent, and the agent must run. For a direct ' +
   'connection, add the host to NO_PROXY.'
 
+const NO_CLUSTER_HINT =
+  'Start a demo with: hivemind lab up --demo; make a cluster with: hivemind init; or choose another agent with ' +
+  '--addr or --data-dir.'
+
 /** Whether a connection through a proxy has failed. A timeout after the request was sent is the agent's fault. */
 function mayBeProxyFault({ code, cause }: HivemindError): boolean {
   if (cause instanceof HivemindError) return mayBeProxyFault(cause)
@@ -39,7 +43,7 @@ export async function explainUnreachable(error: unknown, location: AgentLocation
       'hivemind context add, or hivemind context use.'
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }
-  const { lastError, removalOf, runningPid, waitingPid } = await import('@hivemind/command/local-agent')
+  const { hasNoAgent, lastError, removalOf, runningPid, waitingPid } = await import('@hivemind/command/local-agent')
   const { dataDir } = location
   if (waitingPid(dataDir) !== null) {
     const standby = errorOf('HIVE_CLI_WAITING', `the agent in ${dataDir} is on standby and has no cluster yet`)
@@ -51,6 +55,11 @@ export async function explainUnreachable(error: unknown, location: AgentLocation
   if (removal !== null) {
     const message = `${error.message}; ${removal.message}`
     return new HivemindError({ ...error.details, message, hint: removal.hint }, { cause: error })
+  }
+  // "context add" calls another agent than that of the location.
+  if (obstacle === null && error.message.includes(dataDir) && hasNoAgent(dataDir)) {
+    const message = `no agent answers, because ${dataDir} belongs to no cluster`
+    return new HivemindError({ ...error.details, message, hint: NO_CLUSTER_HINT }, { cause: error })
   }
   if (obstacle === null || pid === null) return error
   const message = `the agent in ${dataDir} runs, pid ${pid}, and waits: ${obstacle.message}`

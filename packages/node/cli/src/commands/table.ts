@@ -97,6 +97,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AnyCommand>>> = {
   'state import': async () => anyCommand((await import('./recovery/state.ts')).stateImport),
   'broadcast': async () => anyCommand((await import('./workloads/broadcast.ts')).broadcast),
   'broadcast watch': async () => anyCommand((await import('./workloads/broadcast.ts')).broadcastWatch),
+  'consumers': async () => anyCommand((await import('./workloads/consumers.ts')).consumers),
   'cron list': async () => anyCommand((await import('./workloads/cron.ts')).cronList),
   'cron show': async () => anyCommand((await import('./workloads/cron.ts')).cronShow),
   'cron add': async () => anyCommand((await import('./workloads/cron.ts')).cronAdd),

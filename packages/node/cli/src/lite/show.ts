@@ -1,8 +1,7 @@
 /** The commands of `hivemind-lite`. Each one prints the age of its data. */
-import type { LogRow, Meta, RoleNode } from '@hivemind/api'
-import { allConsumerRows } from '@hivemind/api/consumer-rows'
+import type { LogRow, Meta } from '@hivemind/api'
 import { type LiteServices, type LiteSummary, liteInstance, verdictOf } from '@hivemind/api/health'
-import { EXIT, HivemindError } from '@hivemind/base'
+import { EXIT } from '@hivemind/base'
 import type { LiteQuery } from '@hivemind/command/clients'
 import { exitOfStatus, severityText, stateText, statusText } from '@hivemind/command/health'
 import {
@@ -15,6 +14,7 @@ import {
   renderTable,
   type Style
 } from '@hivemind/command/output'
+import { readConsumers } from '../cluster/consumer-list.ts'
 import { consumersTable } from '../terminal/consumers-text.ts'
 import { readRange } from '../terminal/log-pages.ts'
 import { contactText, rowText } from '../terminal/log-text.ts'
@@ -208,19 +208,8 @@ async function showLog(reader: Reader, number: number): Promise<LiteResult> {
 }
 
 async function showConsumers(reader: Reader): Promise<LiteResult> {
-  const { items: roles, meta } = await reader.read('role-list')
-  const items = await allConsumerRows(roles, async name => await holdersOf(reader, name))
-  const text = withAge(meta, style => consumersTable(items, style))
-  return { shown: { kind: 'ConsumerList', items, meta, text }, exit: EXIT.ok }
-}
-
-async function holdersOf(reader: Reader, name: string): Promise<readonly RoleNode[]> {
-  try {
-    return (await reader.read('role-nodes', { params: { name } })).items
-  } catch (error) {
-    if (error instanceof HivemindError) return []
-    throw error
-  }
+  const list = await readConsumers(await reader.read('role-list'), params => reader.read('role-nodes', { params }))
+  return { shown: { ...list, text: withAge(list.meta, style => consumersTable(list.items, style)) }, exit: EXIT.ok }
 }
 
 async function showQuery(reader: Reader, query: LiteQuery, operands: readonly string[]): Promise<LiteResult> {

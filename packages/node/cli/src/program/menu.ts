@@ -13,7 +13,7 @@ export const SECTIONS: readonly Section[] = [
   {
     title: 'See what is going on',
     main: ['status', 'problems', 'why', 'log', 'ui'],
-    more: ['doctor', 'notice', 'event-type', 'debug']
+    more: ['doctor', 'notice', 'consumers', 'event-type', 'debug']
   },
   { title: 'Run applications', main: ['apply', 'plan', 'app', 'volume', 'backup'], more: ['image', 'shadow'] },
   { title: 'Send traffic to them', main: ['route'], more: ['certificate', 'service', 'dns', 'address'] },

@@ -31,6 +31,8 @@ import { commandsUnder, firstCommandOf, firstWords } from './catalogue.ts'
 import { commandWords, type Found, VERBS } from './lookup.ts'
 
 const SHIPPED_PREFIX = 'hive:'
+/** Commands of one word that are newer than 0.1.7. A role of that name keeps the word, which lists its commands. */
+const YIELDING_WORDS = ['consumers']
 
 /** @throws {HivemindError} HIVE_CLI_USAGE when there is no such command; HIVE_CLI_ROLE when that is unknown */
 export async function findRoleCommand(
@@ -41,8 +43,11 @@ export async function findRoleCommand(
   const [first = { word: '', at: 0 }, second] = commandWords(argv)
   const hasPrefix = first.word.startsWith(SHIPPED_PREFIX)
   const word = hasPrefix ? first.word.slice(SHIPPED_PREFIX.length) : first.word
-  const shipped = word.includes(' ') ? undefined : await firstCommandOf(namesFor(word, second?.word))
+  const candidate = word.includes(' ') ? undefined : await firstCommandOf(namesFor(word, second?.word))
+  const shippedBeside = ({ team }: Enabled): AnyCommand | undefined =>
+    !hasPrefix && YIELDING_WORDS.includes(word) && team.includes(word) ? undefined : candidate
   const known = await withEnabledRoles(location, io, async (enabled, client) => {
+    const shipped = shippedBeside(enabled)
     const isExact = shipped?.name === `${word} ${second?.word}` // Our `rm` may be a command of the team.
     // The team's roles need not be asked if they cannot have this command. For example, their commands always have two
     // words.
@@ -56,6 +61,7 @@ export async function findRoleCommand(
       !silent.some(({ role }) => role === word)
     return { enabled, team: await listTeamCommands(client, isSettled ? [] : enabled.team, isEnough) }
   })
+  const shipped = known instanceof HivemindError ? candidate : shippedBeside(known.enabled)
   const team = known instanceof HivemindError ? NO_COMMANDS : known.team
   const ofTeam = team.commands.filter(({ name }) => name.startsWith(`${word} `))
   const own = matchIn(ofTeam, word, second?.word)

@@ -107,7 +107,8 @@ export function checkOperands(command: AnyCommand, operands: readonly string[]):
   const extra = operands[most]
   // Somebody may have typed the value of a secret.
   const shown = command.name.startsWith('secret ') ? '' : ` "${extra}"`
-  if (operands.length > most) throw usageError(`unexpected argument${shown}`, `Usage: ${usageOf(command)}`)
+  const cause = command.excess === undefined ? '' : `: ${command.excess}`
+  if (operands.length > most) throw usageError(`unexpected argument${shown}${cause}`, `Usage: ${usageOf(command)}`)
 }
 
 function detailsOf(error: unknown, io: CommandIo): ErrorDetails {

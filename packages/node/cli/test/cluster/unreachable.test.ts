@@ -39,6 +39,12 @@ t.test('a node that was removed is told to join again, and not to start its agen
   t.match(explained.details, { code: details.code, message: 'd was removed', hint: 'hivemind agent reset' })
 })
 
+t.test('a machine without a cluster is told so, and one with a stopped agent is told to start it', async t => {
+  const dataDir = t.testdir({ stopped: { 'agent.json': '{}' } })
+  t.match((await ran(['status', '--data-dir', join(dataDir, 'none')])).err, /belongs to no cluster.*hivemind init/s)
+  t.match((await ran(['status', '--data-dir', join(dataDir, 'stopped')])).err, /hivemind agent start/)
+})
+
 t.test('--timeout, which the hint names, also counts while the command of a role is looked up', async t => {
   const silent = createServer()
   const path = join(directory(t), 'agent.sock')

@@ -1,22 +1,64 @@
 /** The log commands against a mock agent. */
+import { createReadStream, openSync } from 'node:fs'
 import t from 'tap'
 import { type Answers, PLACE, problem, row } from '../answering.ts'
 import { answers as usual } from '../route-answers.ts'
 import { ran } from '../running.ts'
 import { withAgent } from '../with-agent.ts'
 
+const ORDERED = {
+  type: 'shop.ordered',
+  role: 'shop',
+  enabled: true,
+  needs: null,
+  restrictedIndex: null,
+  schema: {},
+  producers: [],
+  consumers: [],
+  declaredIndex: 5
+}
+const APPENDING: Answers = {
+  'log-append': () => ({ items: [{ type: 'appended', ...PLACE }] }),
+  'event-type-show': () => ({ problem: problem({ code: 'HIVE_NOT_FOUND', status: 404 }) }),
+  'event-type-list': () => ({ items: [ORDERED] })
+}
+
 t.test('log append sends one event with a session and prints its log position', async t => {
-  const { exit, out, asked } = await withAgent(
-    t,
-    { 'log-append': () => ({ items: [{ type: 'appended', ...PLACE }] }) },
-    ['log', 'append', '--type', 'user.created', '{"name":"ada"}', '--reason', 'because']
-  )
+  const { exit, out, asked } = await withAgent(t, APPENDING, [
+    'log',
+    'append',
+    '--type',
+    'user.created',
+    '{"name":"ada"}',
+    '--reason',
+    'because'
+  ])
   t.equal(exit, 0)
   t.match(asked[0], {
     route: 'log-append',
     body: { events: [{ type: 'user.created', payload: { name: 'ada' } }], sequence: 1, reason: 'because' }
   })
   t.match(out, /index 813 {2}term 2 {2}epoch 3 {2}txid 9f3c0a/)
+})
+
+t.test('log append names the cause of the usual mistakes', async t => {
+  const append = async (words: string[], stdin = '') =>
+    await withAgent(t, APPENDING, ['log', 'append', ...words], { stdin })
+  const mistyped = { exit: 0, err: 'no role declares "shop.orderd"; did you mean "shop.ordered"?' }
+  t.match(await append(['--type', 'shop.orderd', '1']), mistyped)
+  t.match(await append(['--type', 'shop.orderd', '-'], '1'), mistyped)
+  t.equal((await append(['--type', 'shop.opened', '1'])).err, '')
+  t.match(await append(['shop.ordered', '1']), { exit: 2, err: 'the type needs --type' })
+  t.match(await append(['--type', 'x', '-'], '{\n  "a": 1\n}\n'), { exit: 2, err: /several lines.*jq -c/s })
+})
+
+t.test('log append without a payload leaves a file on stdin unread, and says so', async t => {
+  const stdin = createReadStream('', { fd: openSync(import.meta.filename, 'r') })
+  t.teardown(() => stdin.destroy())
+  const { exit, err, asked } = await withAgent(t, APPENDING, ['log', 'append', '--type', 'x'], { stdin })
+  t.match({ exit, err }, { exit: 0, err: /stdin is not read.* with -$/m })
+  t.match(JSON.stringify(asked[0]?.body), '"events":[{"type":"x","payload":null}]')
+  t.equal(stdin.bytesRead, 0)
 })
 
 t.test('log append - sends lines in ordered batches and exits 10 when some are rejected', async t => {

@@ -23,7 +23,7 @@ t.test('aliases are reserved words, and no release reserves another one', async 
   )
 })
 
-t.test("a team's role named event-type keeps its commands", async t => {
+t.test("a team's role named event-type or consumers keeps its commands", async t => {
   const list = {
     name: 'list',
     about: 'List.',
@@ -41,6 +41,11 @@ t.test("a team's role named event-type keeps its commands", async t => {
   }
   t.match(await withAgent(t, answers, ['event-type', 'list']), { exit: 0, out: 'of the team' })
   t.match(await withAgent(t, answers, ['hive:event-type', 'list']), { exit: 0, out: 'no declared types' })
+  const consumers = { ...answers, ...teamRole('consumers', [list]) }
+  t.match(await withAgent(t, consumers, ['consumers', 'list']), { exit: 0, out: 'of the team' })
+  t.match(await withAgent(t, consumers, ['consumers']), { exit: 0, out: /consumers list/ })
+  t.match(await withAgent(t, consumers, ['hive:consumers']), { exit: 0, out: 'no role has consumers' })
+  t.match(await withAgent(t, answers, ['consumers']), { exit: 0, out: 'no role has consumers' })
 })
 
 t.test('a role may have an option --context of its own', async t => {

@@ -5,7 +5,11 @@ import { answers } from '../route-answers.ts'
 import { ran } from '../running.ts'
 import { withAgent } from '../with-agent.ts'
 
-const idle: Answers = { 'role-show': answers['role-show'], 'role-update': answers['role-update'] } as Answers
+const idle: Answers = {
+  'role-show': answers['role-show'],
+  'role-update': answers['role-update'],
+  'process-list': () => ({ items: [] })
+} as Answers
 
 t.test('role update NAME asks before it rolls out the same path again', async t => {
   const agent = await answering(idle)

@@ -29,7 +29,13 @@ export function Link({ to, name }: { readonly to: Section; readonly name: string
 }
 
 export const EntryLink = ({ index, children }: Parent & { readonly index: number | string }): JSX.Element =>
-  useMayOpen('log') ? <a class='entry' href={hrefOfEntry(index)}>{children}</a> : <span>{children}</span>
+  useMayOpen('log') ? (
+    <a class='entry' href={hrefOfEntry(index)}>
+      {children}
+    </a>
+  ) : (
+    <span>{children}</span>
+  )
 
 /** @param object - such as `vm/db` @param type - of the problem that names it */
 export function ObjectLink({ object, type = '' }: { readonly object: string; readonly type?: string }): JSX.Element {

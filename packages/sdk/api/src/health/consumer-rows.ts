@@ -1,4 +1,4 @@
-/** The consumers of roles as rows, for the command line and the console. A browser loads this, so it imports no schema. */
+/** The consumers of roles as rows, for the command line and the console. For a browser, it imports no schema. */
 import type { Role, RoleConsumer, RoleNode } from '../index.ts'
 
 export interface ConsumerRow extends Omit<RoleConsumer, 'state'> {

@@ -1,5 +1,5 @@
 /** The agent's data directory: its settings (agent.json), its last error and the pid of its process. */
-import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeText, type ErrorDetails, EXIT, HivemindError, LIMITS, parseJson, shellWord } from '@hivemind/base'
 import { commandLineOf, replaceFileSync } from '@hivemind/system'
@@ -215,6 +215,15 @@ export function isAgentOf(dataDir: string, pid: number): boolean {
     const words = commandLineOf(pid)
     const at = words.indexOf('--data-dir')
     return words.includes('run') && at !== -1 && words[at + 1] === dataDir
+  } catch {
+    return false
+  }
+}
+
+/** Whether it is certain that no agent was ever set up in the directory. */
+export function hasNoAgent(dataDir: string): boolean {
+  try {
+    return statSync(file(dataDir, 'agent.json'), { throwIfNoEntry: false }) === undefined && !wasMember(dataDir)
   } catch {
     return false
   }

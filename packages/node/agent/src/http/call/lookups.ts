@@ -1,6 +1,6 @@
 /** Finds the members and resources that a call names, for the handlers of several nouns. */
 import { errorOf } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+import { didYouMean, HivemindError } from '@hivemind/base'
 import { type Control, nameKey, type Resource } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
 import type { AnyCall } from './call.ts'
@@ -50,3 +50,10 @@ export const resourceNamed = (
   kind: string,
   name: string
 ): Resource | undefined => resources.get(keys.get(nameKey(kind, name))?.resource ?? '')
+
+export const unknownRole = ({ roles }: Pick<Control, 'roles'>, name: string): HivemindError =>
+  new HivemindError(
+    errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled${didYouMean(name, [...roles.keys()])}`, {
+      hint: 'List them: hivemind role list.'
+    })
+  )

@@ -17,7 +17,8 @@ import {
   showWritten,
   yesOption
 } from '@hivemind/command/output'
-import { recallRecoveryKey, showRecoveryKey } from '../../access/recovery-key.ts'
+import { deliverRecoveryKey, recallRecoveryKey, showRecoveryKey } from '../../access/recovery-key.ts'
+import { newKeyFile, newKeyFileOption, type RecoveryKeyFile } from '../../access/recovery-key-file.ts'
 import { acceptsRecoveryKey } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 import { forecastSecret, listRoles } from '../../roles/forecast.ts'
@@ -189,17 +190,21 @@ export const secretRotate = defineCommand({
   details:
     'Do this after a voter was removed, or when a recovery key is lost. The values stay the same: if somebody ' +
     'may have read them, set new ones too. Older backups still need the older recovery key. The key is shown ' +
-    'first; if the rotation is interrupted, the leader finishes it.',
-  examples: ['hivemind secret rotate', 'hivemind secret rotate -o json | jq -r .item.recoveryKey > recovery.key'],
+    'or saved first; if the rotation is interrupted, the leader finishes it.',
+  examples: ['hivemind secret rotate', 'hivemind secret rotate --recovery-key-file recovery.key'],
   operands: [],
-  options: { reason: reasonOption },
-  async run({ options: { reason } }, context) {
+  options: { 'recovery-key-file': newKeyFileOption, reason: reasonOption },
+  async run({ options: { 'recovery-key-file': path, reason } }, context) {
     const client = await context.client()
     const own = (await acceptsRecoveryKey(client)) ? newRecoveryKey() : null
-    showRecoveryKey(context, own, 'new') // First, since the answer may be lost.
+    const file = newKeyFile(path)
+    // First, since the answer may be lost.
+    if (file === undefined) showRecoveryKey(context, own, 'new')
+    else if (own !== null) saveKey(own, file)
     const body = { ...(own !== null && { recoveryKey: own }), ...reasonOf(reason) }
     const reply = await client.call('secret-rotate', { body }).catch(error => {
-      throw withKeyAdvice(error, own, context)
+      file?.abandon(!(error instanceof HivemindError && error.details.changed === 'no'))
+      throw withKeyAdvice(error, own, context, file)
     })
     const { secrets, unreadable, left, recoveryKey } = reply.item
     showReply(
@@ -207,7 +212,8 @@ export const secretRotate = defineCommand({
       reply,
       () => `encrypted ${secrets - unreadable.length - left.length} of ${secrets} secrets with a new key`
     )
-    if (recoveryKey !== own) showRecoveryKey(context, recoveryKey, 'new')
+    if (recoveryKey === own) file?.announce(context)
+    else deliverRecoveryKey(context, recoveryKey, 'new', file)
     if (unreadable.length > 0)
       context.progress.hint(`Set these again, since their key is lost: ${unreadable.join(', ')}`)
     const next = own === null ? 'Run the command again' : 'The leader goes on'
@@ -218,11 +224,22 @@ export const secretRotate = defineCommand({
   }
 })
 
+/** @throws {HivemindError} HIVE_CLI_USAGE */
+function saveKey(key: string, file: RecoveryKeyFile): void {
+  try {
+    file.write(key)
+  } catch (error) {
+    file.abandon(false)
+    throw usageError(`cannot write ${file.path}: ${(error as Error).message}`, 'The old recovery key still counts.')
+  }
+}
+
 /** Say which key to keep after a failure. */
-function withKeyAdvice(error: unknown, key: string | null, { output }: Context): unknown {
+function withKeyAdvice(error: unknown, key: string | null, { output }: Context, file?: RecoveryKeyFile): unknown {
   if (!(error instanceof HivemindError)) return error
   const { details } = error
-  const named = output.form === 'table' ? 'the new recovery key above' : `the new recovery key ${key}`
+  const place = file === undefined ? (output.form === 'table' ? 'above' : key) : `in ${file.path}`
+  const named = `the new recovery key ${place}`
   const hint =
     details.changed === 'no'
       ? `${details.hint} The old recovery key still counts.`

@@ -1,9 +1,10 @@
 /** `hivemind init`: creates a cluster, and starts its first agent on this machine. */
 import { EXIT, type ExitCode, shellWord } from '@hivemind/base'
-import { type Context, defaultDataDir, defineCommand } from '@hivemind/command'
+import { type Context, defaultDataDir, defineCommand, usageError } from '@hivemind/command'
 import { type AgentSettings, writeSettings } from '@hivemind/command/local-agent'
 import { formatDuration } from '@hivemind/command/output'
-import { showRecoveryKey } from '../../access/recovery-key.ts'
+import { deliverRecoveryKey } from '../../access/recovery-key.ts'
+import { newKeyFile, newKeyFileOption, type RecoveryKeyFile } from '../../access/recovery-key-file.ts'
 import { checkFree, defaultAddress } from '../../agent/address-options.ts'
 import {
   checkedName,
@@ -24,7 +25,7 @@ export const init = defineCommand({
     'hivemind join.',
   examples: [
     'hivemind init --name a --data-dir ./a --listen 127.0.0.1:7400',
-    'hivemind init --cluster prod-ams',
+    'hivemind init --cluster prod-ams --recovery-key-file recovery.key',
     'hivemind init --foreground'
   ],
   operands: [],
@@ -32,21 +33,36 @@ export const init = defineCommand({
   options: {
     ...newAgentOptions,
     cluster: { kind: 'text', value: 'NAME', default: 'hivemind', about: 'Name of the cluster, a DNS label.' },
+    'recovery-key-file': newKeyFileOption,
     foreground: { kind: 'flag', about: 'Run the agent in the foreground.' },
     wait: { kind: 'duration', value: 'TIME', default: '30s', about: 'Maximum time to wait until the agent leads.' }
   },
   async run({ options }, context) {
     const settings = settingsFrom(options, { type: 'init', cluster: checkedName(options.cluster) })
     if (options.foreground) {
+      if (options['recovery-key-file'] !== undefined)
+        throw usageError(
+          '--foreground makes no recovery key',
+          'Leave out --recovery-key-file, and later run: hivemind secret rotate --recovery-key-file FILE'
+        )
       await checkFree(settings.listen ?? [defaultAddress()])
       writeSettings(context.location.dataDir, settings, null)
       return runAgent(context.location.dataDir)
     }
-    return await createCluster(context, settings, options.wait)
+    const keyFile = newKeyFile(options['recovery-key-file'])
+    return await createCluster(context, settings, options.wait, keyFile).catch((error: unknown) => {
+      keyFile?.abandon(true)
+      throw error
+    })
   }
 })
 
-async function createCluster(context: Context, settings: AgentSettings, waitMs: number): Promise<ExitCode> {
+async function createCluster(
+  context: Context,
+  settings: AgentSettings,
+  waitMs: number,
+  keyFile: RecoveryKeyFile | undefined
+): Promise<ExitCode> {
   const { dataDir } = context.location
   const { progress, output } = context
   const began = performance.now()
@@ -79,7 +95,7 @@ async function createCluster(context: Context, settings: AgentSettings, waitMs: 
         `cluster ${status.cluster?.name} (${status.cluster?.id}) epoch ${status.epoch}\nagent ${status.name}, pid ` +
         `${started.pid}, ${status.agent.advertise.join(', ')}, ${dataDir}`
     })
-    showRecoveryKey(context, recoveryKey, 'first')
+    deliverRecoveryKey(context, recoveryKey, 'first', keyFile)
     if (output.form === 'table') suggestJoining(context, status.agent.advertise[0])
     return EXIT.ok
   } catch (error) {

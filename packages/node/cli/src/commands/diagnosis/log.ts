@@ -17,6 +17,7 @@ import {
   warnIfStale
 } from '@hivemind/command/output'
 import { appendLines } from '../../cluster/event-lines.ts'
+import { warnOfIgnoredInput, warnOfMistypedType } from '../../cluster/event-mistakes.ts'
 import { EventSender } from '../../cluster/event-sender.ts'
 import { lacksRoute } from '../../compat.ts'
 import { type LogRange, readLatestOfType, readRange, SEARCHED_ENTRIES_MAX } from '../../terminal/log-pages.ts'
@@ -36,6 +37,7 @@ export const logAppend = defineCommand({
     'hivemind log append --type deploy.done'
   ],
   operands: [{ name: 'JSON', about: 'Payload, or - to read lines from stdin. The default is null.', optional: true }],
+  excess: 'the type needs --type, and the payload needs single quotes around it',
   options: {
     type: { kind: 'text', value: 'NAME', about: 'Type of the event, such as user.created.' },
     'dry-run': { kind: 'flag', about: 'Check all events, without appending any.' },
@@ -46,14 +48,17 @@ export const logAppend = defineCommand({
     if (text === '-') {
       const { sent, refused } = await appendLines(context, sender, type)
       if (context.io.stop.aborted) return EXIT.interrupted
+      if (type !== undefined && sent > refused) await warnOfMistypedType(context, type)
       if (refused > 0) return refused === sent ? EXIT.failure : EXIT.partial
       return dryRun ? showChecked(context, sent, sender) : EXIT.ok
     }
     if (type === undefined) throw usageError('--type is missing', 'Example: --type user.created.')
     const event = { type, payload: text === undefined ? null : jsonArgument(text, 'the payload', '{"name":"ada"}') }
     eventJson(event.type, event.payload)
+    if (text === undefined) warnOfIgnoredInput(context)
     const [result] = await sender.send([event])
     if (result?.type === 'refused') throw new HivemindError(errorFromProblem(result.problem))
+    if (result !== undefined) await warnOfMistypedType(context, type)
     if (dryRun) return showChecked(context, 1, sender)
     if (result === undefined) throw new Error('the agent returned no result')
     context.output.show({ kind: 'Appended', item: result, text: style => logPositionText(style, result) })

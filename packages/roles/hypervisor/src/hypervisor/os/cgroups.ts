@@ -154,7 +154,7 @@ export function killProcesses(group: string): void {
 /** With this score, a process counts as larger by all the memory that has run out; see proc_pid_oom_score_adj(5). */
 export const FIRST_VICTIM = 1_000
 
-/** The score with which a process counts as larger by this share. It ends in 9, so that `setKillScore` knows it again. */
+/** The score with which a process counts as larger by this share. It ends in 9, by which `setKillScore` knows it. */
 export const lesserKillScore = (share: number): number => Math.max(1, Math.round(100 * share)) * 10 - 1
 
 /** Make the kernel kill the processes of a group before larger ones, or undo that with 0. */

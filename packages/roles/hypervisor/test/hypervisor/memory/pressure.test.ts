@@ -95,20 +95,23 @@ const VICTIMS: ReadonlyArray<readonly [string, readonly Consumer[], victim?: str
 ]
 for (const [title, consumers, victim] of VICTIMS) t.test(title, async t => t.equal(victimAmong(consumers)?.id, victim))
 
-t.test('the kernel gets the full score only for the first rank: runs and unknown starts, the victim, starts', async t => {
-  const ranks = [
-    consumer('run', 0, 0, { isTransient: true, usedMiB: 1 }),
-    consumer('new', 0, 0, { admittedMiB: 0, usedMiB: 0, isSettled: false }),
-    LEAK,
-    consumer('successor', 0, 0, { admittedMiB: 300, isSettled: false })
-  ]
-  const firstOf = (all: readonly Consumer[]) => [...killScoresOf(all, true)].filter(([, score]) => score === 1_000)
-  t.strictSame(
-    ranks.map((_, first) => firstOf(ranks.slice(first)).map(([id]) => id)),
-    [['run', 'new'], ['new'], ['leak'], ['successor']]
-  )
-  t.equal(killScoresOf([LEAK], false).size, 0, 'with room, there is no victim')
-})
+t.test(
+  'the kernel gets the full score only for the first rank: runs and unknown starts, the victim, starts',
+  async t => {
+    const ranks = [
+      consumer('run', 0, 0, { isTransient: true, usedMiB: 1 }),
+      consumer('new', 0, 0, { admittedMiB: 0, usedMiB: 0, isSettled: false }),
+      LEAK,
+      consumer('successor', 0, 0, { admittedMiB: 300, isSettled: false })
+    ]
+    const firstOf = (all: readonly Consumer[]) => [...killScoresOf(all, true)].filter(([, score]) => score === 1_000)
+    t.strictSame(
+      ranks.map((_, first) => firstOf(ranks.slice(first)).map(([id]) => id)),
+      [['run', 'new'], ['new'], ['leak'], ['successor']]
+    )
+    t.equal(killScoresOf([LEAK], false).size, 0, 'with room, there is no victim')
+  }
+)
 
 t.test('after a tiny start, the kernel kills the small processes of a culprit, and not a large database', async t => {
   const tiny = consumer('tiny', 0, 0, { admittedMiB: 0, usedMiB: 0, isSettled: false })

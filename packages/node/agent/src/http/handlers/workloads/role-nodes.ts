@@ -9,7 +9,7 @@ import { timeText } from '../../../os/time.ts'
 import type { ConsumerStatus, LocalRoleStatus } from '../../../roles/process/local-status.ts'
 import type { FromNode } from '../../../roles/reach/role-reach.ts'
 import { type AnyCall, type Call, type HandlersOf, list } from '../../call/call.ts'
-import { memberNamed } from '../../call/lookups.ts'
+import { memberNamed, unknownRole } from '../../call/lookups.ts'
 import { catchUp } from '../../call/write-commands.ts'
 import { mayReadOutput, replyOfVoter } from './role-errors.ts'
 
@@ -27,6 +27,7 @@ export const handlers: HandlersOf<'role-nodes'> = {
       node
     } = call
     if (!node.control().roles.has(name)) await catchUp(call)
+    if (on === undefined && !node.control().roles.has(name)) throw unknownRole(node.control(), name)
     const member = on === undefined ? null : (await memberNamed(call, on)).id
     const rowsOfVoter = async (): Promise<RoleNode[] | undefined> =>
       member === node.view().self ? undefined : (await replyOfVoter('role-nodes', call))?.items

@@ -30,7 +30,7 @@ import { requireOwnEvents, withoutEarlyEvents } from '../../../roles/code/shippe
 import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
-import { memberNamed } from '../../call/lookups.ts'
+import { memberNamed, unknownRole } from '../../call/lookups.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { beginHandovers, warnOfBacklogs } from './consumer-backlogs.ts'
 import { adoptKinds, asEnabled, kindsToAdopt, withKeptFields, withoutKinds } from './kind-adoption.ts'
@@ -267,12 +267,11 @@ export function requireRole({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, 
   if (found !== undefined) return found
   const failure = node.roleCleanupProblem(name)
   const problem = mayReadOutput(caller) ? failure : withoutStartError(failure)
+  if (problem === '') throw unknownRole(node.control(), name)
   throw new HivemindError(
-    problem === ''
-      ? errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled`, { hint: 'List them: hivemind role list.' })
-      : errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled, and it could not clean up on this node: ${problem}`, {
-          hint: 'Put its code back: the agent tries again by itself. Or clean up by hand.'
-        })
+    errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled, and it could not clean up on this node: ${problem}`, {
+      hint: 'Put its code back: the agent tries again by itself. Or clean up by hand.'
+    })
   )
 }
 
