@@ -17,6 +17,7 @@ import {
   mayRunOn,
   nameKey,
   processesOf,
+  type Resource,
   type Role
 } from '@hivemind/control'
 import {
@@ -115,13 +116,16 @@ async function removeNode(
     throw new HivemindError(errorFromCode('HIVE_MEMBER_REACHABLE', `"${known.name}" is not unreachable`))
   const facts = failed === undefined ? options.hostFacts(member) : null
   expectNoData(control, known, facts && { facts })
-  if (retire) {
-    expectRetirable(control, known)
-    // The processes go first, because after the removal nothing says which node they belonged to.
-    await removeProcesses(options, caller, known, cause)
-  }
+  if (retire) expectRetirable(control, known)
+  const processes = retire ? processesOf(control, member).map(({ resource }) => resource) : []
+  // After the removal, nothing says which node they belonged to. But any other node may return, and then needs them.
+  const isDoomed = isBeingDeleted(control, known)
+  if (isDoomed) await removeProcesses(options, caller, known, processes, cause)
   const body = { member, ...(failed !== undefined && { failed }) }
   await write(options, caller, { type: 'member-removed', body, reason, cause }).catch(ignore('HIVE_MEMBER_UNKNOWN'))
+  // Losing its node is a change of a process.
+  const detached = processes.map(({ id, version }) => ({ id, version: version + 1 }))
+  if (!isDoomed) await removeProcesses(options, caller, known, detached, cause)
 }
 
 /** A machine of a pool has the name of its node, and is `deleting` once its drain has ended. */
@@ -147,11 +151,12 @@ async function removeProcesses(
   options: MembershipOptions,
   caller: RoleCaller,
   node: Member,
+  processes: ReadonlyArray<Pick<Resource, 'id' | 'version'>>,
   cause: string
 ): Promise<void> {
   const reason = `its node ${node.name} is retired`
-  for (const { resource } of processesOf(options.control(), node.id)) {
-    const body = { id: resource.id, from: resource.version, state: 'UNKNOWN', forced: true } as const
+  for (const { id, version } of processes) {
+    const body = { id, from: version, state: 'UNKNOWN', forced: true } as const
     await write(options, caller, { type: 'process-removed', body, reason, cause }).catch(ignore('HIVE_PROCESS_UNKNOWN'))
   }
 }

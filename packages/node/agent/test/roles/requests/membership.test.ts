@@ -138,6 +138,19 @@ t.test('a reachable node is retired with its processes once its machine is being
   )
 })
 
+t.test('an unreachable node that may return keeps its processes until the log has removed it', async t => {
+  const { control, drafts, send } = makeMachine('unreachable')
+  control.failures.set(GONE, { index: index(7), returned: null } as never)
+  await send(RETIREMENT)
+  t.strictSame(
+    drafts.map(({ type, body }) => [type, body]),
+    [
+      ['member-removed', { member: GONE, failed: 7 }],
+      ['process-removed', { id: 'process-web-1', from: 4, state: 'UNKNOWN', forced: true }]
+    ]
+  )
+})
+
 t.test('a voter, data and members.failed keep a node from being retired, and it keeps its processes', async t => {
   const obstacles: Record<string, (control: Control) => unknown> = {
     HIVE_MEMBER_IS_VOTER: control => Object.assign(control, { voters: [SELF, GONE] }),
