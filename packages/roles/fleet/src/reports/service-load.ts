@@ -26,6 +26,8 @@ export interface ServiceLoad {
 /** Fewer abandoned requests may come from a single slow client: in number, or in how many wait at the same time. */
 const ABANDONED_MIN = 3
 const WAITING_MIN = 2
+/** A route whose abandoned requests are a smaller part of all requests to the service does not stand for it. */
+const SERVICE_SHARE_MIN = 0.1
 
 /** @returns why it is not known, as text */
 export function serviceLoad(
@@ -49,10 +51,8 @@ export function mergeReports(reports: readonly ServiceReport[], pool: Target): S
   ].map(own => combine(own, pool))
   const slowness = ({ medianMs, baselineMs }: RouteReport): number =>
     baselineMs === null ? -1 : (medianMs ?? 0) / targetMsOf(baselineMs, pool)
-  const overload = (report: RouteReport): number => {
-    const abandoned = abandonedOn([report], report)
-    return isOverloaded({ abandoned }) ? (abandoned?.perSecond ?? 0) : 0
-  }
+  const overload = (report: RouteReport): number =>
+    isOverloaded({ abandoned: abandonedOn(routes, report) }) ? (report.abandoned?.requests ?? 0) : 0
   const slowest = routes.reduce((one, other) =>
     (overload(other) - overload(one) || slowness(other) - slowness(one)) > 0 ? other : one
   )
@@ -73,7 +73,9 @@ export function mergeReports(reports: readonly ServiceReport[], pool: Target): S
 function abandonedOn(routes: readonly RouteReport[], slowest: RouteReport): Abandoned | undefined {
   const perSecond = sum(routes.map(({ abandoned }) => ((abandoned?.requests ?? 0) * 1_000) / REPORTED_MS))
   const { requests = 0, medianMs = 0 } = slowest.abandoned ?? {}
-  const share = requests === 0 ? 0 : Math.round((100 * requests) / (requests + slowest.requests)) / 100
+  const ofService = sum(routes.map(one => one.requests + (one.abandoned?.requests ?? 0)))
+  const all = requests < SERVICE_SHARE_MIN * ofService ? ofService : requests + slowest.requests
+  const share = requests === 0 ? 0 : Math.round((100 * requests) / all) / 100
   return perSecond === 0 ? undefined : { perSecond, share, medianMs }
 }
 

@@ -4,6 +4,8 @@
  */
 import { POOL } from '@hivemind/contracts'
 import t from 'tap'
+import { isOverloaded } from '../../src/policy/wait-policy.ts'
+import { mergeReports } from '../../src/reports/service-load.ts'
 import { DroppingQueue, FinishingQueue, type Queue, type Served, TICK_SECONDS } from '../../src/simulation/queues.ts'
 import { replayTrace } from '../../src/simulation/simulator.ts'
 import { makeFleet, type Rows } from '../web-fleet.ts'
@@ -87,6 +89,21 @@ for (const [capacity, before] of Object.entries(HISTORIES)) {
     t.equal(mostMachines({ ...slowRoute, fault: leaving(100, 1_500) }), 1, 'clients that leave before the target')
   })
 }
+
+t.test('a few clients that abandon a quiet route do not make a busy service overloaded', async t => {
+  const quiet = {
+    route: 'quiet',
+    requests: 0,
+    medianMs: null,
+    baselineMs: 50,
+    abandoned: { requests: 20, medianMs: 3_000 }
+  }
+  const isOverloadedBeside = (requests: number): boolean => {
+    const routes = [quiet, { route: 'shop', requests, medianMs: 50, baselineMs: 50 }]
+    return isOverloaded(mergeReports([{ routes, perSecond: requests / 10, open: {} }], POOL.schema.parse(ORDER)).times)
+  }
+  t.strictSame([isOverloadedBeside(100), isOverloadedBeside(1_000)], [true, false])
+})
 
 t.test('a large pool gets what the overload needs at once, and shrinks when it is over', async t => {
   const ticks = replay({ before: minutes(5, 60), loads: [...minutes(20, 300), ...minutes(240, 30)], minimum: 10 })
