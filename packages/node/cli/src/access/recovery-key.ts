@@ -28,21 +28,21 @@ export function showRecoveryKey(context: Context, recoveryKey: string | null, wh
   )
 }
 
-/** For a key that the cluster already uses. If it cannot be written to the file, it is shown instead. */
-export function deliverRecoveryKey(
-  context: Context,
-  recoveryKey: string | null,
-  which: keyof typeof KEY_NOTES,
-  file: RecoveryKeyFile | undefined
-): void {
-  if (file === undefined) return showRecoveryKey(context, recoveryKey, which)
+/**
+ * Save a key that the cluster already uses.
+ *
+ * @returns the key if it still has to be shown, because there is no file or it cannot be written
+ */
+export function saveRecoveryKey(context: Context, recoveryKey: string | null, file?: RecoveryKeyFile): string | null {
+  if (file === undefined) return recoveryKey
   try {
     if (recoveryKey === null) throw new Error('the cluster has a key already')
     file.write(recoveryKey)
     file.announce(context)
+    return null
   } catch (error) {
     file.abandon(false)
     context.progress.print(`warning: the recovery key is not in ${file.path}: ${(error as Error).message}`)
-    showRecoveryKey(context, recoveryKey, which)
+    return recoveryKey
   }
 }

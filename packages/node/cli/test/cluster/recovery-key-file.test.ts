@@ -6,24 +6,32 @@ import { type Answers, problem } from '../answering.ts'
 import { directory } from '../directory.ts'
 import { withAgent } from '../with-agent.ts'
 
-const rotate = async (t: Test, file: string, answer: NonNullable<Answers['secret-rotate']>) =>
+const rotate = async (t: Test, file: string, answer: NonNullable<Answers['secret-rotate']>, ...words: string[]) =>
   await withAgent(t, { 'member-list': () => ({ items: [] }), 'secret-rotate': answer }, [
     'secret',
     'rotate',
     '--recovery-key-file',
-    file
+    file,
+    ...words
   ])
 
-t.test('the key is in the file before the request is sent, and is not shown', async t => {
-  const file = join(directory(t), 'recovery.key')
-  const { exit, out, err } = await rotate(t, file, ({ body }) => {
-    const { recoveryKey } = body as { recoveryKey: string }
-    t.equal(readFileSync(file, 'utf8'), `${recoveryKey}\n`)
-    return { item: { index: 9, secrets: 0, unreadable: [], left: [], recoveryKey } }
+for (const form of ['table', 'json'])
+  t.test(`the key is in the file before the request is sent, and is not in the ${form} output`, async t => {
+    const file = join(directory(t), 'recovery.key')
+    const { exit, out, err } = await rotate(
+      t,
+      file,
+      ({ body }) => {
+        const { recoveryKey } = body as { recoveryKey: string }
+        t.equal(readFileSync(file, 'utf8'), `${recoveryKey}\n`)
+        return { item: { index: 9, secrets: 0, unreadable: [], left: [], recoveryKey } }
+      },
+      '-o',
+      form
+    )
+    t.strictSame([exit, statSync(file).mode & 0o777], [0, 0o600])
+    t.notMatch(out + err, 'hmr_')
   })
-  t.strictSame([exit, statSync(file).mode & 0o777], [0, 0o600])
-  t.notMatch(out + err, 'hmr_')
-})
 
 t.test('a file that exists stays as it is, and nothing is rotated', async t => {
   const file = join(directory(t), 'recovery.key')

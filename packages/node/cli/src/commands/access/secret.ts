@@ -17,7 +17,7 @@ import {
   showWritten,
   yesOption
 } from '@hivemind/command/output'
-import { deliverRecoveryKey, recallRecoveryKey, showRecoveryKey } from '../../access/recovery-key.ts'
+import { recallRecoveryKey, saveRecoveryKey, showRecoveryKey } from '../../access/recovery-key.ts'
 import { newKeyFile, newKeyFileOption, type RecoveryKeyFile } from '../../access/recovery-key-file.ts'
 import { acceptsRecoveryKey } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
@@ -207,13 +207,15 @@ export const secretRotate = defineCommand({
       throw withKeyAdvice(error, own, context, file)
     })
     const { secrets, unreadable, left, recoveryKey } = reply.item
+    const isSaved = file !== undefined && recoveryKey === own
+    const shown = isSaved ? null : saveRecoveryKey(context, recoveryKey, file)
     showReply(
       context,
-      reply,
+      { ...reply, item: { ...reply.item, recoveryKey: shown } },
       () => `encrypted ${secrets - unreadable.length - left.length} of ${secrets} secrets with a new key`
     )
-    if (recoveryKey === own) file?.announce(context)
-    else deliverRecoveryKey(context, recoveryKey, 'new', file)
+    if (isSaved) file.announce(context)
+    if (recoveryKey !== own) showRecoveryKey(context, shown, 'new')
     if (unreadable.length > 0)
       context.progress.hint(`Set these again, since their key is lost: ${unreadable.join(', ')}`)
     const next = own === null ? 'Run the command again' : 'The leader goes on'

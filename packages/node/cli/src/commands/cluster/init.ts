@@ -3,7 +3,7 @@ import { EXIT, type ExitCode, shellWord } from '@hivemind/base'
 import { type Context, defaultDataDir, defineCommand, usageError } from '@hivemind/command'
 import { type AgentSettings, writeSettings } from '@hivemind/command/local-agent'
 import { formatDuration } from '@hivemind/command/output'
-import { deliverRecoveryKey } from '../../access/recovery-key.ts'
+import { saveRecoveryKey, showRecoveryKey } from '../../access/recovery-key.ts'
 import { newKeyFile, newKeyFileOption, type RecoveryKeyFile } from '../../access/recovery-key-file.ts'
 import { checkFree, defaultAddress } from '../../agent/address-options.ts'
 import {
@@ -70,10 +70,9 @@ async function createCluster(
   try {
     const client = await waitUntilAnswering(context, dataDir, started, waitMs)
     const status = await waitUntilLeading(context, dataDir, started, client, waitMs)
-    const {
-      item: { recoveryKey }
-    } = await client.call('secret-found', { body: {} })
+    const founded = await client.call('secret-found', { body: {} })
     progress.done(`${settings.name} is the leader, after ${formatDuration(performance.now() - began)}`)
+    const recoveryKey = saveRecoveryKey(context, founded.item.recoveryKey, keyFile)
     const item = {
       cluster: status.cluster,
       id: status.id,
@@ -95,7 +94,7 @@ async function createCluster(
         `cluster ${status.cluster?.name} (${status.cluster?.id}) epoch ${status.epoch}\nagent ${status.name}, pid ` +
         `${started.pid}, ${status.agent.advertise.join(', ')}, ${dataDir}`
     })
-    deliverRecoveryKey(context, recoveryKey, 'first', keyFile)
+    showRecoveryKey(context, recoveryKey, 'first')
     if (output.form === 'table') suggestJoining(context, status.agent.advertise[0])
     return EXIT.ok
   } catch (error) {
