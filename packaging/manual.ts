@@ -1,14 +1,17 @@
-/** Collects the manual that the Debian package installs. Reads the repository. */
+/** Collects the manual that the tarball and the Debian package install. Reads the repository. */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { localLinks } from '../scripts/docs/page-checks.ts'
 import { installedRedirects } from '../scripts/docs/redirects.ts'
 
-/** The manual, its redirects, and every page beside the code that a link leads to, by their paths from the root. */
+/** The manual, its redirects, the examples, and every other page that a link leads to, by their paths from the root. */
 export function installedManual(root: string): Map<string, Buffer> {
   const read = (path: string): Buffer => readFileSync(join(root, path))
   const manual = globSync('docs/**/*.{md,png}', { cwd: root })
-  const files = new Map(['README.md', 'CHANGELOG.md', ...manual].map(path => [path, read(path)]))
+  // Somebody may have tried an example in this checkout.
+  const exclude = ['**/node_modules', '**/package-lock.json']
+  const examples = globSync('examples/**/*.{md,ts,json,ndjson,txt}', { cwd: root, exclude })
+  const files = new Map(['README.md', 'CHANGELOG.md', ...manual, ...examples].map(path => [path, read(path)]))
   for (const [path, text] of installedRedirects(manual)) files.set(path, Buffer.from(text))
   // The loop also visits the pages that it adds.
   for (const [path, content] of files) {

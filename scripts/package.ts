@@ -11,7 +11,7 @@
  * a git URL; and only if npm is about to pack the checkout.
  */
 import { hash } from 'node:crypto'
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, isAbsolute, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { assemble, ROOT } from '../packaging/assemble.ts'
@@ -65,10 +65,17 @@ async function buildPackages(release: string, architectures: readonly Architectu
   }
 }
 
+/** A git URL installs with Node 20, as a checkout does, so the commands need the Node that has built them. */
+function assembleWithNode(folder: string): void {
+  assemble(folder)
+  for (const path of ['node_modules/node/package.json', 'node_modules/node/bin/node'])
+    cpSync(join(ROOT, path), join(folder, path))
+}
+
 if (values.prepare) {
   // For a git URL npm runs `prepare`, but not `prepack`. This variable has the path of a folder that it packs; it is
   // unset for `npm ci`, and no path for the link that `npx` makes to a checkout.
-  if (isAbsolute(process.env['npm_package_resolved'] ?? '')) assemble(join(ROOT, 'package'))
+  if (isAbsolute(process.env['npm_package_resolved'] ?? '')) assembleWithNode(join(ROOT, 'package'))
 } else {
   if (![undefined, 'tarballs', 'deb'].includes(values.only))
     refuse(`--only is "${values.only}", expected tarballs or deb`)

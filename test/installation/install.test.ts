@@ -1,15 +1,15 @@
 /**
  * Goal: the tarballs of `npm run package` install with npm and nothing but Node 24, and work for an account that cannot
- * write to the installation. Method: the commands of the README in empty folders.
+ * write to the installation, as does the unpacked Debian package. Method: the README's commands in empty folders.
  *
  * Roles: all.
  */
-import { spawnSync } from 'node:child_process'
 import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { findProgram } from '@hivemind/system'
 import t from 'tap'
 import { expectOk } from '../support/fleet.ts'
-import { Machine, PROGRAMS, ROOT } from '../support/installation.ts'
+import { findOldNode, installedIn, Machine, ROOT } from '../support/installation.ts'
 
 const { version: VERSION } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string }
 const machine = new Machine()
@@ -17,22 +17,30 @@ const release = join(machine.folder, 'release')
 const tarball = (name: string): string => join(release, `${name}-${VERSION}.tgz`)
 t.teardown(() => machine.remove())
 t.before(async () => {
-  const words = [join(ROOT, 'scripts/package.ts'), '--to', release, '--only', 'tarballs']
+  const words = [join(ROOT, 'scripts/package.ts'), '--to', release]
   expectOk(await machine.run('node', words, { cwd: ROOT }))
 })
 
 t.test('the tarball installs as one package and runs for another account', async t => {
   const cwd = machine.newFolder('tarball')
   t.match((await machine.install(cwd, [tarball('hivemind')])).stdout, /added 1 package/)
-  await machine.tryInstallation(t, cwd)
+  await machine.tryDemoAndExample(t, installedIn(cwd))
+  await machine.tryInstallation(t, installedIn(cwd))
   const page = readFileSync(join(cwd, 'node_modules/hivemind/docs/errors.md'), 'utf8')
   t.match(page, /id="hive_kind_in_use"/, 'it has the page to which errors point')
 })
 
-const oldNode = PROGRAMS.map(folder => join(folder, 'node')).find(node => {
-  const { status, stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' })
-  return status === 0 && Number.parseInt(stdout.slice(1), 10) < 24
+const withoutDpkg = findProgram('dpkg-deb') === undefined && 'needs dpkg'
+t.test('the Debian package runs the demo and has the examples', { skip: withoutDpkg }, async t => {
+  const cwd = machine.newFolder('debian')
+  const [debian = ''] = globSync(join(release, '*.deb'))
+  expectOk(await machine.run('dpkg-deb', ['--extract', debian, cwd], { cwd }))
+  const command = join(cwd, 'usr/bin/hivemind')
+  writeFileSync(command, readFileSync(command, 'utf8').replaceAll(' /usr/lib/', ` ${cwd}/usr/lib/`))
+  await machine.tryDemoAndExample(t, { bin: join(cwd, 'usr/bin'), root: join(cwd, 'usr/share/doc/hivemind') })
 })
+
+const oldNode = findOldNode()
 const withoutOldNode = oldNode === undefined ? 'no older Node on PATH' : false
 t.test('an older Node gets one line that says what is needed', { skip: withoutOldNode }, async t => {
   const command = join(machine.folder, 'tarball/node_modules/hivemind/bin/hivemind.cjs')
