@@ -1,8 +1,8 @@
 /**
  * Append three events, and follow the log to read them.
  *
- * Start a lab with `npx hivemind lab up`, then in another terminal:
- *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/01-append-and-follow.ts
+ * Start a lab with `hivemind lab up`, then in another terminal:
+ *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock node examples/01-append-and-follow.ts
  */
 import { connect } from '@hivemind/api'
 

@@ -1,8 +1,8 @@
 /**
  * Service discovery: register a service with a health check, and find it with DNS. An unhealthy service has no records.
  *
- * Start a lab with `npx hivemind lab up`, then in another terminal:
- *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/03-names-and-health.ts
+ * Start a lab with `hivemind lab up`, then in another terminal:
+ *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock node examples/03-names-and-health.ts
  *
  * docs/how-to/dns.md has the commands for the shell.
  */

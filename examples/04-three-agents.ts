@@ -1,7 +1,7 @@
 /**
  * Create a cluster of three agents with the command line, kill the leader, and keep writing.
  *
- *   npx node examples/04-three-agents.ts
+ *   node examples/04-three-agents.ts
  *
  * It runs the commands of 04-three-agents.md on 127.0.0.1 and in a temporary directory.
  */

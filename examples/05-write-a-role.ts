@@ -1,8 +1,8 @@
 /**
  * Write a role, test it, enable it on a running node, and see it react to changes.
  *
- * Start a lab with `npx hivemind lab up`, then in another terminal:
- *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/05-write-a-role.ts
+ * Start a lab with `hivemind lab up`, then in another terminal:
+ *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock node examples/05-write-a-role.ts
  *
  * 05-write-a-role.md explains it.
  */

@@ -1,8 +1,8 @@
 /**
  * Process each event once and in order, also those that arrive during a pause. Then follow the cluster's own events.
  *
- * Start a lab with `npx hivemind lab up`, then in another terminal:
- *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/06-follow-events.ts
+ * Start a lab with `hivemind lab up`, then in another terminal:
+ *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock node examples/06-follow-events.ts
  *
  * 06-follow-events.md explains it.
  */

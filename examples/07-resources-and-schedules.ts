@@ -1,8 +1,8 @@
 /**
  * A role that keeps a certificate for each site, and renews them on a schedule. It looks only at sites that changed.
  *
- * Start a lab with `npx hivemind lab up`, then in another terminal:
- *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/07-resources-and-schedules.ts
+ * Start a lab with `hivemind lab up`, then in another terminal:
+ *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock node examples/07-resources-and-schedules.ts
  *
  * docs/reference/role-sdk.md explains `resources`, `before`, `every` and `schedules`.
  */

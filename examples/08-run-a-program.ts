@@ -2,8 +2,8 @@
  * A role that runs a program and offers it as a service. The program survives an update of the role, and is restarted
  * when it is killed.
  *
- * Start a lab with `npx hivemind lab up`, then in another terminal:
- *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/08-run-a-program.ts
+ * Start a lab with `hivemind lab up`, then in another terminal:
+ *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock node examples/08-run-a-program.ts
  *
  * docs/reference/role-sdk.md explains `process` and `serve`.
  */

@@ -2,8 +2,8 @@
  * Add a command to hivemind with a role, and follow a streamed answer. The role works on one node, and both work on
  * every node.
  *
- * Start a lab with `npx hivemind lab up`, then in another terminal:
- *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/09-ask-a-role.ts
+ * Start a lab with `hivemind lab up`, then in another terminal:
+ *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock node examples/09-ask-a-role.ts
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,8 +1,8 @@
 /**
  * Give a secret to a role, and change it.
  *
- * Start a lab with `npx hivemind lab up`, then in another terminal:
- *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/10-use-a-secret.ts
+ * Start a lab with `hivemind lab up`, then in another terminal:
+ *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock node examples/10-use-a-secret.ts
  *
  * docs/how-to/secrets.md and docs/reference/role-sdk.md explain it.
  */

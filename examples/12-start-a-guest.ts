@@ -4,8 +4,8 @@
  * Its driver runs a process instead of a virtual machine, so that the example works anywhere. Without the options
  * `drivers` and `--driver`, guests are virtual machines with QEMU.
  *
- * Start a lab with `npx hivemind lab up`, then in another terminal:
- *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock npx node examples/12-start-a-guest.ts
+ * Start a lab with `hivemind lab up`, then in another terminal:
+ *   HIVEMIND_ADDR=unix://$HOME/.hivemind/lab/a/agent.sock node examples/12-start-a-guest.ts
  */
 import { join } from 'node:path'
 import { connect } from '@hivemind/api'

@@ -3,6 +3,7 @@ import { EXIT, type ExitCode, HivemindError, LIMITS } from '@hivemind/base'
 import { type Context, defineCommand, errorOf, pause, usageError } from '@hivemind/command'
 import { stopAgents } from '@hivemind/command/local-agent'
 import { formatDuration, showOrWatch } from '@hivemind/command/output'
+import { sendSignal } from '@hivemind/system'
 import { openLabConsole } from './cluster/console.ts'
 import { demoText, enableDemoRoles } from './cluster/demo-roles.ts'
 import {
@@ -18,12 +19,11 @@ import {
 } from './cluster/lab-file.ts'
 import { ISOLATIONS } from './cluster/own-network.ts'
 import { restartLab, startLab } from './cluster/start.ts'
-import { nextCommands, showLab } from './cluster/status.ts'
+import { labCommand, nextCommands, showLab } from './cluster/status.ts'
 
 const MEMBERS_MAX = 20
 const STOP_MS = 10_000
 const REFRESH_MS = 500
-const PID_WRITTEN_MS = 1_000
 
 interface Hints {
   /** The commands to try, which may depend on the present state of the lab. */
@@ -65,7 +65,7 @@ export const labUp = defineCommand({
   async run({ options }, context) {
     const dir = labDirOf(options.dir, context.io.env)
     const before = readLab(dir)
-    assertStopped(dir, before)
+    assertStopped(dir, before, context.io.env)
     if (options.voters < 1 || options.voters > LIMITS.votersMax)
       throw usageError(`--voters must be 1 to ${LIMITS.votersMax}; found ${options.voters}`)
     if (options.members > MEMBERS_MAX)
@@ -84,34 +84,42 @@ export const labUp = defineCommand({
         await choosePorts(options['base-port'], options.voters + options.members)
       )
     }
+    // A second Ctrl-C ends this process without waiting for the cleanup.
+    const terminate = (): void => {
+      for (const { pid } of runningOf(lab)) sendSignal(pid, 'SIGTERM')
+    }
+    process.on('exit', terminate)
     try {
       if (again !== null) await restartLab(context, again)
       const whole = again ?? (await startLab(context, dir, lab.agents))
       const note = again === null ? '' : ', with existing data (use --fresh to start over)'
       context.progress.done(`${whole.agents.length} agents up in ${formatDuration(performance.now() - began)}${note}`)
       if (options.demo) await enableDemoRoles(context, whole)
+      context.io.stop.throwIfAborted()
       const [first, second = first] = whole.agents
       const hints: Hints = options.demo
         ? { text: () => demoText(context, whole), spared: first }
         : { text: async () => nextCommands(dir, whole, context.io.env), spared: second }
       return await (options.detach ? leaveRunning(context, dir, whole, hints) : watchLab(context, dir, whole, hints))
     } catch (error) {
-      // An agent may not have written its pid yet, so stop the agents twice.
       await stopAgents(context, runningOf(lab), STOP_MS, 'kill')
-      await pause(PID_WRITTEN_MS, new AbortController().signal)
-      await stopAgents(context, runningOf(lab), STOP_MS, 'kill')
-      throw error
+      if (!context.io.stop.aborted) throw error
+      const hint = 'Run the same command to start it again.'
+      throw new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', 'the lab is stopped', { hint }), { cause: error })
+    } finally {
+      process.off('exit', terminate)
     }
   }
 })
 
-function assertStopped(dir: string, lab: Lab | null): void {
+function assertStopped(dir: string, lab: Lab | null, env: NodeJS.ProcessEnv): void {
   const running = lab === null ? [] : runningOf(lab)
   if (running.length === 0) return
   throw new HivemindError(
     errorOf(
       'HIVE_CLI_LAB_RUNS',
-      `${running.length} agents of a lab are running in ${dir}: pid ${running.map(({ pid }) => pid).join(', ')}`
+      `${running.length} agents of a lab are running in ${dir}: pid ${running.map(({ pid }) => pid).join(', ')}`,
+      { hint: `Stop it with: ${labCommand('down', dir, env)}` }
     )
   )
 }
@@ -142,7 +150,7 @@ async function watchLab(context: Context, dir: string, lab: Lab, hints: Hints): 
   }
   progress.print('')
   await stopAgents(context, runningOf(lab), STOP_MS, 'kill')
-  progress.done('the lab is stopped; continue with: hivemind lab up')
+  progress.done(`the lab is stopped; continue with: ${labCommand('up', dir, io.env)}`)
   return EXIT.ok
 }
 

@@ -7,7 +7,7 @@ import { type Context, findAgent, socketAddr } from '@hivemind/command'
 import { runningPid } from '@hivemind/command/local-agent'
 import { choosePorts, type Lab, type LabAgent } from './lab-file.ts'
 import { runCommand } from './start.ts'
-import { askFirstAgent, programIn, type Suggestion, suggestionsText } from './status.ts'
+import { askFirstAgent, pathSuggestion, type Suggestion, suggestionsText } from './status.ts'
 import { TILL_ROLE } from './till-role.ts'
 
 /** The code lies in a data directory, so that it is deleted with the lab. */
@@ -54,7 +54,6 @@ export async function demoText(context: Context, lab: Lab): Promise<string> {
   const { env } = context.io
   const roles = await rolesOf(context, lab)
   const holder = roles.find(({ name }) => name === 'till')?.holding[0]?.name
-  const program = programIn(env)
   const byDefault = findAgent({ 'data-dir': undefined, addr: undefined }, env)
   // Without the option, a user who also has a real cluster would write to that one.
   const where = byDefault.addr === socketAddr(first.dataDir) ? '' : ` --data-dir ${shellWord(first.dataDir)}`
@@ -63,9 +62,10 @@ export async function demoText(context: Context, lab: Lab): Promise<string> {
     `The role till adds up the orders in the log. Its code is in ${codeFileOf(first)}`,
     '',
     suggestionsText([
-      [`${program} log append --type till.ordered '{"cents":250}'${where}`, 'append an order'],
-      ...crashSuggestion(lab, holder, program),
-      [`${program} till total${where}`, 'each order counts once']
+      ...pathSuggestion(env),
+      [`hivemind log append --type till.ordered '{"cents":250}'${where}`, 'append an order'],
+      ...crashSuggestion(lab, holder),
+      [`hivemind till total${where}`, 'each order counts once']
     ])
   ].join('\n')
 }
@@ -80,10 +80,10 @@ const holdersText = ({ name, holding }: Role): string =>
   }`
 
 /** A second crash could cost the quorum, so a stopped agent is started first. */
-function crashSuggestion(lab: Lab, holder: string | undefined, program: string): readonly Suggestion[] {
+function crashSuggestion(lab: Lab, holder: string | undefined): readonly Suggestion[] {
   const stopped = lab.agents.find(({ dataDir }) => runningPid(dataDir) === null)
   if (stopped !== undefined)
-    return [[`${program} agent start --data-dir ${shellWord(stopped.dataDir)}`, `start ${stopped.name} again`]]
+    return [[`hivemind agent start --data-dir ${shellWord(stopped.dataDir)}`, `start ${stopped.name} again`]]
   const victim = expendableAgents(lab).find(({ name }) => name === holder)
   if (victim === undefined) return []
   return [[`kill -9 $(cat ${shellWord(victim.dataDir)}/agent.pid)`, `kill ${victim.name}, which holds till`]]

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path'
 import { HivemindError } from '@hivemind/base'
 import { defaultLabDir, type Environment, errorOf } from '@hivemind/command'
 import { type RunningAgent, runningPid } from '@hivemind/command/local-agent'
-import { replaceFileSync } from '@hivemind/system'
+import { commandLineOf, processIds, replaceFileSync } from '@hivemind/system'
 
 export interface LabAgent {
   readonly name: string
@@ -52,12 +52,15 @@ export function deleteLab(dir: string, lab: Lab): void {
   rmSync(join(dir, 'lab.json'), { force: true })
 }
 
-/** The running agents of a lab. */
+/** The running agents of a lab, including those that are still loading and have no pid file yet. */
 export const runningOf = (lab: Lab): RunningAgent[] =>
   lab.agents.flatMap(({ dataDir }) => {
-    const pid = runningPid(dataDir)
-    return pid === null ? [] : [{ dataDir, pid }]
+    const pid = runningPid(dataDir) ?? processIds().find(pid => isStartedFor(dataDir, pid))
+    return pid === undefined ? [] : [{ dataDir, pid }]
   })
+
+const isStartedFor = (dataDir: string, pid: number): boolean =>
+  /\/main\.[jt]s run --data-dir (.*)$/.exec(commandLineOf(pid).join(' '))?.[1] === dataDir
 
 /** Agents named a, b, c and so on, voters first. */
 export function planLab(

@@ -21,7 +21,7 @@ export async function startLab(context: Context, dir: string, agents: readonly L
     const made = await runCommand(context, ['join-token', 'create', ...voterOption(part), ...words])
     tokens.set(part, (made as { token: string }).token)
   }
-  await Promise.all(
+  await settleAll(
     others.map(other => {
       const token = tokens.get(other.part) ?? ''
       return runCommand(context, [
@@ -39,6 +39,12 @@ export async function startLab(context: Context, dir: string, agents: readonly L
   return whole
 }
 
+/** Unlike `Promise.all`, this fails only when no command can start an agent any more, which the cleanup would miss. */
+async function settleAll(commands: readonly Promise<unknown>[]): Promise<void> {
+  await Promise.allSettled(commands)
+  await Promise.all(commands)
+}
+
 const voterOption = (part: LabAgent['part']): string[] => (part === 'voter' ? ['--voter'] : [])
 const agentOptions = (agent: LabAgent): string[] => [
   '--name',
@@ -51,7 +57,7 @@ const agentOptions = (agent: LabAgent): string[] => [
 
 /** Restart a stopped lab. */
 export async function restartLab(context: Context, lab: Lab): Promise<void> {
-  await Promise.all(lab.agents.map(({ dataDir }) => runCommand(context, ['agent', 'start', '--data-dir', dataDir])))
+  await settleAll(lab.agents.map(({ dataDir }) => runCommand(context, ['agent', 'start', '--data-dir', dataDir])))
 }
 
 /**

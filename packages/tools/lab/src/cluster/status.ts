@@ -1,4 +1,6 @@
 /** Shows a lab: its agents, its status, and commands to try. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Client } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError, shellWord } from '@hivemind/base'
 import { type Context, defaultLabDir, dial, socketAddr } from '@hivemind/command'
@@ -66,29 +68,47 @@ export async function askFirstAgent<Answer>(
   return null
 }
 
-/** Where npm has not installed the program, npx would fetch somebody else's package of that name. */
-export const programIn = (env: NodeJS.ProcessEnv): string =>
-  env['npm_execpath'] === undefined ? 'hivemind' : 'npx hivemind'
+/** If npm has started this command, the folder in which it found it. The user's own PATH may lack that folder. */
+function folderOfNpm(env: NodeJS.ProcessEnv): string | undefined {
+  if (env['npm_execpath'] === undefined) return undefined
+  const folders = env['PATH']?.split(':') ?? []
+  return folders.find(folder => folder.endsWith('/node_modules/.bin') && existsSync(join(folder, 'hivemind')))
+}
+
+/** This program, as the user can type it in any directory. */
+export const programIn = (env: NodeJS.ProcessEnv): string => shellWord(join(folderOfNpm(env) ?? '', 'hivemind'))
+
+/** A command about the lab in this directory, ready to paste. */
+export const labCommand = (verb: string, dir: string, env: NodeJS.ProcessEnv): string =>
+  `${programIn(env)} lab ${verb}${dirOption(dir, env)}`
+
+const dirOption = (dir: string, env: NodeJS.ProcessEnv): string =>
+  dir === defaultLabDir(env) ? '' : ` --dir ${shellWord(dir)}`
+
+/** The line after which `hivemind` and `hivemind-lite` work in another terminal, if one is needed. */
+export function pathSuggestion(env: NodeJS.ProcessEnv): readonly Suggestion[] {
+  const folder = folderOfNpm(env)
+  return folder === undefined ? [] : [[`export PATH=${shellWord(folder)}:"$PATH"`, 'put the commands on the PATH']]
+}
 
 export type Suggestion = readonly [command: string, about: string]
 
 /** Commands to try next, ready to paste. */
 export function nextCommands(dir: string, lab: Lab, env: NodeJS.ProcessEnv): string {
-  const program = programIn(env)
   const dataDirs = lab.agents.map(({ dataDir }) => shellWord(dataDir))
   const [first, second = first, last = second] = [dataDirs[0], dataDirs[1], dataDirs.at(-1)]
-  const more = dir === defaultLabDir(env) ? '' : ` --dir ${shellWord(dir)}`
   return suggestionsText([
+    ...pathSuggestion(env),
     [`export HIVEMIND_DATA_DIR=${first}`, 'use the first agent'],
-    [`${program} status`, 'show the cluster'],
-    [`${program} ui --write`, 'see and change it in a browser'],
-    [`${program} log append --type hello '{"from":"me"}'`, 'write to the log'],
-    [`${program} log tail --data-dir ${last}`, 'read it on another node'],
-    [`${program} cp transfer`, 'transfer leadership'],
+    ['hivemind status', 'show the cluster'],
+    ['hivemind ui --write', 'see and change it in a browser'],
+    [`hivemind log append --type hello '{"from":"me"}'`, 'write to the log'],
+    [`hivemind log tail --data-dir ${last}`, 'read it on another node'],
+    ['hivemind cp transfer', 'transfer leadership'],
     [`kill -9 $(cat ${first}/agent.pid)`, 'crash a node'],
-    [`${program} status --data-dir ${second}`, 'see how the others react'],
-    [`${program} agent start --data-dir ${first}`, 'start it again'],
-    [`${program} lab down${more}`, 'stop the lab']
+    [`hivemind status --data-dir ${second}`, 'see how the others react'],
+    [`hivemind agent start --data-dir ${first}`, 'start it again'],
+    [`hivemind lab down${dirOption(dir, env)}`, 'stop the lab']
   ])
 }
 
