@@ -28,6 +28,19 @@ export function readProcess(pid) {
 }
 
 /**
+ * @param {number} pid
+ * @param {'cmdline' | 'environ'} name
+ * @returns {string[]} none if it has ended, or belongs to another account
+ */
+export function readWords(pid, name) {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'utf8').split('\0')
+  } catch {
+    return []
+  }
+}
+
+/**
  * @param {readonly number[]} pids
  * @param {readonly ProcessEntry[]} processes
  * @returns {number[]} the given pids, then their children, and so on

@@ -37,6 +37,22 @@ t.test('the setup of a complete checkout prints nothing', async t => {
   t.strictSame([result.status, result.stdout, result.stderr], [0, '', ''])
 })
 
+for (const [name, value, found] of [
+  ['platform', 'darwin', 'macOS'],
+  ['arch', 'arm', 'Linux on arm']
+])
+  t.test(`npm start refuses ${found} before it installs anything`, async t => {
+    const cwd = t.testdir({
+      'package.json': readFileSync(join(ROOT, 'package.json')),
+      'other.cjs': `if (/setup/.test(process.argv[1])) Object.defineProperty(process, '${name}', { value: '${value}' })`,
+      scripts: t.fixture('symlink', join(ROOT, 'scripts'))
+    })
+    const env = { PATH: process.env['PATH'], HOME: cwd, NODE_OPTIONS: '--require ./other.cjs' }
+    const { status, stderr } = spawnSync('npm', ['start', '-s'], { cwd, env, encoding: 'utf8' })
+    t.equal(status, 78)
+    t.match(stderr, new RegExp(`^npm start needs Linux .*; this is ${found}\\. Nothing was installed\\.`))
+  })
+
 const skip = spawnSync('dpkg-query', ['--version']).error !== undefined && 'needs dpkg'
 
 t.test('the line to run names only the missing packages of Debian', { skip }, async t => {

@@ -1,4 +1,4 @@
-/** Goal: a SIGTERM to npm ends all that it started. Method: the real npm and package.json, with steps that wait. */
+/** Goal: SIGTERM and Ctrl-C end all that npm started. Method: the real npm and package.json, with steps that wait. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
@@ -39,6 +39,23 @@ t.test('the setup ends with all its programs, and the tests do not begin', async
 t.test('npm waits for the cleanup of a runner that a nested npm has started', async t => {
   const ended = await terminate(t, 'test:gate', { 'setup.js': '', 'test.ts': CLEANS_UP })
   t.strictSame(ended, { code: 143, isClean: true, output: '' })
+})
+
+/** Like `npm ci`, the child outlives its parent after Ctrl-C. It ends when the test closes its input. */
+const LEAVES_CHILD = `import { execFileSync } from 'node:child_process'
+execFileSync('sh', ['-c', 'trap "" INT; touch ready; cat; touch clean'], { stdio: 'inherit' })`
+
+t.test('after Ctrl-C, npm start waits for an installer that is still cleaning up', async t => {
+  const scripts = { 'run.js': t.fixture('symlink', RUN), 'setup.js': LEAVES_CHILD }
+  const cwd = t.testdir({ 'package.json': MANIFEST, scripts })
+  const env = { PATH: process.env['PATH'], HOME: cwd, npm_config_update_notifier: 'false' }
+  const npm = spawn('npm', ['start', '-s'], { cwd, env, detached: true })
+  const ended = once(npm, 'exit').then(([code]) => ({ code, isClean: existsSync(join(cwd, 'clean')) }))
+  await until('the step', async () => existsSync(join(cwd, 'ready')))
+  process.kill(-Number(npm.pid), 'SIGINT')
+  t.match(String(await Promise.race([once(npm.stderr, 'data'), ended.then(() => '')])), /^Waiting for /)
+  npm.stdin.end()
+  t.strictSame(await ended, { code: 130, isClean: true })
 })
 
 t.test('the last step gets the arguments as they are, and decides the exit code', async t => {
