@@ -3,6 +3,8 @@
  * here, so importing the client does not load zod.
  */
 
+import './host/node-features.ts'
+
 export * from './address.ts'
 export * from './client/client.ts'
 export * from './client/ndjson-reader.ts'

@@ -1,4 +1,5 @@
 /** Makes the OpenAPI document for clients in other languages. Source: OpenAPI 3.1.1; JSON Schema 2020-12. */
+import './host/node-features.ts'
 import * as z from 'zod'
 import { type ApiErrorCode, apiErrors } from './errors.ts'
 import { PATHS, type RouteName } from './paths.ts'

@@ -5,6 +5,7 @@
  * There is no process and no agent, but the runner is the one that runs in production.
  */
 
+import './node-features.ts'
 import { HivemindError, type Numbering } from '@hivemind/base'
 import { FOLLOW_UP_REQUEST, SEQUENCE_REQUEST } from './context/appends.ts'
 import { MEMBERSHIP_REQUEST } from './context/membership.ts'

@@ -1,4 +1,6 @@
 /** `@hivemind/role`: what the author of a role imports. `selectorIn` is the name of `parseSelector` in 0.1.0. */
+import './node-features.ts'
+
 export {
   type ColumnNames,
   type CommandWords,
