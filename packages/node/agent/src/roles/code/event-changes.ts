@@ -2,7 +2,7 @@
  * What the next version or placement of a role changes about events. Each warning completes "this ...", and is given
  * only by the change that causes it. Pure.
  */
-import { canonical, type EventAuthor, isAsStrict } from '@hivemind/base'
+import { canonical, type EventAuthor, isAsStrict, isNodeEventType } from '@hivemind/base'
 import {
   addedFields,
   type Control,
@@ -31,11 +31,7 @@ export function eventWarnings(control: Tables, next: NextRole): string[] {
   const known = entryTypeWarnings(present)
   return [
     ...entryTypeWarnings(next).filter(warning => !known.includes(warning)),
-    ...(next.events?.imports ?? [])
-      .filter(
-        type => !control.eventTypes.has(type) && !present?.events?.imports.includes(type) && !isShippedEvent(type)
-      )
-      .map(type => `uses ${type}, which no role has declared yet; it is unchecked until a role lists it in "events"`),
+    ...undeclaredWarnings(control, present, next),
     ...typesTakenOver(control, next.role, next).map(
       ({ id, role }) => `takes over the event type ${id} from the disabled role ${role}`
     ),
@@ -49,6 +45,26 @@ export function eventWarnings(control: Tables, next: NextRole): string[] {
     ...consumerWarnings(present, next),
     ...shippedEventWarnings(control, next)
   ]
+}
+
+/** The types that a version uses and leaves to another role to declare. */
+function foreignTypes(version: RoleSpec | undefined): string[] {
+  const consumed = (version?.consumes ?? []).flatMap(({ events }) => events).filter(type => !isEntryType(type))
+  const own = declaredBy(version).map(({ type }) => type)
+  return [...new Set([...(version?.events?.imports ?? []), ...consumed])].filter(
+    type => !own.includes(type) && !isNodeEventType(type) && !isShippedEvent(type)
+  )
+}
+
+function undeclaredWarnings({ eventTypes }: Tables, present: RoleSpec | undefined, next: NextRole): string[] {
+  const known = foreignTypes(present)
+  return foreignTypes(next)
+    .filter(type => !eventTypes.has(type) && !known.includes(type))
+    .map(
+      type =>
+        `uses ${type}, which no role has declared yet, so a wrong payload is accepted and stops its consumers; ` +
+        'define the type with defineEvent and list it in the role\'s "events", or enable the role that declares it'
+    )
 }
 
 /** Consumers get appended events, and never the cluster's own entries of the same name. */

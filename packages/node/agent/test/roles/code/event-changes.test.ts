@@ -54,6 +54,11 @@ const CASES: Readonly<Record<string, readonly [NextRole[], NextRole, ...RegExp[]
   'an entry about nodes': [[], consuming({ events: ['member-removed'] }), /use NODE_LEFT from/],
   'another entry': [[], consuming({ events: ['resource-created'] }), /use "watches"/],
   'an undeclared import': [[], importing, /^uses sold, which no role has declared/],
+  'an undeclared consumed type': [[], consuming(), /^uses sold, which no role has declared.* list it in .*"events"/],
+  'a type that is imported and consumed': [[], { ...importing, ...consuming() }, /^uses sold/],
+  'a consumed type of another role': [[declaring()], consuming({}, 'bill')],
+  'a consumed type of its own': [[], declaring(undefined, consuming())],
+  'events about nodes': [[], consuming({ events: ['node:joined', 'node:left'] })],
   'a declared import': [[declaring()], importing],
   'a type in use': [[consuming({}, 'bill')], declaring(), /^declares sold, which other roles use: bill$/],
   'an excluded producer': [[producing], declaring('admin'), /till cannot append it/],
@@ -73,7 +78,12 @@ const CASES: Readonly<Record<string, readonly [NextRole[], NextRole, ...RegExp[]
   'a type for roles on every node': [[], declaring('role', { holders: 0 })],
   'a new field': [[declaring()], withSchema({ properties: { z: { type: 'integer' } } }), /^adds payload\.z to sold/],
   'an earlier schema': [[declaring()], withSchema({ required: ['z'] }), /^leaves the wider schema/],
-  'a gained type': [[consuming()], consuming({ events: ['sold', 'paid'] }), /^adds paid .* role seek shop sales/],
+  'a gained type': [
+    [consuming()],
+    consuming({ events: ['sold', 'paid'] }),
+    /^uses paid/,
+    /^adds paid .* role seek shop sales/
+  ],
   'a dropped store': [[consuming(STORE)], consuming({ resumes: true }), /off its store/]
 }
 
