@@ -101,6 +101,22 @@ t.test('an empty store cannot take over a consumer', async t => {
     t.match(await type(line), { code: 6, stderr: /gets an empty store.*initialPosition/s })
 })
 
+const THROWING = "consumes: { mail: { events: { lost: z.null() }, apply() { throw new Error('no mail') } } }"
+
+t.test('role test never shows only "ok" for a consumer that always throws', async t => {
+  const { code, stdout, stderr } = await type(`role test ${roleWith('mailer', THROWING)}`)
+  t.equal(code, 0)
+  t.match(stdout, /^CHECK.*\nit starts +0 +ok +-\nconsumer mail +- +untested +no sample has an event for it\n$/)
+  t.match(stderr, /To test a consumer, give the role: samples/)
+  const sampled = roleWith('mailer', `${THROWING}, samples: [{ state: {}, events: [{ type: 'lost', payload: null }] }]`)
+  t.match(await type(`role test ${sampled}`), { code: 10, stdout: /its consumers apply events.* failed .*no mail/ })
+})
+
+t.test('role enable warns about a consumed type that nobody declares', async t => {
+  const { stderr } = expectOk(await type(`role enable ${roleWith('mailer', THROWING)} --dry-run`))
+  t.match(stderr, /warning: this uses lost, which no role has declared yet.*defineEvent/)
+})
+
 t.test('a varying default is refused in a new version, but not in the enabled one', async t => {
   const withDefault = (value: string): string =>
     roleWith('notes', `kinds: [defineKind('note', { at: z.int().default(() => ${value}) })]`)

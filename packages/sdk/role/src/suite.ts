@@ -17,15 +17,28 @@ const TIMEOUT_MS = 5_000
 type Flaw = string | Pick<Finding, 'reason' | 'details'> | null
 type Check = (role: Role, sample: Sample, timeoutMs: number) => Promise<Flaw>
 
+const IS_PURE = 'select is pure and its view is JSON'
 const SUCCEEDS = 'reconcile succeeds'
+/** Takes the place of `SUCCEEDS` for a role without `reconcile`. */
+const STARTS = 'it starts'
+const IS_IDEMPOTENT = 'reconcile is idempotent after a restart'
+const SKIPS_UNCHANGED = 'an unchanged view is not reconciled again'
+const REPORTS = 'its problems and metrics are valid'
+const CONSUMES = 'its consumers apply events, and continue after a restart'
 const STOPS = 'it stops when its signal is aborted'
 const STOPS_WRITING = 'it writes nothing after its fence is revoked'
 const NEEDS_QUORUM = 'it works without a quorum only if it declares that'
 /** When `reconcile` does not succeed, the other checks would only wait for it again. */
 const NEED_NO_SUCCESS: readonly string[] = [STOPS, STOPS_WRITING, NEEDS_QUORUM]
 
+const settles: Check = async (role, sample, timeoutMs) =>
+  await withHarness(role, sample, async cluster => {
+    cluster.apply(sample.state).grant()
+    return (await finishesWithin(cluster.settled(), timeoutMs)) ? null : lastFailure(cluster, 'it does not succeed')
+  })
+
 const CHECKS: Readonly<Record<string, Check>> = {
-  'select is pure and its view is JSON': async (role, { config = {}, state }) => {
+  [IS_PURE]: async (role, { config = {}, state }) => {
     const read = role.readConfig(config)
     if ('refusal' in read) return read.refusal.message
     const stored = stateOf(state)
@@ -37,13 +50,10 @@ const CHECKS: Readonly<Record<string, Check>> = {
     return JSON.stringify(JSON.parse(text ?? 'null')) === (text ?? 'null') ? null : 'the view is no JSON'
   },
 
-  [SUCCEEDS]: async (role, sample, timeoutMs) =>
-    await withHarness(role, sample, async cluster => {
-      cluster.apply(sample.state).grant()
-      return (await finishesWithin(cluster.settled(), timeoutMs)) ? null : lastFailure(cluster, 'it does not succeed')
-    }),
+  [SUCCEEDS]: settles,
+  [STARTS]: settles,
 
-  'reconcile is idempotent after a restart': async (role, sample, timeoutMs) =>
+  [IS_IDEMPOTENT]: async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       cluster.apply(sample.state).grant()
       if (!(await finishesWithin(cluster.settled(), timeoutMs))) return 'it does not settle'
@@ -57,7 +67,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
       return second === '[]' || first === second ? null : 'it writes other things the second time'
     }),
 
-  'an unchanged view is not reconciled again': async (role, sample, timeoutMs) =>
+  [SKIPS_UNCHANGED]: async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       cluster.apply(sample.state).grant()
       if (!(await finishesWithin(cluster.settled(), timeoutMs))) return 'it does not settle'
@@ -67,7 +77,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
       return cluster.reconciled === reconciled ? null : 'it reconciles a view that did not change'
     }),
 
-  'its problems and metrics are valid': async (role, sample, timeoutMs) =>
+  [REPORTS]: async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       cluster.apply(sample.state).grant()
       if (!(await finishesWithin(cluster.settled(), timeoutMs))) return 'it does not settle'
@@ -101,16 +111,39 @@ const CHECKS: Readonly<Record<string, Check>> = {
       if (role.manifest.degraded === 'stop') return cluster.reconciled === 0 ? null : 'it works without a quorum'
       if (await finishesWithin(cluster.settled(), timeoutMs)) return null
       return lastFailure(cluster, 'it declares that it works without a quorum, and fails')
-    })
-}
+    }),
 
-/** Consumers write to real stores, so they are called only for a sample that brings events. */
-const CONSUMER_CHECKS: Readonly<Record<string, Check>> = {
-  'its consumers apply events, and continue after a restart': async (role, sample, timeoutMs) =>
+  [CONSUMES]: async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       const checking = consumersFlaw(cluster.apply(sample.state).grant(), role, sample)
       return (await finishesWithin(checking, timeoutMs)) ? await checking : 'they do not return in time'
     })
+}
+
+/** The checks that would run code of the role. Any other one would pass without having tested anything. */
+function checksFor(role: Role, { events = [] }: Sample): Array<[string, Check]> {
+  const { omitted = [], timedWork = [], release, problems, metrics } = role
+  const reconciles = !omitted.includes('reconcile')
+  const works = reconciles || !omitted.includes('ready') || timedWork.length > 0
+  const applies: Readonly<Record<string, boolean>> = {
+    [IS_PURE]: !omitted.includes('select'),
+    [SUCCEEDS]: reconciles,
+    [STARTS]: !reconciles,
+    [IS_IDEMPOTENT]: reconciles,
+    [SKIPS_UNCHANGED]: reconciles,
+    [REPORTS]: (problems ?? metrics) !== undefined,
+    [STOPS]: works || release !== undefined,
+    [STOPS_WRITING]: works || release !== undefined,
+    [NEEDS_QUORUM]: works,
+    [CONSUMES]: events.length > 0 // Consumers write to real stores, so we never make up events.
+  }
+  return Object.entries(CHECKS).filter(([check]) => applies[check])
+}
+
+/** The names of the consumers for which no sample has an event, and which `conform` therefore does not test. */
+export function untestedConsumers({ manifest: { consumes = [] }, samples }: Role): string[] {
+  const sampled = samples.flatMap(({ events = [] }) => events.map(({ type }) => type))
+  return consumes.filter(({ events }) => !events.some(type => sampled.includes(type))).map(({ name }) => name)
 }
 
 async function consumersFlaw(cluster: Harness, role: Role, { events = [] }: Sample): Promise<string | null> {
@@ -128,7 +161,7 @@ async function consumersFlaw(cluster: Harness, role: Role, { events = [] }: Samp
 }
 
 /**
- * Run all checks on a role.
+ * Run the checks for the parts that a role has.
  *
  * @param timeoutMs - time for the role to settle or to stop
  * @returns one finding for each check and sample, in order
@@ -136,9 +169,8 @@ async function consumersFlaw(cluster: Harness, role: Role, { events = [] }: Samp
 export async function conform(role: Role, timeoutMs = TIMEOUT_MS): Promise<readonly Finding[]> {
   const findings: Finding[] = []
   for (const [at, sample] of role.samples.entries()) {
-    const checks = sample.events === undefined ? CHECKS : { ...CHECKS, ...CONSUMER_CHECKS }
     let isFailing = false
-    for (const [check, run] of Object.entries(checks)) {
+    for (const [check, run] of checksFor(role, sample)) {
       if (isFailing && !NEED_NO_SUCCESS.includes(check)) {
         findings.push({ check, sample: at, ok: false, reason: 'it does not settle' })
         continue
@@ -147,7 +179,7 @@ export async function conform(role: Role, timeoutMs = TIMEOUT_MS): Promise<reado
         flaw => ({ check, sample: at, ok: flaw === null, ...reasonOf(flaw) }),
         (error: unknown) => failedCheck(check, at, error)
       )
-      isFailing ||= check === SUCCEEDS && !finding.ok
+      isFailing ||= run === settles && !finding.ok
       findings.push(finding)
     }
   }

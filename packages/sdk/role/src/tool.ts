@@ -16,7 +16,7 @@ import { undeclaredIn } from './runner/ask-checks.ts'
 import { loadRole, provideSdk } from './runner/module-loader.ts'
 import { scaffold } from './scaffold/scaffold.ts'
 import { packSdk, sdkFileName } from './scaffold/sdk-package.ts'
-import { conform } from './suite.ts'
+import { conform, untestedConsumers } from './suite.ts'
 
 const NAME = /^[a-z][a-z0-9-]{0,30}$/
 
@@ -58,7 +58,15 @@ async function testRole(path: string): Promise<object | ErrorDetails> {
       const check = `it can read every ${type} that the cluster accepts`
       findings.push({ check, sample: 0, ok: false, reason: problem, details: problem })
     }
-    return { name, version, holders, degraded, findings, undeclared: undeclaredIn(role) }
+    return {
+      name,
+      version,
+      holders,
+      degraded,
+      findings,
+      undeclared: undeclaredIn(role),
+      untested: untestedConsumers(role)
+    }
   } catch (error) {
     process.removeAllListeners('uncaughtException') // This one is not the role's.
     throw error

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 
@@ -22,8 +22,9 @@ t.test('a scaffold has less than 50 lines and passes every check', async t => {
   t.equal(tool('scaffold', 'pages', path).status, 0)
   t.ok(readFileSync(join(path, 'index.ts'), 'utf8').split('\n').length < 50)
   const { output } = tool('test', path)
-  t.equal(output.findings?.filter(({ ok }) => ok).length, 9, JSON.stringify(output))
+  t.equal(output.findings?.filter(({ ok }) => ok).length, 10, JSON.stringify(output))
   t.match(JSON.stringify(output), '"undeclared":[]', 'it says who may run its action')
+  t.match(JSON.stringify(output), '"untested":[]', 'a sample reaches its consumer')
   t.same(
     output.findings?.filter(({ ok }) => !ok),
     []
@@ -43,6 +44,27 @@ t.test('a test that leaves a process behind ends when its own process exits', { 
     tool('test', path).output.findings?.filter(({ ok }) => !ok),
     []
   )
+})
+
+t.test('the test script of a scaffold fails if no test has run', async t => {
+  const path = join(root, 'empty')
+  tool('scaffold', 'empty', path)
+  const { scripts } = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8'))
+  const env = { PATH: `${dirname(process.execPath)}:${process.env['PATH']}` }
+  const outcome = (): [number | null, boolean] => {
+    const { status, stderr } = spawnSync('sh', ['-c', scripts.test], { cwd: path, env, encoding: 'utf8' })
+    return [status, stderr.includes('No test ran.')]
+  }
+  const outcomeOf = (code: string): [number | null, boolean] => {
+    writeFileSync(join(path, 'index.test.ts'), `import { describe, test } from 'node:test'\n${code}`)
+    return outcome()
+  }
+  rmSync(join(path, 'index.test.ts'))
+  t.strictSame(outcome(), [1, true], 'no file')
+  t.strictSame(outcomeOf(''), [1, true], 'a file without tests')
+  t.strictSame(outcomeOf("describe('all', () => test.skip('one', () => {}))"), [1, true], 'a skipped test')
+  t.strictSame(outcomeOf("test('one', () => { throw new Error('no') })"), [1, false], 'a failed test')
+  t.strictSame(outcomeOf("test('one', () => {})"), [0, false], 'a passed test')
 })
 
 t.test('a missing role and an invalid name have error codes', async t => {

@@ -244,6 +244,8 @@ export interface Role {
   readonly track?: (config: unknown) => StateTracker<unknown>
   readonly reconcile: (view: unknown, context: Context<unknown>) => Promise<void>
   readonly ready: (context: Context<unknown>) => Promise<boolean>
+  /** The hooks above that the author left out, and that are defaults. Absent in roles of earlier releases. */
+  readonly omitted?: readonly LoopHook[]
   readonly pending?: (() => boolean) | undefined
   readonly health: ((context: Context<unknown>) => Promise<string | null>) | null
   readonly problems?: Collector<never, never, Problem> | undefined
@@ -429,9 +431,10 @@ type LoopHook = 'select' | 'track' | 'reconcile' | 'ready' | 'health'
 function reconcileLoopOf(
   hooks: Readonly<Record<LoopHook, unknown>>,
   readState: (state: RoleState) => RoleState
-): Pick<Role, LoopHook> {
+): Pick<Role, LoopHook | 'omitted'> {
   const { select, track, reconcile, ready, health } = hooks as { readonly [Name in LoopHook]?: NonNullable<Role[Name]> }
   return {
+    omitted: (Object.keys(hooks) as LoopHook[]).filter(name => hooks[name] === undefined),
     select: (state, config) => select?.(readState(state), config) ?? null,
     ...(track === undefined ? {} : { track: (config: unknown) => track(config) }),
     reconcile: async (view, context) => {

@@ -13,9 +13,31 @@ export function scaffold(name: string, sdk: string): Readonly<Record<string, str
     'announcements.ts': announcementsTs(name),
     'problem-types.ts': problemTypesTs(name),
     'index.test.ts': testTs(name),
+    'require-tests.js': REQUIRE_TESTS,
     'README.md': readme(name)
   }
 }
+
+const TEST_SCRIPT =
+  'node --test --test-reporter=spec --test-reporter-destination=stdout ' +
+  '--test-reporter=./require-tests.js --test-reporter-destination=stderr'
+
+/** It is JavaScript, because it must also run on a Node that finds no tests in TypeScript. */
+const REQUIRE_TESTS = `/** Makes npm test fail if no test ran, which node --test would count as a success. */
+import { resolve } from 'node:path'
+
+export default async function* requireTests(events) {
+  let hasRun = false
+  for await (const { type, data } of events) {
+    if (type === 'test:fail') hasRun ||= !data.todo
+    if (type !== 'test:pass' || data.skip || data.todo || data.details.type === 'suite') continue
+    hasRun ||= resolve(data.name) !== data.file // Node reports a file without tests as a test.
+  }
+  if (hasRun) return
+  process.exitCode = 1
+  yield \`No test ran. Tests are in files named *.test.ts and need Node 24; this is Node \${process.versions.node}.\\n\`
+}
+`
 
 /** All packages are only for development: the agent provides the SDK and zod. */
 const packageJson = (name: string, sdk: string): string =>
@@ -26,7 +48,7 @@ const packageJson = (name: string, sdk: string): string =>
       type: 'module',
       private: true,
       exports: './index.ts',
-      scripts: { test: 'node --test', types: 'tsc' },
+      scripts: { test: TEST_SCRIPT, types: 'tsc' },
       engines: { node: '>=24' },
       devDependencies: {
         '@hivemind/role': `file:${sdk}`,
@@ -58,10 +80,9 @@ const TSCONFIG = `${JSON.stringify(
 
 const indexTs = (name: string): string => `/** Keeps one file in a directory for each resource of kind "${name}". */
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { defineKind, defineRole } from '@hivemind/role'
 import * as z from 'zod'
-import { announcements } from './announcements.ts'
+import { ANNOUNCED, announcements } from './announcements.ts'
 import { noPort } from './problem-types.ts'
 
 // The cluster refuses resources that do not fit. A field that you add later needs a default, or is optional.
@@ -75,9 +96,11 @@ export const role = defineRole({
   degraded: 'continue', // keep working without a quorum
   stallMs: 120_000, // restart it if reconcile hangs for so long; long work calls context.progress()
   kinds: [KIND],
+  events: [ANNOUNCED], // the cluster refuses payloads that do not fit
   watches: { resources: [KIND] },
   consumes: { announcements },
   config: z.object({ directory: z.string().default('files') }),
+  samples: [{ state: {}, events: [{ type: ANNOUNCED.type, payload: { text: 'hello' } }] }], // for role test
 
   // Select what matters. reconcile is called when the result changes.
   select: ({ resources }) => resources.map(({ name, definition }) => ({ name, definition })),
@@ -86,15 +109,14 @@ export const role = defineRole({
   async reconcile(wanted, { config, signal, report }) {
     await mkdir(config.directory, { recursive: true })
     for (const name of await readdir(config.directory))
-      if (!wanted.some(one => \`\${one.name}.json\` === name)) await rm(join(config.directory, name))
+      if (!wanted.some(one => \`\${one.name}.json\` === name)) await rm(\`\${config.directory}/\${name}\`)
     for (const { name, definition } of wanted)
-      await writeFile(join(config.directory, \`\${name}.json\`), JSON.stringify(definition), { signal })
+      await writeFile(\`\${config.directory}/\${name}.json\`, JSON.stringify(definition), { signal })
     report(\`\${wanted.length} files\`)
   },
 
   // What is wrong now, for hivemind problems, alerts and the console.
   problems: ({ view }) => view.filter(({ definition }) => definition.port === undefined).map(noPort),
-
   actions: {
     count: {
       about: 'counts its files', // for tasks: hivemind task run ${name} count
@@ -108,13 +130,13 @@ export const role = defineRole({
 
 const announcementsTs = (name: string): string => `/** A consumer: it keeps the latest announcement in a file. */
 import { writeFile } from 'node:fs/promises'
-import type { Consumer } from '@hivemind/role'
+import { type Consumer, defineEvent } from '@hivemind/role'
 import * as z from 'zod'
 
-const events = { '${name}.announced': z.object({ text: z.string() }) }
+export const ANNOUNCED = defineEvent('${name}.announced', { text: z.string() })
 
-export const announcements: Consumer<{ directory: string }, typeof events> = {
-  events,
+export const announcements: Consumer<{ directory: string }, [typeof ANNOUNCED]> = {
+  events: [ANNOUNCED],
   // Events come in the order of the log, and may come again after a crash, so this must be idempotent.
   async apply(batch, { config, signal }) {
     for (const { payload } of batch) await writeFile(\`\${config.directory}.txt\`, payload.text, { signal })

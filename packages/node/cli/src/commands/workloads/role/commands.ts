@@ -486,7 +486,8 @@ export const roleTest = defineCommand({
   about: 'Test a role in isolation: the role contract, and its own tests.',
   details:
     'This works without an agent. The role runs with each of its samples and has real side effects, so choose ' +
-    'samples that are safe. Exit code 10 means that a check failed.',
+    'samples that are safe. A consumer for which no sample has an event is listed as untested, which is not a ' +
+    'failure. Exit code 10 means that a check failed.',
   examples: ['hivemind role test ./pages', 'hivemind role test /opt/roles/pages --json'],
   operands: [{ name: 'PATH', about: 'File, directory or tarball of a role.' }],
   options: {},
@@ -498,6 +499,10 @@ export const roleTest = defineCommand({
       text: style => findingsText(item, style)
     })
     if (item.undeclared.length > 0) context.progress.print(`warning: ${undeclaredText(item.undeclared)}. ${DECLARE}`)
+    if (item.untested.length > 0)
+      context.progress.hint(
+        'To test a consumer, give the role: samples: [{ state: {}, events: [{ type: TYPE, payload: PAYLOAD }] }]'
+      )
     return item.findings.every(({ ok }) => ok) ? EXIT.ok : EXIT.partial
   }
 })

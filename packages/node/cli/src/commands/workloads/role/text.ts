@@ -208,7 +208,7 @@ export function findingsText(result: RoleTestResult, style: Style): string {
   return [findingsTable(result, style), ...reports].join('\n\n')
 }
 
-const findingsTable = ({ findings }: RoleTestResult, style: Style): string =>
+const findingsTable = ({ findings, untested }: RoleTestResult, style: Style): string =>
   renderTable(
     {
       columns: [
@@ -217,12 +217,20 @@ const findingsTable = ({ findings }: RoleTestResult, style: Style): string =>
         { title: 'RESULT' },
         { title: 'REASON', cut: true }
       ],
-      rows: findings.map(({ check, sample, ok, reason }) => [
-        check,
-        sample,
-        { text: ok ? 'ok' : 'failed', paint: ok ? 'green' : 'red' },
-        reason.replaceAll(/\s*\n\s*/g, ' ') || '-'
-      ]),
+      rows: [
+        ...findings.map(({ check, sample, ok, reason }) => [
+          check,
+          sample,
+          { text: ok ? 'ok' : 'failed', paint: ok ? 'green' : 'red' } as const,
+          reason.replaceAll(/\s*\n\s*/g, ' ') || '-'
+        ]),
+        ...untested.map(name => [
+          `consumer ${name}`,
+          '-',
+          { text: 'untested', paint: 'yellow' } as const,
+          'no sample has an event for it'
+        ])
+      ],
       empty: 'no checks'
     },
     style

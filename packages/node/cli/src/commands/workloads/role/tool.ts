@@ -55,6 +55,8 @@ export interface RoleTestResult {
   readonly name: string
   readonly version: string
   readonly undeclared: readonly string[]
+  /** The consumers for which no sample has an event. */
+  readonly untested: readonly string[]
   readonly findings: ReadonlyArray<{
     readonly check: string
     readonly sample: number
