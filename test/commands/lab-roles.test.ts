@@ -5,14 +5,14 @@
  * Roles: dns, host.
  */
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { shellLine } from '@hivemind/base'
 import t from 'tap'
 import { NO_BROWSER, openBrowser } from '../console/browser.ts'
-import { HIVEMIND, lite, run, startCommand } from '../support/fleet.ts'
+import { expectOk, HIVEMIND, lite, run, startCommand } from '../support/fleet.ts'
 import { until } from '../support/until.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'hm-'))
@@ -40,6 +40,14 @@ const totalOf = async (orders: number): Promise<string> =>
     return Number(/orders +(\d+)/.exec(text)?.[1]) >= orders && text
   })
 
+/** Only a type that no role declares lets a wrong payload reach the consumer. */
+async function undeclareOrders(): Promise<void> {
+  const file = join(dir, 'undeclared.ts')
+  writeFileSync(file, readFileSync(join(dir, 'a', 'till.ts'), 'utf8').replace(/^ {2}events: .*\n/m, ''))
+  expectOk(await run(['role', 'update', 'till', file, '--ignore-permissions', ...onFirst]))
+  expectOk(await run(['event-type', 'remove', 'till.ordered', '--yes', ...onFirst]))
+}
+
 t.test('the total is right after the holder was killed', async t => {
   t.match(lab.written(), /Roles: .*host on a, b, c/)
   t.match(lab.written(), /Roles: .*dns on a/)
@@ -51,7 +59,14 @@ t.test('the total is right after the holder was killed', async t => {
   t.match(await totalOf(2), new RegExp(`cents +500\nholder +${holder === 'b' ? 'c' : 'b'}`))
 })
 
+t.test('the cluster refuses an order with a wrong payload', async t => {
+  const { code, stderr } = await run(['log', 'append', '--type', 'till.ordered', '{"cents":2.5}', ...onFirst])
+  t.not(code, 0)
+  t.match(stderr, /HIVE_EVENT_INVALID: payload\.cents of till\.ordered is 2\.5/)
+})
+
 t.test('a stopped consumer is shown everywhere, and its remedy works', async t => {
+  await undeclareOrders()
   await output('log', 'append', '--type', 'till.ordered', '{"cents":"many"}')
   await type(append)
   const remedy = await until('the problem', async () => /hivemind role seek .*/.exec(await output('problems'))?.[0])
