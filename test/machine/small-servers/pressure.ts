@@ -139,10 +139,9 @@ const leakWithSwap =
     assert.ok((await bytesIn('memory.swap.current')) > 0, 'something was swapped')
     assert.equal(await bytesIn('memory.swap.max'), limit)
 
-    const { items }: { items: Array<{ name: string; usage?: { memoryMiB: number } }> } = JSON.parse(
-      await type(machine, 'vm list -o json')
-    )
-    const reportedMiB = items.find(({ name }) => name.startsWith('postgres.db'))?.usage?.memoryMiB ?? 0
+    const { items }: { items: Array<{ name: string }> } = JSON.parse(await type(machine, 'vm list -o json'))
+    const database = items.find(({ name }) => name.startsWith('postgres.db'))?.name
+    const reportedMiB: number = JSON.parse(await type(machine, `vm show ${database} -o json`)).item.usage.memoryMiB
     assert.ok(reportedMiB >= DATABASE_MIB, `PostgreSQL is reported with ${reportedMiB} MiB`)
   }
 
