@@ -39,24 +39,37 @@ function abandonedIn(counts: Counts): Pick<RouteReport, 'abandoned'> {
   return medianMs === null ? {} : { abandoned: { requests: sumOf(waited), medianMs } }
 }
 
+interface Reading {
+  /** The time of the reading before. */
+  readonly fromMs: number
+  readonly atMs: number
+  readonly counts: Readonly<Record<string, number>>
+}
+
 /** A sliding window over the histograms that were read from nginx in the last seconds. */
 export class AnswerWindow {
-  #readings: ReadonlyArray<{ readonly atMs: number; readonly counts: Readonly<Record<string, number>> }> = []
+  #readings: readonly Reading[] = []
+  #startMs = 0
 
   /** @param counts - answers by `ROUTE|CLASS` since the last call */
-  add(counts: Readonly<Record<string, number>>, nowMs: number): void {
-    const recent = this.#readings.filter(({ atMs }) => nowMs - atMs < WINDOW_SECONDS * 1_000)
-    this.#readings = [...recent, { atMs: nowMs, counts }]
+  add(counts: Reading['counts'], nowMs: number): void {
+    const fromMs = this.#readings.at(-1)?.atMs ?? nowMs
+    this.#startMs = nowMs - WINDOW_SECONDS * 1_000
+    this.#readings = [...this.#readings.filter(({ atMs }) => atMs > this.#startMs), { fromMs, atMs: nowMs, counts }]
   }
 
   countsOf(route: string): Counts {
     const counts = new Map<number, number>()
-    for (const { counts: reading } of this.#readings)
-      for (const [key, count] of Object.entries(reading)) {
+    for (const { fromMs, atMs, counts: reading } of this.#readings) {
+      // The oldest reading usually begins before the window.
+      const share = fromMs >= this.#startMs ? 1 : (atMs - this.#startMs) / (atMs - fromMs)
+      for (const [key, whole] of Object.entries(reading)) {
         const index = key.lastIndexOf('|')
         const answerClass = Number(key.slice(index + 1))
+        const count = Math.round(share * whole)
         if (key.slice(0, index) === route) counts.set(answerClass, (counts.get(answerClass) ?? 0) + count)
       }
+    }
     return counts
   }
 }

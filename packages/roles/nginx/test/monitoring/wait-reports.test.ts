@@ -12,6 +12,15 @@ t.test('failed requests are reported apart from answers', async t => {
   t.match(serviceReports([shop], answers, {}), { shop: { perSecond: 1, failed: 10 } })
 })
 
+t.test('the rate does not depend on whether the readings come a little early or late', async t => {
+  for (const everyMs of [1_990, 2_000, 2_010, 5_000]) {
+    const answers = new AnswerWindow()
+    for (let at = 0; at < 9; at++) answers.add({ 'shop.test|10': everyMs / 10 }, at * everyMs)
+    const shop = { name: 'shop', instances: [], routes: [{ name: 'shop.test', baselineMs: 5 }] }
+    t.equal(serviceReports([shop], answers, {})['shop']?.perSecond, 100, `every ${everyMs} ms`)
+  }
+})
+
 t.test('abandoned requests are reported apart from answers, unless their clients left at once', async t => {
   const answers = new AnswerWindow()
   answers.add({ 'busy|120': 6, 'hung#abandoned|165': 30, 'hung#abandoned|60': 6_000, 'busy#abandoned|135': 9 }, 0)
