@@ -27,6 +27,7 @@ interface OfBudget {
 
 const OVERLOAD_STATES = {
   growing: 'is about to get more machines',
+  grown: 'has just got more machines',
   limited: 'has reached its maximum or its budget',
   paused: 'is paused',
   stopped: 'has stopped growing, because more machines brought no more answers'
@@ -117,7 +118,7 @@ export const problemTypes = {
       if (state === 'paused') return [step('See why, and resume it: ', hivemind`pool list`)]
       if (state === 'limited') return [raiseLimits(pool), step(`and ${hang}.`)]
       const compare = step('See whether the load has risen (', hivemind`scale load ${pool}`, `). If not, ${hang}.`)
-      return state === 'growing'
+      return state !== 'stopped'
         ? [step('Wait for the new machines (', hivemind`fleet list --pool ${pool}`, ').'), compare]
         : [compare, step('If it has, order more machines: ', hivemind`pool change ${pool} --minimum NUMBER`)]
     }

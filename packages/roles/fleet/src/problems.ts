@@ -174,6 +174,9 @@ export function obstacleProblems({ name: pool, refresh }: PoolRow, obstacles: Ob
   ]
 }
 
+/** For this long, new machines may be busy with requests that have piled up. */
+const BACKLOG_MS = 120_000
+
 export function overloadProblems(explained: ExplainedDecision): readonly Problem[] {
   const { pool, waits } = explained.inputs
   if (typeof waits !== 'object' || !isOverloaded(waits)) return []
@@ -183,12 +186,16 @@ export function overloadProblems(explained: ExplainedDecision): readonly Problem
   ]
 }
 
-function overloadState(waits: Waits, { inputs: { policy, machines }, decision }: ExplainedDecision): Overload['state'] {
+function overloadState(
+  waits: Waits,
+  { inputs: { policy, machines, at }, decision }: ExplainedDecision
+): Overload['state'] {
   if (isPaused(policy)) return 'paused'
   if (decision.change.create > 0 || machines.some(one => isArriving(one) && one.spare !== true)) return 'growing'
   const ready = machines.filter(({ state, spare }) => state === 'ready' && spare !== true)
   if (decision.isOverBudget || ready.length >= policy.maximum) return 'limited'
   const changedAt = Math.max(0, ...ready.map(({ since }) => since))
+  if (at - changedAt < BACKLOG_MS && weightOf(ready) > (waits.beforeOverload?.machines ?? Infinity)) return 'grown'
   return weightOf(ready) < overloadLimitOf(waits) && hasHelped(waits, weightOf(ready), changedAt)
     ? 'growing'
     : 'stopped'

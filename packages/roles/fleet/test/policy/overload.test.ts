@@ -129,7 +129,13 @@ t.test('the limit outlasts a new holder and a short recovery, and the problem sa
   world.isHung = true
   await follow(50, 2)
   t.match(await problems(), /^critical pool-overloaded: .* shop.test give up .* is about to get more machines$/)
-  t.equal(await follow(50, 40), 4)
+  const causes = new Set<string>()
+  for (let step = 0; step < 40; step++) {
+    await follow(50, 1)
+    causes.add((await problems()).replace(/.* pool web /, ''))
+  }
+  t.match([...causes].slice(-2), ['has just got more machines', 'has stopped growing'])
+  t.equal(await follow(50, 0), 4)
   t.match(await problems(), /has stopped growing/)
   cluster.restart().grant()
   t.equal(await follow(50, 20), 4)
