@@ -244,6 +244,13 @@ t.test('an update continues after Ctrl-C, skips an unreachable node, and needs a
   t.same(takeNotes(), ['b.web-1 3'])
 })
 
+t.test('an update fails if the role has none of the templates of its processes any more', async t => {
+  const renamed = pathOf('shop-renamed.ts')
+  writeFileSync(renamed, readFileSync(shop(4), 'utf8').replace('"web":', '"site":'))
+  ok(await onA(`role update shop ${renamed} --timeout 60s`))
+  t.match(await onA(UPDATE), { code: 10, stdout: /shop no longer has its template.*incomplete: 4 blocked/s })
+})
+
 t.test('role disable names the processes that it leaves running', async t => {
   const { stderr } = ok(await onA('role disable shop --yes'))
   t.match(stderr, 'leaves these processes running: a.mail-1, a.web-1, a.web-2, b.web-1.')

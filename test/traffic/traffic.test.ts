@@ -89,11 +89,15 @@ const nginxPid = (): number => Number(readFileSync(join(home(), 'nginx.pid'), 'u
 
 /** This version passes its check, and exits a second later. */
 const BAD_VERSION = '3.0.0'
+/** This version keeps running, but answers the check of its service with an error. */
+const SICK_VERSION = '4.0.0'
 
 /** A role with four web servers that answer with its version. They are slow, so a stop interrupts some requests. */
 function writeSite(version: string, firstPort: number): string {
   const code =
-    `http.createServer((_, answer) => setTimeout(() => answer.end('${version}'), 30)).listen(process.env.PORT_HTTP);` +
+    'http.createServer(({ url }, answer) => {' +
+    `answer.statusCode = url === '/health' && ${version === SICK_VERSION} ? 500 : 200;` +
+    `setTimeout(() => answer.end('${version}'), 30) }).listen(process.env.PORT_HTTP);` +
     (version === BAD_VERSION ? 'setTimeout(() => process.exit(3), 1000)' : '')
   const web = {
     multiplicity: 4,
@@ -436,6 +440,17 @@ t.test('web traffic', { skip }, async t => {
     isLoading = false
     await Promise.all(clients)
     t.same([...statuses], [200])
+
+    const checked = ['--check', `http://127.0.0.1:${first}/health`, '--interval', '1s']
+    await hivemind('service', 'register', 'checked', '--port', String(first), ...checked)
+    await release('update site', SICK_VERSION)
+    await fleet.run('a', ['process', 'update', 'a.web-1', '--steady', '0s'])
+    await until('the failing check', async () =>
+      /checked .*failing/.test((await fleet.run('a', ['service', 'list'])).stdout)
+    )
+    const sick = await fleet.run('a', ['process', 'update', '--all', '--steady', '1s', '--wait', '2s'])
+    t.match(sick, { code: 10, stdout: /service checked fails its check there.*1 failed, 3 blocked/s })
+    await hivemind('service', 'deregister', 'checked')
     await hivemind('process', 'stop', '--all', '--yes')
   })
 

@@ -242,7 +242,8 @@ export const processUpdate = defineCommand({
   about: 'Update processes to the current template of their role, one at a time.',
   details:
     'A process keeps its name, its ports, its files and the values of the settings that the template opens. A ' +
-    'running process is restarted, and must stay ONLINE for --steady before the next one follows; a stopped one ' +
+    'running process is restarted, and must stay ONLINE for --steady before the next one follows. Unless that is 0, ' +
+    'the services on its ports must not fail their checks either. A stopped process ' +
     'stays stopped. The update stops at the first process that fails, and skips unreachable nodes. Exit code 10 ' +
     'means that some processes are left. Run the command again to continue, also after Ctrl-C. To go back, run ' +
     'hivemind role update ROLE --rollback, and then this command again.',

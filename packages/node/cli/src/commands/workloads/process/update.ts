@@ -34,10 +34,23 @@ export async function updateProcesses(context: Context, name: string | null, opt
   const away = await unreachableNodes(client, selected)
   const forecasts: Outcome[] = []
   for (const process of stagesOf(selected, dependenciesOf(roles)).flat())
-    forecasts.push(await forecast(client, process, roles, away, name !== null))
+    forecasts.push(
+      (name === null ? withoutTemplate(process, all, roles) : undefined) ??
+        (await forecast(client, process, roles, away, name !== null))
+    )
   if (options['dry-run']) return showOutcomes(context, 'update', forecasts, true)
   const outcomes = await new RollingUpdate(context, client, roles, options).run(forecasts)
   return showOutcomes(context, 'update', outcomes, false)
+}
+
+/** If no process of a role has a template any more, as after a renaming, none runs its release, so that is no success. */
+function withoutTemplate(process: Process, all: readonly Process[], roles: readonly Role[]): Outcome | undefined {
+  const role = roles.find(({ name }) => name === process.role)
+  if (process.node === '' || process.templateState !== 'removed' || role?.update) return undefined
+  if (role === undefined) return outcome(process, 'skipped', `role ${process.role} is disabled`)
+  const hasOthers = all.some(one => one.role === role.name && one.templateState !== 'removed')
+  const note = `role ${role.name} no longer has its template; replace it with process remove and process add`
+  return outcome(process, hasOthers ? 'skipped' : 'blocked', note)
 }
 
 /**
@@ -55,8 +68,6 @@ async function forecast(
   const { id, node, nodeId, role, templateState } = process
   const isRoleUpdating = roles.some(({ name, update }) => name === role && update !== null)
   if (!isNamed && node === '') return outcome(process, 'skipped', 'its node was removed')
-  if (!isNamed && templateState === 'removed' && !isRoleUpdating)
-    return outcome(process, 'skipped', `role ${role} is disabled, or no longer has its template`)
   if (away.has(nodeId)) return outcome(process, 'blocked', `${node} is unreachable`)
   if (templateState === 'current' && !isRoleUpdating) return outcome(process, 'unchanged')
   try {
@@ -170,7 +181,10 @@ class RollingUpdate {
     }
     const { since } = process
     for (const steadyEnd = performance.now() + steadyMs; process.state === 'ONLINE' && process.since === since; ) {
-      if (performance.now() >= steadyEnd) return { ...expected, process }
+      const isSteady = performance.now() >= steadyEnd
+      const failure = isSteady && steadyMs > 0 ? await serviceFailure(this.#client, process) : null
+      if (isSteady && failure === null) return { ...expected, process }
+      if (failure !== null && performance.now() >= end) return outcome(process, 'failed', failure)
       process = await this.#poll(process, `waiting for ${process.name} to stay ONLINE`)
     }
     if (process.state === 'UNKNOWN') return outcome(process, 'pending', `${process.node} is unreachable`)
@@ -184,6 +198,15 @@ class RollingUpdate {
     throwIfInterrupted(io.stop, AGAIN)
     return (await this.#client.call('process-show', { params: { name: id } })).item
   }
+}
+
+/** An open port does not show that the application works, so the checks of the services on its ports count too. */
+async function serviceFailure(client: Client, { node, endpoints }: Process): Promise<string | null> {
+  const { items } = await client.call('service-list')
+  const failing = items.find(
+    one => one.node === node && one.health === 'failing' && endpoints.some(({ port }) => port === one.port)
+  )
+  return failing === undefined ? null : `service ${failing.service} fails its check there: ${failing.reason}`
 }
 
 const stateText = ({ state, problem }: Process): string => (problem === '' ? state : `${state} (${problem})`)
