@@ -197,6 +197,9 @@ function lastFailure({ said }: Harness, what: string): Flaw {
   return { reason: `${what}: ${message}${at === undefined ? '' : ` (${at})`}`, ...(stack && { details: stack }) }
 }
 
+/** A role may write files while it stops, so a check waits for that. One that takes longer is abandoned. */
+const ABANDONED_MS = 1_000
+
 async function withHarness(
   role: Role,
   { config = {}, secrets = {} }: Sample,
@@ -206,7 +209,7 @@ async function withHarness(
   try {
     return await check(cluster)
   } finally {
-    void cluster.stop() // A role that never stops is abandoned.
+    await finishesWithin(Promise.allSettled([cluster.stop()]), ABANDONED_MS)
   }
 }
 
