@@ -29,7 +29,8 @@ const COLUMNS: ReadonlyArray<Column<ConsumerRow>> = [
         {entry === null ? error : `: ${error}`}
       </>
     ),
-    weight: 4
+    weight: 5,
+    isMinor: true
   }
 ]
 
