@@ -43,7 +43,7 @@ export async function updateProcesses(context: Context, name: string | null, opt
   return showOutcomes(context, 'update', outcomes, false)
 }
 
-/** If no process of a role has a template any more, as after a renaming, none runs its release, so that is no success. */
+/** If all processes of a role have lost their template, as by a renaming, none runs its release. That is a failure. */
 function withoutTemplate(process: Process, all: readonly Process[], roles: readonly Role[]): Outcome | undefined {
   const role = roles.find(({ name }) => name === process.role)
   if (process.node === '' || process.templateState !== 'removed' || role?.update) return undefined
