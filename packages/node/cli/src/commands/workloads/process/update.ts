@@ -148,7 +148,8 @@ class RollingUpdate {
     progress.failed(`the update has stopped at ${name}: ${failed.note}`)
     if (failed.result === 'blocked') return
     progress.hint(`Read its output: hivemind process logs ${name}`)
-    progress.hint(`To go back: hivemind role update ${role} --rollback, and then run this command again.`)
+    progress.hint('To go back, update the role to a version that has worked, and run this command again.')
+    progress.hint(`Only the version before this one is kept: hivemind role update ${role} --rollback`)
   }
 
   async #update({ process, note }: Outcome): Promise<Outcome> {
