@@ -5,7 +5,7 @@
  * succeeded only through the rights of the local account.
  */
 import type { Client, NewEvent, RouteName, RoutePermission } from '@hivemind/api'
-import type { ErrorDetails } from '@hivemind/base'
+import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { omitsTokenPermission } from './compat.ts'
 
 type Access = Pick<typeof import('@hivemind/api'), 'permissionOf' | 'PATHS'>
@@ -38,6 +38,8 @@ export class CallRecord {
   #needed = 0
   /** The last entry that the command wrote; 0 for none. */
   #written = 0
+  /** Whether a request has ended without telling if it has changed something. */
+  #isInDoubt = false
   #changedAtMs: number | null = null
   #isAwaited = true
   /** Set when a token is shown on a socket, where the account has rights of its own. */
@@ -56,11 +58,15 @@ export class CallRecord {
     const note = (route: RouteName): void => {
       this.#needed = Math.max(this.#needed, RANKS.indexOf(permissionOf(route)))
     }
+    const noteDoubt = (error: unknown): never => {
+      this.#isInDoubt ||= error instanceof HivemindError && error.details.changed === 'unknown'
+      throw error
+    }
     return {
       ...client,
       call: async (route, ...args) => {
         const sentAtMs = performance.now()
-        const reply = await client.call(route, ...args)
+        const reply = await client.call(route, ...args).catch(noteDoubt)
         if (PATHS[route].method !== 'GET' && !NOT_AWAITED.has(route) && !isDryRun(args[0]))
           this.#changedAtMs ??= sentAtMs
         if (route === 'agent-stop' || route === 'leave') this.skipWait() // No agent is left to ask.
@@ -70,7 +76,7 @@ export class CallRecord {
       },
       askRole: async request => {
         const sentAtMs = performance.now()
-        const reply = await client.askRole(request)
+        const reply = await client.askRole(request).catch(request.reads === true ? undefined : noteDoubt)
         if (request.reads !== true && request.dryRun !== true) this.#changedAtMs ??= sentAtMs
         return reply
       },
@@ -121,12 +127,12 @@ export class CallRecord {
 
   /** An error that says "nothing was changed" knows only its own call, and not the earlier ones of the command. */
   withWrites(error: ErrorDetails): ErrorDetails {
-    if (error.changed !== 'no' || this.#written === 0) return error
-    return {
-      ...error,
-      message: `${error.message} (the command had written entry ${this.#written})`,
-      changed: 'unknown'
-    }
+    if (error.changed !== 'no' || (this.#written === 0 && !this.#isInDoubt)) return error
+    const earlier =
+      this.#written === 0
+        ? 'an earlier request may have taken effect'
+        : `the command had written entry ${this.#written}`
+    return { ...error, message: `${error.message} (${earlier})`, changed: 'unknown' }
   }
 }
 

@@ -37,7 +37,7 @@ export async function appendLines(
       if (stop.aborted) break
       // The next line may be read while this batch is on its way. Its error is shown only after the batch.
       if (!sender.isDryRun) unsent = (batch.at(-1)?.number ?? 0) + 1
-      count.refused += await sendBatch(context, sender, batch)
+      count.refused += await sendBatch(context, sender, batch, !sender.isDryRun && count.sent > count.refused)
       count.sent += batch.length
     }
   } catch (error) {
@@ -124,13 +124,28 @@ async function* batchesOf(lines: AsyncIterator<Line, void>): AsyncGenerator<read
   }
 }
 
+/** Sending all lines again would append the earlier ones twice. */
+const afterEarlierLines = (error: ErrorDetails, line: number): ErrorDetails => ({
+  ...error,
+  changed: 'unknown',
+  retry: 'no',
+  hint: `${error.hint} The lines before line ${line} were appended, so do not send them again.`
+})
+
 /** Send a batch and show its results. @returns the number of refused events */
-async function sendBatch(context: Context, sender: EventSender, batch: readonly Line[]): Promise<number> {
+async function sendBatch(
+  context: Context,
+  sender: EventSender,
+  batch: readonly Line[],
+  hasAppended: boolean
+): Promise<number> {
   const lineAt = (at: number): number => batch[at]?.number ?? 0
   const results = await sender.send(batch.map(({ event }) => event)).catch((error: unknown): AppendResult[] => {
     if (!(error instanceof HivemindError)) throw error
     if (breaksDeclaration(error)) return [{ type: 'refused', problem: problemOf(error.details, '') }]
-    throw new HivemindError(atLine(error.details, lineAt(0)))
+    throw new HivemindError(
+      atLine(hasAppended ? afterEarlierLines(error.details, lineAt(0)) : error.details, lineAt(0))
+    )
   })
   for (const [at, result] of results.entries())
     if (result.type === 'refused' || !sender.isDryRun) showResult(context, result, lineAt(at))

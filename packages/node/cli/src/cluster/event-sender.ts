@@ -8,9 +8,9 @@ import {
   spoilsSession,
   unverifiedError
 } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { type Context, throwIfInterrupted } from '@hivemind/command'
-import { printable, reasonOf } from '@hivemind/command/output'
+import { errorFromProblem, printable, reasonOf } from '@hivemind/command/output'
 import { lacksField } from '../compat.ts'
 
 const TRIES = 3
@@ -24,6 +24,20 @@ const newSession = (): string => randomBytes(12).toString('hex')
 const refuseUnverified = (result: AppendResult): AppendResult =>
   result.type === 'appended' && result.unverified === true
     ? { type: 'refused', problem: problemOf(unverifiedError(result.index), '') }
+    : result
+
+/** An attempt whose response was lost may be committed later, whatever the next one is told. */
+const inDoubt = (error: ErrorDetails): ErrorDetails => ({
+  ...error,
+  changed: 'unknown',
+  retry: 'no',
+  hint: `${error.hint} The event may still be appended, so check hivemind log tail before you send it again.`
+})
+
+/** A final refusal is about the event itself, so the lost attempt was refused too. */
+const doubtRefusal = (result: AppendResult): AppendResult =>
+  result.type === 'refused' && result.problem.retry !== 'no'
+    ? { type: 'refused', problem: problemOf(inDoubt(errorFromProblem(result.problem)), '') }
     : result
 
 export class EventSender {
@@ -61,11 +75,12 @@ export class EventSender {
     for (let attempt = 1; ; attempt++) {
       try {
         const { items } = await client.call('log-append', { body })
-        const results = attempt === 1 ? items.map(refuseUnverified) : items
+        const results = items.map(attempt === 1 ? refuseUnverified : doubtRefusal)
         if (results.some(one => one.type === 'refused' && spoilsSession(one.problem))) this.#session = newSession()
         return results
       } catch (error) {
-        if (!isResponseLost(error) || attempt === TRIES) throw error
+        if (isResponseLost(error) && attempt < TRIES) continue
+        throw attempt > 1 && error instanceof HivemindError ? new HivemindError(inDoubt(error.details)) : error
       }
     }
   }

@@ -109,6 +109,29 @@ t.test('log append exits 7 when the cluster is degraded, with a JSON error for -
   })
 })
 
+t.test('log append never says that nothing was changed once an attempt or a batch may be in the log', async t => {
+  const lost = { problem: problem({ code: 'HIVE_TIMEOUT', changed: 'unknown' }) }
+  const appended = { items: Array.from({ length: 256 }, () => ({ type: 'appended', ...PLACE })) }
+  const degraded = [{ problem: problem() }, { items: [{ type: 'refused', problem: problem() }] }]
+  const answersAfter = (first: object, later: object): Answers => {
+    const queue = [first]
+    return { ...APPENDING, 'log-append': () => queue.shift() ?? later } as Answers
+  }
+  for (const later of degraded)
+    for (const payload of ['1', '-']) {
+      const words = ['log', 'append', '--type', 'x', payload]
+      const { err } = await withAgent(t, answersAfter(lost, later), words, { stdin: '1' })
+      t.match(err, /HIVE_DEGRADED.*may still be appended/s)
+      t.notMatch(err, /nothing was changed|retry the same/)
+    }
+  const stdin = '1\n'.repeat(257)
+  const { err } = await withAgent(t, answersAfter(appended, degraded[0]!), ['log', 'append', '--type', 'x', '-'], {
+    stdin
+  })
+  t.match(err, 'The lines before line 257 were appended')
+  t.notMatch(err, /nothing was changed|retry the same/)
+})
+
 const page = (items: readonly object[]) => ({ items, page: { first: 1, next: 813, end: 812 } })
 
 t.test('log tail reads the latest entries, or from an index', async t => {
