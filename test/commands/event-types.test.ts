@@ -117,6 +117,16 @@ t.test('role enable warns about a consumed type that nobody declares', async t =
   t.match(stderr, /warning: this uses lost, which no role has declared yet.*defineEvent/)
 })
 
+t.test('role enable says that a new consumer skips an event that came before it', async t => {
+  const { index } = await client.log.append({ type: 'came.early', payload: null })
+  const enable = async (name: string, from: string) => {
+    const parts = `consumes: { all: { from: '${from}', events: { 'came.early': z.null() }, apply() {} } }`
+    return expectOk(await type(`role enable ${roleWith(name, parts)}`)).stderr
+  }
+  t.match(await enable('late', 'now'), `not earlier ones such as the came.early in entry ${index}`)
+  t.notMatch(await enable('thorough', 'oldest'), 'only new events')
+})
+
 t.test('a varying default is refused in a new version, but not in the enabled one', async t => {
   const withDefault = (value: string): string =>
     roleWith('notes', `kinds: [defineKind('note', { at: z.int().default(() => ${value}) })]`)

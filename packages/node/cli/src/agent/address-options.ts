@@ -113,6 +113,12 @@ export function explainIpv6(error: ErrorDetails, peers: readonly string[], own =
   return { ...error, hint }
 }
 
+const LISTEN_CAUSES: Readonly<Record<string, string>> = {
+  EADDRNOTAVAIL: 'this machine does not have that address (EADDRNOTAVAIL)',
+  EADDRINUSE: 'another program uses that port (EADDRINUSE)',
+  EACCES: 'only root may use that port (EACCES)'
+}
+
 /**
  * Check that the listen addresses are free before anything is written.
  *
@@ -127,7 +133,7 @@ export async function checkFree(listen: readonly string[]): Promise<void> {
     server.once('error', (cause: NodeJS.ErrnoException) => {
       reject(
         usageError(
-          `cannot listen on ${address}: ${cause.code ?? cause.message}`,
+          `cannot listen on ${address}: ${LISTEN_CAUSES[cause.code ?? ''] ?? cause.code ?? cause.message}`,
           'Choose another address with --listen.'
         )
       )

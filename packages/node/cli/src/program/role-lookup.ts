@@ -75,6 +75,12 @@ export async function findRoleCommand(
   const ours = await commandsUnder(word)
   const commands = [...ofTeam, ...ours.map(one => (isTaken(one) ? { ...one, name: SHIPPED_PREFIX + one.name } : one))]
   if (commands.length > 0 && second === undefined) return { type: 'group', name: word, commands, rest }
+  if (commands.length === 0 && second !== undefined && !hasPrefix && known instanceof HivemindError)
+    throw usageError(
+      `there is no command "${word}"${didYouMean(word, firstWords())}`,
+      `It may be a command of one of your roles, which only an agent knows: ${known.message}. Start that agent, or ` +
+        'choose another with --data-dir.'
+    )
   throw unknownCommand(first.word, second?.word ?? '', commands)
 }
 

@@ -1,6 +1,6 @@
 /** What has become of the consumers that a change of a role has removed, replaced or brought back. */
 import type { Client, ConsumerBacklog, Role } from '@hivemind/api'
-import { eventSpanText, HivemindError, shellWord } from '@hivemind/base'
+import { eventSpanText, HivemindError, isNodeEventType, shellWord } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { lacksRoute } from '../compat.ts'
 import { asEmpty } from './forecast.ts'
@@ -70,6 +70,30 @@ export async function reportHandovers(context: Context, role: string, sinceIndex
     const isNews = (backlog.changedIndex ?? 0) > sinceIndex
     for (const line of [...(isNews ? skippedText(backlog) : []), ...waitText(role, backlog)])
       context.progress.print(`warning: ${line}`)
+  }
+}
+
+/** Events that are further back were hardly meant for a new role. */
+const RECENT_ENTRIES = 1_000
+
+/** Name a recent event that each consumer of a new role skips, as when its producer was started first. */
+export async function reportEarlierEvents(context: Context, role: string, enabledIndex: number): Promise<void> {
+  const client = await context.client()
+  const { items: roles } = await client.call('role-list', {})
+  const { consumes = [] } = roles.find(({ name }) => name === role) ?? {}
+  const range = { from: Math.max(1, enabledIndex - RECENT_ENTRIES), through: enabledIndex, limit: 1 }
+  const search = async (event: string) =>
+    (await client.call('log-search', { query: { ...range, event, preview: 'true' } }).catch(() => null))?.items ?? []
+  // A role that has been renamed is told about the events of its predecessor.
+  if ((await backlogsOf(client, role)).some(backlog => skippedText(backlog).length > 0)) return
+  for (const { name, events } of consumes.filter(({ from, resumes }) => from === 'now' && !resumes)) {
+    const appended = events.filter(type => !isNodeEventType(type))
+    const [latest] = (await Promise.all(appended.map(search))).flat().filter(({ outcome }) => outcome !== 'refused')
+    if (latest !== undefined)
+      context.progress.hint(
+        `(the consumer ${name} gets only new events, and not earlier ones such as the ${latest.type} in entry ` +
+          `${latest.index})`
+      )
   }
 }
 

@@ -45,6 +45,14 @@ t.test('a machine without a cluster is told so, and one with a stopped agent is 
   t.match((await ran(['status', '--data-dir', join(dataDir, 'stopped')])).err, /hivemind agent start/)
 })
 
+t.test('a word that may be a command of a role is not just unknown while no agent answers', async t => {
+  t.match(await ran(['poll', 'results', '--data-dir', directory(t)]), { exit: 2, err: /one of your roles.*no agent/ })
+})
+
+t.test('the folder of a lab is not taken for that of an agent', async t => {
+  t.match((await ran(['agent', 'start', '--data-dir', t.testdir({ 'lab.json': '{}' })])).err, 'folder of a lab')
+})
+
 t.test('--timeout, which the hint names, also counts while the command of a role is looked up', async t => {
   const silent = createServer()
   const path = join(directory(t), 'agent.sock')

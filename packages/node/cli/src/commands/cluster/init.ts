@@ -1,7 +1,7 @@
 /** `hivemind init`: creates a cluster, and starts its first agent on this machine. */
 import { EXIT, type ExitCode, shellWord } from '@hivemind/base'
 import { type Context, defaultDataDir, defineCommand, usageError } from '@hivemind/command'
-import { type AgentSettings, writeSettings } from '@hivemind/command/local-agent'
+import { type AgentSettings, assertUnused, writeSettings } from '@hivemind/command/local-agent'
 import { formatDuration } from '@hivemind/command/output'
 import { saveRecoveryKey, showRecoveryKey } from '../../access/recovery-key.ts'
 import { newKeyFile, newKeyFileOption, type RecoveryKeyFile } from '../../access/recovery-key-file.ts'
@@ -49,6 +49,7 @@ export const init = defineCommand({
       writeSettings(context.location.dataDir, settings, null)
       return runAgent(context.location.dataDir)
     }
+    assertUnused(context.location.dataDir) // If the line is typed twice, this is the cause, and not the file.
     const keyFile = newKeyFile(options['recovery-key-file'])
     return await createCluster(context, settings, options.wait, keyFile).catch((error: unknown) => {
       keyFile?.abandon(true)

@@ -25,7 +25,13 @@ import { knowsProblems } from '../../../compat.ts'
 import { jobsLosingRole } from '../../../roles/cron-forecast.ts'
 import { isChosen, mayRunOn, type Node } from '../../../roles/departures.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
-import { backlogsOf, handoverNotes, reportHandovers, unreadByDisabling } from '../../../roles/handovers.ts'
+import {
+  backlogsOf,
+  handoverNotes,
+  reportEarlierEvents,
+  reportHandovers,
+  unreadByDisabling
+} from '../../../roles/handovers.ts'
 import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
 import { processesLeftRunning, reportOutdatedProcesses } from '../../../roles/role-processes.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption, isSameOrigin } from '../../../roles/source.ts'
@@ -141,6 +147,7 @@ export const roleEnable = defineCommand({
     'hivemind role enable dns --on d,e --set zone=hive.internal'
   ],
   operands: [{ name: 'SOURCE', about: `A shipped role (${SHIPPED}), a path, a tarball, or the name of a package.` }],
+  excess: 'it enables one role, and the nodes of --on need commas between them',
   options: {
     on: {
       kind: 'text',
@@ -221,6 +228,8 @@ export const roleEnable = defineCommand({
     if (options.detach) return EXIT.ok
     const code = await awaitReady(context, role, options.wait)
     if (role.consumers?.length) await reportHandovers(context, role.name, reply.item.index - 1)
+    if (role.consumers?.length && before(role.name) === undefined)
+      await reportEarlierEvents(context, role.name, reply.item.index)
     if (code !== EXIT.ok || role.companion === undefined) return code
     return await awaitReady(context, { name: role.companion, revision: 1 }, options.wait)
   }
