@@ -35,7 +35,7 @@ const inDoubt = (error: ErrorDetails): ErrorDetails => ({
 })
 
 /** A final refusal is about the event itself, so the lost attempt was refused too. */
-const doubtRefusal = (result: AppendResult): AppendResult =>
+const withDoubt = (result: AppendResult): AppendResult =>
   result.type === 'refused' && result.problem.retry !== 'no'
     ? { type: 'refused', problem: problemOf(inDoubt(errorFromProblem(result.problem)), '') }
     : result
@@ -75,7 +75,7 @@ export class EventSender {
     for (let attempt = 1; ; attempt++) {
       try {
         const { items } = await client.call('log-append', { body })
-        const results = items.map(attempt === 1 ? refuseUnverified : doubtRefusal)
+        const results = items.map(attempt === 1 ? refuseUnverified : withDoubt)
         if (results.some(one => one.type === 'refused' && spoilsSession(one.problem))) this.#session = newSession()
         return results
       } catch (error) {
