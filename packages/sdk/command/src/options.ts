@@ -83,8 +83,14 @@ export function readOptions<Table extends OptionTable>(
     )
   )
   const given = (name: string): string[] => [values[name] ?? []].flat().map(value => restore(String(value)))
+  const textsOf = (name: string, { defaultWith = {} }: OptionRow): string[] =>
+    given(name).length > 0
+      ? given(name)
+      : Object.entries(defaultWith).flatMap(([other, text]) => (given(other).length > 0 ? text : []))
   return {
-    options: Object.fromEntries(rows.map(([name, row]) => [name, valueFor(name, row, given(name))])) as Values<Table>,
+    options: Object.fromEntries(
+      rows.map(([name, row]) => [name, valueFor(name, row, textsOf(name, row))])
+    ) as Values<Table>,
     operands: positionals.map(restore),
     overridden: rows.flatMap(([name, { repeats }]) =>
       repeats === undefined && new Set(given(name)).size > 1 ? [name] : []

@@ -33,9 +33,11 @@ export const tokenPermissionOption = {
   kind: 'text',
   value: 'PERMISSION',
   choices: [...CHOICES, 'deployer', 'producer'],
+  default: 'viewer',
+  defaultWith: { events: 'producer' },
   about:
     `${permissionOption.about} deployer sees and changes only the applications of --apps. producer only appends ` +
-    'the types of --events. The default is viewer, or producer with --events.'
+    'the types of --events. With --events, the default is producer.'
 } as const
 
 /**

@@ -91,8 +91,7 @@ export const accessTokenCreate = defineCommand({
     if (!NAME.test(name))
       throw usageError(`the name is "${name}", expected lower-case letters, digits, dots and dashes, like ann-laptop`)
     const { person: owner = '', ttl, reason } = options
-    const implied = options.events === undefined ? 'viewer' : 'producer'
-    const permission = chosen('--permission', options.permission ?? implied, tokenPermissionOption.choices)
+    const permission = chosen('--permission', options.permission, tokenPermissionOption.choices)
     const events = eventsIn(permission, options.events)
     const scope = scopeIn(permission, options)
     if ((scope ?? events) !== undefined && owner !== '')
