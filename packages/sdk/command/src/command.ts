@@ -19,6 +19,8 @@ export interface OptionRow {
   readonly value?: string
   /** The default value, as a user would type it. */
   readonly default?: string
+  /** By the name of another option: the default if that one is given. */
+  readonly defaultWith?: Readonly<Record<string, string>>
   /** Whether the default is only shown, because a role applies it. */
   readonly isDefaultRemote?: true
   readonly choices?: readonly string[]

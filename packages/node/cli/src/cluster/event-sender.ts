@@ -47,11 +47,17 @@ export class EventSender {
   #session = newSession()
   #sequence = 1
   #checkedByCluster = true
+  #mayRead = false
 
   constructor(context: Context, options: { readonly reason: string | undefined; readonly dryRun: boolean }) {
     this.#context = context
     this.#reason = options.reason
     this.isDryRun = options.dryRun
+  }
+
+  /** Whether the agent has answered with its own state. It does not for a producer's token, which may read nothing. */
+  get mayRead(): boolean {
+    return this.#mayRead
   }
 
   /** False once a dry run has failed to ask the cluster. */
@@ -74,7 +80,8 @@ export class EventSender {
     const client = await this.#context.client()
     for (let attempt = 1; ; attempt++) {
       try {
-        const { items } = await client.call('log-append', { body })
+        const { items, meta } = await client.call('log-append', { body })
+        this.#mayRead = meta.index > 0
         const results = items.map(attempt === 1 ? refuseUnverified : withDoubt)
         if (results.some(one => one.type === 'refused' && spoilsSession(one.problem))) this.#session = newSession()
         return results
@@ -90,7 +97,9 @@ export class EventSender {
     if (!this.#checkedByCluster) return []
     try {
       const client = await this.#context.client()
-      return (await client.call('log-append', { body: { events, dryRun: true } })).items
+      const { items, meta } = await client.call('log-append', { body: { events, dryRun: true } })
+      this.#mayRead = meta.index > 0
+      return items
     } catch (error) {
       throwIfInterrupted(this.#context.io.stop, 'No event was appended.')
       if (!(error instanceof HivemindError) || breaksDeclaration(error) || error.code === 'HIVE_LOW_SPACE') throw error

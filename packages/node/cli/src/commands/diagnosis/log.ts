@@ -48,7 +48,7 @@ export const logAppend = defineCommand({
     if (text === '-') {
       const { sent, refused } = await appendLines(context, sender, type)
       if (context.io.stop.aborted) return EXIT.interrupted
-      if (type !== undefined && sent > refused) await warnOfMistypedType(context, type)
+      if (type !== undefined && sender.mayRead) await warnOfMistypedType(context, type)
       if (refused > 0) return refused === sent ? EXIT.failure : EXIT.partial
       return dryRun ? showChecked(context, sent, sender) : EXIT.ok
     }
@@ -58,7 +58,7 @@ export const logAppend = defineCommand({
     if (text === undefined) warnOfIgnoredInput(context)
     const [result] = await sender.send([event])
     if (result?.type === 'refused') throw new HivemindError(errorFromProblem(result.problem))
-    if (result !== undefined) await warnOfMistypedType(context, type)
+    if (sender.mayRead) await warnOfMistypedType(context, type)
     if (dryRun) return showChecked(context, 1, sender)
     if (result === undefined) throw new Error('the agent returned no result')
     context.output.show({ kind: 'Appended', item: result, text: style => logPositionText(style, result) })
