@@ -38,6 +38,8 @@ export async function appendEvents(given: Append): Promise<AppendResult[]> {
  */
 function withProducer(call: Append): Append {
   const { node, caller, body } = call
+  // Looking up a holder builds the view of the node, which costs as much as a third of an append.
+  if (caller.isLocal === true && caller.token === '') return call
   const holder = caller.isLocal === true ? localTokenHolder(node, caller.token) : caller
   if (holder.permission !== 'producer') return call
   const foreign = foreignType(holder, body.events)
