@@ -48,3 +48,6 @@ function isEsModule(code: string, format: string | null | undefined): boolean {
     return true
   }
 }
+
+/** @deprecated Release 0.1.7 kept the copies in this folder of the role's directory. Nothing in it is run any more. */
+export const STRIPPED_FOLDER = '.hivemind-stripped'
