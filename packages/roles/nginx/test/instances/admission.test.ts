@@ -37,7 +37,8 @@ t.test('a balancer is ready once it knows, has tested and can reach the instance
   const view = { services: { [POOL]: [instance] }, unknownNodes: [] }
   t.match(await readinessObstacle([shop], { ...view, unknownNodes: ['b'] }, view.services), /services of b/)
   t.match(await readinessObstacle([shop], view, {}), /has passed its test/)
-  const gone = { ...instance, port: await unusedPort() }
+  // Another test could take a free port, but not one that this test holds at another address.
+  const gone = { ...instance, address: '127.0.0.254' }
   t.match(await readinessObstacle([shop], view, { [POOL]: [gone] }), /cannot reach/)
   t.equal(await readinessObstacle([shop], view, view.services), '')
   t.equal(await readinessObstacle([shop], { ...view, services: {} }, {}), '', 'no other balancer has one either')
