@@ -85,7 +85,11 @@ t.test('the remedy for a machine whose node is away or has left names its backup
   }
   t.match(remedyOf({}, 'web'), /^Bring a back, or lose what was written after 1970.*: hivemind vm restore-backup web$/)
   t.match(remedyOf({ parent: '', made: 1, placed: 1 }, 'web'), /^Lose what .*: hivemind vm restore-backup web$/)
-  t.equal(remedyOf({}, 'other'), 'Bring a back. For its state: hivemind vm show web')
+  t.equal(
+    remedyOf({}, 'other'),
+    'Bring a back. For its state: hivemind vm show web. To give up its files instead, switch a off, and run: ' +
+      'hivemind vm fence a --reason off. Then reinstall it on another node: hivemind vm provision web --name web'
+  )
 })
 
 t.test('discarding kept disks is advised only while their application has no other problem', async t => {
