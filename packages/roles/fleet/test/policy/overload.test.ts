@@ -135,7 +135,7 @@ t.test('the limit outlasts a new holder and a short recovery, and the problem sa
     causes.add((await problems()).replace(/.* pool web /, ''))
   }
   t.match([...causes].slice(-2), ['has just got more machines', 'has stopped growing'])
-  t.equal(await follow(50, 0), 4)
+  t.equal(await follow(50, 1), 4)
   t.match(await problems(), /has stopped growing/)
   cluster.restart().grant()
   t.equal(await follow(50, 20), 4)
