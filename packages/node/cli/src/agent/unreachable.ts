@@ -1,16 +1,13 @@
 /** Explains why an agent is unreachable, by its data directory or its context. */
+import { dirname } from 'node:path'
 import { EXIT, HivemindError } from '@hivemind/base'
-import { type AgentLocation, errorOf, isLocal } from '@hivemind/command'
+import { type AgentLocation, type Environment, errorOf, socketAddr } from '@hivemind/command'
 import { isLinux } from './linux.ts'
 
 const PROXY_HINT =
   'Check the proxy in HIVEMIND_PROXY or HTTPS_PROXY: its address, its password, and its scheme, ' +
   'which is usually http://. It must allow CONNECT to the port of the agent, and the agent must run. For a direct ' +
   'connection, add the host to NO_PROXY.'
-
-const NO_CLUSTER_HINT =
-  'Start a demo with: hivemind lab up --demo; make a cluster with: hivemind init; or choose another agent with ' +
-  '--addr or --data-dir.'
 
 /** Whether a connection through a proxy has failed. A timeout after the request was sent is the agent's fault. */
 function mayBeProxyFault({ code, cause }: HivemindError): boolean {
@@ -19,8 +16,8 @@ function mayBeProxyFault({ code, cause }: HivemindError): boolean {
   return proxied === true && (code !== 'HIVE_TIMEOUT' || sent === false)
 }
 
-/** Replace HIVE_AGENT_UNREACHABLE when the agent is on standby, waits for its address, was removed, or is remote. */
-export async function explainUnreachable(error: unknown, location: AgentLocation): Promise<unknown> {
+/** Explain HIVE_AGENT_UNREACHABLE if the agent is absent, on standby, waiting for its address, removed or remote. */
+export async function explainUnreachable(error: unknown, location: AgentLocation, env: Environment): Promise<unknown> {
   if (!(error instanceof HivemindError)) return error
   const isUnreachable = error.code === 'HIVE_AGENT_UNREACHABLE'
   // A machine that is off causes a timeout instead of a refused connection. Such a timeout has a `cause`, unlike one
@@ -36,15 +33,17 @@ export async function explainUnreachable(error: unknown, location: AgentLocation
       'The voters that it knows, and other contexts: hivemind context list'
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }
-  if (!isUnreachable || !isLocal(location)) return error
+  if (!isUnreachable) return error
+  // The socket of a lab is not in the data directory of the location.
+  const dataDir = location.from === 'lab' ? dirname(location.addr.slice('unix://'.length)) : location.dataDir
+  if (location.addr !== socketAddr(dataDir)) return error
   if (!isLinux()) {
     const hint =
       'An agent needs Linux. Make a cluster elsewhere with: hivemind setup root@HOST; or choose one with: ' +
       'hivemind context add, or hivemind context use.'
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }
-  const { hasNoAgent, lastError, removalOf, runningPid, waitingPid } = await import('@hivemind/command/local-agent')
-  const { dataDir } = location
+  const { lastError, removalOf, runningPid, waitingPid } = await import('@hivemind/command/local-agent')
   if (waitingPid(dataDir) !== null) {
     const standby = errorOf('HIVE_CLI_WAITING', `the agent in ${dataDir} is on standby and has no cluster yet`)
     return new HivemindError(standby, { cause: error })
@@ -57,9 +56,11 @@ export async function explainUnreachable(error: unknown, location: AgentLocation
     return new HivemindError({ ...error.details, message, hint: removal.hint }, { cause: error })
   }
   // "context add" calls another agent than that of the location.
-  if (obstacle === null && error.message.includes(dataDir) && hasNoAgent(dataDir)) {
-    const message = `no agent answers, because ${dataDir} belongs to no cluster`
-    return new HivemindError({ ...error.details, message, hint: NO_CLUSTER_HINT }, { cause: error })
+  if (obstacle === null && error.message.includes(dataDir)) {
+    const absence = (await import('./absence.ts')).explainAbsence({ ...location, dataDir }, env)
+    if (absence === null) return error
+    const message = `no agent answers, because ${absence.cause}`
+    return new HivemindError({ ...error.details, message, hint: absence.hint }, { cause: error })
   }
   if (obstacle === null || pid === null) return error
   const message = `the agent in ${dataDir} runs, pid ${pid}, and waits: ${obstacle.message}`

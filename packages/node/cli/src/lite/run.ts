@@ -62,7 +62,7 @@ async function perform(
   } catch (error) {
     if (reader.summary !== null) throw error
     const { explainUnreachable } = await import('./on-demand.ts')
-    throw await explainUnreachable(error, location)
+    throw await explainUnreachable(error, location, io.env)
   } finally {
     reader.close()
   }

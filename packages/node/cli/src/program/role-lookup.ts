@@ -6,7 +6,7 @@
  * command. Only the agent knows the team's commands; while a role of the team does not answer, it is in doubt which
  * command the user means.
  */
-import { BUILT_IN_COMMANDS, didYouMean, HivemindError, parseDuration } from '@hivemind/base'
+import { BUILT_IN_COMMANDS, didYouMean, HivemindError, nearest, parseDuration } from '@hivemind/base'
 import { enableCommandOf, OLD_WORDS } from '@hivemind/catalogue'
 import {
   type AnyCommand,
@@ -14,9 +14,11 @@ import {
   type Context,
   type Environment,
   errorOf,
+  findAgent,
   readContexts,
   usageError
 } from '@hivemind/command'
+import { explainUnreachable } from '../agent/unreachable.ts'
 import { ROLE_CLIENTS } from '../generated/role-clients.ts'
 import {
   allTeamCommands,
@@ -75,12 +77,11 @@ export async function findRoleCommand(
   const ours = await commandsUnder(word)
   const commands = [...ofTeam, ...ours.map(one => (isTaken(one) ? { ...one, name: SHIPPED_PREFIX + one.name } : one))]
   if (commands.length > 0 && second === undefined) return { type: 'group', name: word, commands, rest }
-  if (commands.length === 0 && second !== undefined && !hasPrefix && known instanceof HivemindError)
-    throw usageError(
-      `there is no command "${word}"${didYouMean(word, firstWords())}`,
-      `It may be a command of one of your roles, which only an agent knows: ${known.message}. Start that agent, or ` +
-        'choose another with --data-dir.'
-    )
+  if (commands.length === 0 && !hasPrefix && known instanceof HivemindError) {
+    const isAbsent = known.code === 'HIVE_AGENT_UNREACHABLE'
+    const cause = isAbsent ? await explainUnreachable(known, findAgent(location, io.env), io.env) : known
+    throw unknownWithoutAgent(word, second !== undefined, cause as HivemindError)
+  }
   throw unknownCommand(first.word, second?.word ?? '', commands)
 }
 
@@ -88,6 +89,20 @@ export async function findRoleCommand(
 export async function allCommandsUnder(word: string, { globals, io }: Context): Promise<readonly AnyCommand[]> {
   const team = BUILT_IN_COMMANDS.includes(word) ? [] : await allTeamCommands(globals, io)
   return [...team.filter(({ name }) => name.startsWith(`${word} `)), ...(await commandsUnder(word))]
+}
+
+/** The command of a role has two words. A single word is more likely a mistyped command of ours. */
+function unknownWithoutAgent(word: string, hasVerb: boolean, { message, hint }: HivemindError): HivemindError {
+  if (!hasVerb)
+    return usageError(
+      `there is no command "${word}"${didYouMean(word, firstWords())}`,
+      `Show the commands: hivemind help. Those of your roles are unknown: ${message}. ${hint}`
+    )
+  const meant = nearest(word, firstWords())
+  return usageError(
+    `"${word}" may be a command of one of your roles, which only an agent knows: ${message}`,
+    meant === null ? hint : `${hint.replace(/\.$/, '')}. If you meant "${meant}", correct the word.`
+  )
 }
 
 function unknownCommand(word: string, verb: string, under: readonly AnyCommand[]): HivemindError {

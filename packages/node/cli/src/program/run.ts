@@ -74,7 +74,7 @@ async function perform(argv: readonly string[], io: CommandIo): Promise<ExitCode
     if (context.calls.tokenWarning !== null) context.progress.print(context.calls.tokenWarning)
     return exit
   } catch (cause) {
-    const error = await explainUnreachable(cause, context.location)
+    const error = await explainUnreachable(cause, context.location, io.env)
     throw error instanceof HivemindError ? new HivemindError(context.calls.withWrites(error.details), { cause }) : error
   } finally {
     context.progress.clear()

@@ -134,7 +134,7 @@ t.test('help and completion know the commands of roles without an agent', async 
     t.match(await ran(words), { exit: 0, out: /^hivemind route add <MATCH>.*hivemind role enable nginx.*--rate-by/s })
   t.match(await ran(['vm', 'define', '-h']), { exit: 0, out: /the role placement: hivemind role enable hypervisor/ })
   t.match(await ran(['help', 'route']), { exit: 0, out: /^hivemind route <command>.*\n {2}add /s })
-  t.match(await ran(['rout', 'list']), { exit: 2, err: /did you mean "route"\?/ })
+  t.match(await ran(['rout', 'list']), { exit: 2, err: /If you meant "route"/ })
   t.match(await ran(['route', 'lsit']), { exit: 2, err: /did you mean "list"\?/ })
   t.match(await ran(['route', 'list']), { exit: 3 })
   t.match(completionScript('bash', all), /"route add"\) choices="[^"]*--rate-by/)

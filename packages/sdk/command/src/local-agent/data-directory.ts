@@ -132,11 +132,7 @@ const writePrivately = (path: string, text: string): void =>
 /** @throws {HivemindError} HIVE_CLI_CONFIGURATION */
 export function readSettings(dataDir: string): AgentSettings {
   const path = file(dataDir, 'agent.json')
-  if (!existsSync(path)) {
-    const ofLab = { hint: 'This is the folder of a lab. Choose the folder of one of its agents, such as a.' }
-    const advice = existsSync(join(dataDir, 'lab.json')) ? ofLab : {}
-    throw new HivemindError(errorOf('HIVE_CLI_CONFIGURATION', `${path} does not exist`, advice))
-  }
+  if (!existsSync(path)) throw new HivemindError(errorOf('HIVE_CLI_CONFIGURATION', `${path} does not exist`))
   try {
     return parseJson(decodeText(readFileSync(path))) as AgentSettings
   } catch (cause) {

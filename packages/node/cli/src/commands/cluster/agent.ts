@@ -21,6 +21,7 @@ import {
 } from '@hivemind/command/local-agent'
 import { fields, type Style, showReply, yesOption } from '@hivemind/command/output'
 import { renameDurably } from '@hivemind/system'
+import { assertHasAgent } from '../../agent/absence.ts'
 import { addressOptions, addressSettings, checkedAddresses, checkFree } from '../../agent/address-options.ts'
 import { presentName, waitUntilAnswering } from '../../agent/first-start.ts'
 import { requireLinux } from '../../agent/linux.ts'
@@ -51,9 +52,13 @@ export const agentRun = defineCommand({
       about: 'Write all Raft state transitions to FILE as NDJSON, for the checkers in docs/internals/checking.md.'
     }
   },
-  async run({ options: { standby, trace } }, { location: { dataDir } }) {
+  async run({ options: { standby, trace } }, { location, io }) {
+    const { dataDir } = location
     if (trace === '-') throw usageError('a trace cannot go to stdout', 'Name a file: --trace FILE.')
-    if (!standby) readSettings(dataDir)
+    if (!standby) {
+      assertHasAgent(location, io.env)
+      readSettings(dataDir)
+    }
     assertNotRemoved(dataDir)
     return runAgent(dataDir, { trace, standby })
   }
@@ -90,6 +95,7 @@ export const agentStart = defineCommand({
   },
   async run({ options: { wait, listen, advertise, peer } }, context) {
     const { dataDir } = context.location
+    assertHasAgent(context.location, context.io.env)
     const { name: firstName } = readSettings(dataDir)
     const running = runningPid(dataDir)
     if (running === null) assertNotRemoved(dataDir)

@@ -149,7 +149,7 @@ async function checkCluster(context: Context, isProduction: boolean): Promise<Cl
     const rows = [...diskNoteRows(verdict), ...problems, verdictRow(verdict)]
     return { checks, problems: rows.map(row => check('cluster', row)), degraded: hasNoQuorum(reply.item) }
   } catch (cause) {
-    const error = await explainUnreachable(cause, context.location)
+    const error = await explainUnreachable(cause, context.location, context.io.env)
     if (!(error instanceof HivemindError)) throw error
     return {
       checks: [
