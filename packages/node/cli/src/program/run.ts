@@ -51,7 +51,10 @@ async function perform(argv: readonly string[], io: CommandIo): Promise<ExitCode
     rest,
     command.unlisted
   )
-  checkOperands(command, operands)
+  const spaced = spacedList(command, rest)
+  checkOperands(command, operands, spaced)
+  // The rest of the list has become an optional operand. That may be meant, as in "--on b, ./pages".
+  if (spaced !== null) io.stderr.write(terminalText(`warning: ${spaced.cause}. ${spaced.hint}\n`))
   if (options.watch && command.watches !== true)
     throw usageError(`"${command.name}" does not support --watch`, 'Remove -w.')
   // A role of an earlier release may have an option of that name, which is then its own.
@@ -98,7 +101,35 @@ const possibleOptions = (words: readonly string[]): readonly string[] =>
 const asksForHelp = (words: readonly string[]): boolean =>
   possibleOptions(words).some(word => word === '--help' || word === '-h')
 
-export function checkOperands(command: AnyCommand, operands: readonly string[]): void {
+interface SpacedList {
+  readonly cause: string
+  readonly hint: string
+}
+
+/** Find a list such as `--on b, c`, which the shell has split into several words. */
+function spacedList({ options }: AnyCommand, argv: readonly string[]): SpacedList | null {
+  const words = possibleOptions(argv).flatMap(word => /^(--[^=]+)=(.*)$/s.exec(word)?.slice(1) ?? word)
+  for (const [name, { repeats, value, short }] of Object.entries(options)) {
+    if (repeats !== ',' && value !== 'LIST') continue
+    for (const [at, word] of words.entries()) {
+      if (word !== `--${name}` && word !== `-${short}`) continue
+      const [first = '', ...others] = words.slice(at + 1)
+      let list = first
+      for (const next of others) {
+        if (next.startsWith('-') || !(list.endsWith(',') || next.startsWith(','))) break
+        list += next
+      }
+      if (list !== first) return { cause: `the list of ${word} must have no spaces`, hint: `Write ${word} ${list}.` }
+    }
+  }
+  return null
+}
+
+export function checkOperands(
+  command: AnyCommand,
+  operands: readonly string[],
+  spaced: SpacedList | null = null
+): void {
   const least = command.operands.filter(({ optional }) => optional !== true).length
   const most = command.operands.some(({ many }) => many === true) ? Number.POSITIVE_INFINITY : command.operands.length
   const missing = command.operands[operands.length]
@@ -107,8 +138,12 @@ export function checkOperands(command: AnyCommand, operands: readonly string[]):
   const extra = operands[most]
   // Somebody may have typed the value of a secret.
   const shown = command.name.startsWith('secret ') ? '' : ` "${extra}"`
-  const cause = command.excess === undefined ? '' : `: ${command.excess}`
-  if (operands.length > most) throw usageError(`unexpected argument${shown}${cause}`, `Usage: ${usageOf(command)}`)
+  const cause = spaced?.cause ?? command.excess
+  if (operands.length > most)
+    throw usageError(
+      `unexpected argument${shown}${cause === undefined ? '' : `: ${cause}`}`,
+      spaced?.hint ?? `Usage: ${usageOf(command)}`
+    )
 }
 
 function detailsOf(error: unknown, io: CommandIo): ErrorDetails {
