@@ -20,6 +20,7 @@ import {
 } from '@hivemind/command'
 import { explainUnreachable } from '../agent/unreachable.ts'
 import { ROLE_CLIENTS } from '../generated/role-clients.ts'
+import { withConsumerCheck } from '../role-commands/stuck-consumers.ts'
 import {
   allTeamCommands,
   type Enabled,
@@ -69,8 +70,10 @@ export async function findRoleCommand(
   const own = matchIn(ofTeam, word, second?.word)
   const doubt = hasPrefix || own !== undefined ? undefined : doubtAbout(word, second?.word, shipped, known)
   if (doubt !== undefined && shipped === undefined) throw doubt
-  const command =
-    own ?? (shipped && withRoleChecks(shipped, known instanceof HivemindError ? null : known.enabled, doubt))
+  const enabled = known instanceof HivemindError ? null : known.enabled
+  const command = own
+    ? withConsumerCheck(own, enabled?.teamRoles ?? [])
+    : shipped && withRoleChecks(shipped, enabled, doubt)
   const rest = argv.filter((_, at) => at !== first.at && (at !== second?.at || command?.name === word))
   if (command !== undefined) return { type: 'command', command, rest }
   const isTaken = ({ name }: AnyCommand): boolean => ofTeam.some(one => one.name === name)

@@ -1,6 +1,6 @@
 /** The commands of a team's roles. Only the agent knows them, and it may be absent. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Client } from '@hivemind/api'
+import type { Client, Role } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type AnyCommand, type CommandIo, destinationOf, dial, findAgent, type GlobalValues } from '@hivemind/command'
@@ -22,6 +22,8 @@ export type Location = Pick<GlobalValues, 'data-dir' | 'addr' | 'context'> & { r
 export interface Enabled {
   readonly shipped: readonly string[]
   readonly team: readonly string[]
+  /** The roles that `team` names. */
+  readonly teamRoles: readonly Role[]
 }
 
 export interface TeamCommands {
@@ -46,7 +48,10 @@ export async function withEnabledRoles<Result>(
     const { shipped = [], team = [] } = Object.groupBy(items, ({ source }) =>
       shippedRoleAt(source) === undefined ? 'team' : 'shipped'
     )
-    return await use({ shipped: shipped.map(({ name }) => name), team: team.map(({ name }) => name) }, client)
+    return await use(
+      { shipped: shipped.map(({ name }) => name), team: team.map(({ name }) => name), teamRoles: team },
+      client
+    )
   } catch (error) {
     if (error instanceof HivemindError) return error
     throw error

@@ -313,3 +313,37 @@ t.test('a script discards the disk of a volume only with --yes', async t => {
     )
   }
 })
+
+t.test('a command warns about a stuck consumer of its role, and costs no call if the role has none', async t => {
+  const results = { name: 'results', about: 'Count.', examples: [], ask: 'results', reads: false }
+  const plain: Answers = {
+    ...teamRole('poll', [{ ...results, arguments: [], columns: [], fields: [] }]),
+    'role-ask': () => ({ item: { role: 'poll', ask: 'results', answer: 'no votes' } })
+  }
+  const listed = role('poll', {
+    source: { type: 'path', at: '/opt/poll' },
+    consumes: [{ name: 'votes', events: ['poll.voted'], from: 'now', resumes: false }],
+    holding: [{ id: '12D3Koob', name: 'b', reachable: true, fence: 9, sinceIndex: 9 }]
+  })
+  const process = { state: 'ready', pid: 7, fence: 9, crashes: 0, lastEnd: '', againMs: null, reconciledIndex: 9 }
+  const nodes = (state: string, error: string) => {
+    const consumers = [{ name: 'votes', state, position: null, index: 17, lag: 3, entry: 18, error }]
+    return { items: [{ node: 'b', here: { ...process, problem: '', report: '', rssBytes: 1, words: [], consumers } }] }
+  }
+  const ranWith = async (answer: NonNullable<Answers['role-nodes']>) =>
+    await withAgent(t, { ...plain, 'role-list': () => ({ items: [listed] }), 'role-nodes': answer }, [
+      'poll',
+      'results'
+    ])
+  const { exit, out, err, asked } = await withAgent(t, plain, ['poll', 'results'])
+  t.strictSame([exit, err, asked.filter(({ route }) => route === 'role-nodes')], [0, '', []])
+  for (const answer of [nodes('running', ''), { problem: problem() }])
+    t.has(await ranWith(() => answer), { exit, out, err })
+  t.has(await ranWith(() => nodes('failing', 'fnd is not a function')), {
+    exit,
+    out,
+    err:
+      'warning: the consumer votes on b is stuck at entry 18, so this answer may be out of date: fnd is not a function\n' +
+      '  See more with: hivemind role show poll\n'
+  })
+})
