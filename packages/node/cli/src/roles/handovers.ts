@@ -92,7 +92,8 @@ export async function reportEarlierEvents(context: Context, role: string, enable
     if (latest !== undefined)
       context.progress.hint(
         `(the consumer ${name} gets only new events, and not earlier ones such as the ${latest.type} in entry ` +
-          `${latest.index})`
+          `${latest.index}. To apply the events from that entry on: hivemind role seek ${role} ${name} ` +
+          `--to ${latest.index}; or all that the log has, with --to oldest)`
       )
   }
 }
