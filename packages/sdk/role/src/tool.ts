@@ -11,7 +11,7 @@ import { disagreementsIn } from './definition/disagreements.ts'
 import { varyingDefaultIn } from './definition/varying-defaults.ts'
 import { errorOf } from './errors.ts'
 import { type Finding, failedCheck } from './failures/finding.ts'
-import { runOwnTests } from './failures/own-tests.ts'
+import { ignoredTests, runOwnTests } from './failures/own-tests.ts'
 import { undeclaredIn } from './runner/ask-checks.ts'
 import { loadRole, provideSdk } from './runner/module-loader.ts'
 import { scaffold } from './scaffold/scaffold.ts'
@@ -65,7 +65,8 @@ async function testRole(path: string): Promise<object | ErrorDetails> {
       degraded,
       findings,
       undeclared: undeclaredIn(role),
-      untested: untestedConsumers(role)
+      untested: untestedConsumers(role),
+      ignoredTests: ignoredTests(path)
     }
   } catch (error) {
     process.removeAllListeners('uncaughtException') // This one is not the role's.

@@ -1,7 +1,7 @@
 /** Runs a role's own test files for `hivemind role test`, each in a process of its own, and says why one has failed. */
 import { type SpawnSyncOptions, spawnSync } from 'node:child_process'
-import { closeSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { join } from 'node:path'
+import { closeSync, globSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { basename, dirname, join, parse } from 'node:path'
 import type { Finding } from './finding.ts'
 
 /** Begins the report of each failed test in the output. */
@@ -10,6 +10,10 @@ export const FAILED_MARK = 'failed test: '
 const TEST_MS = 60_000
 /** Characters of the output that are shown, and how many of them come before the first failure. */
 const SHOWN = { all: 12_000, before: 2_000 } as const
+/** The files that are run, if they are directly in the role's directory. */
+const TEST_FILE = /^[^/]*\.test\.[jt]s$/
+/** The names that other test runners accept, and near misses. */
+const LIKE_TEST_FILE = /(?:^|[/._-])(?:test|spec)s?\.[cm]?[jt]sx?$/i
 
 interface Outcome {
   /** Null if it has passed. */
@@ -24,8 +28,19 @@ export function runOwnTests(path: string): readonly Finding[] {
   const reporter = import.meta.resolve(isSource ? './test-reporter.ts' : './test-reporter.js')
   const options = [...process.execArgv, '--import', sdk, `--test-reporter=${reporter}`]
   return readdirSync(path)
-    .filter(name => /\.test\.[jt]s$/.test(name))
+    .filter(name => TEST_FILE.test(name))
     .map(name => findingOf(name, runToEnd([...options, join(path, name)])))
+}
+
+/** The files that look like tests, but that `runOwnTests` does not run. For a single file, these are its neighbours. */
+export function ignoredTests(path: string): readonly string[] {
+  if (!statSync(path).isDirectory())
+    return readdirSync(dirname(path)).filter(
+      name => name.startsWith(`${parse(path).name}.`) && LIKE_TEST_FILE.test(name)
+    )
+  return globSync('**/*', { cwd: path, exclude: name => ['node_modules', 'dist'].includes(basename(name)) })
+    .filter(name => LIKE_TEST_FILE.test(name) && !TEST_FILE.test(name))
+    .sort()
 }
 
 function findingOf(check: string, { end, output }: Outcome): Finding {

@@ -508,6 +508,11 @@ export const roleTest = defineCommand({
       text: style => findingsText(item, style)
     })
     if (item.undeclared.length > 0) context.progress.print(`warning: ${undeclaredText(item.undeclared)}. ${DECLARE}`)
+    if (item.ignoredTests.length > 0)
+      context.progress.print(
+        `warning: these files look like tests, but were not run: ${item.ignoredTests.join(', ')}\n` +
+          '  Tests must be named *.test.ts or *.test.js, and be directly in the directory that you give to role test.'
+      )
     if (item.untested.length > 0)
       context.progress.hint(
         'To test a consumer, give the role: samples: [{ state: {}, events: [{ type: TYPE, payload: PAYLOAD }] }]'

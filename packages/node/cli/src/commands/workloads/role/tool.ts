@@ -57,6 +57,8 @@ export interface RoleTestResult {
   readonly undeclared: readonly string[]
   /** The consumers for which no sample has an event. */
   readonly untested: readonly string[]
+  /** The files that look like tests, but were not run. */
+  readonly ignoredTests: readonly string[]
   readonly findings: ReadonlyArray<{
     readonly check: string
     readonly sample: number
