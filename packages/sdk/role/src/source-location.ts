@@ -5,6 +5,8 @@ import { fileURLToPath } from 'node:url'
 const SDK_DIRECTORY = fileURLToPath(new URL('.', import.meta.url))
 /** The copies of them that a role has installed. */
 const SDK_COPY = /\/node_modules\/@hivemind\/(?:role|base)\//
+/** The folder in which a node keeps the code of a role. The author knows only the path below it. */
+const NODES_COPY = /^.*\/role-code\/[0-9a-f]{64}\//
 /**
  * A frame of a stack, or the first line of a syntax error: `at run (file:///opt/role/index.ts:12:5)`. With source maps
  * and in CommonJS, it has a plain path, which may contain spaces and parentheses.
@@ -52,8 +54,8 @@ export function messageOf(error: unknown): string {
 /** The message of an error, followed by the line that it comes from. */
 export function locatedMessage(error: unknown): string {
   const message = messageOf(error)
-  const at = sourceLocation(error)
-  return at === null || message.includes(at) ? message : `${message} (${at})`
+  const at = sourceLocation(error)?.replace(NODES_COPY, '')
+  return at === undefined || message.includes(at) ? message : `${message} (${at})`
 }
 
 /** Whether an error is a mistake in the role's code. A plain `Error` is what the role wants to say. */

@@ -4,7 +4,7 @@ import t from 'tap'
 import { errorReport } from '../../src/failures/error-report.ts'
 import { logEntry } from '../../src/failures/log-entry.ts'
 import { readFromRole } from '../../src/protocol/messages.ts'
-import { messageOf, sourceLocation } from '../../src/source-location.ts'
+import { locatedMessage, messageOf, sourceLocation } from '../../src/source-location.ts'
 
 function thrownAt(error: Error, ...frames: readonly string[]): Error {
   error.stack = [`${error.name}: ${error.message}`, ...frames.map(frame => `    at ${frame}`)].join('\n')
@@ -35,6 +35,11 @@ t.test('a frame from a source map may have spaces and parentheses in its path', 
     const error = thrownAt(new Error('GET /x failed at db:5432'), frame)
     t.strictSame([errorReport(error), sourceLocation(error)], [error.stack, place])
   }
+})
+
+t.test("a message names the author's file, and not the node's copy of it", async t => {
+  const copy = `file:///var/lib/hivemind/role-code/${'d4'.repeat(32)}/src/store.ts:18:40`
+  t.equal(locatedMessage(thrownAt(new Error('no'), `apply (${copy})`)), 'no (src/store.ts:18)')
 })
 
 t.test('a deep stack of a library leaves room for the line of the role', async t => {
