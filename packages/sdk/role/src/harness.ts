@@ -8,7 +8,7 @@
 import './node-features.ts'
 import { HivemindError, type Numbering } from '@hivemind/base'
 import { FOLLOW_UP_REQUEST, SEQUENCE_REQUEST } from './context/appends.ts'
-import { MEMBERSHIP_REQUEST } from './context/membership.ts'
+import { MEMBERSHIP_REQUEST, type MembershipAnswer, type MembershipRequest } from './context/membership.ts'
 import {
   ADDRESSES_REQUEST,
   type ClusterProblems,
@@ -18,7 +18,7 @@ import {
   SILENCE_REQUEST,
   silenceRequest
 } from './context/queries.ts'
-import type { ResourceQuery } from './context/resources.ts'
+import type { LocalHandlers } from './context/requests.ts'
 import { SECRET_REQUEST, SECRET_WRITE_REQUEST } from './context/secrets.ts'
 import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from './context/writes.ts'
 import { receiveAsk } from './definition/asks.ts'
@@ -375,25 +375,30 @@ export class Harness {
       observe: seen => {
         this.observed = structuredClone(seen)
       },
-      request: async (name, input) => {
-        if (name === 'resource') return this.#registry.read(input as ResourceQuery, this.#state.resources)
-        if (name === BATCH_REQUEST || name === CHECK_REQUEST) return this.#proposeAll(input as BatchInput, name)
-        if (name === REFRESH_REQUEST) return this.#refresh()
-        if (name === SILENCE_REQUEST) return this.silentMs.get(silenceRequest.parse(input).member) ?? null
-        if (name === PROBLEMS_REQUEST) return structuredClone(this.clusterProblems)
-        if (name === ADDRESSES_REQUEST) return this.members.find(({ id }) => id === this.#self.id)?.addresses ?? []
-        if (name === SECRET_REQUEST) return this.#secrets.read(input)
-        if (name === SECRET_WRITE_REQUEST) return this.#secrets.write(input)
-        if (name === EVENTS_REQUEST) return eventsIn(this.written, input)
-        if (name === SEQUENCE_REQUEST) return this.#contracts.lastSequence(input)
-        if (name === FOLLOW_UP_REQUEST) return this.#contracts.lastFollowUp(input)
-        if (name === MEMBERSHIP_REQUEST) return this.#changeMembers(input)
-        if (name !== 'broadcast') return await this.#agent.answer(name, input)
-        return this.broadcasts.push(structuredClone(input) as Harness['broadcasts'][number])
-      },
+      request: async (name, input) => await this.#handlers[name](input),
       retryMs: 1,
       retryMsMax: 20
     })
+  }
+
+  readonly #handlers: LocalHandlers = {
+    ...this.#agent.handlers,
+    resource: query => this.#registry.read(query, this.#state.resources),
+    [BATCH_REQUEST]: batch => this.#proposeAll(batch, BATCH_REQUEST),
+    [CHECK_REQUEST]: batch => this.#proposeAll(batch, CHECK_REQUEST),
+    [REFRESH_REQUEST]: () => this.#refresh(),
+    [SILENCE_REQUEST]: input => this.silentMs.get(silenceRequest.parse(input).member) ?? null,
+    [PROBLEMS_REQUEST]: () => structuredClone(this.clusterProblems),
+    [ADDRESSES_REQUEST]: () => this.members.find(({ id }) => id === this.#self.id)?.addresses ?? [],
+    [SECRET_REQUEST]: input => this.#secrets.read(input),
+    [SECRET_WRITE_REQUEST]: input => this.#secrets.write(input),
+    [EVENTS_REQUEST]: input => eventsIn(this.written, input),
+    [SEQUENCE_REQUEST]: input => this.#contracts.lastSequence(input),
+    [FOLLOW_UP_REQUEST]: input => this.#contracts.lastFollowUp(input),
+    [MEMBERSHIP_REQUEST]: input => this.#changeMembers(input),
+    broadcast: input => {
+      this.broadcasts.push(structuredClone(input))
+    }
   }
 
   #update(): void {
@@ -402,7 +407,7 @@ export class Harness {
     this.#runner.update({ index: this.#index, fence: this.#fence, degraded: this.#degraded })
   }
 
-  #changeMembers(input: unknown): unknown {
+  #changeMembers(input: MembershipRequest): MembershipAnswer {
     const { members, answer } = answerMembership(input, this.#state)
     if (members !== this.#state.members) this.apply({ members })
     return answer

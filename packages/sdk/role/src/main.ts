@@ -7,6 +7,7 @@
 import { flushCompileCache } from 'node:module'
 import { Socket, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
 import { ADDRESS_ATTEMPT_MS, type ErrorDetails } from '@hivemind/base'
+import type { RequestInput, RequestName, RequestOutput } from './context/requests.ts'
 import { receivedTopics } from './definition/asks.ts'
 import type { Role } from './definition/definition.ts'
 import { disagreementsIn } from './definition/disagreements.ts'
@@ -211,10 +212,16 @@ class RoleMain {
     else proposal?.reject(refusalError(error ?? { code: '', message: 'no reason was given' }))
   }
 
-  #request(name: string, input: unknown, fence: number, origin?: Origin): Promise<unknown> {
+  /** The agent is trusted, and its handlers are compiled against the same table, so its answer is not validated. */
+  #request<Name extends RequestName>(
+    name: Name,
+    input: RequestInput<Name>,
+    fence: number,
+    origin?: Origin
+  ): Promise<RequestOutput<Name>> {
     const id = this.#nextId++
     return new Promise((resolve, reject) => {
-      this.#requests.set(id, { resolve, reject })
+      this.#requests.set(id, { resolve: value => resolve(value as RequestOutput<Name>), reject })
       this.#send({ type: 'request', id, fence, name, input, ...origin })
     })
   }

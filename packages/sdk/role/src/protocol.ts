@@ -26,6 +26,7 @@ export {
   SILENCE_REQUEST,
   silenceRequest
 } from './context/queries.ts'
+export type { RequestInput, RequestName, RequestOutput } from './context/requests.ts'
 export type { ResourceQuery } from './context/resources.ts'
 export { BATCH_MAX, BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from './context/writes.ts'
 export { receiveAsk } from './definition/asks.ts'

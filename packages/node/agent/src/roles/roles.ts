@@ -35,7 +35,13 @@ import { broadcastRequests } from './requests/broadcast-delivery.ts'
 import { markRequests } from './requests/high-water-marks.ts'
 import { membershipRequests, needsRequests } from './requests/membership.ts'
 import { checkWrites } from './requests/proposals.ts'
-import { backupRequests, RoleRequests, readRequests, silenceRequests } from './requests/role-requests.ts'
+import {
+  backupRequests,
+  type HolderHandlers,
+  RoleRequests,
+  readRequests,
+  silenceRequests
+} from './requests/role-requests.ts'
 import { RoleSecrets } from './requests/role-secrets.ts'
 import { RoleReports } from './role-reports.ts'
 import { RollingUpdate } from './rolling-update.ts'
@@ -162,7 +168,7 @@ export class Roles {
       ...markRequests(node),
       ...needsRequests(control, async role => await this.inspection.needsOf(role)),
       [CHECK_REQUEST]: checkWrites(node, this.#checkedWrites)
-    })
+    } satisfies HolderHandlers)
     this.#timer = setInterval(() => this.reconcile(), RECONCILE_MS).unref()
     this.reconcile()
   }

@@ -90,6 +90,6 @@ export const makeAppends = (role: Holding, proposeAll: ProposeAll, request: Send
   },
   async lastSequence(of) {
     requireOwnSeries(role)
-    return (await request(SEQUENCE_REQUEST, { type: requireEventType(of).type })) as number
+    return await request(SEQUENCE_REQUEST, { type: requireEventType(of).type })
   }
 })

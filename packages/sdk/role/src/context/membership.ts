@@ -1,5 +1,5 @@
 /** `context.membership`: lets new nodes join the cluster, and removes those that are gone. */
-import { HivemindError, NAMES, type Tags } from '@hivemind/base'
+import { HivemindError, invariant, NAMES, type Tags } from '@hivemind/base'
 import * as z from 'zod'
 import { errorFrom } from '../errors.ts'
 import type { Manifest } from '../manifest/manifest.ts'
@@ -104,13 +104,15 @@ export const membershipRequest = z.discriminatedUnion('event', [
   z.strictObject({ event: z.null(), member: named(NAMES.reference) })
 ])
 export type MembershipRequest = z.output<typeof membershipRequest>
+/** A token for `token-created`, the roles for a request without an event, and otherwise null. */
+export type MembershipAnswer = NewJoinToken | readonly RoleOnNode[] | null
 
 export function makeMembership(
   { name: role, proposes }: Pick<Manifest, 'name' | 'proposes'>,
   signal: AbortSignal,
   request: SendRequest
 ): Membership {
-  const send = async (input: MembershipRequest): Promise<unknown> => {
+  const send = async (input: MembershipRequest): Promise<MembershipAnswer> => {
     signal.throwIfAborted()
     const event = input.event === 'token-revoked' ? 'token-created' : input.event
     if (event === null || proposes.events.includes(event)) return await request(MEMBERSHIP_REQUEST, input)
@@ -118,8 +120,11 @@ export function makeMembership(
     throw new HivemindError(errorFrom('HIVE_ROLE_UNDECLARED', message))
   }
   return {
-    createToken: async ({ ttlMs = TTL_MS, tags = {}, cause } = {}) =>
-      (await send({ event: 'token-created', ttlMs, tags: { ...tags }, cause: causeText(cause) ?? '' })) as NewJoinToken,
+    async createToken({ ttlMs = TTL_MS, tags = {}, cause } = {}) {
+      const answer = await send({ event: 'token-created', ttlMs, tags: { ...tags }, cause: causeText(cause) ?? '' })
+      invariant(answer !== null && 'token' in answer, 'the agent answers with a token')
+      return answer
+    },
     async revokeToken(id, { cause } = {}) {
       await send({ event: 'token-revoked', id, cause: causeText(cause) ?? '' })
     },
@@ -127,7 +132,11 @@ export function makeMembership(
       const grounds = { reason: reason.slice(0, 512), cause: causeText(cause) ?? '' }
       await send({ event: 'member-removed', member: id, ...grounds, ...(retire && { retire }) })
     },
-    rolesOf: async ({ id }) => (await send({ event: null, member: id })) as readonly RoleOnNode[],
-    needsOf: async tags => (await request(NEEDS_REQUEST, { ...tags })) as NeedsOfRoles
+    async rolesOf({ id }) {
+      const answer = await send({ event: null, member: id })
+      invariant(answer !== null && !('token' in answer), 'the agent answers with a list of roles')
+      return answer
+    },
+    needsOf: async tags => await request(NEEDS_REQUEST, { ...tags })
   }
 }

@@ -9,23 +9,18 @@ import * as z from 'zod'
 import { errorOf } from '../errors.ts'
 import { processName } from '../manifest/process-template.ts'
 import { SERVICE_NAME } from '../state/services.ts'
+import type { SendRequest } from './requests.ts'
 
 /** Sends a value to all nodes on a topic. */
 export type Broadcast = (topic: string, value: unknown) => Promise<void>
 
-/** @param request - sends the request to the agent */
 export const makeBroadcast =
-  (
-    role: string,
-    topics: readonly string[],
-    signal: AbortSignal,
-    request: (input: unknown) => Promise<unknown>
-  ): Broadcast =>
+  (role: string, topics: readonly string[], signal: AbortSignal, request: SendRequest): Broadcast =>
   async (topic, value) => {
     signal.throwIfAborted()
     if (!topics.includes(topic))
       throw new HivemindError(errorOf('HIVE_ROLE_MANIFEST', `${role} does not declare topic ${topic} in "broadcasts"`))
-    await request({ topic, value })
+    await request('broadcast', { topic, value })
   }
 
 const label = z.string().regex(SERVICE_NAME, 'expected 1 to 63 lower-case letters, digits and dashes')

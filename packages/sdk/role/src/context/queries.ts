@@ -32,14 +32,14 @@ export const makeSilence =
   (request: SendRequest, signal: AbortSignal): Silence =>
   async ({ id: member }) => {
     signal.throwIfAborted()
-    return (await request(SILENCE_REQUEST, { member })) as number | null
+    return await request(SILENCE_REQUEST, { member })
   }
 
 /** Name of the request to the agent, which answers with the addresses of its member. */
 export const ADDRESSES_REQUEST = 'addresses'
 
 export const makeAddresses = (request: SendRequest) => async (): Promise<readonly string[]> =>
-  addressesOf({ addresses: (await request(ADDRESSES_REQUEST, null)) as string[] })
+  addressesOf({ addresses: await request(ADDRESSES_REQUEST, null) })
 
 export interface RoleEvent {
   /** Its place in the log. */
@@ -66,8 +66,7 @@ export const eventsRequest = z.strictObject({ event: named(NAMES.event), limit: 
 export const makeEventHistory =
   ({ name: role, proposes: { events } }: Pick<Manifest, 'name' | 'proposes'>, request: SendRequest): EventHistory =>
   async (event, limit) => {
-    if (events.includes(event) || events.includes('*'))
-      return (await request(EVENTS_REQUEST, { event, limit })) as readonly RoleEvent[]
+    if (events.includes(event) || events.includes('*')) return await request(EVENTS_REQUEST, { event, limit })
     const message = `role ${role} does not declare ${event} in "proposes.events"`
     throw new HivemindError(errorFrom('HIVE_ROLE_UNDECLARED', message))
   }
@@ -126,5 +125,5 @@ export const makeClusterBackup = (request: SendRequest): ClusterBackup => ({
   save: async file => {
     await request(BACKUP_REQUESTS.save, file)
   },
-  recoveryKeys: async () => (await request(BACKUP_REQUESTS.recoveryKeys, null)) as readonly string[]
+  recoveryKeys: async () => await request(BACKUP_REQUESTS.recoveryKeys, null)
 })

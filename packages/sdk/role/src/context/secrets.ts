@@ -35,7 +35,7 @@ export function makeSecretReader(
   const secretBytes = async (name: string): Promise<Buffer> => {
     if (!name.startsWith(`${role}.`) && !secrets.some(one => one === name || isPrefix(one, name)))
       throw new HivemindError(errorFrom('HIVE_ROLE_UNDECLARED', `role ${role} does not declare ${name} in "secrets"`))
-    const { value } = (await request(SECRET_REQUEST, { name })) as { readonly value: string }
+    const { value } = await request(SECRET_REQUEST, { name })
     return Buffer.from(value, 'base64')
   }
   return {

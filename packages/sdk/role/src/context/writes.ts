@@ -146,7 +146,7 @@ export const makeProposeAll =
       signal.throwIfAborted()
       const input: BatchInput = { facts: batch, cause: causeText(options.cause) ?? cause }
       try {
-        results.push(...((await request(BATCH_REQUEST, input)) as BatchAnswer).map(resultOf))
+        results.push(...(await request(BATCH_REQUEST, input)).map(resultOf))
       } catch (error) {
         if (results.length === 0 || signal.aborted || !(error instanceof HivemindError)) throw error
         return [...results, ...facts.slice(results.length).map(() => ({ error }))]

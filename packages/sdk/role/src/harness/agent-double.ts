@@ -3,11 +3,11 @@
  * It starts no real programs, and each one is ready at once.
  */
 import { HivemindError } from '@hivemind/base'
-import { membershipRequest, NEEDS_REQUEST, type NewJoinToken, type RoleOnNode } from '../context/membership.ts'
+import { type MembershipAnswer, membershipRequest, NEEDS_REQUEST } from '../context/membership.ts'
 import { type ProcessStatus, type ProgramSpec, programRequest } from '../context/programs.ts'
 import { type ServedInstance, serveRequest } from '../context/publishing.ts'
-import { eventsRequest, HISTORY_BYTES_MAX, type RoleEvent } from '../context/queries.ts'
-import type { SecretWriteInput } from '../context/secrets.ts'
+import { BACKUP_REQUESTS, eventsRequest, HISTORY_BYTES_MAX, type RoleEvent } from '../context/queries.ts'
+import type { LocalHandlers, RequestInput, RequestName, RequestOutput } from '../context/requests.ts'
 import type { Role } from '../definition/definition.ts'
 import { errorFrom, errorOf } from '../errors.ts'
 import type { MemberRow, RoleFact, RoleState } from '../state/state.ts'
@@ -22,21 +22,33 @@ export interface SimulatedProcess extends ProcessStatus {
 const OFFLINE = { state: 'OFFLINE', pid: null, ports: {}, exits: 0, lastExit: '', command: [], signals: [] } as const
 const FIRST_PID = 1_000
 
+/** As with an agent, nothing happens while the role's code runs. */
+const later =
+  <Input, Output>(answer: (input: Input) => Output | Promise<Output>) =>
+  async (input: Input): Promise<Output> => {
+    await null
+    return await answer(input)
+  }
+
+function refuse(name: RequestName): never {
+  throw new HivemindError(errorOf('HIVE_ROLE_ASK', `a harness has no ${name}`))
+}
+
 export class AgentDouble {
   readonly processes = new Map<string, SimulatedProcess>()
   readonly served = new Map<string, ServedInstance>()
   #lastPid = FIRST_PID
 
-  /** @throws {HivemindError} HIVE_ROLE_ASK for requests that it does not know */
-  async answer(name: string, input: unknown): Promise<unknown> {
-    await null // As with an agent, nothing happens while the role's code runs.
-    if (name === 'process') return await this.#control(programRequest.parse(input))
-    if (name === NEEDS_REQUEST) return { packages: [], ports: [], problems: [] } // Its nodes have no roles.
-    if (name !== 'serve') throw new HivemindError(errorOf('HIVE_ROLE_ASK', `a harness has no ${name}`))
-    const { service, instance } = serveRequest.parse(input)
-    if (instance === null) this.served.delete(service)
-    else this.served.set(service, instance)
-    return null
+  readonly handlers: Pick<LocalHandlers, 'process' | 'serve' | 'node-needs' | 'backup-save' | 'recovery-keys'> = {
+    process: later(async input => await this.#control(programRequest.parse(input))),
+    serve: later(input => {
+      const { service, instance } = serveRequest.parse(input)
+      if (instance === null) this.served.delete(service)
+      else this.served.set(service, instance)
+    }),
+    [NEEDS_REQUEST]: later(() => ({ packages: [], ports: [], problems: [] })), // Its nodes have no roles.
+    [BACKUP_REQUESTS.save]: later(() => refuse(BACKUP_REQUESTS.save)),
+    [BACKUP_REQUESTS.recoveryKeys]: later(() => refuse(BACKUP_REQUESTS.recoveryKeys))
   }
 
   async #control(request: ReturnType<typeof programRequest.parse>): Promise<ProcessStatus> {
@@ -109,13 +121,11 @@ export class SecretsDouble {
     return [...this.#values.keys()]
   }
 
-  write(input: unknown): void {
-    const { name, value } = input as SecretWriteInput
+  write({ name, value }: RequestInput<'secret-write'>): void {
     this.set(name, value === null ? null : Buffer.from(value, 'base64'))
   }
 
-  read(input: unknown): { readonly value: string } {
-    const { name } = input as { readonly name: string }
+  read({ name }: RequestInput<'secret'>): RequestOutput<'secret'> {
     const value = this.#values.get(name)
     if (value !== undefined) return { value: value.toString('base64') }
     throw new HivemindError(errorFrom('HIVE_SECRET_UNKNOWN', `there is no secret "${name}"`))
@@ -150,7 +160,7 @@ export function eventsIn(written: ReadonlyArray<{ readonly fact: RoleFact }>, in
 export function answerMembership(
   input: unknown,
   { self, members, resources }: Pick<RoleState, 'self' | 'members' | 'resources'>
-): { readonly members: readonly MemberRow[]; readonly answer: NewJoinToken | readonly RoleOnNode[] | null } {
+): { readonly members: readonly MemberRow[]; readonly answer: MembershipAnswer } {
   const request = membershipRequest.parse(input)
   if (request.event === null) return { members, answer: [] }
   if (request.event === 'token-revoked') return { members, answer: null }

@@ -274,7 +274,7 @@ export const fromRole = z.discriminatedUnion('type', [
   z.object({ type: z.literal('consumed'), consumer: id, outcome: consumerOutcome }),
   /** A long call of a consumer has got further. */
   z.object({ type: z.literal('consuming'), consumer: id }),
-  /** A request to the agent, which answers with `reply`; the agent's `role-requests.ts` lists them by name. */
+  /** A request to the agent, which answers with `reply`; context/requests.ts lists them by name. */
   origin.extend({
     type: z.literal('request'),
     id: index,

@@ -1,5 +1,6 @@
 /** Counts what `reconcile` does, so that the agent can tell long work from a call that hangs, or from a loop. */
-import { BATCH_REQUEST, type BatchAnswer, type BatchInput } from '../context/writes.ts'
+import { intercept } from '../context/requests.ts'
+import { BATCH_REQUEST } from '../context/writes.ts'
 import { type Activity, subjectOf } from '../protocol/progress.ts'
 import type { RoleFact } from '../state/state.ts'
 import type { RunnerHost } from './host.ts'
@@ -47,10 +48,11 @@ const observedHost = (host: RunnerHost, wrote: (fact: RoleFact) => void): Runner
     wrote(fact)
     return position
   },
-  async request(name, input, ...terms) {
-    const answer = await host.request(name, input, ...terms)
-    const facts = name === BATCH_REQUEST ? (input as BatchInput).facts : []
-    for (const [at, fact] of facts.entries()) if ('index' in ((answer as BatchAnswer)[at] ?? {})) wrote(fact)
-    return answer
-  }
+  request: intercept(host.request, {
+    async [BATCH_REQUEST](batch, ...terms) {
+      const answer = await host.request(BATCH_REQUEST, batch, ...terms)
+      for (const [at, fact] of batch.facts.entries()) if ('index' in (answer[at] ?? {})) wrote(fact)
+      return answer
+    }
+  })
 })

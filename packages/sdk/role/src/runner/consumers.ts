@@ -3,7 +3,7 @@
  * because they must outlive this process.
  */
 import { inspect } from 'node:util'
-import { isAsStrict } from '@hivemind/base'
+import { invariant, isAsStrict } from '@hivemind/base'
 import * as z from 'zod'
 import { handleOnce } from '../consumers/each.ts'
 import { FollowUps } from '../consumers/follow-ups.ts'
@@ -118,8 +118,9 @@ async function applyBatch(setting: Setting, call: ApplyCall, events: Batch): Pro
   const flush = async (): Promise<string | null> => {
     await send()
     if (role.manifest.proposes.events.length === 0) return null
-    const input = { consumer: call.consumer, after: call.events.at(-1)?.index }
-    return (await host.request(FOLLOW_UP_REQUEST, input, context.fence)) as string | null
+    const after = call.events.at(-1)?.index
+    invariant(after !== undefined, 'a batch has events')
+    return await host.request(FOLLOW_UP_REQUEST, { consumer: call.consumer, after }, context.fence)
   }
   const terms = { previous: call.previous ?? null, append: queueingAppend(setting, followUps), flush }
   const runHandler = async (): Promise<FollowUps> => {

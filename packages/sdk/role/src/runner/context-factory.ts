@@ -6,7 +6,6 @@ import type { Context } from '../context/context.ts'
 import { makeMembership } from '../context/membership.ts'
 import { factProblem, makeBroadcast, observationProblem, serveRequest } from '../context/publishing.ts'
 import {
-  type ClusterProblems,
   makeAddresses,
   makeClusterBackup,
   makeEventHistory,
@@ -23,7 +22,6 @@ import type { Role } from '../definition/definition.ts'
 import { errorOf } from '../errors.ts'
 import { describeIssue } from '../manifest/manifest.ts'
 import { SERVICES } from '../state/services.ts'
-import type { ResourceRow } from '../state/state.ts'
 import type { RunnerHost, RunnerInput } from './host.ts'
 import { controlProgram } from './program-control.ts'
 
@@ -57,7 +55,7 @@ export function makeContext(role: Role, host: RunnerHost, call: Call): Context<u
   const { self, cluster, config, lease, emit } = host
   const propose = makePropose((fact, cause, reason) => host.propose(fact, fence(), cause, { reason }), signal, cause)
   const request: SendRequest = async (name, input) => await host.request(name, input, fence())
-  const resources = makeResources(propose, async query => (await request('resource', query)) as ResourceRow | null)
+  const resources = makeResources(propose, async query => await request('resource', query))
   const proposeAll = makeProposeAll(request, signal, cause)
   const context: Context<unknown> = {
     self,
@@ -95,15 +93,10 @@ export function makeContext(role: Role, host: RunnerHost, call: Call): Context<u
     resources: withKinds(resources, role.typedKinds),
     history: makeEventHistory(role.manifest, request),
     addresses: makeAddresses(request),
-    problems: async () => (await request(PROBLEMS_REQUEST, null)) as ClusterProblems,
+    problems: async () => await request(PROBLEMS_REQUEST, null),
     backup: makeClusterBackup(request),
     membership: makeMembership(role.manifest, signal, request),
-    broadcast: makeBroadcast(
-      role.manifest.name,
-      role.broadcasts ?? [],
-      signal,
-      async input => await request('broadcast', input)
-    ),
+    broadcast: makeBroadcast(role.manifest.name, role.broadcasts ?? [], signal, request),
     log: (level, message, fields = {}) => emit({ type: 'log', level, message, fields }),
     report(text) {
       progress()
@@ -160,7 +153,7 @@ function makePublishing(
       signal.throwIfAborted()
       const { data, error } = serveRequest.safeParse({ service, instance })
       check(topicProblem(SERVICES) ?? (error === undefined ? null : `service ${service}: ${describeIssue(error)}`))
-      await request('serve', data, fence())
+      if (data !== undefined) await request('serve', data, fence())
     }
   }
 }

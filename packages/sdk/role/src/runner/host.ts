@@ -5,7 +5,13 @@
  */
 
 import { HivemindError } from '@hivemind/base'
-import { type RequestName, requestNamed } from '../context/requests.ts'
+import {
+  intercept,
+  type LocalHandlers,
+  type ReplacedInDryRun,
+  requestNamed,
+  type SendRequest
+} from '../context/requests.ts'
 import type { ResourceQuery } from '../context/resources.ts'
 import { BATCH_REQUEST, type BatchAnswer, type BatchInput, CHECK_REQUEST } from '../context/writes.ts'
 import type { Ask } from '../definition/asks.ts'
@@ -32,6 +38,8 @@ export type RunnerEvent =
   | { readonly type: 'report'; readonly text: string }
   | LogEvent
 
+type RequestTerms = [fence: number, origin?: Origin]
+
 export interface RunnerHost {
   readonly self: Self
   readonly cluster: Cluster
@@ -44,7 +52,7 @@ export interface RunnerHost {
   readonly publish: (topic: string, facts: Readonly<Record<string, unknown>>) => void
   readonly observe: (seen: Readonly<Record<string, unknown>>) => void
   /** Send a request to the agent. @throws {HivemindError} the error that it answers with */
-  readonly request: (name: RequestName, input: unknown, fence: number, origin?: Origin) => Promise<unknown>
+  readonly request: SendRequest<RequestTerms>
   readonly emit: (event: RunnerEvent) => void
   /** Gets the error itself when `select` or `reconcile` has thrown, and how often in a row they have. */
   readonly failed?: (error: unknown, tries: number) => void
@@ -87,30 +95,37 @@ export const hostForAsk = (host: RunnerHost, caller: AskCaller, tried?: Tried): 
 /** Wrap the host so that a resource which the role asks for has its defaults. */
 export const defaultingHost = (host: RunnerHost, withDefaults: WithDefaults): RunnerHost => ({
   ...host,
-  async request(name, ...more) {
-    const answer = await host.request(name, ...more)
-    return name === 'resource' && answer !== null ? withDefaults(answer as ResourceRow) : answer
-  }
+  request: intercept(host.request, {
+    async resource(...request) {
+      const row = await host.request('resource', ...request)
+      return row === null ? null : withDefaults(row)
+    }
+  })
 })
 
 /** Wrap the host so that every write carries the caller's name and reason. */
-export const attributingHost = (
+export function attributingHost(
   host: RunnerHost,
   { author, reason, wrote }: Origin & Pick<AskCaller, 'wrote'>
-): RunnerHost => ({
-  ...host,
-  async propose(fact, fence, cause, own) {
-    const position = await host.propose(fact, fence, cause, { author, reason: reason || own?.reason })
-    wrote?.(position)
-    return position
-  },
-  async request(name, input, fence) {
-    const answer = await host.request(name, input, fence, { author, reason })
-    const last = name === BATCH_REQUEST ? (answer as BatchAnswer).findLast(result => 'index' in result) : undefined
-    if (last !== undefined) wrote?.(last)
-    return answer
+): RunnerHost {
+  const request: RunnerHost['request'] = (name, input, fence) => host.request(name, input, fence, { author, reason })
+  return {
+    ...host,
+    async propose(fact, fence, cause, own) {
+      const position = await host.propose(fact, fence, cause, { author, reason: reason || own?.reason })
+      wrote?.(position)
+      return position
+    },
+    request: intercept(request, {
+      async [BATCH_REQUEST](batch, fence) {
+        const answer = await request(BATCH_REQUEST, batch, fence)
+        const last = answer.findLast(result => 'index' in result)
+        if (last !== undefined) wrote?.(last)
+        return answer
+      }
+    })
   }
-})
+}
 
 /** Tell the agent, for its audit log, that an ask begins. Nothing of the input is told unless the ask says what. */
 export function auditAsk(
@@ -132,13 +147,13 @@ function dryRunHost(host: RunnerHost, tried: Tried | undefined): RunnerHost {
   const pretended = new Map<string, ResourceRow | null>()
   async function read(query: ResourceQuery, fence: number): Promise<ResourceRow | null> {
     const own = [...pretended.values()].find(row => row?.kind === query.kind && row?.name === query.name)
-    const found = own ?? ((await host.request('resource', query, fence)) as ResourceRow | null)
+    const found = own ?? (await host.request('resource', query, fence))
     const id = query.id ?? found?.id ?? ''
     return pretended.has(id) ? (pretended.get(id) ?? null) : found
   }
   async function check(fact: RoleFact, fence: number, cause: string): Promise<LogPosition> {
     if ('id' in fact.body && pretended.has(fact.body.id)) return { index: 0, term: 0, epoch: 0 }
-    const [result] = (await host.request(CHECK_REQUEST, { facts: [fact], cause }, fence)) as BatchAnswer
+    const [result] = await host.request(CHECK_REQUEST, { facts: [fact], cause }, fence)
     if (result !== undefined && 'index' in result) return result
     throw new HivemindError(errorFrom(result?.code ?? '', result?.message ?? 'the agent gave no answer'))
   }
@@ -151,13 +166,23 @@ function dryRunHost(host: RunnerHost, tried: Tried | undefined): RunnerHost {
     return { type: 'resource', before, after: { ...fields, kind: before?.kind ?? '', version: from + 1 } }
   }
   async function checkAll(batch: BatchInput, fence: number): Promise<BatchAnswer> {
-    const results = (await host.request(CHECK_REQUEST, batch, fence)) as BatchAnswer
+    const results = await host.request(CHECK_REQUEST, batch, fence)
     if (tried === undefined) return results
     for (const fact of batch.facts.filter((_fact, at) => 'index' in (results[at] ?? {}))) {
       const change = await changeBy(fact, fence)
       if (change !== null) tried(change)
     }
     return results
+  }
+  const replaced: Pick<LocalHandlers<RequestTerms>, ReplacedInDryRun> = {
+    resource: read,
+    [BATCH_REQUEST]: checkAll,
+    'secret-write'() {},
+    broadcast() {}
+  }
+  const sendIfHarmless: RunnerHost['request'] = async (name, input, fence) => {
+    if (requestNamed(name).dryRun === 'sent') return await host.request(name, input, fence)
+    throw roleError('HIVE_ROLE_ASK', `the request "${name}" to the agent cannot be part of a dry run`)
   }
   return {
     ...host,
@@ -171,14 +196,7 @@ function dryRunHost(host: RunnerHost, tried: Tried | undefined): RunnerHost {
       tried?.(change)
       return position
     },
-    async request(name, input, fence) {
-      if (name === 'resource') return await read(input as ResourceQuery, fence)
-      if (name === BATCH_REQUEST) return await checkAll(input as BatchInput, fence)
-      const { dryRun } = requestNamed(name)
-      if (dryRun === 'sent') return await host.request(name, input, fence)
-      if (dryRun === 'skipped') return null
-      throw roleError('HIVE_ROLE_ASK', `the request "${name}" to the agent cannot be part of a dry run`)
-    }
+    request: intercept(sendIfHarmless, replaced)
   }
 }
 

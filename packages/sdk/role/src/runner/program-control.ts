@@ -10,7 +10,7 @@ import { errorOf } from '../errors.ts'
 
 export interface ProgramHost {
   /** Send a request about a program to the agent. */
-  readonly request: (request: ProgramRequest) => Promise<unknown>
+  readonly request: (request: ProgramRequest) => Promise<ProcessStatus>
   /** Called after it exited by itself and was started again. */
   readonly restarted: () => void
 }
@@ -82,7 +82,7 @@ class ProgramControl implements ProcessControl {
     const abort = (): void => reject(signal.reason)
     signal.addEventListener('abort', abort)
     try {
-      return (await Promise.race([this.#host.request(request), aborted])) as ProcessStatus
+      return await Promise.race([this.#host.request(request), aborted])
     } finally {
       signal.removeEventListener('abort', abort)
     }

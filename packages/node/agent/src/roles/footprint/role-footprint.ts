@@ -13,7 +13,7 @@ import { type NodeServices, roleDirectory } from '../process/node-services.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { RoleProcess } from '../process/role-process.ts'
 import { type DesiredState, StateUpdates } from '../process/state-updates.ts'
-import type { RoleRequestHandler } from '../requests/role-requests.ts'
+import type { RequestHandlers } from '../requests/role-requests.ts'
 import { RoleMessages, type RoleSupervisorOptions } from '../supervision/role-messages.ts'
 import type { RoleSupervisor } from '../supervision/role-supervisor.ts'
 import { CleanupRecords, type WorkedRole } from './cleanup-records.ts'
@@ -39,7 +39,7 @@ export class RoleFootprint {
    */
   #isCurrent = false
   /** Answers to requests of roles. */
-  readonly handlers: { readonly process: RoleRequestHandler; readonly serve: RoleRequestHandler }
+  readonly handlers: RequestHandlers<'process' | 'serve'>
 
   constructor(node: NodeServices, supervisorOptions: (role: string) => RoleSupervisorOptions) {
     this.#node = node

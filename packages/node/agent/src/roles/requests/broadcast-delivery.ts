@@ -1,19 +1,17 @@
 /** Broadcasts of the role SDK: sends those of roles, and delivers others to the roles that receive their topic. */
 import { NAMES } from '@hivemind/base'
-import { receiveAsk } from '@hivemind/role/protocol'
+import { type RequestInput, receiveAsk } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../../calls/broadcasts.ts'
 import type { Logger } from '../../os/logging.ts'
-import type { RoleRequestHandler } from './role-requests.ts'
+import type { RequestHandlers } from './role-requests.ts'
 
 /** The agent waits this long for a role to handle a broadcast. The role's handler is not cancelled afterwards. */
 const RECEIVE_MS = 10_000
 
 /** The handler of `context.broadcast`. */
-export const broadcastRequests = (
-  broadcasts: Pick<Broadcasts, 'send'>
-): { readonly broadcast: RoleRequestHandler } => ({
+export const broadcastRequests = (broadcasts: Pick<Broadcasts, 'send'>): RequestHandlers<'broadcast'> => ({
   async broadcast(_caller, input) {
-    const { topic, value = null } = input as { readonly topic: string; readonly value?: unknown }
+    const { topic, value = null } = input as RequestInput<'broadcast'>
     if (!NAMES.word.pattern.test(topic)) throw new TypeError(`${topic} is no topic, ${NAMES.word.expected}`)
     await broadcasts.send(topic, value)
   }

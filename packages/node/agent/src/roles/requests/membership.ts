@@ -52,9 +52,10 @@ export const membershipRequests = (options: MembershipOptions): RequestHandlers<
     if (request.event === null) return await rolesOf(options, nodeId(request.member))
     const { event, cause } = request
     checkCaller(caller, event === 'token-revoked' ? 'token-created' : event, options)
-    if (event === 'token-revoked') return await revokeToken(options, caller, request.id, cause)
     if (event === 'token-created') return await createToken(options, caller, request.ttlMs, request.tags, cause)
-    return await removeNode(options, caller, request)
+    if (event === 'token-revoked') await revokeToken(options, caller, request.id, cause)
+    else await removeNode(options, caller, request)
+    return null
   }
 })
 

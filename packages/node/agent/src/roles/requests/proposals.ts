@@ -14,14 +14,21 @@ import {
   precheck
 } from '@hivemind/control'
 import type { Answer, ProposeResult } from '@hivemind/kernel'
-import { BATCH_MAX, type BatchAnswer, batchInput, type FromAgent, type FromRole } from '@hivemind/role/protocol'
+import {
+  BATCH_MAX,
+  type BatchAnswer,
+  batchInput,
+  type FromAgent,
+  type FromRole,
+  type RequestOutput
+} from '@hivemind/role/protocol'
 import { actorFor } from '../../audit/actors.ts'
 import { entrySize } from '../../calls/drafts.ts'
 import { AppendQueue } from '../../events/append-queue.ts'
 import { explainError } from '../code/manifest-changes.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { isKnownRepetition } from './high-water-marks.ts'
-import type { RoleRequestHandler } from './role-requests.ts'
+import type { RoleRequestHandler, ViewRequestName } from './role-requests.ts'
 
 /** Unanswered writes of one role. */
 const PROPOSALS_MAX = 64
@@ -48,6 +55,11 @@ export interface WritingNode extends Pick<NodeServices, 'self' | 'request' | 'co
 }
 type Proposal = FromRole & { readonly type: 'propose' }
 type RoleRequest = FromRole & { readonly type: 'request' }
+export type ProposalAnswer = Extract<FromAgent, { readonly type: 'answer' }>
+/** The value is null if the request is refused. */
+export type Reply<Name extends ViewRequestName> = Extract<FromAgent, { readonly type: 'reply' }> & {
+  readonly value: RequestOutput<Name> | null
+}
 /** A request that waits until the role process has been sent the entry at `index`. */
 interface Unseen {
   readonly index: number
@@ -71,7 +83,7 @@ export class Proposals {
     this.#node = node
   }
 
-  async propose(role: string, proposal: Proposal, send: (message: FromAgent) => void): Promise<void> {
+  async propose(role: string, proposal: Proposal, send: (message: ProposalAnswer) => void): Promise<void> {
     const { id } = proposal
     const refuse = (code: string, message: string, changed?: ErrorDetails['changed']): void =>
       send({ type: 'answer', id, place: null, refusal: { code, message: message.slice(0, 4_000), changed } })
@@ -96,7 +108,7 @@ export class Proposals {
   }
 
   /** Write several facts in one request to the leader. The answer has the position or the error of each. */
-  async proposeAll(role: string, request: RoleRequest, send: (message: FromAgent) => void): Promise<void> {
+  async proposeAll(role: string, request: RoleRequest, send: (message: Reply<'propose-all'>) => void): Promise<void> {
     const { id, input } = request
     const refuse = ({ code, message, changed }: Pick<ErrorDetails, 'code' | 'message' | 'changed'>): void =>
       send({ type: 'reply', id, value: null, refusal: { code, message: message.slice(0, 4_000), changed } })
@@ -199,7 +211,7 @@ export class Proposals {
   }
 
   /** Answer when the process was sent everything that is committed now. */
-  async refresh({ id }: RoleRequest, send: (message: FromAgent) => void): Promise<void> {
+  async refresh({ id }: RoleRequest, send: (message: Reply<'refresh'>) => void): Promise<void> {
     const answer = await this.#node.request({ type: 'read-index' }, REFRESH_MS)
     const problem = answer.type === 'read-index' ? await this.#untilSent(answer.index) : null
     const error =
@@ -267,7 +279,7 @@ function draftOf(
 
 /** Answers CHECK_REQUEST: checks each write of a dry run against the present state, as the leader would. */
 export const checkWrites =
-  ({ self, control, now }: NodeServices, checkedWrites: WriteChecks): RoleRequestHandler =>
+  ({ self, control, now }: NodeServices, checkedWrites: WriteChecks): RoleRequestHandler<'check-all'> =>
   async ({ role, fence }, input): Promise<BatchAnswer> => {
     const { facts, cause } = batchInput.parse(input)
     const answer: Array<BatchAnswer[number]> = []

@@ -1,6 +1,6 @@
 /**
  * Dispatches the requests of role processes by name, and answers those that leave the cluster unchanged. Each handler
- * is the agent's side of a member of `context` in the SDK.
+ * is the agent's side of a member of `context` in the SDK, whose context/requests.ts has the table of requests.
  */
 
 import { writeFile } from 'node:fs/promises'
@@ -14,8 +14,9 @@ import {
   type FromRole,
   type Origin,
   PROBLEMS_REQUEST,
-  type ResourceQuery,
-  type ResourceRow,
+  type RequestInput,
+  type RequestName,
+  type RequestOutput,
   SILENCE_REQUEST,
   silenceRequest
 } from '@hivemind/role/protocol'
@@ -32,17 +33,30 @@ export interface RoleCaller extends Origin {
 }
 
 /** Answers a request with JSON. It checks the input itself. @throws {HivemindError} the error for the role */
-export type RoleRequestHandler = (caller: RoleCaller, input: unknown) => unknown
-export type RequestHandlers<Names extends string> = Readonly<Record<Names, RoleRequestHandler>>
+export type RoleRequestHandler<Name extends RequestName> = (
+  caller: RoleCaller,
+  input: unknown
+) => RequestOutput<Name> | Promise<RequestOutput<Name>>
+export type RequestHandlers<Names extends RequestName> = { readonly [Name in Names]: RoleRequestHandler<Name> }
+
+/** The fields of an input, before their values are checked. */
+export type UncheckedInput<Name extends RequestName> = { readonly [Field in keyof RequestInput<Name>]?: unknown }
+
+/** These requests wait until the process was sent a state, so its own `Proposals` answers them (role-messages.ts). */
+export type ViewRequestName = 'propose-all' | 'refresh'
+/** The handlers for a process that holds its role: those of all other requests. */
+export type HolderHandlers = RequestHandlers<Exclude<RequestName, ViewRequestName>>
+
+type AnyHandler = (caller: RoleCaller, input: unknown) => unknown
 
 /** Unanswered requests of one role. */
 const PENDING_MAX = 64
 
 export class RoleRequests {
-  readonly #handlers: Readonly<Record<string, RoleRequestHandler>>
+  readonly #handlers: Readonly<Record<string, AnyHandler>>
   readonly #pending = new Map<string, number>()
 
-  constructor(handlers: Readonly<Record<string, RoleRequestHandler>>) {
+  constructor(handlers: Readonly<Record<string, AnyHandler>>) {
     this.#handlers = handlers
   }
 
@@ -85,7 +99,7 @@ export const readRequests = (
 })
 
 /** One at a time, because each answer may have megabytes. */
-function historyRequests(node: NodeServices): RoleRequestHandler {
+function historyRequests(node: NodeServices): RoleRequestHandler<'events'> {
   const queue = new PQueue({ concurrency: 1 })
   return async (caller, input) => await queue.add(() => eventHistory(node, caller, input))
 }
@@ -102,9 +116,9 @@ const FRESH_MS = 5_000
 
 /** @returns the handler of `ResourceQuery`; it answers null when there is no such resource */
 const resourceRequests =
-  ({ control, catchUp }: NodeServices): RoleRequestHandler =>
-  async ({ role: { id: role, watches, proposes } }, input): Promise<ResourceRow | null> => {
-    const { id, kind, name, fresh } = input as ResourceQuery
+  ({ control, catchUp }: NodeServices): RoleRequestHandler<'resource'> =>
+  async ({ role: { id: role, watches, proposes } }, input) => {
+    const { id, kind, name, fresh } = input as RequestInput<'resource'>
     if (fresh === true && !(await catchUp(FRESH_MS))) {
       const message = `this node could not read from a quorum within ${FRESH_MS / 1_000} s`
       throw new HivemindError(errorFromCode('HIVE_TIMEOUT', message))
@@ -129,8 +143,8 @@ export function backupRequests({
   backup
 }: Pick<NodeServices, 'self' | 'control' | 'backup'>): RequestHandlers<'backup-save' | 'recovery-keys'> {
   const guarded =
-    (answer: (input: unknown) => unknown): RoleRequestHandler =>
-    ({ role }, input) => {
+    <Output>(answer: (input: unknown) => Output) =>
+    ({ role }: RoleCaller, input: unknown): Output => {
       if (role.user === undefined && control().voters.includes(self.id)) return answer(input)
       const message = `role ${role.id} can back up the cluster only on a voter, and without --user`
       throw new HivemindError(errorOf('HIVE_SECRET_DENIED', message))

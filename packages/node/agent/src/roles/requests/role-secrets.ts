@@ -4,8 +4,9 @@
  */
 import { HivemindError, LIMITS, NAMES } from '@hivemind/base'
 import { type Control, errorFromCode, placingFields, readableBy, type SecretAccess } from '@hivemind/control'
+import type { RequestInput } from '@hivemind/role/protocol'
 import type { NodeServices } from '../process/node-services.ts'
-import type { RequestHandlers, RoleCaller } from './role-requests.ts'
+import type { RequestHandlers, RoleCaller, UncheckedInput } from './role-requests.ts'
 
 interface RoleSecretsOptions extends Pick<NodeServices, 'readSecret' | 'writeSecret'> {
   readonly self: { readonly id: string }
@@ -28,7 +29,7 @@ export class RoleSecrets {
 
   readonly handlers: RequestHandlers<'secret' | 'secret-write'> = {
     secret: async ({ role: { id: role } }, input) => {
-      const { name } = Object(input) as { readonly name?: unknown }
+      const { name } = Object(input) as UncheckedInput<'secret'>
       return { value: await this.#read(role, String(name)) }
     },
     'secret-write': async (caller, input) => await this.#write(caller, readWrite(input))
@@ -96,18 +97,14 @@ export class RoleSecrets {
   }
 }
 
-interface Write {
-  readonly name: string
-  readonly value: string | null
-  readonly roles: readonly string[]
-}
+type Write = RequestInput<'secret-write'>
 
 /** Characters of a value in base64. */
 const VALUE_MAX = Math.ceil(LIMITS.secretBytesMax / 3) * 4
 
 /** @throws {HivemindError} HIVE_ROLE_PROTOCOL */
 function readWrite(input: unknown): Write {
-  const { name, value, roles } = Object(input) as Partial<Record<keyof Write, unknown>>
+  const { name, value, roles } = Object(input) as UncheckedInput<'secret-write'>
   const isValue =
     value === null || (typeof value === 'string' && value.length <= VALUE_MAX && /^[A-Za-z0-9+/]*={0,2}$/.test(value))
   const areRoles =

@@ -4,14 +4,7 @@
  */
 import type { Index } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
-import {
-  BATCH_REQUEST,
-  type BatchAnswer,
-  batchInput,
-  type FromAgent,
-  type FromRole,
-  REFRESH_REQUEST
-} from '@hivemind/role/protocol'
+import { BATCH_REQUEST, batchInput, type FromAgent, type FromRole, REFRESH_REQUEST } from '@hivemind/role/protocol'
 import { callerIn } from '../../audit/actors.ts'
 import { declaredObservations } from '../../facts/observations.ts'
 import type { LaunchPreparationOptions } from '../code/role-sources.ts'
@@ -20,8 +13,8 @@ import type { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { logMessage } from '../process/role-process.ts'
 import type { DesiredState } from '../process/state-updates.ts'
 import { isOfTeam, STOPPED_ACTION } from '../process/withheld-errors.ts'
-import { Proposals, type WritingNode } from '../requests/proposals.ts'
-import type { RoleRequests } from '../requests/role-requests.ts'
+import { type ProposalAnswer, Proposals, type Reply, type WritingNode } from '../requests/proposals.ts'
+import type { RoleRequests, ViewRequestName } from '../requests/role-requests.ts'
 import { WriteWatch } from './write-watch.ts'
 
 /** What the supervisor of one role is given. Its paths and functions are already bound to that role. */
@@ -53,6 +46,7 @@ export interface RoleSupervisorOptions
 
 type MessageType = 'log' | 'propose' | 'request' | 'publish' | 'observe' | 'asked' | 'answered' | 'acted'
 type RoleMessage = Extract<FromRole, { readonly type: MessageType }>
+type WriteAnswer = ProposalAnswer | Reply<'propose-all'>
 type Caller = Pick<DesiredState, 'role' | 'control'> & {
   readonly isWorking: boolean
   /** Whether it is applying events. To write a total after each batch is no loop. */
@@ -76,7 +70,7 @@ export class RoleMessages {
   /** @returns how the message breaks the protocol, so that the process must end; or null */
   receive(message: RoleMessage, caller: Caller, send: (message: FromAgent) => void): string | null {
     const { role } = caller
-    const confirm = (answer: FromAgent): void => {
+    const confirm = (answer: WriteAnswer): void => {
       send(answer)
       if (caller.isConsuming === true) return
       for (const fact of ownWrites(message, answer)) this.writes.wrote(fact)
@@ -88,11 +82,15 @@ export class RoleMessages {
       case 'propose':
         void this.proposals.propose(role.id, message, confirm)
         return null
-      case 'request':
-        if (message.name === BATCH_REQUEST) void this.proposals.proposeAll(role.id, message, confirm)
-        else if (message.name === REFRESH_REQUEST) void this.proposals.refresh(message, send)
+      case 'request': {
+        const own: Record<ViewRequestName, () => Promise<void>> = {
+          [BATCH_REQUEST]: () => this.proposals.proposeAll(role.id, message, confirm),
+          [REFRESH_REQUEST]: () => this.proposals.refresh(message, send)
+        }
+        if (Object.hasOwn(own, message.name)) void own[message.name as ViewRequestName]()
         else void this.#options.answer({ role, fence: message.fence }, message).then(send)
         return null
+      }
       case 'asked':
         this.#audit(message, role.id)
         return null
@@ -140,9 +138,9 @@ const withoutInterruptingError = (message: FromRole & { type: 'acted' }, role: R
   message.outcome === 'interrupted' && isOfTeam(role) ? { ...message, problem: STOPPED_ACTION } : message
 
 /** What a proposal or a batch has put into the log, unless the role wrote it for a caller. */
-function ownWrites(message: RoleMessage, answer: FromAgent): ReadonlyArray<Parameters<WriteWatch['wrote']>[0]> {
-  if (('author' in message && message.author) || ('refusal' in answer && answer.refusal !== null)) return []
+function ownWrites(message: RoleMessage, answer: WriteAnswer): ReadonlyArray<Parameters<WriteWatch['wrote']>[0]> {
+  if (('author' in message && message.author) || answer.refusal !== null) return []
   if (message.type === 'propose') return [message.fact]
   if (message.type !== 'request' || answer.type !== 'reply') return []
-  return batchInput.parse(message.input).facts.filter((_, at) => 'index' in ((answer.value as BatchAnswer)[at] ?? {}))
+  return batchInput.parse(message.input).facts.filter((_, at) => 'index' in (answer.value?.[at] ?? {}))
 }
