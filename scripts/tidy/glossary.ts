@@ -74,11 +74,17 @@ export const GLOSSARY: Readonly<Record<string, Readonly<Record<string, string>>>
     glance: 'cachedStatus',
     keeper: 'supervisor',
     keeping: 'supervisor',
+    'mark-of, marked-row, when-marked': 'outcome, or highWaterMark',
     newcomers: 'joinRpc',
     proposing: 'writeCommands',
     'read-rounds': 'readIndexBatching',
+    situation: 'a name with its subject, such as ConsumerPositions',
+    'standing-of': 'positionStatusOf',
     steadiness: 'pauseDetection',
     wish: 'request'
+  },
+  'role-certificates': {
+    standing: 'certificateStatus'
   },
   'role-dns': {
     remembering: 'responseCache',

@@ -11,8 +11,8 @@ export const ROLE_IO: readonly Mutant[] = [
     rows: ['C2', 'RF25'],
     file: 'events/local-events.ts',
     bug: 'an event that a client has sent twice is delivered twice',
-    text: "mark === 'refused' || mark === 'repeated' ? []",
-    becomes: "mark === 'refused' ? []"
+    text: "outcome === 'refused' || outcome === 'repeated' ? []",
+    becomes: "outcome === 'refused' ? []"
   },
   {
     id: 'agent-delivers-across-a-seek',

@@ -11,7 +11,7 @@ import type { Kernel } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'
 import type { PeerCalls } from '../calls/peer-calls.ts'
 import type { Handlers } from '../calls/table.ts'
-import type { Mark } from '../history/outcome-record.ts'
+import type { EntryOutcome } from '../history/outcome-record.ts'
 import type { OutcomeStore } from '../history/outcome-store.ts'
 import { type Place, readPosition } from '../history/position.ts'
 import type { Logger } from '../os/logging.ts'
@@ -103,13 +103,13 @@ export class EventReader {
   }
 
   /** @returns null if an applied entry has taken effect */
-  markOf(index: number): Mark | null {
-    return this.#options.outcomes.record.markOf(index)
+  outcomeOf(index: number): EntryOutcome | null {
+    return this.#options.outcomes.record.outcomeOf(index)
   }
 
   /** If this node is just asking the voters for the outcome of an entry, wait for their answers. */
-  async whenMarked(index: number): Promise<void> {
-    if (this.markOf(index) === 'unknown') await this.gaps.settled()
+  async waitForOutcome(index: number): Promise<void> {
+    if (this.outcomeOf(index) === 'unknown') await this.gaps.settled()
   }
 
   async #earliest(type: 'first' | 'oldest'): Promise<Place> {

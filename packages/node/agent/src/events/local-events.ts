@@ -149,10 +149,10 @@ class Scan {
 
   /** @returns false if the batch must end before this entry */
   #takeOne(entry: StoredEntry): boolean {
-    const mark = this.#record.markOf(entry.index)
-    const events = mark === 'refused' || mark === 'repeated' ? [] : this.#wantedEventsIn(entry)
+    const outcome = this.#record.outcomeOf(entry.index)
+    const events = outcome === 'refused' || outcome === 'repeated' ? [] : this.#wantedEventsIn(entry)
     if (events.length === 0) return true
-    if (mark === 'unknown') {
+    if (outcome === 'unknown') {
       if (this.#last === null) throw unknownOutcome(entry.index)
       return false
     }

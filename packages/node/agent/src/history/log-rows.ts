@@ -4,7 +4,7 @@ import type { LogRow as ApiRow } from '@hivemind/api'
 import type { Epoch, Index, Term } from '@hivemind/base'
 import { type Envelope, eventIn } from '@hivemind/control'
 import { timeText } from '../os/time.ts'
-import type { Mark } from './outcome-record.ts'
+import type { EntryOutcome } from './outcome-record.ts'
 
 /** An applied entry as it is read from the log. */
 export interface LogRow {
@@ -37,9 +37,9 @@ export function rowOf({ index, term, epoch, kind, hash, envelope }: Omit<LogRow,
 }
 
 /** A row that says so if its entry had no effect, or may have had none. */
-export function markedRowOf(stored: LogRow, marks: { markOf(index: number): Mark | null }): ApiRow {
+export function rowWithOutcome(stored: LogRow, record: { outcomeOf(index: number): EntryOutcome | null }): ApiRow {
   const row = rowOf(stored)
-  const outcome = marks.markOf(stored.index)
+  const outcome = record.outcomeOf(stored.index)
   return outcome === null ? row : { ...row, outcome }
 }
 

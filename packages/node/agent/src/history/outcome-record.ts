@@ -7,11 +7,11 @@
 import type { Outcome } from '@hivemind/control'
 
 /** `unknown` is a gap in the record, such as the entries that a snapshot has spared this node from applying. */
-const MARKS = ['refused', 'repeated', 'unknown'] as const
-export type Mark = (typeof MARKS)[number]
+const ENTRY_OUTCOMES = ['refused', 'repeated', 'unknown'] as const
+export type EntryOutcome = (typeof ENTRY_OUTCOMES)[number]
 
-/** Consecutive entries with the same mark. */
-type Run = readonly [from: number, through: number, mark: Mark]
+/** Consecutive entries with the same outcome. */
+type Run = readonly [from: number, through: number, outcome: EntryOutcome]
 
 /** The record on disk, in a backup and on the network. Entries up to `through` that no run names have taken effect. */
 export interface Outcomes {
@@ -49,7 +49,7 @@ export class OutcomeRecord {
   }
 
   /** @returns null if the entry has taken effect */
-  markOf(index: number): Mark | null {
+  outcomeOf(index: number): EntryOutcome | null {
     if (index > this.#through) return 'unknown'
     const run = this.#runs[this.#firstReaching(index)]
     return run !== undefined && run[0] <= index ? run[2] : null
@@ -57,7 +57,7 @@ export class OutcomeRecord {
 
   /** The last entry of the last gap; 0 without one. */
   lastUnknown(): number {
-    return this.#runs.findLast(([, , mark]) => mark === 'unknown')?.[1] ?? 0
+    return this.#runs.findLast(([, , outcome]) => outcome === 'unknown')?.[1] ?? 0
   }
 
   /** Close gaps with another record of the same history. What this one knows stays. */
@@ -81,7 +81,7 @@ export class OutcomeRecord {
   #between(from: number, through: number): Run[] {
     return this.#runs
       .slice(this.#firstReaching(from), this.#firstReaching(through) + 1)
-      .map(([first, last, mark]): Run => [Math.max(first, from), Math.min(last, through), mark])
+      .map(([first, last, outcome]): Run => [Math.max(first, from), Math.min(last, through), outcome])
       .filter(([first, last]) => first <= last)
   }
 
@@ -103,9 +103,9 @@ export class OutcomeRecord {
   }
 
   #push(run: Run): void {
-    const [from, through, mark] = run
+    const [from, through, outcome] = run
     const last = this.#runs.at(-1)
-    if (last?.[2] === mark && last[1] === from - 1) this.#runs[this.#runs.length - 1] = [last[0], through, mark]
+    if (last?.[2] === outcome && last[1] === from - 1) this.#runs[this.#runs.length - 1] = [last[0], through, outcome]
     else this.#runs.push(run)
     if (this.#runs.length > RUNS_MAX) this.forgetBefore((this.#runs[RUNS_MAX / 10] as Run)[0])
   }
@@ -125,6 +125,8 @@ export function readOutcomes(given: unknown): Outcomes | null {
 
 function isRun(given: unknown): given is Run {
   if (!Array.isArray(given) || given.length !== 3) return false
-  const [from, through, mark] = given
-  return Number.isSafeInteger(from) && Number.isSafeInteger(through) && from <= through && MARKS.includes(mark)
+  const [from, through, outcome] = given
+  return (
+    Number.isSafeInteger(from) && Number.isSafeInteger(through) && from <= through && ENTRY_OUTCOMES.includes(outcome)
+  )
 }

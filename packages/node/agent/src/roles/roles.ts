@@ -32,7 +32,7 @@ import { type NodeServices, roleDirectory } from './process/node-services.ts'
 import { withholding } from './process/withheld-errors.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 import { broadcastRequests } from './requests/broadcast-delivery.ts'
-import { markRequests } from './requests/high-water-marks.ts'
+import { highWaterMarkRequests } from './requests/high-water-marks.ts'
 import { membershipRequests, needsRequests } from './requests/membership.ts'
 import { checkWrites } from './requests/proposals.ts'
 import {
@@ -165,7 +165,7 @@ export class Roles {
       ...membershipRequests({ ...node, localStatus: role => this.localStatus(role) }),
       ...silenceRequests(node),
       ...backupRequests(node),
-      ...markRequests(node),
+      ...highWaterMarkRequests(node),
       ...needsRequests(control, async role => await this.inspection.needsOf(role)),
       [CHECK_REQUEST]: checkWrites(node, this.#checkedWrites)
     } satisfies HolderHandlers)

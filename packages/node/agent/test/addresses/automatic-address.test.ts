@@ -9,7 +9,7 @@ import { chooseAddresses } from '../../src/addresses/node-addresses.ts'
 const OLD = '10.0.0.5'
 const BRIDGE = 'hn1a2bb3c4d5e6'
 
-interface Situation extends Surroundings {
+interface NetworkCase extends Surroundings {
   /** The address of each device that has a link. An IPv4 address brings a route to its /24. */
   readonly has: Readonly<Record<string, string>>
   readonly defaultRoutes?: readonly string[]
@@ -17,7 +17,7 @@ interface Situation extends Surroundings {
   readonly advertise?: readonly string[]
 }
 
-const CASES: ReadonlyArray<readonly [title: string, Situation, listensOn: string]> = [
+const CASES: ReadonlyArray<readonly [title: string, NetworkCase, listensOn: string]> = [
   ['shuns its bridge, even with a route to a peer', { has: { [BRIDGE]: '10.208.0.2' }, peers: ['10.208.0.3'] }, OLD],
   ['shuns a device that leads to no peer', { has: { docker0: '172.17.0.1' }, peers: ['10.0.0.6', 'b.test'] }, OLD],
   ['ignores a peer at an address of this machine', { has: { docker0: '172.17.0.1' }, peers: ['172.17.0.1'] }, OLD],
@@ -51,7 +51,7 @@ const CASES: ReadonlyArray<readonly [title: string, Situation, listensOn: string
   ]
 ]
 
-function networkOf({ has, defaultRoutes = [] }: Situation): HostNetwork {
+function networkOf({ has, defaultRoutes = [] }: NetworkCase): HostNetwork {
   const devices = Object.entries(has)
   const rowOf = (address: string): NetworkInterfaceInfo =>
     ({ address, internal: false, family: address.includes(':') ? 'IPv6' : 'IPv4' }) as NetworkInterfaceInfo
@@ -62,11 +62,11 @@ function networkOf({ has, defaultRoutes = [] }: Situation): HostNetwork {
   return { interfaces, defaultRoutes, routes }
 }
 
-for (const [title, situation, host] of CASES) {
+for (const [title, given, host] of CASES) {
   t.test(`a node ${title}`, async t => {
-    const { known = OLD, advertise = null } = situation
+    const { known = OLD, advertise = null } = given
     const settings = { listen: null, advertise }
-    const { listen } = await chooseAddresses(settings, [`${known}:7400`], networkOf(situation), undefined, situation)
+    const { listen } = await chooseAddresses(settings, [`${known}:7400`], networkOf(given), undefined, given)
     t.same(listen, [`${host}:7400`])
   })
 }

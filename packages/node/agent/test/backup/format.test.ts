@@ -168,15 +168,15 @@ t.test('a later format has an error code of its own', async t => {
 })
 
 t.test('a backup tells which entries had no effect, by its history or by its record', async t => {
-  async function marksIn(bytes: Buffer): Promise<unknown[]> {
-    let marks: unknown[] = []
+  async function outcomesIn(bytes: Buffer): Promise<unknown[]> {
+    let outcomes: unknown[] = []
     await checkBackup(pieces(bytes, 997), {
       ...DISCARD,
       outcomes: record => {
-        marks = [record.markOf(30), record.markOf(31)]
+        outcomes = [record.outcomeOf(30), record.outcomeOf(31)]
       }
     })
-    return marks
+    return outcomes
   }
   const baseChain = entries.slice(0, 20).reduce((before, entry) => chainAfter(before, entry), NO_CHAIN)
   const base = { index: 20, term: 1, chain: Buffer.from(baseChain).toString('hex') }
@@ -189,8 +189,8 @@ t.test('a backup tells which entries had no effect, by its history or by its rec
       ],
       { entries: 20 }
     )
-  t.strictSame(await marksIn(WHOLE), [null, null])
-  t.strictSame(await marksIn(compacted({ through: 40, runs: [[30, 30, 'refused']] })), ['refused', null])
-  t.strictSame(await marksIn(compacted()), ['unknown', 'unknown'], 'release 0.1.5 wrote no record')
-  await t.rejects(marksIn(compacted({ through: 40, runs: [[30]] })), DAMAGED)
+  t.strictSame(await outcomesIn(WHOLE), [null, null])
+  t.strictSame(await outcomesIn(compacted({ through: 40, runs: [[30, 30, 'refused']] })), ['refused', null])
+  t.strictSame(await outcomesIn(compacted()), ['unknown', 'unknown'], 'release 0.1.5 wrote no record')
+  await t.rejects(outcomesIn(compacted({ through: 40, runs: [[30]] })), DAMAGED)
 })

@@ -2,20 +2,20 @@
 import { index } from '@hivemind/base'
 import { type Envelope, eventIn } from '@hivemind/control'
 import t from 'tap'
-import type { Mark } from '../../src/history/outcome-record.ts'
+import type { EntryOutcome } from '../../src/history/outcome-record.ts'
 import { eventHistory } from '../../src/roles/requests/event-history.ts'
 import { append, entriesOf, eventEnvelope, newDb, newWal, roleEvent, type Test } from '../fixtures/disk.ts'
 
 const FLEET = { role: { id: 'fleet', proposes: { events: ['scaled'] } } }
 
 /** The index has the events of all writers, as release 0.1.6 has left it. */
-async function historyOf(t: Test, envelopes: readonly Envelope[], marks: Record<number, Mark> = {}) {
+async function historyOf(t: Test, envelopes: readonly Envelope[], outcomes: Record<number, EntryOutcome> = {}) {
   const wal = await newWal(t)
   const db = await newDb(t)
   await append(wal, entriesOf(envelopes))
   const rows = envelopes.map((envelope, at) => ({ type: eventIn(envelope)!.event, index: index(at + 1) }))
   await db.indexEvents(rows, index(rows.length))
-  const node = { storage: { wal, db }, events: { markOf: (at: number) => marks[at] ?? null } }
+  const node = { storage: { wal, db }, events: { outcomeOf: (at: number) => outcomes[at] ?? null } }
   return async (limit: number) => (await eventHistory(node, FLEET, { event: 'scaled', limit })).map(one => one.index)
 }
 
@@ -35,8 +35,8 @@ t.test('events of clients and of other roles are left out before the limit appli
 })
 
 t.test('refused and repeated entries are left out, and those of unknown outcome are kept', async t => {
-  const marks = { 1: 'unknown', 3: 'refused', 4: 'repeated' } as const
-  const history = await historyOf(t, Array(5).fill(roleEvent('fleet', 'scaled')), marks)
+  const outcomes = { 1: 'unknown', 3: 'refused', 4: 'repeated' } as const
+  const history = await historyOf(t, Array(5).fill(roleEvent('fleet', 'scaled')), outcomes)
   t.strictSame(await history(3), [1, 2, 5])
 })
 

@@ -113,14 +113,14 @@ t.test('a node keeps the record that a voter has passed on, but only for that hi
   const voter = await newNode(t, VOTER)
   const member = await newNode(t, MEMBER, voter.network, 100)
   member.reader.gaps.start()
-  await member.reader.whenMarked(REFUSED)
+  await member.reader.waitForOutcome(REFUSED)
   voter.network.clear()
   t.strictSame(await readAll(member.reader), WANTED)
   const { record } = await OutcomeStore.open(member, index(200))
   t.strictSame(
-    [5, REFUSED, 101].map(at => record.markOf(at)),
+    [5, REFUSED, 101].map(at => record.outcomeOf(at)),
     [null, 'refused', 'unknown']
   )
   const { wal } = await newNode(t, VOTER, undefined, 0, 2)
-  t.equal((await OutcomeStore.open({ db: member.db, wal }, index(100))).record.markOf(5), 'unknown')
+  t.equal((await OutcomeStore.open({ db: member.db, wal }, index(100))).record.outcomeOf(5), 'unknown')
 })

@@ -1,4 +1,4 @@
-/** Goal: readers get only applied entries that took effect, and miss none. Method: a real log with marked entries. */
+/** Goal: readers get only applied entries that took effect, and miss none. Method: a real log and its outcomes. */
 import { errorOf } from '@hivemind/api'
 import { index } from '@hivemind/base'
 import type { Outcome } from '@hivemind/control'

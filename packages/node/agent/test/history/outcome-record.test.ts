@@ -1,10 +1,10 @@
-/** Goal: the record never gives an entry a wrong mark. Method: seeded histories, compared with a plain list. */
+/** Goal: the record never gives an entry a wrong outcome. Method: seeded histories, compared with a plain list. */
 import { errorOf } from '@hivemind/api'
 import { epoch, index, term } from '@hivemind/base'
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  type Mark,
+  type EntryOutcome,
   OUTCOMES_BYTES_MAX,
   OutcomeRecord,
   RUNS_MAX,
@@ -16,28 +16,28 @@ const ERROR = errorOf('HIVE_API_FORBIDDEN', 'fenced')
 const FIRST = { index: index(1), term: term(1), epoch: epoch(1), code: '' }
 const RUNS = { seed: 1, numRuns: 300 }
 
-function add(record: OutcomeRecord, at: number, mark: Mark | null): void {
-  const repeats = mark === 'repeated' ? FIRST : null
-  record.add({ index: index(at), error: mark === 'refused' ? ERROR : null, repeats })
+function add(record: OutcomeRecord, at: number, outcome: EntryOutcome | null): void {
+  const repeats = outcome === 'repeated' ? FIRST : null
+  record.add({ index: index(at), error: outcome === 'refused' ? ERROR : null, repeats })
 }
 
 t.test('a record that is filled and trimmed knows what either node has applied', async t => {
-  const mark = fc.constantFrom<Mark | null>(null, 'refused', 'repeated')
-  const history = fc.array(fc.record({ mark, here: fc.boolean(), there: fc.boolean() }), { minLength: 12 })
+  const outcome = fc.constantFrom<EntryOutcome | null>(null, 'refused', 'repeated')
+  const history = fc.array(fc.record({ outcome, here: fc.boolean(), there: fc.boolean() }), { minLength: 12 })
   const property = fc.property(history, fc.nat(8), fc.nat(30), (entries, first, sent) => {
     const own = new OutcomeRecord()
     const other = new OutcomeRecord()
-    for (const [nth, { mark, here, there }] of entries.entries()) {
-      if (here) add(own, nth + 1, mark)
-      if (there) add(other, nth + 1, mark)
+    for (const [nth, { outcome, here, there }] of entries.entries()) {
+      if (here) add(own, nth + 1, outcome)
+      if (there) add(other, nth + 1, outcome)
     }
     own.skipTo(entries.length)
     own.fill(other.through(sent))
     own.forgetBefore(first)
     const copy = new OutcomeRecord(readOutcomes(JSON.parse(JSON.stringify(own.through(99)))) ?? undefined)
-    return entries.every(({ mark, here, there }, nth) => {
+    return entries.every(({ outcome, here, there }, nth) => {
       const isKnown = nth + 1 >= first && (here || (there && nth < sent))
-      return copy.markOf(nth + 1) === (isKnown ? mark : 'unknown')
+      return copy.outcomeOf(nth + 1) === (isKnown ? outcome : 'unknown')
     })
   })
   t.doesNotThrow(() => fc.assert(property, RUNS))
@@ -48,7 +48,7 @@ t.test('a full record turns its oldest part into a gap', async t => {
   const base = 10 ** 14
   for (let nth = 1; nth <= 2 * RUNS_MAX + 2; nth++) add(record, base + nth, nth % 2 === 0 ? 'repeated' : null)
   t.strictSame(
-    [1, 2, 2 * RUNS_MAX].map(nth => record.markOf(base + nth)),
+    [1, 2, 2 * RUNS_MAX].map(nth => record.outcomeOf(base + nth)),
     ['unknown', 'unknown', 'repeated']
   )
   t.ok(JSON.stringify(record.through(2 * base)).length < OUTCOMES_BYTES_MAX)

@@ -11,7 +11,7 @@ import type { LocalNode, LogRow } from '../../src/status/local-node.ts'
 /** A log whose entries have a payload of `bytes`. */
 class CountedLog implements Pick<LocalNode, 'readLog'> {
   readonly rows: LogRow[] = []
-  readonly events = { markOf: () => null, whenMarked: async () => {} }
+  readonly events = { outcomeOf: () => null, waitForOutcome: async () => {} }
   reads = 0
   #bytes: number
 

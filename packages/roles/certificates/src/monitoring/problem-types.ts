@@ -2,7 +2,7 @@
 import { defineProblem, hivemind, problemFactory, type Severity, type Step, step } from '@hivemind/role'
 import { type Certificate, refusalsOf, refusedNames, wildcardBases } from '../certificate.ts'
 
-interface Standing {
+interface CertificateStatus {
   readonly certificate: Certificate
   readonly agreed: boolean
   /** Whether its last order has failed. */
@@ -21,15 +21,15 @@ const ORDER_ADVICE =
 
 const BY_NEED = {
   rule: 'critical if a route needs the certificate, otherwise warning',
-  of: ({ isMissed }: Standing): Severity => (isMissed ? 'critical' : 'warning')
+  of: ({ isMissed }: CertificateStatus): Severity => (isMissed ? 'critical' : 'warning')
 }
 
 const expiryCause =
   (verb: string) =>
-  ({ certificate: { name, expiresAt, problem }, hasFailed }: Standing): string =>
+  ({ certificate: { name, expiresAt, problem }, hasFailed }: CertificateStatus): string =>
     `the certificate for ${name} ${verb} at ${expiresAt}${hasFailed ? `, and its renewal fails: ${problem}` : ''}`
 
-function renewalRemedy({ certificate, agreed }: Standing): readonly Step[] {
+function renewalRemedy({ certificate, agreed }: CertificateStatus): readonly Step[] {
   if (certificate.source === 'imported') return [step('Import a new one: ', IMPORT)]
   if (!agreed) return [step('Import one (', IMPORT, '), or'), AGREE]
   const { name, names } = certificate
@@ -82,7 +82,7 @@ export const problemTypes = {
     severity: BY_NEED,
     meaning: "The first order has failed, or nobody has agreed to the CA's terms.",
     advice: ORDER_ADVICE,
-    cause: ({ certificate: { name, problem }, hasFailed }: Standing) =>
+    cause: ({ certificate: { name, problem }, hasFailed }: CertificateStatus) =>
       hasFailed ? `the order for ${name} has failed: ${problem}` : `${name} is not ordered: ${AGREE.text}`,
     remedy: renewalRemedy
   }),

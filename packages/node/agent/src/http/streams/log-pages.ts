@@ -6,7 +6,7 @@
  */
 import type { FollowProgress } from '@hivemind/api'
 import { index } from '@hivemind/base'
-import { markedRowOf } from '../../history/log-rows.ts'
+import { rowWithOutcome } from '../../history/log-rows.ts'
 import { positionOf } from '../../history/position.ts'
 import type { LocalNode } from '../../status/local-node.ts'
 import { eventText } from './streamed.ts'
@@ -17,7 +17,7 @@ export interface Page {
   readonly next: number
   /** The last entry of the page, if the filter has dropped it. */
   readonly dropped: FollowProgress | null
-  /** False if it marks an outcome as unknown, which this node may still learn. */
+  /** False if it shows an outcome as unknown, which this node may still learn. */
   readonly isFinal: boolean
   /** Whether a limit has ended it, so that a later read would give no more. */
   readonly isFull: boolean
@@ -33,7 +33,9 @@ const PLAIN: PageForm = { hasPositions: false, types: null }
 /** Followers with the same key get the same page. */
 export const pageKey = (first: number, form: PageForm): string => `${first} ${form.hasPositions} ${form.types ?? ''}`
 
-type Source = Pick<LocalNode, 'readLog'> & { readonly events: Pick<LocalNode['events'], 'markOf' | 'whenMarked'> }
+type Source = Pick<LocalNode, 'readLog'> & {
+  readonly events: Pick<LocalNode['events'], 'outcomeOf' | 'waitForOutcome'>
+}
 
 /** What an export or a follower reads at a time, and so holds while its client does not read. */
 export const CHUNK = { rows: 256, bytesMax: 256 * 1024 } as const
@@ -79,12 +81,12 @@ export class LogPages {
   async #read(first: number, end: number, { hasPositions, types }: PageForm): Promise<Page> {
     const { events } = this.#node
     const rows = await this.#node.readLog(index(first), Math.min(CHUNK.rows, end - first + 1), CHUNK)
-    const unmarked = rows.find(row => events.markOf(row.index) === 'unknown')
-    if (unmarked !== undefined) await events.whenMarked(unmarked.index)
+    const unknown = rows.find(row => events.outcomeOf(row.index) === 'unknown')
+    if (unknown !== undefined) await events.waitForOutcome(unknown.index)
     let text = ''
     let dropped: Page['dropped'] = null
     for (const stored of rows) {
-      const row = markedRowOf(stored, events)
+      const row = rowWithOutcome(stored, events)
       const position = positionOf(row.index, row.hash)
       if (hasPositions) row.position = position
       dropped = types === null || types.includes(row.type) ? null : { index: row.index, position }
@@ -92,7 +94,7 @@ export class LogPages {
     }
     const next = first + rows.length
     const isFull = next <= end || rows.length === CHUNK.rows
-    return { bytes: Buffer.from(text), next, dropped, isFinal: unmarked === undefined, isFull }
+    return { bytes: Buffer.from(text), next, dropped, isFinal: unknown === undefined, isFull }
   }
 
   #cache(key: string, page: Page): void {

@@ -11,7 +11,7 @@ import { draftOf, proposeDraft } from '../../calls/drafts.ts'
 import type { Events } from '../../events/event-reader.ts'
 import { readPosition } from '../../history/position.ts'
 import { type NodeServices, roleDirectory } from '../process/node-services.ts'
-import { checkpointDelayMs, retryDelayMs, type Standing } from './decisions.ts'
+import { checkpointDelayMs, type PositionStatus, retryDelayMs } from './decisions.ts'
 
 const PROPOSAL_MS = 10_000
 /** An election or a busy disk delays a checkpoint by less. */
@@ -23,7 +23,7 @@ export interface CheckpointStore {
 }
 
 /** @throws {HivemindError} if the log cannot tell at present */
-export async function standingOf(events: Pick<Events, 'check'>, position: string): Promise<Standing> {
+export async function positionStatusOf(events: Pick<Events, 'check'>, position: string): Promise<PositionStatus> {
   try {
     return { state: 'kept', index: await events.check(position) }
   } catch (error) {
@@ -83,7 +83,7 @@ export const localCheckpoints = (
     const saved = await readCheckpointFile(path)
     if (saved?.id !== record.id) return record.checkpoint
     const { anchor, checkpoint } = saved
-    if ((await standingOf(events, anchor)).state !== 'lost') return checkpoint
+    if ((await positionStatusOf(events, anchor)).state !== 'lost') return checkpoint
     // The indexes are those of a lost history, but the last applied event may have survived.
     const movedIndex = toIndex(Math.min(checkpoint.movedIndex, record.recoveries.at(-1) ?? 0))
     const mark = followUps?.mark()

@@ -42,11 +42,12 @@ export const lastAllowed = (
   )
 
 /** What the log says about a position. */
-export type Standing =
+export type PositionStatus =
   | { readonly state: 'kept'; readonly index: Index }
   | { readonly state: 'compacted' | 'lost'; readonly index: Index | null; readonly error: string }
 
-export interface Situation {
+/** How far a consumer has got, according to the log, its checkpoint and its store. */
+export interface ConsumerPositions {
   readonly record: Pick<Consumer, 'start' | 'movedIndex' | 'target' | 'skips' | 'recoveries'>
   readonly checkpoint: Checkpoint
   readonly resumes: boolean
@@ -54,15 +55,15 @@ export interface Situation {
   readonly applied: string | null
 }
 
-const pendingTarget = ({ record, checkpoint }: Pick<Situation, 'record' | 'checkpoint'>): Index | null =>
+const pendingTarget = ({ record, checkpoint }: Pick<ConsumerPositions, 'record' | 'checkpoint'>): Index | null =>
   record.movedIndex > checkpoint.movedIndex && !record.skips ? record.target : null
 
 /** Whether its store should have a position. An admin who moves it to an entry accepts an empty one. */
-export const expectsPosition = (record: Situation['record'], checkpoint: Checkpoint): boolean =>
+export const expectsPosition = (record: ConsumerPositions['record'], checkpoint: Checkpoint): boolean =>
   checkpoint.applied !== null && pendingTarget({ record, checkpoint }) === null
 
 /** To confirm an empty store, an admin moves the consumer to where it once started. */
-export const misplacement = ({ start }: Situation['record'], error: string): Obstacle => ({
+export const misplacement = ({ start }: ConsumerPositions['record'], error: string): Obstacle => ({
   state: 'misplaced',
   entry: null,
   error,
@@ -71,35 +72,35 @@ export const misplacement = ({ start }: Situation['record'], error: string): Obs
 })
 
 /** What a checkpoint has scanned or skipped counts only for a store that has the same last event. */
-const trustedScan = ({ checkpoint, applied }: Situation): Index | null =>
+const trustedScan = ({ checkpoint, applied }: ConsumerPositions): Index | null =>
   applied === checkpoint.applied ? checkpoint.scanned : null
 
 /** The position on which `startOf` depends, if any. One that a checkpoint vouches for may be long compacted. */
-export function positionToCheck(situation: Situation): string | null {
-  const matters = pendingTarget(situation) === null ? trustedScan(situation) === null : situation.resumes
-  return matters ? situation.applied : null
+export function positionToCheck(positions: ConsumerPositions): string | null {
+  const matters = pendingTarget(positions) === null ? trustedScan(positions) === null : positions.resumes
+  return matters ? positions.applied : null
 }
 
 /**
  * The entry after which a consumer goes on, or why it cannot.
  *
- * @param standing - of `positionToCheck`; null if there is none
+ * @param status - of `positionToCheck`; null if there is none
  */
-export function startOf(situation: Situation, standing: Standing | null): Index | 'oldest' | Obstacle {
-  const target = pendingTarget(situation)
+export function startOf(positions: ConsumerPositions, status: PositionStatus | null): Index | 'oldest' | Obstacle {
+  const target = pendingTarget(positions)
   // A store that is beyond the target wins. A holder may have followed the move, and crashed before its checkpoint.
-  if (target !== null && standing?.state === 'kept' && standing.index > target)
-    return toIndex(Math.max(standing.index, trustedScan(situation) ?? 0))
+  if (target !== null && status?.state === 'kept' && status.index > target)
+    return toIndex(Math.max(status.index, trustedScan(positions) ?? 0))
   if (target !== null) return target
-  if (standing === null) return trustedScan(situation) ?? situation.record.start ?? 'oldest'
-  if (standing.state === 'kept') return standing.index
-  const { state, index: entry, error } = standing
-  return { state, entry, error, skipTo: state === 'lost' ? forkOf(situation) : null }
+  if (status === null) return trustedScan(positions) ?? positions.record.start ?? 'oldest'
+  if (status.state === 'kept') return status.index
+  const { state, index: entry, error } = status
+  return { state, entry, error, skipTo: state === 'lost' ? forkOf(positions) : null }
 }
 
 /** Whether only the store says where the consumer is, and neither a checkpoint nor an admin. */
-export const reliesOnStore = (situation: Situation): boolean =>
-  pendingTarget(situation) === null && trustedScan(situation) === null
+export const reliesOnStore = (positions: ConsumerPositions): boolean =>
+  pendingTarget(positions) === null && trustedScan(positions) === null
 
 /** The stored position has survived a restore, but events that were appended for that work have not. */
 export const lostFollowUps = (stored: Index, followUp: string): Obstacle => ({
@@ -114,10 +115,10 @@ export const lostFollowUps = (stored: Index, followUp: string): Obstacle => ({
  *
  * @param after - the entry after which the consumer goes on
  */
-export function rewindOf(situation: Situation, after: number): string | null {
-  const { applied, checkpoint } = situation
+export function rewindOf(positions: ConsumerPositions, after: number): string | null {
+  const { applied, checkpoint } = positions
   const [stored = 0, reached = 0] = [applied, checkpoint.applied].map(position => readPosition(position ?? '')?.index)
-  if (!reliesOnStore(situation) || stored >= reached) return null
+  if (!reliesOnStore(positions) || stored >= reached) return null
   return `its store went back, so it repeats ${after + 1 >= reached ? 'entry' : `entries ${after + 1} to`} ${reached}`
 }
 
@@ -128,7 +129,7 @@ export function rewindOf(situation: Situation, after: number): string | null {
  * @param first - the last entry that the log no longer has
  * @param isLatecomer - whether other nodes had this consumer before this one
  */
-export function startAtOldest({ checkpoint }: Situation, first: Index, isLatecomer: boolean): Index | Obstacle {
+export function startAtOldest({ checkpoint }: ConsumerPositions, first: Index, isLatecomer: boolean): Index | Obstacle {
   const isFirstStart = !isLatecomer && checkpoint.applied === null && first <= checkpoint.movedIndex
   if (first === 0 || isFirstStart) return first
   const missed = isLatecomer ? 'that other nodes have applied' : 'that it needs'
@@ -137,10 +138,10 @@ export function startAtOldest({ checkpoint }: Situation, first: Index, isLatecom
 }
 
 /** The entry that an admin has told the consumer to leave out; null for none. */
-export const skippedEntry = ({ skips, target }: Situation['record']): Index | null => (skips ? target : null)
+export const skippedEntry = ({ skips, target }: ConsumerPositions['record']): Index | null => (skips ? target : null)
 
 /** End a batch at the skipped entry, without its events. Passing that entry then depends on no later event. */
-export function withoutSkipped(batch: EventBatch, record: Situation['record']): EventBatch {
+export function withoutSkipped(batch: EventBatch, record: ConsumerPositions['record']): EventBatch {
   const index = skippedEntry(record)
   const skipped = batch.events.find(event => event.index === index)
   if (index === null || skipped === undefined) return batch
@@ -148,7 +149,7 @@ export function withoutSkipped(batch: EventBatch, record: Situation['record']): 
 }
 
 /** Where this history has parted from that of a lost position. The store has all events before it, and none after. */
-function forkOf({ record: { recoveries }, checkpoint: { scanned } }: Situation): Index | null {
+function forkOf({ record: { recoveries }, checkpoint: { scanned } }: ConsumerPositions): Index | null {
   if (scanned === null) return recoveries.at(-1) ?? null
   return recoveries.find(recovery => recovery > scanned) ?? scanned
 }

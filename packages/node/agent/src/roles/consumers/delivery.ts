@@ -11,11 +11,12 @@ import type { ConsumerOutcome } from '@hivemind/role/protocol'
 import type { Events } from '../../events/event-reader.ts'
 import type { EventBatch, LoggedEvent } from '../../events/local-events.ts'
 import type { ConsumerStatus } from '../process/local-status.ts'
-import { type CheckpointStore, CheckpointWriter, standingOf } from './checkpoints.ts'
+import { type CheckpointStore, CheckpointWriter, positionStatusOf } from './checkpoints.ts'
 import {
   BATCH,
   type BatchFailure,
   batchLimit,
+  type ConsumerPositions,
   expectsPosition,
   isRetried,
   lastAllowed,
@@ -28,7 +29,6 @@ import {
   reliesOnStore,
   retryDelayMs,
   rewindOf,
-  type Situation,
   setbackOf,
   skippedEntry,
   startAtOldest,
@@ -224,10 +224,10 @@ export class Delivery {
       const { resumes } = this.#spec
       const outcome: CallOutcome = resumes ? await this.#resume() : { type: 'resumed', position: checkpoint.applied }
       if (outcome.type !== 'resumed') return this.#failResume(outcome)
-      const situation = { record, checkpoint, resumes, applied: outcome.position }
-      const scanned = await this.#startOf(situation, outcome.followUp ?? null)
+      const positions = { record, checkpoint, resumes, applied: outcome.position }
+      const scanned = await this.#startOf(positions, outcome.followUp ?? null)
       if (typeof scanned === 'object') return this.#holdUp(scanned)
-      this.#reportRewind(rewindOf(situation, scanned))
+      this.#reportRewind(rewindOf(positions, scanned))
       const movedIndex = toIndex(Math.max(record.movedIndex, checkpoint.movedIndex))
       this.#progress = { applied: outcome.position, scanned, movedIndex }
       this.#after = scanned
@@ -241,15 +241,15 @@ export class Delivery {
   }
 
   async #startOf(
-    situation: Situation & { readonly record: Consumer },
+    positions: ConsumerPositions & { readonly record: Consumer },
     followUp: string | null
   ): Promise<Index | Obstacle> {
     const { events, isLatecomer } = this.#options
-    const position = positionToCheck(situation)
-    const start = startOf(situation, position === null ? null : await standingOf(events, position))
-    if (start === 'oldest') return startAtOldest(situation, (await events.first()).index, isLatecomer(situation.record))
-    if (typeof start === 'object' || followUp === null || !reliesOnStore(situation)) return start
-    return (await standingOf(events, followUp)).state === 'lost' ? lostFollowUps(start, followUp) : start
+    const position = positionToCheck(positions)
+    const start = startOf(positions, position === null ? null : await positionStatusOf(events, position))
+    if (start === 'oldest') return startAtOldest(positions, (await events.first()).index, isLatecomer(positions.record))
+    if (typeof start === 'object' || followUp === null || !reliesOnStore(positions)) return start
+    return (await positionStatusOf(events, followUp)).state === 'lost' ? lostFollowUps(start, followUp) : start
   }
 
   #reportRewind(text: string | null): void {

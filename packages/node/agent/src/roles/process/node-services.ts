@@ -50,7 +50,7 @@ export interface NodeServices {
    */
   readonly silentMs: (member: NodeId, timeoutMs: number) => Promise<number | null>
   readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>; readonly db: Pick<Db, 'latestEvents'> }
-  readonly events: Pick<Events, 'check' | 'positionAt' | 'first' | 'read' | 'markOf'>
+  readonly events: Pick<Events, 'check' | 'positionAt' | 'first' | 'read' | 'outcomeOf'>
   /** How many entries the log of this node keeps. */
   readonly retainEntries: number
   /** The last entry that `events` can read. */

@@ -5,7 +5,7 @@ import { eventsRequest, HISTORY_BYTES_MAX, type RoleEvent } from '@hivemind/role
 import { decodeEnvelope } from '@hivemind/wire'
 import type { NodeServices } from '../process/node-services.ts'
 
-type Source = Pick<NodeServices, 'storage'> & { readonly events: Pick<NodeServices['events'], 'markOf'> }
+type Source = Pick<NodeServices, 'storage'> & { readonly events: Pick<NodeServices['events'], 'outcomeOf'> }
 interface Caller {
   readonly role: { readonly id: string; readonly proposes: { readonly events: readonly string[] } }
 }
@@ -55,8 +55,8 @@ async function readOwnEvent(
   type: string,
   index: Index
 ): Promise<{ readonly event: RoleEvent; readonly bytes: number } | null> {
-  const mark = events.markOf(index)
-  if (mark === 'refused' || mark === 'repeated') return null
+  const outcome = events.outcomeOf(index)
+  if (outcome === 'refused' || outcome === 'repeated') return null
   const [entry] = await wal.read(index, index, 1)
   const envelope = entry === undefined ? null : decodeEnvelope(entry.payload)
   if (entry === undefined || envelope?.type !== 'role-wrote') return null

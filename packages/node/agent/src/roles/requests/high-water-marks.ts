@@ -1,4 +1,4 @@
-/** What a role learns about the marks with which it appends events exactly once. It can read only its own. */
+/** The high-water marks with which a role appends events exactly once. It can read only its own. */
 import { followUpSeries, HivemindError, seriesOf, turnOf } from '@hivemind/base'
 import { type Control, type Draft, type EntryBodies, errorFromCode, eventIn, highWaterMark } from '@hivemind/control'
 import { FOLLOW_UP_REQUEST, followUpRequest, SEQUENCE_REQUEST, sequenceRequest } from '@hivemind/role/protocol'
@@ -7,7 +7,7 @@ import type { RequestHandlers } from './role-requests.ts'
 
 const FRESH_MS = 5_000
 
-export const markRequests = ({
+export const highWaterMarkRequests = ({
   self,
   control,
   catchUp,

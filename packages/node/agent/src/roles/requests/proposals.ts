@@ -143,7 +143,7 @@ export class Proposals {
       return { code: result.error.code, message: result.error.message.slice(0, 1_000), changed: result.error.changed }
     const { index, term, epoch, txid } = result
     // The leader also says `repeated` when only this agent has sent the request twice.
-    const isRepeated = result.repeated === true && isNumbered(draft) && this.#node.events.markOf(index) !== null
+    const isRepeated = result.repeated === true && isNumbered(draft) && this.#node.events.outcomeOf(index) !== null
     return { index, term, epoch, txid, ...(isRepeated && { repeated: true }) }
   }
 

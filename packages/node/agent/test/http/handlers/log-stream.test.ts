@@ -101,7 +101,7 @@ t.test('a follower ends when its signal is aborted, and the server closes the st
   t.equal(node.followers, 0)
 })
 
-t.test('a filtered follower gets its types with their marks, and continues from its progress', async t => {
+t.test('a filtered follower gets its types with their outcomes, and continues from its progress', async t => {
   const { client, node } = await startServer(t)
   node.event('a', 3)
   node.event('other', 4)

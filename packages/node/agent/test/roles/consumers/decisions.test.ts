@@ -5,8 +5,8 @@ import t from 'tap'
 import {
   batchLimit,
   checkpointDelayMs,
+  type PositionStatus,
   positionToCheck,
-  type Standing,
   setbackOf,
   startOf
 } from '../../../src/roles/consumers/decisions.ts'
@@ -53,15 +53,15 @@ t.test('a consumer goes on where its store, its checkpoint and the last move say
       recoveries: [index(40), index(50)]
     }
     const resumes = store !== 'none'
-    const situation = {
+    const positions = {
       record,
       resumes,
       checkpoint: checkpoint(applied, indexIn(scanned)),
       applied: resumes ? store : applied
     }
-    const checked = positionToCheck(situation)
-    const standing = checked === null ? null : { state: checked.split(' ')[1], index: indexIn(checked), error: '' }
-    const found = startOf(situation, standing as Standing | null)
+    const checked = positionToCheck(positions)
+    const status = checked === null ? null : { state: checked.split(' ')[1], index: indexIn(checked), error: '' }
+    const found = startOf(positions, status as PositionStatus | null)
     t.equal(typeof found === 'object' ? `${found.state}, to ${found.skipTo}` : String(found), result, title ?? '')
   }
 })

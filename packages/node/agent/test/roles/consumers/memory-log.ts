@@ -74,7 +74,7 @@ export class MemoryLog {
     return placeAt(at).position
   }
 
-  markOf(): null {
+  outcomeOf(): null {
     return null
   }
 

@@ -18,7 +18,7 @@ import { MemoryLog } from './memory-log.ts'
 
 interface Written {
   readonly bytes: Uint8Array
-  readonly mark?: 'refused' | 'repeated' | undefined
+  readonly outcome?: 'refused' | 'repeated' | undefined
 }
 
 const CALL = { type: 'apply', consumer: 'orders', lineage: '0', previous: null } as const
@@ -51,9 +51,9 @@ const FOREIGN = [
 async function logWith(t: Test, written: readonly Written[]): Promise<LocalEvents> {
   const wal = await newWal(t)
   const record = new OutcomeRecord()
-  const entries = written.map(({ bytes, mark }, at): LogEntry => {
-    const error = mark === 'refused' ? errorOf('HIVE_API_FORBIDDEN', 'fenced') : null
-    const repeats = mark === 'repeated' ? ({ index: index(1) } as Outcome['repeats']) : null
+  const entries = written.map(({ bytes, outcome }, at): LogEntry => {
+    const error = outcome === 'refused' ? errorOf('HIVE_API_FORBIDDEN', 'fenced') : null
+    const repeats = outcome === 'repeated' ? ({ index: index(1) } as Outcome['repeats']) : null
     record.add({ index: index(at + 1), error, repeats })
     return { index: index(at + 1), term: term(1), kind: 'command', payload: bytes }
   })
@@ -80,7 +80,7 @@ function randomEntries(seed: number): Written[] {
       encodeEnvelope(roleEvent('shop', event, payload)),
       pick(FOREIGN)
     ])
-    return { bytes, mark: pick([undefined, undefined, undefined, 'refused', 'repeated'] as const) }
+    return { bytes, outcome: pick([undefined, undefined, undefined, 'refused', 'repeated'] as const) }
   })
 }
 
@@ -124,8 +124,8 @@ t.test('a role process gets the events that took effect, and no body changes the
   const written: Written[] = [
     ...Array.from({ length: start }, () => ({ bytes: sold('before the consumer') })),
     { bytes: sold({ hat: ['ü😀\n'] }) },
-    { bytes: sold('refused'), mark: 'refused' },
-    { bytes: sold('repeated'), mark: 'repeated' },
+    { bytes: sold('refused'), outcome: 'refused' },
+    { bytes: sold('repeated'), outcome: 'repeated' },
     { bytes: sold({ long: 'x'.repeat(40_000) }) },
     ...FOREIGN.map(bytes => ({ bytes })),
     { bytes: encodeEnvelope(roleEvent('shop', 'sold', 'last')) }

@@ -2,7 +2,7 @@
 
 import { API_VERSION, type Consistency, errorOf, isObject, type LogPage, type LogRow } from '@hivemind/api'
 import { HivemindError, type Index, index } from '@hivemind/base'
-import { markedRowOf, rowOf } from '../../../history/log-rows.ts'
+import { rowOf, rowWithOutcome } from '../../../history/log-rows.ts'
 import { readPosition } from '../../../history/position.ts'
 import { READ_BYTES_MAX } from '../../../history/row-reader.ts'
 import type { Matches } from '../../../history/search-index.ts'
@@ -88,7 +88,7 @@ export const handlers: HandlersOf<'log'> = {
     if (stored === undefined) {
       throw new HivemindError(errorOf('HIVE_NOT_FOUND', `the log has no entry ${at}; its last applied one is ${end}`))
     }
-    const item = markedRowOf(stored, call.node.events)
+    const item = rowWithOutcome(stored, call.node.events)
     return { apiVersion: API_VERSION, kind: 'LogRow', item, meta: metaOf(call, consistency) }
   }
 }
@@ -108,7 +108,7 @@ async function readRows(
     const wanted = type === undefined ? limit : FILTER_READ_ROWS
     for (const stored of await node.readLog(index(next), Math.min(wanted, end - next + 1))) {
       if (rows.length === limit || bytes >= READ_BYTES_MAX) return { rows, next }
-      const row = markedRowOf(stored, node.events)
+      const row = rowWithOutcome(stored, node.events)
       if (type === undefined || row.type === type) {
         rows.push(row)
         bytes += stored.bytes
@@ -144,7 +144,7 @@ async function readMatches(
     if (isFull(bytes)) return { items, omitted: index }
     const named = resource?.name ? { object: resource.kind ? `${resource.kind}/${resource.name}` : resource.name } : {}
     for (const stored of await node.readLog(index, 1)) {
-      const row = markedRowOf(stored, node.events)
+      const row = rowWithOutcome(stored, node.events)
       const member = removed.get(Object(row.payload).member)
       items.push({ ...shape(row), ...named, ...(member !== undefined && { member }) })
       bytes += stored.bytes
@@ -153,7 +153,7 @@ async function readMatches(
   return { items, omitted: null }
 }
 
-/** All rows that are applied now, as NDJSON. They have no marks, so that the exports of all nodes are equal. */
+/** All rows that are applied now, as NDJSON. They have no outcomes, so that the exports of all nodes are equal. */
 function exportRows({ node }: Call<'log-read'>, given: number | undefined): Streamed {
   const from = given ?? node.firstIndex()
   checkKept(node, from)
