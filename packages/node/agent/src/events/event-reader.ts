@@ -1,9 +1,13 @@
 /**
- * The one reader of events, for the consumers of roles and for streams. It checks positions, returns only events that
- * have taken effect, and turns to the voters where this node lacks an entry or its outcome.
+ * The reader of events for the consumers of roles and for streams. It checks positions, and returns only events that
+ * have taken effect. It turns to the voters where this node lacks an entry or its outcome.
  *
  * HIVE_LOG_HISTORY_LOST and HIVE_LOG_COMPACTED are final. So neither is thrown while this node may just be behind, or
  * while a voter that could have the entry is silent.
+ *
+ * Its callers act on each event, so it never guesses: a batch ends before an event whose outcome is unknown. Two other
+ * readers use the same record of outcomes, but go on past such an entry, and say why: http/streams/log-pages.ts and
+ * roles/requests/event-history.ts.
  */
 import { API_TIMES, errorOf } from '@hivemind/api'
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'

@@ -3,6 +3,10 @@
  * one encoding.
  *
  * Applied entries never change, so a cached page stays valid; only the size of the cache is limited.
+ *
+ * Unlike events/event-reader.ts, a page shows the log itself, including entries that had no effect. Each row tells its
+ * outcome, so an unknown outcome need not stop a follower. Such a page is not cached, because the node may still learn
+ * the outcome.
  */
 import type { FollowProgress } from '@hivemind/api'
 import { index } from '@hivemind/base'

@@ -1,4 +1,10 @@
-/** The handler of `context.history`, which reads back the events that a role has written. */
+/**
+ * The handler of `context.history`, which reads back the events that a role has written.
+ *
+ * Unlike events/event-reader.ts, it reads backwards and only from this node, so it works without the voters. It also
+ * keeps an event whose outcome is unknown, because nearly all entries take effect, and its answer is only a record of
+ * the past. A role that must act on each event exactly once uses a consumer.
+ */
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
 import { type EntryBodies, errorFromCode, eventIn } from '@hivemind/control'
 import { eventsRequest, HISTORY_BYTES_MAX, type RoleEvent } from '@hivemind/role/protocol'
@@ -44,11 +50,7 @@ async function* latestIndexes({ storage: { wal, db } }: Source, type: string): A
   }
 }
 
-/**
- * An entry of unknown outcome is kept: it is older than this node's record, and nearly all entries take effect.
- *
- * @returns null if another writer has appended the entry, or if it was refused or repeated
- */
+/** @returns null if another writer has appended the entry, or if it was refused or repeated */
 async function readOwnEvent(
   { storage: { wal }, events }: Source,
   role: string,
