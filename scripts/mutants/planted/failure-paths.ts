@@ -32,6 +32,14 @@ export const FAILURE_PATHS: readonly Mutant[] = [
     becomes: '([, { state }]) => state.role === role && state.spec.outlives.length === 0'
   },
   {
+    id: 'agent-last-sequence-without-a-quorum',
+    rows: ['C6'],
+    file: 'roles/requests/high-water-marks.ts',
+    bug: '`lastSequence` ignores a failed quorum read',
+    text: 'if (await catchUp(FRESH_MS)) return',
+    becomes: 'if ((await catchUp(FRESH_MS)) !== null) return'
+  },
+  {
     id: 'role-release-overtakes-timed-work',
     rows: ['R2'],
     file: 'runner/runner.ts',

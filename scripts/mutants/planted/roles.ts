@@ -23,6 +23,15 @@ export const ROLES: readonly Mutant[] = [
     becomes: 'FAILED_MS * FAILED_FACTOR ** 0'
   },
   {
+    id: 'role-certificates-overwrites-an-import',
+    rows: ['R2'],
+    file: 'orders.ts',
+    test: 'issued-orders',
+    bug: 'a running order overwrites a certificate that was imported meanwhile',
+    text: 'if (await isStillOrdered(certificate, context)) await store(',
+    becomes: 'await store('
+  },
+  {
     id: 'role-deployer-prunes-images-of-guests',
     rows: ['R2'],
     file: 'pruning/garbage.ts',
@@ -166,6 +175,15 @@ export const ROLES: readonly Mutant[] = [
     bug: 'a holder that is not ready gives up the address although no other node can take it',
     text: "  if (next === null) return { type: 'hold' }\n",
     becomes: ''
+  },
+  {
+    id: 'role-floating-ip-releases-at-an-update',
+    rows: ['R2', 'R5'],
+    file: 'index.ts',
+    test: 'release',
+    bug: 'a holder gives up its address when the role is updated',
+    text: "if (reason !== 'updating') await keeper.release(",
+    becomes: 'if (reason) await keeper.release('
   },
   {
     id: 'role-hypervisor-counts-unreachable-copies',
