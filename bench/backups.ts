@@ -10,12 +10,12 @@
 import { readFileSync, renameSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { formatSize } from '@hivemind/system'
-import { Backups } from '../test/database/backups.ts'
-import { Bank, serviceText } from '../test/database/bank.ts'
-import { HOSTS } from '../test/support/app-hosts.ts'
-import { Cleanup, runSystem } from '../test/support/cleanup.ts'
-import { expectOk, until } from '../test/support/fleet.ts'
-import { enterOwnNetwork } from '../test/support/host-network.ts'
+import { Backups } from '../test/rig/fixtures/database/backups.ts'
+import { Bank, serviceText } from '../test/rig/fixtures/database/bank.ts'
+import { HOSTS } from '../test/rig/steps/applications.ts'
+import { Cleanup, runSystem } from '../test/rig/cleanup.ts'
+import { expectOk, until } from '../test/rig/fleet.ts'
+import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const LONGEST_MS = 1_000

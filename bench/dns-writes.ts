@@ -7,8 +7,8 @@
  */
 import { parseArgs } from 'node:util'
 import type { Client } from '@hivemind/api'
-import { Fleet, until } from '../test/support/fleet.ts'
-import { freePort } from '../test/support/ports.ts'
+import { Fleet, until } from '../test/rig/fleet.ts'
+import { freePort } from '../test/rig/ports.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { cpuMs } from './measure/processes.ts'
 import { quantilesOf } from './measure/quantiles.ts'

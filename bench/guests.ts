@@ -7,7 +7,7 @@
  */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { Fleet, until } from '../test/support/fleet.ts'
+import { Fleet, until } from '../test/rig/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { cpuMs, unsharedBytes } from './measure/processes.ts'
 import { quantilesOf } from './measure/quantiles.ts'

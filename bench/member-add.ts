@@ -5,7 +5,7 @@
  * the user's command: `hivemind join --voter`, or etcd's call to add a member. After each run the new node leaves
  * again. `--runs 5`, `--entries 100000`, `--json`.
  */
-import { expectOk, Fleet, until } from '../test/support/fleet.ts'
+import { expectOk, Fleet, until } from '../test/rig/fleet.ts'
 import { type AddedMember, startEtcd } from './measure/etcd.ts'
 import { leaveCluster } from './measure/membership/leave.ts'
 import { writeMany } from './measure/operations.ts'

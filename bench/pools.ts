@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util'
 import { runSync } from '@hivemind/system'
 import type { SshClients } from '../packages/tools/lab/src/clients/ssh-clients.ts'
 import { enterNetwork } from '../packages/tools/lab/src/cluster/own-network.ts'
-import { run } from '../test/support/fleet.ts'
+import { run } from '../test/rig/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { CAPACITY, PoolCluster, SSH_PORT } from './measure/traffic/pool-cluster.ts'
 

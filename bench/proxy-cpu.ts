@@ -15,7 +15,7 @@ import { parseArgs, promisify } from 'node:util'
 import { NGINX } from '../packages/roles/nginx/src/files.ts'
 import { instanceAt } from '../packages/roles/nginx/src/routes/instance.ts'
 import { Nginx, route } from '../packages/roles/nginx/test/nginx.ts'
-import { freePort, isServed } from '../test/support/ports.ts'
+import { freePort, isServed } from '../test/rig/ports.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { requireProgram } from './measure/processes.ts'
 

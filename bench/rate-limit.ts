@@ -8,8 +8,8 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { askStatus, type Balancer, startBalancers, stopBalancers } from '../test/support/balancers.ts'
-import { expectOk, Fleet, until } from '../test/support/fleet.ts'
+import { askStatus, type Balancer, startBalancers, stopBalancers } from '../test/rig/steps/balancers.ts'
+import { expectOk, Fleet, until } from '../test/rig/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const ERROR_MAX = 0.03

@@ -8,7 +8,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { Fleet, until } from '../test/support/fleet.ts'
+import { Fleet, until } from '../test/rig/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { limitCpu } from './measure/membership/cpu-limit.ts'
 import { LightCluster } from './measure/membership/light-cluster.ts'

@@ -9,8 +9,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { expectOk, Fleet, until } from '../test/support/fleet.ts'
-import { Desk } from '../test/support/role-dev.ts'
+import { expectOk, Fleet, until } from '../test/rig/fleet.ts'
+import { Desk } from '../test/rig/clients/role-dev.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const RATIO_MAX = 2

@@ -12,7 +12,7 @@ import { addMonths, oldestKeptMonth, pastMonths, previousMonth } from '@hivemind
 import { unsavedParts } from '../packages/roles/ssh-proxy/src/accounts/usage/usage-log.ts'
 import { trackAccounts } from '../packages/roles/ssh-proxy/src/accounts/view.ts'
 import { USAGE, usageFacts } from '../packages/roles/ssh-proxy/src/shared/accounting.ts'
-import { expectOk, Fleet } from '../test/support/fleet.ts'
+import { expectOk, Fleet } from '../test/rig/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const REPORT_MS_MAX = 2_000

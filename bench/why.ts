@@ -9,7 +9,7 @@ import { parseArgs } from 'node:util'
 import { index, wallMs } from '@hivemind/base'
 import { type LogEntry, openWal } from '@hivemind/wal'
 import { encodeEnvelope } from '@hivemind/wire'
-import { type Agent, Fleet, until } from '../test/support/fleet.ts'
+import { type Agent, Fleet, until } from '../test/rig/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const LIMIT_MS = 200

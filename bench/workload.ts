@@ -11,8 +11,8 @@
  */
 import { parseArgs } from 'node:util'
 import { installDocker } from '../test/docker/engines/docker.ts'
-import { Cleanup } from '../test/support/cleanup.ts'
-import { enterOwnNetwork } from '../test/support/host-network.ts'
+import { Cleanup } from '../test/rig/cleanup.ts'
+import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { requireProgram } from './measure/processes.ts'
 import { mountJournalledExt4 } from './measure/workload/journal.ts'

@@ -6,7 +6,7 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { enterOwnNetwork } from '../test/support/host-network.ts'
+import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
 import { exportedNames, helpTexts, openapiDocument, packageIn } from './interfaces/declarations.ts'
 import { commandOutputs } from './interfaces/outputs.ts'
 import { buildPackages } from './testing/build.ts'

@@ -1,8 +1,8 @@
 /** All shipped roles in a cluster of a bench. Each runs on every voter where it can, and has nothing to do. */
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
-import { expectOk, type Fleet, until } from '../../test/support/fleet.ts'
-import { localSettings } from '../../test/support/local-settings.ts'
-import { freePort } from '../../test/support/ports.ts'
+import { expectOk, type Fleet, until } from '../../test/rig/fleet.ts'
+import { localSettings } from '../../test/rig/steps/local-settings.ts'
+import { freePort } from '../../test/rig/ports.ts'
 
 /** Roles that listen on a port. The voters share one machine, so only one of them holds these. */
 const LISTENING = new Set(['dns', 'nginx', 'package-server', 'ssh-proxy'])

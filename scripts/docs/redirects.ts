@@ -47,7 +47,7 @@ const MOVED: Readonly<Record<string, string>> = {
   'internals/network': '../packages/core/net/README.md',
   'internals/raft': '../packages/core/raft/README.md',
   'internals/simulation': '../packages/tools/sim/README.md',
-  'internals/torture': '../scripts/torture/README.md',
+  'internals/torture': '../test/torture/README.md',
   'internals/tunnels': '../packages/sdk/system/src/tunnel/README.md',
   'internals/volumes': '../packages/sdk/contracts/src/life-cycle/README.md',
   'reference/administration': 'how-to/setup.md',

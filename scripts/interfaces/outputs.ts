@@ -5,10 +5,10 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Shop } from '../../test/applications/shop.ts'
-import { AppHosts } from '../../test/support/app-hosts.ts'
-import { Cleanup } from '../../test/support/cleanup.ts'
-import type { CommandResult } from '../../test/support/fleet.ts'
+import { Shop } from '../../test/rig/fixtures/shop.ts'
+import { AppHosts } from '../../test/rig/steps/applications.ts'
+import { Cleanup } from '../../test/rig/cleanup.ts'
+import type { CommandResult } from '../../test/rig/fleet.ts'
 
 const configuration = (machines: string): string => `hivemind: 1
 source: main

@@ -26,7 +26,7 @@ for (const [path, reached] of [
   ['packages/node/cli/src/main.ts', 'checks dns ssh manual'],
   ['packages/core/wal/test/fixtures/sweep.ts', 'checks wal'],
   ['packages/core/raft/test/text/new.txt', 'checks raft'],
-  ['test/ssh/ssh-clients.ts', 'checks ssh'],
+  ['test/rig/clients/ssh-clients.ts', 'checks ssh'],
   ['test/dns/dns.test.ts', 'checks dns'],
   ['docs/how-to/dns.md', 'checks manual'],
   ['package-lock.json', Object.keys(TESTS).join(' ')]

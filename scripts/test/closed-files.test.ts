@@ -5,7 +5,7 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import t from 'tap'
-import { hasClosedFiles, isAlive, until } from '../../test/support/fleet.ts'
+import { hasClosedFiles, isAlive, until } from '../../test/rig/fleet.ts'
 
 const PROGRAM = `import ctypes, sys, threading
 threading.Thread(target=sys.stdin.read).start()

@@ -3,7 +3,7 @@
  * ports, single ones and ranges in turn.
  */
 import t from 'tap'
-import { freePort, RANGE_SIZE } from '../../test/support/ports.ts'
+import { freePort, RANGE_SIZE } from '../../test/rig/ports.ts'
 
 const ROW = 11
 

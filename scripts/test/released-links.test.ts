@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { installedManual } from '../../packaging/manual.ts'
-import { RELEASES } from '../../test/support/old-release.ts'
+import { RELEASES } from '../../test/rig/old-release.ts'
 import { linkProblems } from '../docs/page-checks.ts'
 
 const ROOT = join(import.meta.dirname, '../..')

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { runSystem, unavailable } from '../../test/support/cleanup.ts'
-import { isAlive, until } from '../../test/support/fleet.ts'
+import { runSystem, unavailable } from '../../test/rig/cleanup.ts'
+import { isAlive, until } from '../../test/rig/fleet.ts'
 import { type Queue, runFiles } from '../testing/run-files.ts'
 import type { TapEvent } from '../testing/tap-stream.ts'
 

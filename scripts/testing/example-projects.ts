@@ -8,7 +8,7 @@ const ROOT = join(import.meta.dirname, '../..')
 /** `npm run tidy` reports a file of a project that none of its tests reaches. */
 const UNIT_TESTS = {
   accounting: ['examples/accounting/tests/ssh-billing.test.ts'],
-  directory: ['scripts/torture/consumers/directory/tests/directory.test.ts'],
+  directory: ['test/torture/consumers/directory/tests/directory.test.ts'],
   metering: ['examples/metering/tests/billing.test.ts', 'examples/metering/tests/meter.test.ts'],
   provisioning: ['examples/provisioning/tests/provisioning.test.ts'],
   'user-sync': ['examples/user-sync/tests/sign-ups.test.ts']

@@ -11,7 +11,7 @@ import { listPids, listProcesses, readProcess, signalProcess, withDescendants } 
 
 /** What belongs to one run of a test file. */
 export interface Owner {
-  /** Its process, after which `test/support/host-network.ts` names namespaces. */
+  /** Its process, after which `test/rig/hosts/network.ts` names namespaces. */
   readonly pid: number
   /** Beginnings of the paths that only this file uses. */
   readonly paths: readonly string[]

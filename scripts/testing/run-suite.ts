@@ -3,7 +3,7 @@
  * alone. Starts the files.
  */
 import { availableParallelism } from 'node:os'
-import { SCENARIOS_AT_ONCE } from '../../test/support/ports.ts'
+import { SCENARIOS_AT_ONCE } from '../../test/rig/ports.ts'
 import { usesAgents } from './files.ts'
 import type { PassedFiles } from './passed-files.ts'
 import type { Report } from './report.ts'

@@ -6,11 +6,11 @@
  */
 import { rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk, run } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk, run } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 import { MarkedShop } from './marked-shop.ts'
 
 const old = oldRelease(RELEASES['0.1.3'])

@@ -9,10 +9,10 @@ import { mkdirSync, readFileSync, statSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { expectOk } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable() || unavailable('rsync', 'setfacl', 'setfattr')
 if (skip !== false) {

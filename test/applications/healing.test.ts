@@ -7,13 +7,13 @@
 import { writeFileSync } from 'node:fs'
 import type { ReplicaStatus } from '@hivemind/contracts'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { topOf } from '../support/why.ts'
-import { get } from './load.ts'
-import { APP, Shop, WEB } from './shop.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { topOf } from '../rig/clients/why.ts'
+import { get } from '../rig/clients/load.ts'
+import { APP, Shop, WEB } from '../rig/fixtures/shop.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

@@ -8,11 +8,11 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isOpenRun, type RunStatus } from '@hivemind/contracts'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { type CommandResult, expectOk, run, startCommand, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { APP, Shop } from './shop.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { type CommandResult, expectOk, run, startCommand, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { APP, Shop } from '../rig/fixtures/shop.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

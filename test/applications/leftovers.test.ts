@@ -9,10 +9,10 @@ import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { commandLineOf } from '@hivemind/system'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, runSystem } from '../support/cleanup.ts'
-import { type CommandResult, expectOk, isAlive, run, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem } from '../rig/cleanup.ts'
+import { type CommandResult, expectOk, isAlive, run, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

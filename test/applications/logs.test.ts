@@ -10,10 +10,10 @@ import type { LogLine } from '@hivemind/contracts'
 import t from 'tap'
 import { ran } from '../../packages/node/cli/test/running.ts'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable, HOSTS } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

@@ -10,10 +10,10 @@ import t from 'tap'
 import { OciLayout } from '../../packages/roles/hypervisor/test/support/oci-layout.ts'
 import { lacksForRegistry, push, startRegistry } from '../../packages/roles/hypervisor/test/support/registry.ts'
 import { tarArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable() || lacksForRegistry()
 if (skip !== false) {

@@ -2,8 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import type { AppHosts } from '../support/app-hosts.ts'
-import { type CommandResult, expectOk, run } from '../support/fleet.ts'
+import type { AppHosts } from '../rig/steps/applications.ts'
+import { type CommandResult, expectOk, run } from '../rig/fleet.ts'
 
 export class MarkedShop {
   readonly #cluster: AppHosts

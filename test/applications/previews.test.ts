@@ -8,11 +8,11 @@
 import { copyFileSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, runSystem } from '../support/cleanup.ts'
-import { type CommandResult, expectOk, run, startCommand, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { get } from './load.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem } from '../rig/cleanup.ts'
+import { type CommandResult, expectOk, run, startCommand, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { get } from '../rig/clients/load.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

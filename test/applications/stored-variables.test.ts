@@ -9,11 +9,11 @@ import { join } from 'node:path'
 import type { StoredVariable } from '@hivemind/contracts'
 import { commandLineOf, processIds } from '@hivemind/system'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { type CommandResult, expectOk, run, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { get, Load } from './load.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { type CommandResult, expectOk, run, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { get, Load } from '../rig/clients/load.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

@@ -7,14 +7,14 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Backups } from '../database/backups.ts'
-import { databaseService, ENGINES, importImage, queriesOf, TESTED_ENGINES } from '../database/engines.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { damage } from '../support/damage.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { s3Unavailable } from '../support/s3.ts'
+import { Backups } from '../rig/fixtures/database/backups.ts'
+import { databaseService, ENGINES, importImage, queriesOf, TESTED_ENGINES } from '../rig/fixtures/database/engines.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { damage } from '../rig/programs/damage.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { s3Unavailable } from '../rig/programs/s3.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs', 'pgbench') || s3Unavailable()
 if (skip !== false) {

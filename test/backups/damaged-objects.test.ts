@@ -9,10 +9,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { clusterAccess, listSnapshots, restic } from '@hivemind/system/restic'
 import t from 'tap'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { damage, HARMS, newResticUnavailable, OBJECTS, RESTICS, resticSwitch, withPrograms } from '../support/damage.ts'
-import { expectOk, Fleet } from '../support/fleet.ts'
-import { S3_KEYS, S3Server, s3Unavailable } from '../support/s3.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { damage, HARMS, newResticUnavailable, OBJECTS, RESTICS, resticSwitch, withPrograms } from '../rig/programs/damage.ts'
+import { expectOk, Fleet } from '../rig/fleet.ts'
+import { S3_KEYS, S3Server, s3Unavailable } from '../rig/programs/s3.ts'
 
 const skip = unavailable('restic') || s3Unavailable() || newResticUnavailable()
 if (skip !== false) {

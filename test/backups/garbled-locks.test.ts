@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { isDamaged, restic } from '@hivemind/system/restic'
 import t from 'tap'
 import { resticStore } from '../../packages/roles/backup/src/store.ts'
-import { newResticUnavailable, RESTICS, resticSwitch } from '../support/damage.ts'
+import { newResticUnavailable, RESTICS, resticSwitch } from '../rig/programs/damage.ts'
 
 const directory = t.testdir()
 const useRestic = resticSwitch(join(directory, 'programs'))

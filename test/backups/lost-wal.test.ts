@@ -7,14 +7,14 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Laptop } from '../applications/laptop.ts'
-import { NO_BROWSER, openBrowser } from '../console/browser.ts'
-import { heading, photograph, show, Visitor } from '../console/visitor.ts'
-import { databaseService, ENGINES, importImage, queriesOf } from '../database/engines.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { expectOk, run, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { Laptop } from '../rig/clients/laptop.ts'
+import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
+import { heading, photograph, show, Visitor } from '../rig/clients/visitor.ts'
+import { databaseService, ENGINES, importImage, queriesOf } from '../rig/fixtures/database/engines.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { expectOk, run, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs', 'psql')
 if (skip !== false) {

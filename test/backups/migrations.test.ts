@@ -9,7 +9,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Backups } from '../database/backups.ts'
+import { Backups } from '../rig/fixtures/database/backups.ts'
 import {
   databaseService,
   ENGINES,
@@ -19,12 +19,12 @@ import {
   queriesOf,
   sql,
   TESTED_ENGINES
-} from '../database/engines.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { type CommandResult, expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { s3Unavailable } from '../support/s3.ts'
+} from '../rig/fixtures/database/engines.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { type CommandResult, expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { s3Unavailable } from '../rig/programs/s3.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs', 'psql') || s3Unavailable()
 if (skip !== false) {

@@ -34,7 +34,7 @@ import { ClusterCapacity } from '../../packages/roles/hypervisor/src/placement/s
 import { yieldsToPromotion } from '../../packages/roles/hypervisor/src/placement/standbys/promotion.ts'
 import { StandbyUpkeep } from '../../packages/roles/hypervisor/src/placement/standbys/upkeep.ts'
 import { savedFacts } from '../../packages/roles/hypervisor/src/shared/kept.ts'
-import { PlacedModel } from './placed-model.ts'
+import { PlacedModel } from '../rig/fixtures/placed-model.ts'
 
 interface Disk {
   readonly row: ResourceRow

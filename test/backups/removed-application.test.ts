@@ -7,12 +7,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { buildImage } from '../docker/stacks/images.ts'
+import { buildImage } from '../rig/fixtures/images/debian-images.ts'
 import { commandsOf } from '../remedies/case.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { expectOk, run, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { expectOk, run, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs', 'pgbench')
 if (skip !== false) {

@@ -15,7 +15,7 @@ import {
 } from '@hivemind/contracts'
 import t from 'tap'
 import { stepReplacements } from '../../packages/roles/hypervisor/src/placement/replacements/step.ts'
-import { NAMES, PlacedModel, VOLUMES } from './placed-model.ts'
+import { NAMES, PlacedModel, VOLUMES } from '../rig/fixtures/placed-model.ts'
 
 const SEEDS = process.env['SWEEP'] === 'all' ? 1_000 : 40
 

@@ -8,12 +8,12 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { lacksForGuests } from '../../packages/roles/hypervisor/test/support/guest-image.ts'
-import { get } from '../applications/load.ts'
-import { APP, DB, migrationsAt, Shop } from '../applications/shop.ts'
-import { AppHosts, appsUnavailable, HOSTS } from '../support/app-hosts.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { get } from '../rig/clients/load.ts'
+import { APP, DB, migrationsAt, Shop } from '../rig/fixtures/shop.ts'
+import { AppHosts, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
 if (skip !== false) {

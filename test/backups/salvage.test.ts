@@ -16,8 +16,8 @@ import { salvageFiles } from '../../packages/roles/hypervisor/src/hypervisor/bac
 import { pathIn } from '../../packages/roles/hypervisor/src/hypervisor/os/untrusted-paths.ts'
 import { shell } from '../../packages/roles/hypervisor/test/support/odd-files.ts'
 import { NEW_RESTIC } from '../../scripts/setup/conda.js'
-import { Cleanup } from '../support/cleanup.ts'
-import { S3_KEYS, S3Server } from '../support/s3.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { S3_KEYS, S3Server } from '../rig/programs/s3.ts'
 import { flipByte, packsOf } from './packs.ts'
 
 const isSweep = process.env['SWEEP'] === 'all'

@@ -13,7 +13,7 @@ import type { Container, ModelNode } from '../../packages/roles/deployer/test/mo
 import { stepReplacements } from '../../packages/roles/hypervisor/src/placement/replacements/step.ts'
 import { promotionOrder, promotionsFrom } from '../../packages/roles/hypervisor/src/placement/standbys/promotion.ts'
 import { StandbyUpkeep } from '../../packages/roles/hypervisor/src/placement/standbys/upkeep.ts'
-import { NAMES, PlacedModel, VOLUMES } from './placed-model.ts'
+import { NAMES, PlacedModel, VOLUMES } from '../rig/fixtures/placed-model.ts'
 
 const SEEDS = process.env['SWEEP'] === 'all' ? 1_000 : 25
 const EVERY_SECONDS = 5

@@ -20,8 +20,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@hivemind/api'
 import t from 'tap'
-import { run, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { run, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const root = mkdtempSync(join(tmpdir(), 'hm-process-'))

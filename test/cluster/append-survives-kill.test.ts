@@ -4,9 +4,9 @@
  * them while processes are killed.
  */
 import t from 'tap'
-import { Fleet } from '../support/fleet.ts'
-import { convergedLogs } from '../support/logs.ts'
-import { appendNumbers, firstDifference, logErrors, newLedger } from '../support/writers.ts'
+import { Fleet } from '../rig/fleet.ts'
+import { convergedLogs } from '../rig/clients/logs.ts'
+import { appendNumbers, firstDifference, logErrors, newLedger } from '../rig/clients/writers.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -3,7 +3,7 @@
  * returns, the others recover without a restart. Method: three real voters, two of which are killed.
  */
 import t from 'tap'
-import { Fleet, lite, run, until } from '../support/fleet.ts'
+import { Fleet, lite, run, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

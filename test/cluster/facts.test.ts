@@ -8,7 +8,7 @@ import os from 'node:os'
 import { join } from 'node:path'
 import type { HostFacts } from '@hivemind/api'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, until } from '../support/fleet.ts'
+import { Fleet, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 const directory = mkdtempSync(join(tmpdir(), 'hm-feed-'))

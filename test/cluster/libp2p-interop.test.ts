@@ -4,7 +4,7 @@
  */
 import t from 'tap'
 import { noise, rawNode, tls } from '../../packages/core/net/test/fixtures/raw-node.ts'
-import { Fleet } from '../support/fleet.ts'
+import { Fleet } from '../rig/fleet.ts'
 
 t.test('a libp2p node connects with Noise and with TLS', async t => {
   const fleet = new Fleet()

@@ -4,7 +4,7 @@
  * member are killed, and all but one voter start again.
  */
 import t from 'tap'
-import { Fleet, lite, until } from '../support/fleet.ts'
+import { Fleet, lite, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

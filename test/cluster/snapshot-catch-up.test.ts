@@ -4,9 +4,9 @@
  * `npm run torture -- --entries 100000` does it at full size.
  */
 import t from 'tap'
-import { Fleet, until } from '../support/fleet.ts'
-import { appendNumbers, newLedger } from '../support/writers.ts'
-import { setRetention } from './retention.ts'
+import { Fleet, until } from '../rig/fleet.ts'
+import { appendNumbers, newLedger } from '../rig/clients/writers.ts'
+import { setRetention } from '../rig/steps/retention.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -7,8 +7,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { Fleet, run, startCommand, until } from '../support/fleet.ts'
-import { convergedLogs } from '../support/logs.ts'
+import { Fleet, run, startCommand, until } from '../rig/fleet.ts'
+import { convergedLogs } from '../rig/clients/logs.ts'
 
 const CHECKER = fileURLToPath(new URL('../../examples/02-check-election-safety.ts', import.meta.url))
 const fleet = new Fleet()

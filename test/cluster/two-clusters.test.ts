@@ -6,7 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { type Agent, expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { type Agent, expectOk, Fleet, run, until } from '../rig/fleet.ts'
 
 const ours = new Fleet()
 let freed = ''

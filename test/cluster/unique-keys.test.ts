@@ -4,7 +4,7 @@
  */
 import { HivemindError } from '@hivemind/base'
 import t from 'tap'
-import { type Agent, type CommandResult, Fleet, until } from '../support/fleet.ts'
+import { type Agent, type CommandResult, Fleet, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

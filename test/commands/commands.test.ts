@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, lite, run, startCommand, until } from '../support/fleet.ts'
-import { convergedLogs } from '../support/logs.ts'
+import { type CommandResult, expectOk, Fleet, lite, run, startCommand, until } from '../rig/fleet.ts'
+import { convergedLogs } from '../rig/clients/logs.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -8,8 +8,8 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { ADA, BOB } from '../../packages/roles/ssh-proxy/test/keys.ts'
-import { type CommandResult, expectOk, Fleet } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { type CommandResult, expectOk, Fleet } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const skip = !existsSync('/usr/sbin/nginx') && 'needs nginx'
 const fleet = new Fleet()

@@ -5,10 +5,10 @@ import { createServer } from 'node:https'
 import { join } from 'node:path'
 import { contextNamed, keepVoters, knownVoters } from '@hivemind/command'
 import t from 'tap'
-import { runSystem } from '../support/cleanup.ts'
-import { expectOk, Fleet, lite, run } from '../support/fleet.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
-import { freePort } from '../support/ports.ts'
+import { runSystem } from '../rig/cleanup.ts'
+import { expectOk, Fleet, lite, run } from '../rig/fleet.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

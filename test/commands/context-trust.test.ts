@@ -8,9 +8,9 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { contextNamed, keepVoters } from '@hivemind/command'
 import t from 'tap'
-import { runSystem } from '../support/cleanup.ts'
-import { expectOk, Fleet, run } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { runSystem } from '../rig/cleanup.ts'
+import { expectOk, Fleet, run } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -9,8 +9,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runSync } from '@hivemind/system'
 import t from 'tap'
-import { Fleet, expectOk as ok, run, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { Fleet, expectOk as ok, run, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const CHECKER = fileURLToPath(new URL('../../examples/02-check-election-safety.ts', import.meta.url))
 const fleet = new Fleet()

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { defineEvent } from '@hivemind/role'
 import t from 'tap'
 import * as z from 'zod'
-import { expectOk, Fleet, type RunOptions, startCommand, until } from '../support/fleet.ts'
+import { expectOk, Fleet, type RunOptions, startCommand, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

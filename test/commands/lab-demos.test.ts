@@ -9,9 +9,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { lacksForGuests } from '../../packages/roles/hypervisor/test/support/guest-image.ts'
-import { unavailable } from '../support/cleanup.ts'
-import { run } from '../support/fleet.ts'
-import { endsOf, otherEnds } from '../support/why.ts'
+import { unavailable } from '../rig/cleanup.ts'
+import { run } from '../rig/fleet.ts'
+import { endsOf, otherEnds } from '../rig/clients/why.ts'
 
 const skip = !existsSync('/usr/sbin/sshd') && 'needs sshd'
 const hasNginx = existsSync('/usr/lib/nginx/modules/ngx_http_lua_module.so') && existsSync('/usr/share/lua/5.1/cjson')

@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, run, startCommand } from '../support/fleet.ts'
+import { expectOk, Fleet, run, startCommand } from '../rig/fleet.ts'
 
 const WARNING = 'Node.js 25 reached its end of life on 2026-06-01, and gets no security fixes'
 

@@ -10,8 +10,8 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { type Ran, ran, ranLite } from '../../packages/node/cli/test/running.ts'
-import { Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 import { readingCommands } from './reading-commands.ts'
 
 if (process.getuid?.() !== 0 || !['nginx', 'sshd'].every(name => existsSync(`/usr/sbin/${name}`))) {

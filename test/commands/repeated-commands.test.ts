@@ -3,8 +3,8 @@
  * arguments it fails. Method: a real agent, and a role with actions.
  */
 import t from 'tap'
-import { Fleet, expectOk as ok } from '../support/fleet.ts'
-import { writeIdleRole } from '../support/idle-role.ts'
+import { Fleet, expectOk as ok } from '../rig/fleet.ts'
+import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -12,11 +12,11 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
-import { AppHosts, appsUnavailable, HOSTS } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { get } from '../support/clients.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { get } from '../rig/clients/steady-clients.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
-import { type CommandResult, Fleet, type RunOptions } from '../support/fleet.ts'
+import { type CommandResult, Fleet, type RunOptions } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

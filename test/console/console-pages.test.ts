@@ -9,12 +9,12 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import t from 'tap'
-import { endPrograms, stopBalancers } from '../support/balancers.ts'
-import { expectOk, Fleet } from '../support/fleet.ts'
-import { NO_BROWSER, openBrowser } from './browser.ts'
+import { endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
+import { expectOk, Fleet } from '../rig/fleet.ts'
+import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
 import { addMadeUp, fillCluster, GUESTS, guestName, ROUTE } from './large-cluster.ts'
 import { DESKTOP, goTo, PHONE, timeOfDrawing, violationsInBothThemes } from './page-checks.ts'
-import { photograph } from './visitor.ts'
+import { photograph } from '../rig/clients/visitor.ts'
 
 const BUNDLE = join(import.meta.dirname, '../..', 'packages', 'node', 'ui', 'bundle')
 

@@ -10,12 +10,12 @@ import { join } from 'node:path'
 import type { Browser, Locator, Page } from 'playwright-core'
 import t from 'tap'
 import { HOST, IMAGE, writeImage } from '../../packages/tools/lab/src/demos/shop.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { NO_BROWSER, openBrowser } from './browser.ts'
-import { button, confirm, heading, menu, openTab, photograph, show, text, Visitor } from './visitor.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
+import { button, confirm, heading, menu, openTab, photograph, show, text, Visitor } from '../rig/clients/visitor.ts'
 
 const skip = NO_BROWSER || appsUnavailable()
 if (skip !== false) {

@@ -8,10 +8,10 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { LIMITS } from '@hivemind/base'
 import t from 'tap'
-import { expectOk, Fleet } from '../support/fleet.ts'
-import { NO_BROWSER, openBrowser } from './browser.ts'
+import { expectOk, Fleet } from '../rig/fleet.ts'
+import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
 import { DESKTOP, goTo, PHONE, timeOfDrawing, violationsInBothThemes } from './page-checks.ts'
-import { heading, menu, photograph, show, text, Visitor } from './visitor.ts'
+import { heading, menu, photograph, show, text, Visitor } from '../rig/clients/visitor.ts'
 
 const HTML = '<img src=//other.test/x onerror=alert(1)><script>alert(2)</script>'
 const SLOW = { deadlineMs: 60_000 }

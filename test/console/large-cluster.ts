@@ -11,10 +11,10 @@ import { createHash } from 'node:crypto'
 import type { Reply } from '@hivemind/api'
 import { type AppStatus, DEPLOYER, HISTORY_SLOT_MS, type RouteHistoryRow, type ShadowReport } from '@hivemind/contracts'
 import type { Page } from 'playwright-core'
-import type { Agent, Fleet } from '../support/fleet.ts'
-import { until } from '../support/fleet.ts'
-import { localSettings } from '../support/local-settings.ts'
-import { freePort } from '../support/ports.ts'
+import type { Agent, Fleet } from '../rig/fleet.ts'
+import { until } from '../rig/fleet.ts'
+import { localSettings } from '../rig/steps/local-settings.ts'
+import { freePort } from '../rig/ports.ts'
 
 export const NODES = 500
 export const GUESTS = 5_000

@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { typeAt } from './ledger.ts'
-import { problemOf } from './recorder.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { typeAt } from '../rig/fixtures/roles/ledger.ts'
+import { problemOf } from '../rig/fixtures/roles/recorder.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -6,8 +6,8 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { Ledger, order, stopAgent, typeAt } from './ledger.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { Ledger, order, stopAgent, typeAt } from '../rig/fixtures/roles/ledger.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -5,9 +5,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { typeAt } from './ledger.ts'
-import { problemOf } from './recorder.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { typeAt } from '../rig/fixtures/roles/ledger.ts'
+import { problemOf } from '../rig/fixtures/roles/recorder.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -5,9 +5,9 @@
 import { copyFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { Ledger, typeAt } from './ledger.ts'
-import { problemOf, Recorder } from './recorder.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { Ledger, typeAt } from '../rig/fixtures/roles/ledger.ts'
+import { problemOf, Recorder } from '../rig/fixtures/roles/recorder.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -7,12 +7,12 @@
  */
 import t from 'tap'
 import { mounts } from '../../packages/roles/hypervisor/src/hypervisor/volumes/mounts.ts'
-import { appsUnavailable, HOSTS } from '../support/app-hosts.ts'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { Bank } from './bank.ts'
-import { Standby, VOLUME } from './standby.ts'
+import { appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Bank } from '../rig/fixtures/database/bank.ts'
+import { Standby, VOLUME } from '../rig/fixtures/database/standby.ts'
 
 const skip = appsUnavailable() || unavailable('pgbench', 'btrfs', 'restic')
 if (skip === false) enterOwnNetwork()

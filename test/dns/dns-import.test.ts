@@ -7,8 +7,8 @@ import { Resolver } from 'node:dns/promises'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const RECORDS = 2_000
 

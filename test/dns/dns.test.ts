@@ -10,8 +10,8 @@ import { rmSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, lite, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, lite, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const VOTERS = Number(process.env['DNS_VOTERS'] ?? 1)
 const fleet = new Fleet()

@@ -6,9 +6,9 @@
  */
 import t from 'tap'
 import { skip as lacksNginx } from '../../packages/roles/nginx/test/nginx.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { hasPebble, Pebble } from '../support/pebble.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { hasPebble, Pebble } from '../rig/programs/pebble.ts'
+import { freePort } from '../rig/ports.ts'
 
 const skip = lacksNginx || (!hasPebble && 'needs pebble')
 const fleet = new Fleet()

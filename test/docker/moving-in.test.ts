@@ -8,13 +8,13 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk, run } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { until } from '../support/until.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { expectOk, run } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { until } from '../rig/until.ts'
 import { Docker, installDocker } from './engines/docker.ts'
-import { buildImage, unpackPhp } from './stacks/images.ts'
+import { buildImage, unpackPhp } from '../rig/fixtures/images/debian-images.ts'
 
 const skip = appsUnavailable() || unavailable('mariadbd', 'iptables', 'mkfs.btrfs', 'micromamba')
 if (skip !== false) {

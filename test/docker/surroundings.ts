@@ -3,10 +3,10 @@ import { spawn } from 'node:child_process'
 import { chmodSync, chownSync, cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { push, type Registry, startRegistry } from '../../packages/roles/hypervisor/test/support/registry.ts'
-import { type Cleanup, runSystem } from '../support/cleanup.ts'
-import { copyPackages } from '../support/debian-root.ts'
+import { type Cleanup, runSystem } from '../rig/cleanup.ts'
+import { copyPackages } from '../rig/fixtures/images/debian-root.ts'
 import { HOST, type Project, REGISTRY_PORT } from './engines/engine.ts'
-import { writeImage } from './image-archive.ts'
+import { writeImage } from '../rig/fixtures/images/image-archive.ts'
 
 export class Surroundings {
   readonly #directory: string

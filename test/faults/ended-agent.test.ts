@@ -7,9 +7,9 @@ import { chmodSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, isAlive, until } from '../support/fleet.ts'
-import { imagesUnavailable } from './disk-image.ts'
-import { fleetWithSmallDisk } from './small-disk.ts'
+import { expectOk, isAlive, until } from '../rig/fleet.ts'
+import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { fleetWithSmallDisk } from '../rig/steps/small-disk.ts'
 
 t.test('an agent that is down', { skip: imagesUnavailable('ext4') }, async t => {
   const { fleet, image } = fleetWithSmallDisk(t)

@@ -4,9 +4,9 @@
  * agent; then the power goes, which drops what was not synced.
  */
 import t from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import { imagesUnavailable } from './disk-image.ts'
-import { SyncFailures, tracingUnavailable } from './failing-sync.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { SyncFailures, tracingUnavailable } from '../torture/core/failing-sync.ts'
 
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())

@@ -6,8 +6,8 @@
  * Roles: floating-ip.
  */
 import t from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import { type AddressFault, addressUnavailable, FloatingAddress } from './floating-address.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { type AddressFault, addressUnavailable, FloatingAddress } from '../torture/core/floating-address.ts'
 
 const FAULTS: readonly AddressFault[] = ['node cut off', 'planned move', 'nginx killed', 'role killed', 'node frozen']
 

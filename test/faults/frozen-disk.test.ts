@@ -6,10 +6,10 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { type Agent, expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
-import { isServed } from '../support/ports.ts'
-import { Image, imagesUnavailable } from './disk-image.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { type Agent, expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
+import { isServed } from '../rig/ports.ts'
+import { Image, imagesUnavailable } from '../rig/hosts/disk-image.ts'
 
 const MEGABYTES = 64
 const cleanup = new Cleanup()

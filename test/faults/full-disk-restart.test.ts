@@ -5,11 +5,11 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import { until } from '../support/fleet.ts'
-import { imagesUnavailable } from './disk-image.ts'
-import { appendError, fillDisk, isFull, smallDiskCluster } from './full-disk.ts'
-import { clusterErrors } from './power-cut.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { until } from '../rig/fleet.ts'
+import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { appendError, fillDisk, isFull, smallDiskCluster } from '../torture/core/full-disk.ts'
+import { clusterErrors } from '../torture/core/power-cut.ts'
 
 /** An agent that starts neither answers nor exits for this time. */
 const WAITS_MS = 3_000

@@ -5,9 +5,9 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, isAlive, until } from '../support/fleet.ts'
-import { imagesUnavailable } from './disk-image.ts'
-import { fleetWithSmallDisk } from './small-disk.ts'
+import { expectOk, isAlive, until } from '../rig/fleet.ts'
+import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { fleetWithSmallDisk } from '../rig/steps/small-disk.ts'
 
 const roleWriting = (marker: string): string => `import { rmSync, writeFileSync } from 'node:fs'
 import { defineRole } from '@hivemind/role'

@@ -3,12 +3,12 @@
  * there is space. Method: a voter on a file system of 20 MB that another file fills.
  */
 import t from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { appendNumbers } from '../support/writers.ts'
-import { imagesUnavailable } from './disk-image.ts'
-import { appendError, fillDisk, isFull, smallDiskCluster } from './full-disk.ts'
-import { clusterErrors } from './power-cut.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { appendNumbers } from '../rig/clients/writers.ts'
+import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { appendError, fillDisk, isFull, smallDiskCluster } from '../torture/core/full-disk.ts'
+import { clusterErrors } from '../torture/core/power-cut.ts'
 
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())

@@ -4,9 +4,9 @@
  * namespaces, whose addresses the test changes.
  */
 import t from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import { type Agent, expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { Network, networkUnavailable } from '../support/host-network.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { type Agent, expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { Network, networkUnavailable } from '../rig/hosts/network.ts'
 
 const cleanup = new Cleanup()
 

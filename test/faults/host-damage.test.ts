@@ -9,11 +9,11 @@ import { basename, dirname, join } from 'node:path'
 import { commandLineOf, sendSignal } from '@hivemind/system'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk, run, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { topOf } from '../support/why.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { expectOk, run, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { topOf } from '../rig/clients/why.ts'
 
 const skip = appsUnavailable() || unavailable('wg', 'wireguard-go')
 if (skip !== false) {

@@ -7,10 +7,10 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import { until } from '../support/fleet.ts'
-import { type Cut, networkUnavailable } from '../support/host-network.ts'
-import { type PartitionResult, partition, partitionCluster } from './partitions.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { until } from '../rig/fleet.ts'
+import { type Cut, networkUnavailable } from '../rig/hosts/network.ts'
+import { type PartitionResult, partition, partitionCluster } from '../torture/core/partitions.ts'
 
 /** Long enough to be noticed as a failure of the network, and shorter than keepalives need to close a connection. */
 const PARTITION_MS = 4_000

@@ -5,10 +5,10 @@
 import type { RandomSource } from '@hivemind/base'
 import { prng } from '@hivemind/base'
 import t, { type Test } from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import type { Agent } from '../support/fleet.ts'
-import { type FileSystem, imagesUnavailable } from './disk-image.ts'
-import { cutPower, type PowerCluster, powerCluster } from './power-cut.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import type { Agent } from '../rig/fleet.ts'
+import { type FileSystem, imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { cutPower, type PowerCluster, powerCluster } from '../torture/core/power-cut.ts'
 
 const cleanup = new Cleanup()
 const chance: RandomSource = { prng: prng(1) }

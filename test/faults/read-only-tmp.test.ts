@@ -5,9 +5,9 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk, Fleet } from '../support/fleet.ts'
-import { Image, imagesUnavailable } from './disk-image.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk, Fleet } from '../rig/fleet.ts'
+import { Image, imagesUnavailable } from '../rig/hosts/disk-image.ts'
 
 const MEGABYTES = 128
 const READ_ONLY = 'mount --bind /tmp /tmp && mount -o remount,bind,ro /tmp && exec "$0" "$@"'

@@ -4,8 +4,8 @@
  */
 import { hasOthersInGroup } from '@hivemind/system'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { overlaps, RoleHolders } from './role-holders.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { overlaps, RoleHolders } from '../torture/core/role-holders.ts'
 
 const fleet = new Fleet()
 const holders = new RoleHolders(fleet)

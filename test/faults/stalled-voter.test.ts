@@ -8,9 +8,9 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '@hivemind/api'
 import t from 'tap'
 import { obstacleOf, readHealth } from '../../packages/sdk/installer/src/upgrade/health.ts'
-import { unavailable } from '../support/cleanup.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { HANGS, spoilSyncs, takes } from './spoiled-syncs.ts'
+import { unavailable } from '../rig/cleanup.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { HANGS, spoilSyncs, takes } from '../rig/hosts/spoiled-syncs.ts'
 
 const LEASED_ROLE = `import { defineRole } from '@hivemind/role'
 export const role = defineRole({ name: 'leased', version: '1.0.0', holders: 'one', reconcile() {} })

@@ -3,8 +3,8 @@
  * Method: SIGSTOP; reads wait in its socket while others write; SIGCONT.
  */
 import t from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import { stopLeader, threeVoters } from './stopped-leader.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { stopLeader, threeVoters } from '../torture/core/stopped-leader.ts'
 
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())

@@ -4,10 +4,10 @@
  * removes it, or it gets SIGTERM.
  */
 import t from 'tap'
-import { unavailable } from '../support/cleanup.ts'
-import { type Agent, expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
-import { isServed } from '../support/ports.ts'
-import { FAILS, HANGS, spoilSyncs } from './spoiled-syncs.ts'
+import { unavailable } from '../rig/cleanup.ts'
+import { type Agent, expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
+import { isServed } from '../rig/ports.ts'
+import { FAILS, HANGS, spoilSyncs } from '../rig/hosts/spoiled-syncs.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

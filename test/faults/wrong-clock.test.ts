@@ -7,9 +7,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { writeIdleRole } from '../support/idle-role.ts'
-import { clocksUnavailable, SystemClocks } from './system-clock.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
+import { clocksUnavailable, SystemClocks } from '../rig/hosts/clock.ts'
 
 const room = mkdtempSync(join(tmpdir(), 'hm-clock-'))
 const clocks = new SystemClocks(room)

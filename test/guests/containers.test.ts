@@ -11,9 +11,9 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { runSystem, unavailable } from '../support/cleanup.ts'
-import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { runSystem, unavailable } from '../rig/cleanup.ts'
+import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const skip = unavailable('runc', 'conmon', 'busybox', 'script', 'mkfs.ext4', 'btrfs', 'restic')
 if (skip !== false) {

@@ -16,7 +16,7 @@ import { factName, GUESTS, HYPERVISORS } from '../../packages/roles/hypervisor/s
 import { PROTECTION_FEATURE, resourceNameOf } from '../../packages/roles/hypervisor/src/shared/volume.ts'
 import { OFFER } from '../../packages/roles/hypervisor/test/placement/placement-cluster.ts'
 import { FAKED, type FakedName, FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
-import { until } from '../support/until.ts'
+import { until } from '../rig/until.ts'
 
 /** The clock moves only when a test moves it. */
 let now = Date.now()

@@ -9,11 +9,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { canGrowMounted } from '../../packages/roles/hypervisor/src/hypervisor/volumes/formats/ext4.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { expectOk, run, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { freeMiBOf, importTools, initOnDisk } from './own-disk.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { expectOk, run, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { freeMiBOf, importTools, initOnDisk } from '../rig/steps/own-disk.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
 if (skip !== false) {

@@ -8,8 +8,8 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { lacksForGuests } from '../../packages/roles/hypervisor/test/support/guest-image.ts'
-import { runSystem, unavailable } from '../support/cleanup.ts'
-import { type CommandResult, expectOk, Fleet, until } from '../support/fleet.ts'
+import { runSystem, unavailable } from '../rig/cleanup.ts'
+import { type CommandResult, expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const skip = unavailable('mount', 'fallocate') || lacksForGuests()
 if (skip !== false) {

@@ -8,7 +8,7 @@
  * Roles: hypervisor.
  */
 import t from 'tap'
-import { expectOk, isAlive, until } from '../support/fleet.ts'
+import { expectOk, isAlive, until } from '../rig/fleet.ts'
 import { GuestCluster, killsOf, VERBS } from './guests.ts'
 
 const ROUNDS = Number(process.env['GUEST_ROUNDS'] ?? 1)

@@ -7,7 +7,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type Agent, expectOk, Fleet, until } from '../support/fleet.ts'
+import { type Agent, expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const DRIVER = fileURLToPath(import.meta.resolve('../../packages/roles/hypervisor/test/support/killing-driver.ts'))
 const NAME = 'web'

@@ -18,9 +18,9 @@ import {
   startRegistry
 } from '../../packages/roles/hypervisor/test/support/registry.ts'
 import { tarArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
-import { guestsUnavailable } from '../support/vm-hosts.ts'
+import { type CommandResult, expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
+import { guestsUnavailable } from '../rig/steps/guests.ts'
 
 const skip = lacksForRegistry() || guestsUnavailable()
 if (skip !== false) {

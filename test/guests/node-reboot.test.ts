@@ -11,8 +11,8 @@ import { makeDemoGuest } from '@hivemind/role-hypervisor/demo-guest'
 import t from 'tap'
 import { lacksForGuests } from '../../packages/roles/hypervisor/test/support/guest-image.ts'
 import { assemble, ROOT } from '../../packaging/assemble.ts'
-import { Container, prepareContainers } from '../support/container.ts'
-import { until } from '../support/fleet.ts'
+import { Container, prepareContainers } from '../rig/hosts/container.ts'
+import { until } from '../rig/fleet.ts'
 
 const HOME = '/var/lib/hivemind/roles/hypervisor'
 const PROGRAMS = [

@@ -7,12 +7,12 @@
 import { statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { SmallServer, shellService } from '../memory/small-server.ts'
-import { appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { freeMiBOf, importTools, initOnDisk } from './own-disk.ts'
+import { SmallServer, shellService } from '../rig/steps/small-server.ts'
+import { appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { freeMiBOf, importTools, initOnDisk } from '../rig/steps/own-disk.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
 if (skip !== false) {

@@ -10,11 +10,11 @@ import { join } from 'node:path'
 import { commandLineOf, run as runProgram } from '@hivemind/system'
 import t from 'tap'
 import { ARCHIVE_FILES } from '../../packages/roles/hypervisor/src/shared/archive.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, runSystem } from '../support/cleanup.ts'
-import { expectOk, run, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { freeMiBOf, importTools, initOnDisk } from './own-disk.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem } from '../rig/cleanup.ts'
+import { expectOk, run, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { freeMiBOf, importTools, initOnDisk } from '../rig/steps/own-disk.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

@@ -9,9 +9,9 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { Cleanup, runSystem } from '../support/cleanup.ts'
-import { until } from '../support/fleet.ts'
-import { guestsUnavailable, HOSTS, VmHosts } from '../support/vm-hosts.ts'
+import { Cleanup, runSystem } from '../rig/cleanup.ts'
+import { until } from '../rig/fleet.ts'
+import { guestsUnavailable, HOSTS, VmHosts } from '../rig/steps/guests.ts'
 
 const skip = guestsUnavailable()
 if (skip !== false) {

@@ -5,9 +5,9 @@
  * Roles: backup, deployer, hypervisor, nginx.
  */
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 import { fetchServers } from './servers-image.ts'
 import { type Page, Site, WAIT } from './site.ts'
 

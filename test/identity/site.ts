@@ -1,10 +1,10 @@
 /** The application in `project`: php-fpm behind nginx, and RabbitMQ with a durable queue. */
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { get } from '../applications/load.ts'
-import { buildImage } from '../docker/stacks/images.ts'
-import type { AppHosts } from '../support/app-hosts.ts'
-import { expectOk, run, until } from '../support/fleet.ts'
+import { get } from '../rig/clients/load.ts'
+import { buildImage } from '../rig/fixtures/images/debian-images.ts'
+import type { AppHosts } from '../rig/steps/applications.ts'
+import { expectOk, run, until } from '../rig/fleet.ts'
 import { writeServersImage } from './servers-image.ts'
 
 export const WAIT = ['--wait', '8m']

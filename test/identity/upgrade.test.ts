@@ -5,10 +5,10 @@
  * Roles: backup, deployer, hypervisor, nginx.
  */
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 import { fetchServers } from './servers-image.ts'
 import { type Page, Site, WAIT } from './site.ts'
 

@@ -6,7 +6,7 @@
  * Roles: all.
  */
 import t from 'tap'
-import { findOldNode, installedIn, Machine, ROOT } from '../support/installation.ts'
+import { findOldNode, installedIn, Machine, ROOT } from '../rig/hosts/installation.ts'
 
 const machine = new Machine(findOldNode())
 t.teardown(() => machine.remove())

@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path'
 import t from 'tap'
-import { findOldNode, Machine, ROOT } from '../support/installation.ts'
+import { findOldNode, Machine, ROOT } from '../rig/hosts/installation.ts'
 
 const machine = new Machine(findOldNode())
 t.teardown(() => machine.remove())

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t, { type Test } from 'tap'
-import { runSystem, unavailable } from '../support/cleanup.ts'
+import { runSystem, unavailable } from '../rig/cleanup.ts'
 
 const PREINST = readFileSync(join(import.meta.dirname, '../../packaging/debian/preinst'), 'utf8')
 /** dpkg runs the old postrm when it has renamed the new files, and has not yet removed the old ones. */

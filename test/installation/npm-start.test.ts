@@ -11,8 +11,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { commandLineOf, processIds, sendSignal } from '@hivemind/system'
 import t, { type Test } from 'tap'
-import { PROGRAMS, ROOT } from '../support/installation.ts'
-import { until } from '../support/until.ts'
+import { PROGRAMS, ROOT } from '../rig/hosts/installation.ts'
+import { until } from '../rig/until.ts'
 
 /** Holds one agent before it writes its pid file. SIGUSR2 ends the command as a second Ctrl-C does. */
 const PRELOAD = `process.on('SIGUSR2', () => process.exit(130))

@@ -12,7 +12,7 @@ import {
   shell,
   until
 } from '../../packages/roles/hypervisor/test/support/container-node.ts'
-import { CACHED } from '../support/container.ts'
+import { CACHED } from '../rig/hosts/container.ts'
 
 export async function checkSystemdGuest(t: Test): Promise<void> {
   const skip = await container.problem()

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { isVersion2 } from '../../packages/roles/hypervisor/src/hypervisor/os/cgroups.ts'
-import { CACHED, Container } from '../support/container.ts'
+import { CACHED, Container } from '../rig/hosts/container.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const MODULE = join(ROOT, 'packages/roles/hypervisor/src/hypervisor/os/systemd-cgroups.ts')

@@ -4,8 +4,8 @@
  */
 import { join } from 'node:path'
 import t from 'tap'
-import { Container, prepareContainers } from '../support/container.ts'
-import { prepareSshRoot } from '../support/ssh-machines.ts'
+import { Container, prepareContainers } from '../rig/hosts/container.ts'
+import { prepareSshRoot } from '../rig/hosts/ssh-machines.ts'
 
 const SETUP = join(import.meta.dirname, '../../scripts/setup')
 const CONTAINERD = `Package: containerd.io

@@ -10,9 +10,9 @@ import { LIMITS } from '@hivemind/base'
 import { createIdentity } from '@hivemind/net'
 import t from 'tap'
 import { codeOf } from '../security/permission-cluster.ts'
-import { type Agent, expectOk, Fleet, startCommand, until } from '../support/fleet.ts'
-import { readLog } from '../support/logs.ts'
-import { freePort } from '../support/ports.ts'
+import { type Agent, expectOk, Fleet, startCommand, until } from '../rig/fleet.ts'
+import { readLog } from '../rig/clients/logs.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 const remotes: Client[] = []

@@ -7,9 +7,9 @@ import { connect as dial, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { LIMITS } from '@hivemind/base'
 import t from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { Heaps } from '../support/heaps.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { Heaps } from '../rig/hosts/heaps.ts'
 
 const EVENTS = 500
 const STREAMS = 100

@@ -10,10 +10,10 @@ import { join } from 'node:path'
 import { connect } from '@hivemind/api'
 import type { HivemindError } from '@hivemind/base'
 import t, { type Test } from 'tap'
-import { Image, imagesUnavailable } from '../faults/disk-image.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { type Agent, expectOk, Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { Image, imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { type Agent, expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const MIB = 1024 * 1024
 const skip = imagesUnavailable('ext4')

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import fc from 'fast-check'
 import t from 'tap'
-import { expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
 import { awkwardObject, nested, storedForm } from './awkward-json.ts'
 
 const EXAMPLES = [

@@ -6,9 +6,9 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { runSystem } from '../support/cleanup.ts'
-import { until } from '../support/fleet.ts'
-import { BRIDGE, GATEWAY } from '../support/host-network.ts'
+import { runSystem } from '../rig/cleanup.ts'
+import { until } from '../rig/fleet.ts'
+import { BRIDGE, GATEWAY } from '../rig/hosts/network.ts'
 import { Shell } from './shell.ts'
 
 const PROGRAM = join(import.meta.dirname, '../../packages/node/cli/bin/hivemind.js')

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { parse } from 'yaml'
-import { patternOf, stepsOf } from './page.ts'
+import { patternOf, stepsOf } from '../rig/fixtures/manual-page.ts'
 import { SESSIONS } from './sessions.ts'
 
 const block = (opening: string, ...lines: readonly string[]): string =>

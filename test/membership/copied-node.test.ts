@@ -5,8 +5,8 @@
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.3'])
 const fleet = new Fleet()

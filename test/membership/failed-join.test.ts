@@ -6,7 +6,7 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { ran } from '../../packages/node/cli/test/running.ts'
-import { expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -7,7 +7,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeJoinToken, encodeJoinToken } from '@hivemind/api'
 import t from 'tap'
-import { type Agent, type CommandResult, Fleet, isAlive, run, until } from '../support/fleet.ts'
+import { type Agent, type CommandResult, Fleet, isAlive, run, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 const foreign = new Fleet()

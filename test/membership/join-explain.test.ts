@@ -4,8 +4,8 @@
  */
 import { createServer } from 'node:net'
 import t from 'tap'
-import { type CommandResult, Fleet, run } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { type CommandResult, Fleet, run } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 t.teardown(async () => {

@@ -3,7 +3,7 @@
  * it when they return. Method: real agents on one voter; members are killed, and restarted too late.
  */
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -6,8 +6,8 @@
  */
 import { Resolver } from 'node:dns/promises'
 import t from 'tap'
-import { expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 t.teardown(async () => {

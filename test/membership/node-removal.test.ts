@@ -6,7 +6,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, expectOk as ok, until } from '../support/fleet.ts'
+import { Fleet, expectOk as ok, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -3,7 +3,7 @@
  * Method: real agents; one voter is killed for good, then another one.
  */
 import t from 'tap'
-import { Fleet, until } from '../support/fleet.ts'
+import { Fleet, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -3,8 +3,8 @@
  * Method: real agents; the only voter gives its vote to a node that the sleepers have never seen.
  */
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { convergedLogs } from '../support/logs.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { convergedLogs } from '../rig/clients/logs.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -10,9 +10,9 @@ import { identityFromBytes, libp2pNet, type Net } from '@hivemind/net'
 import { NO_CHAIN } from '@hivemind/wal'
 import { decodeJoinReply, decodePullFrame, encodeCall, encodeJoin, encodePull } from '@hivemind/wire'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { writeIdleRole } from '../support/idle-role.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.3'])
 const fleet = new Fleet({}, name => (name === 'old' && old !== null ? { hivemind: old.hivemind } : {}))

@@ -14,12 +14,12 @@ import {
   memoryLimitOf,
   swapLimitOf
 } from '../../packages/roles/hypervisor/src/hypervisor/os/cgroups.ts'
-import { importTools } from '../guests/own-disk.ts'
-import { appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { expectOk, run, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { holding, offering, SmallServer, shellService } from './small-server.ts'
+import { importTools } from '../rig/steps/own-disk.ts'
+import { appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { expectOk, run, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { holding, offering, SmallServer, shellService } from '../rig/steps/small-server.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
 if (skip !== false) {

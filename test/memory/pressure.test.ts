@@ -6,15 +6,15 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { get } from '../applications/load.ts'
-import { importImage, queriesOf } from '../database/engines.ts'
-import { importTools } from '../guests/own-disk.ts'
-import { appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { holding, offering, SmallServer, shellService } from './small-server.ts'
-import { IDLE_SESSION, LEAK, RUSH, rowsFor, settledMiBIn, tenants } from './tenants.ts'
+import { get } from '../rig/clients/load.ts'
+import { importImage, queriesOf } from '../rig/fixtures/database/engines.ts'
+import { importTools } from '../rig/steps/own-disk.ts'
+import { appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { holding, offering, SmallServer, shellService } from '../rig/steps/small-server.ts'
+import { IDLE_SESSION, LEAK, RUSH, rowsFor, settledMiBIn, tenants } from '../rig/fixtures/tenants.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

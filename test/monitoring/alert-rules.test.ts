@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { unavailable } from '../support/cleanup.ts'
+import { unavailable } from '../rig/cleanup.ts'
 
 const RULES = join(import.meta.dirname, '../../packaging/monitoring/hivemind.rules.yml')
 

@@ -5,8 +5,8 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.4'])
 const skip = old === null && 'the history does not have release 0.1.4'

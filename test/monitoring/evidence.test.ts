@@ -10,10 +10,10 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { verdictOf } from '@hivemind/api/health'
 import t from 'tap'
-import { askStatus, endPrograms, stopBalancers } from '../support/balancers.ts'
-import { unavailable } from '../support/cleanup.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { askStatus, endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
+import { unavailable } from '../rig/cleanup.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 const application = createServer((_, answer) => answer.end('shop'))

@@ -10,7 +10,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, until } from '../support/fleet.ts'
+import { type CommandResult, expectOk, Fleet, until } from '../rig/fleet.ts'
 
 /** Longer than the period of the heartbeat and the timer of the role together. */
 const SILENCE_MS = 55_000

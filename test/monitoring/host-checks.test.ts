@@ -8,11 +8,11 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import t from 'tap'
-import { clocksUnavailable, SystemClocks } from '../faults/system-clock.ts'
+import { clocksUnavailable, SystemClocks } from '../rig/hosts/clock.ts'
 import { commandsOf } from '../remedies/case.ts'
-import { runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { BRIDGE, createLan, enterOwnNetwork, networkUnavailable } from '../support/host-network.ts'
+import { runSystem, unavailable } from '../rig/cleanup.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { BRIDGE, createLan, enterOwnNetwork, networkUnavailable } from '../rig/hosts/network.ts'
 
 const skip = unavailable('unshare', 'openssl', 'prlimit') || clocksUnavailable() || networkUnavailable()
 if (skip === false) {

@@ -13,7 +13,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { expectOk, Fleet, lite, until } from '../support/fleet.ts'
+import { expectOk, Fleet, lite, until } from '../rig/fleet.ts'
 import { startPrometheus } from './prometheus.ts'
 
 const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url))

@@ -11,11 +11,11 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { askStatus } from '../support/balancers.ts'
-import { Cleanup, runSystem } from '../support/cleanup.ts'
-import { until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { askStatus } from '../rig/steps/balancers.ts'
+import { Cleanup, runSystem } from '../rig/cleanup.ts'
+import { until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip === false) enterOwnNetwork({ hidesMounts: true })

@@ -14,11 +14,11 @@ import { json } from 'node:stream/consumers'
 import type { ClusterProblem } from '@hivemind/api'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable, HOSTS } from '../support/app-hosts.ts'
-import { askStatus } from '../support/balancers.ts'
-import { Cleanup, runSystem } from '../support/cleanup.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
+import { askStatus } from '../rig/steps/balancers.ts'
+import { Cleanup, runSystem } from '../rig/cleanup.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip === false) {

@@ -8,8 +8,8 @@ import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expectOk, type Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, type Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 type Labels = Readonly<Record<string, string>>
 export interface Sample {

@@ -8,11 +8,11 @@ import { Resolver } from 'node:dns/promises'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, runSystem } from '../support/cleanup.ts'
-import { get } from '../support/clients.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem } from '../rig/cleanup.ts'
+import { get } from '../rig/clients/steady-clients.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

@@ -7,9 +7,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { Network, networkUnavailable } from '../support/host-network.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { Network, networkUnavailable } from '../rig/hosts/network.ts'
 
 const NODES = ['a', 'b', 'c', 'd']
 const cleanup = new Cleanup()

@@ -5,10 +5,10 @@
  * Roles: deployer, hypervisor, nginx.
  */
 import t from 'tap'
-import { runStages } from '../../scripts/torture/nat.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { siteUnavailable } from './site.ts'
-import { FORGETTING_MS } from './stages.ts'
+import { runStages } from '../torture/nat/run.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { siteUnavailable } from '../torture/nat/site.ts'
+import { FORGETTING_MS } from '../torture/nat/stages.ts'
 
 const skip = siteUnavailable()
 if (skip === false) enterOwnNetwork()

@@ -4,9 +4,9 @@ import { createServer, type Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { run } from '@hivemind/system'
 import t from 'tap'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { enterOwnNetwork, Network, networkUnavailable } from '../support/host-network.ts'
-import { IDLE_FLOW_SECONDS } from '../support/nat-router.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { enterOwnNetwork, Network, networkUnavailable } from '../rig/hosts/network.ts'
+import { IDLE_FLOW_SECONDS } from '../rig/hosts/nat-router.ts'
 
 const skip = networkUnavailable() || unavailable('curl')
 if (skip !== false) {

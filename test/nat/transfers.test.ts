@@ -7,11 +7,11 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { imageArchive } from '../../scripts/torture/mixed/workload.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { imageArchive } from '../torture/mixed/workload.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable() || unavailable('wg', 'qemu-system-x86_64')
 if (skip === false) enterOwnNetwork()

@@ -7,9 +7,9 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { Network, networkUnavailable } from '../support/host-network.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { Network, networkUnavailable } from '../rig/hosts/network.ts'
 
 const NODES = ['a', 'b', 'c', 'd']
 const skip = networkUnavailable() || unavailable('wg', 'wireguard-go', 'ping')

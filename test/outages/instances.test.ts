@@ -7,8 +7,8 @@
 import type { ChildProcess } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { lite, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { lite, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 import { request, resultsDuring, Site, siteUnavailable } from './site.ts'
 
 const skip = siteUnavailable()

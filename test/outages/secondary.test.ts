@@ -10,8 +10,8 @@ import { availableParallelism } from 'node:os'
 import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
 import { Knot } from '../../packages/roles/dns/test/knot.ts'
-import { until } from '../support/fleet.ts'
-import { type Cut, enterOwnNetwork } from '../support/host-network.ts'
+import { until } from '../rig/fleet.ts'
+import { type Cut, enterOwnNetwork } from '../rig/hosts/network.ts'
 import { DNS_PORT, resultsDuring, Site, siteUnavailable } from './site.ts'
 
 const skip = siteUnavailable('knotd', 'dig')

@@ -13,10 +13,10 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isOutOfSpace } from '@hivemind/system'
 import type { Test } from 'tap'
-import { Image, imagesUnavailable } from '../faults/disk-image.ts'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { Network, networkUnavailable } from '../support/host-network.ts'
+import { Image, imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { Network, networkUnavailable } from '../rig/hosts/network.ts'
 
 export const siteUnavailable = (...programs: readonly string[]): string | false =>
   networkUnavailable() || imagesUnavailable('ext4') || unavailable('gunicorn', 'nginx', ...programs)

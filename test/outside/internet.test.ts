@@ -19,12 +19,12 @@ import { OciLayout, randomLayer } from '../../packages/roles/hypervisor/test/sup
 import { lacksForRegistry, push, startRegistry } from '../../packages/roles/hypervisor/test/support/registry.ts'
 import { tarArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { get } from '../support/clients.ts'
-import { type CommandResult, expectOk, run, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { Pebble } from '../support/pebble.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { get } from '../rig/clients/steady-clients.ts'
+import { type CommandResult, expectOk, run, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Pebble } from '../rig/programs/pebble.ts'
 import { Front } from './front.ts'
 
 const skip = appsUnavailable() || lacksForRegistry() || unavailable('pebble', 'tinyproxy')

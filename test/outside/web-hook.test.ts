@@ -11,7 +11,7 @@ import { createServer as createTlsServer, setDefaultCACertificates } from 'node:
 import { run, runProbe } from '@hivemind/system'
 import { checkWebHook } from '@hivemind/system/notices'
 import t from 'tap'
-import { unavailable } from '../support/cleanup.ts'
+import { unavailable } from '../rig/cleanup.ts'
 
 /** 127.0.0.1 under a name, since loopback addresses are always called directly. Only tinyproxy resolves it. */
 const HOST = 'hook.test'

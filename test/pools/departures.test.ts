@@ -8,10 +8,10 @@
 import { join } from 'node:path'
 import t from 'tap'
 import { copyExample } from '../../scripts/testing/example-projects.ts'
-import { runSystem } from '../support/cleanup.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork, networkUnavailable } from '../support/host-network.ts'
-import { Postgres, postgresUnavailable, query } from '../traffic/postgres.ts'
+import { runSystem } from '../rig/cleanup.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork, networkUnavailable } from '../rig/hosts/network.ts'
+import { Postgres, postgresUnavailable, query } from '../rig/programs/postgres.ts'
 import { MachineCluster } from './machine-cluster.ts'
 
 const skip = networkUnavailable() || postgresUnavailable()

@@ -8,7 +8,7 @@
  * Roles: fleet.
  */
 import t from 'tap'
-import { expectOk, until } from '../support/fleet.ts'
+import { expectOk, until } from '../rig/fleet.ts'
 import { MachineCluster } from './machine-cluster.ts'
 
 const ROUNDS = Number(process.env['FLEET_ROUNDS'] ?? 2)

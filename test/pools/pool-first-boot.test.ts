@@ -2,7 +2,7 @@
 import t from 'tap'
 import { withChecks } from '../../packages/roles/fleet/src/machines/first-boot.ts'
 import { ATTACHED, FAKED, KEY_ONLY_IMAGE } from '../../packages/sdk/clouds/test/fake-provider.ts'
-import { freePort } from '../support/ports.ts'
+import { freePort } from '../rig/ports.ts'
 import { CloudWorld } from './cloud-world.ts'
 
 const ORDERED = {

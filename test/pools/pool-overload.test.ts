@@ -13,8 +13,8 @@ import { underCauses } from '@hivemind/api/health'
 import t, { type Test } from 'tap'
 import { local, MachineDirectory } from '../../packages/roles/fleet/src/local/local.ts'
 import { skip } from '../../packages/roles/nginx/test/nginx.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const HIVEMIND = join(import.meta.dirname, '../../packages/node/cli/bin/hivemind.js')
 const CAPACITY = 12

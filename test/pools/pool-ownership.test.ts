@@ -7,8 +7,8 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 const pathOf = (name: string): string => join(fleet.directory, name)

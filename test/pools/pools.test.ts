@@ -8,7 +8,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { killProcesses } from '../../packages/roles/fleet/src/local/machine-processes.ts'
-import { type CommandResult, expectOk, Fleet, until } from '../support/fleet.ts'
+import { type CommandResult, expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 const machines = join(fleet.directory, 'machines')

@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
-import { Fleet, run, startCommand } from '../support/fleet.ts'
-import { exportLog } from '../support/logs.ts'
-import { freePort } from '../support/ports.ts'
-import { appendNumbers, newLedger } from '../support/writers.ts'
+import { Fleet, run, startCommand } from '../rig/fleet.ts'
+import { exportLog } from '../rig/clients/logs.ts'
+import { freePort } from '../rig/ports.ts'
+import { appendNumbers, newLedger } from '../rig/clients/writers.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

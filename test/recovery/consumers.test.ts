@@ -5,8 +5,8 @@
  */
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { Ledger, order, stopAgent, typeAt } from '../consumers/ledger.ts'
-import { expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { Ledger, order, stopAgent, typeAt } from '../rig/fixtures/roles/ledger.ts'
+import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
 
 interface Loss {
   /** Keep the history up to here. */

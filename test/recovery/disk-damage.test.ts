@@ -6,9 +6,9 @@
 import { closeSync, openSync, readdirSync, readFileSync, rmSync, truncateSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { type Agent, Fleet, run, until } from '../support/fleet.ts'
-import { convergedLogs } from '../support/logs.ts'
-import { appendNumbers, logErrors, newLedger } from '../support/writers.ts'
+import { type Agent, Fleet, run, until } from '../rig/fleet.ts'
+import { convergedLogs } from '../rig/clients/logs.ts'
+import { appendNumbers, logErrors, newLedger } from '../rig/clients/writers.ts'
 
 const fleet = new Fleet()
 const ledger = newLedger()

@@ -6,9 +6,9 @@
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { type Agent, Fleet, until } from '../support/fleet.ts'
-import { convergedLogs } from '../support/logs.ts'
-import { appendNumbers, firstDifference, newLedger } from '../support/writers.ts'
+import { type Agent, Fleet, until } from '../rig/fleet.ts'
+import { convergedLogs } from '../rig/clients/logs.ts'
+import { appendNumbers, firstDifference, newLedger } from '../rig/clients/writers.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -11,7 +11,7 @@ import { createIdentity } from '@hivemind/net'
 import { openWal, type StoredEntry } from '@hivemind/wal'
 import { decodeEnvelope, encodeEnvelope, entryOf } from '@hivemind/wire'
 import t from 'tap'
-import { type Agent, expectOk, Fleet, until } from '../support/fleet.ts'
+import { type Agent, expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -5,8 +5,8 @@
 import { join } from 'node:path'
 import type { Client, LogRow } from '@hivemind/api'
 import t from 'tap'
-import { type Agent, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { type Agent, expectOk, Fleet, run, startCommand, until } from '../rig/fleet.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.5'])
 const withOld = { skip: old === null && 'the history does not contain the commit' }

@@ -6,9 +6,9 @@
  */
 import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, expectOk as ok, run, until } from '../support/fleet.ts'
-import { writeIdleRole } from '../support/idle-role.ts'
-import { freePort } from '../support/ports.ts'
+import { Fleet, expectOk as ok, run, until } from '../rig/fleet.ts'
+import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

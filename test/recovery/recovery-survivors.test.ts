@@ -5,8 +5,8 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { convergedLogs } from '../support/logs.ts'
+import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { convergedLogs } from '../rig/clients/logs.ts'
 
 const WRITES = 40
 const fleet = new Fleet()

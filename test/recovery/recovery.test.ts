@@ -3,8 +3,8 @@
  * nodes are fenced when they return. Method: real agents and `hivemind recover`.
  */
 import t from 'tap'
-import { Fleet, run, until } from '../support/fleet.ts'
-import { convergedLogs, type Row } from '../support/logs.ts'
+import { Fleet, run, until } from '../rig/fleet.ts'
+import { convergedLogs, type Row } from '../rig/clients/logs.ts'
 
 interface Planned {
   readonly hash: string

@@ -7,9 +7,9 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup, unavailable } from '../support/cleanup.ts'
-import { expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { Network, networkUnavailable } from '../support/host-network.ts'
+import { Cleanup, unavailable } from '../rig/cleanup.ts'
+import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { Network, networkUnavailable } from '../rig/hosts/network.ts'
 
 const ADDRESS = '198.18.0.100'
 const skip = networkUnavailable() || unavailable('perl')

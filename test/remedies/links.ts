@@ -1,9 +1,9 @@
 /** Follows the links of problems in the console of a real agent, with Chromium. */
 import type { Browser, Page } from 'playwright-core'
 import { hrefOfProblem } from '../../packages/node/ui/src/model/address.ts'
-import { openBrowser } from '../console/browser.ts'
-import { button, heading, text, Visitor } from '../console/visitor.ts'
-import { startCommand, until } from '../support/fleet.ts'
+import { openBrowser } from '../rig/programs/browser.ts'
+import { button, heading, text, Visitor } from '../rig/clients/visitor.ts'
+import { startCommand, until } from '../rig/fleet.ts'
 import type { Raised } from './case.ts'
 import type { Site } from './site.ts'
 

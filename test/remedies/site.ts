@@ -10,9 +10,9 @@ import { type Ran, ran } from '../../packages/node/cli/test/running.ts'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { FakeAccount } from '../../packages/sdk/clouds/test/fake-account.ts'
 import { FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
-import { AppHosts } from '../support/app-hosts.ts'
-import { type Cleanup, runSystem } from '../support/cleanup.ts'
-import { until } from '../support/fleet.ts'
+import { AppHosts } from '../rig/steps/applications.ts'
+import { type Cleanup, runSystem } from '../rig/cleanup.ts'
+import { until } from '../rig/fleet.ts'
 
 /** At this port of 127.0.0.1, a server answers every request. */
 export const SERVER_PORT = 9_001

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildSync } from 'esbuild'
 import t from 'tap'
-import { expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
 import { BUGS, type Bug, plant } from './planted-bugs.ts'
 
 /** Stands in for `npm install` in the role's directory. */

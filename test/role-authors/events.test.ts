@@ -2,9 +2,9 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, run } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
-import { Desk } from '../support/role-dev.ts'
+import { expectOk, run } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
+import { Desk } from '../rig/clients/role-dev.ts'
 
 const desk = new Desk()
 const store = join(desk.home, 'bills.db')

@@ -11,8 +11,8 @@ import { fileURLToPath } from 'node:url'
 import type { RoleHere } from '@hivemind/api'
 import { readListeners } from '@hivemind/system/sockets'
 import t from 'tap'
-import { Fleet, isAlive, until } from '../support/fleet.ts'
-import { Desk, DevSession } from '../support/role-dev.ts'
+import { Fleet, isAlive, until } from '../rig/fleet.ts'
+import { Desk, DevSession } from '../rig/clients/role-dev.ts'
 
 const REST_MS = Number(process.env['REST_SECONDS'] ?? 16) * 1_000
 const AGENT = fileURLToPath(new URL('../../packages/node/agent/bundle/main.js', import.meta.url))

@@ -1,7 +1,7 @@
 /** A role with one planted bug, and the line at which its author must be told to look. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePort } from '../support/ports.ts'
+import { freePort } from '../rig/ports.ts'
 
 const SOUND = {
   reconcile: '',

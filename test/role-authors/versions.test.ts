@@ -5,8 +5,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { order, typeAt } from '../consumers/ledger.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { order, typeAt } from '../rig/fixtures/roles/ledger.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(async () => await fleet.stop())

@@ -5,7 +5,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, until } from '../support/fleet.ts'
+import { type CommandResult, expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const ROLE = `import { defineAsk, defineRole } from '@hivemind/role'
 import { z } from 'zod'

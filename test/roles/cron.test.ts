@@ -6,8 +6,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, expectOk as ok, until } from '../support/fleet.ts'
-import { writeIdleRole } from '../support/idle-role.ts'
+import { Fleet, expectOk as ok, until } from '../rig/fleet.ts'
+import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
 
 const room = mkdtempSync(join(tmpdir(), 'hm-cron-'))
 const fleet = new Fleet()

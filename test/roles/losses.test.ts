@@ -5,8 +5,8 @@
 import { join } from 'node:path'
 import t from 'tap'
 import { ran } from '../../packages/node/cli/test/running.ts'
-import { expectOk, Fleet } from '../support/fleet.ts'
-import { until } from '../support/until.ts'
+import { expectOk, Fleet } from '../rig/fleet.ts'
+import { until } from '../rig/until.ts'
 
 const ROLE = `import { defineAsk, defineRole } from '@hivemind/role'
 import { z } from 'zod'

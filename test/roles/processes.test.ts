@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Process } from '@hivemind/api'
 import t from 'tap'
-import { Fleet, isAlive, expectOk as ok, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { Fleet, isAlive, expectOk as ok, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const room = mkdtempSync(join(tmpdir(), 'hm-own-processes-'))
 const fleet = new Fleet()

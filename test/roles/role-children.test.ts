@@ -7,7 +7,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
+import { expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 const SCRIPT = join(fleet.directory, 'script')

@@ -10,8 +10,8 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, wri
 import { join } from 'node:path'
 import type { Role } from '@hivemind/api'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { Machine } from '../support/installation.ts'
+import { type CommandResult, expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { Machine } from '../rig/hosts/installation.ts'
 
 const fleet = new Fleet()
 const machine = new Machine()

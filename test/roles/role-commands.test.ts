@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { ran } from '../../packages/node/cli/test/running.ts'
-import { type CommandResult, expectOk, Fleet } from '../support/fleet.ts'
+import { type CommandResult, expectOk, Fleet } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 const directory = mkdtempSync(join(tmpdir(), 'hm-role-commands-'))

@@ -13,8 +13,8 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const ROLES = {
   nginx: fileURLToPath(new URL('../../packages/sdk/role/test/fixtures/nginx.ts', import.meta.url)),

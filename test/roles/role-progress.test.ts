@@ -5,7 +5,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(async () => {

@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, run, startCommand, until } from '../rig/fleet.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 const directory = mkdtempSync(join(tmpdir(), 'hm-reach-'))

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Role } from '@hivemind/api'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 const room = mkdtempSync(join(tmpdir(), 'hm-roles-'))

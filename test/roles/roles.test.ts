@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Role } from '@hivemind/api'
 import t from 'tap'
-import { type CommandResult, Fleet, isAlive, run, until } from '../support/fleet.ts'
+import { type CommandResult, Fleet, isAlive, run, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 const room = mkdtempSync(join(tmpdir(), 'hm-roles-'))

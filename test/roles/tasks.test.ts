@@ -6,8 +6,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, expectOk as ok, until } from '../support/fleet.ts'
-import { addTasks, enableRecordingRole, linesOf, numberedLines, taskErrors } from './recording-role.ts'
+import { Fleet, expectOk as ok, until } from '../rig/fleet.ts'
+import { addTasks, enableRecordingRole, linesOf, numberedLines, taskErrors } from '../rig/fixtures/roles/recording-role.ts'
 
 const room = mkdtempSync(join(tmpdir(), 'hm-tasks-'))
 const fleet = new Fleet()

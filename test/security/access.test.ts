@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { newAccessToken } from '@hivemind/api'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, run } from '../support/fleet.ts'
+import { type CommandResult, expectOk, Fleet, run } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 const homes = mkdtempSync(join(tmpdir(), 'hm-homes-'))

@@ -16,8 +16,8 @@ import {
   type Net
 } from '@hivemind/net'
 import t from 'tap'
-import { type Agent, Fleet, isAlive } from '../support/fleet.ts'
-import { exportLog } from '../support/logs.ts'
+import { type Agent, Fleet, isAlive } from '../rig/fleet.ts'
+import { exportLog } from '../rig/clients/logs.ts'
 
 const fleet = new Fleet()
 const chance = { prng: prng(Number(process.env['SEED'] ?? 1)) }

@@ -10,10 +10,10 @@ import { join } from 'node:path'
 import { commandLineOf, processIds, sendSignal, statOf } from '@hivemind/system'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup, runSystem } from '../support/cleanup.ts'
-import { expectOk, run, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, runSystem } from '../rig/cleanup.ts'
+import { expectOk, run, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

@@ -4,10 +4,10 @@
  */
 import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
-import { typeAt } from '../consumers/ledger.ts'
-import { problemOf, Recorder } from '../consumers/recorder.ts'
-import { expectOk, Fleet, run } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { typeAt } from '../rig/fixtures/roles/ledger.ts'
+import { problemOf, Recorder } from '../rig/fixtures/roles/recorder.ts'
+import { expectOk, Fleet, run } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -10,9 +10,9 @@ import { join } from 'node:path'
 import { findProgram } from '@hivemind/system'
 import t from 'tap'
 import { dockerArchive, type TarEntry, tarArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { unavailable } from '../support/cleanup.ts'
-import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { unavailable } from '../rig/cleanup.ts'
+import { type CommandResult, expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const skip = unavailable('runc', 'conmon', 'busybox')
 if (skip !== false) {

@@ -9,7 +9,7 @@ import { index } from '@hivemind/base'
 import { openWal } from '@hivemind/wal'
 import { decodeEnvelope, encodeEnvelope, entryOf } from '@hivemind/wire'
 import t from 'tap'
-import { type Agent, Fleet, until } from '../support/fleet.ts'
+import { type Agent, Fleet, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(() => fleet.stop())

@@ -7,7 +7,7 @@
 import { chmodSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, lite, until } from '../support/fleet.ts'
+import { expectOk, Fleet, lite, until } from '../rig/fleet.ts'
 
 const WITH_FILE = ['sh', '-c', 'exec 9>>"$0"; exec "$@"']
 const fleet: Fleet = new Fleet({}, () => ({ prefix: [...WITH_FILE, join(fleet.directory, 'inherited')] }))

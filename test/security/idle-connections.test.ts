@@ -7,8 +7,8 @@ import { connect } from '@hivemind/api'
 import { parseHostPort } from '@hivemind/base'
 import t from 'tap'
 import { holdConnections } from '../../packages/core/net/test/fixtures/idle-connections.ts'
-import { expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const IDLE = 1_000
 const OUTSIDE = '127.0.0.2'

@@ -2,9 +2,9 @@
 import { type Client, connect } from '@hivemind/api'
 import { SCOPE_GRANTS } from '@hivemind/base'
 import { SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { localSettings } from '../support/local-settings.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { localSettings } from '../rig/steps/local-settings.ts'
+import { freePort } from '../rig/ports.ts'
 
 export type NodeName = 'a' | 'b'
 

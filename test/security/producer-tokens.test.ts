@@ -22,8 +22,8 @@ import {
 import t, { type Test } from 'tap'
 import { ARGS } from '../../packages/node/agent/test/http/fixtures/route-args.ts'
 import { type AnyArgs, requestFor } from '../../packages/sdk/api/src/client/call.ts'
-import { Recorder } from '../consumers/recorder.ts'
-import { expectOk, run, until } from '../support/fleet.ts'
+import { Recorder } from '../rig/fixtures/roles/recorder.ts'
+import { expectOk, run, until } from '../rig/fleet.ts'
 import { codeOf, type NodeName, PermissionCluster } from './permission-cluster.ts'
 
 type Headers = Readonly<Record<string, string>>

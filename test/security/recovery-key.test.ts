@@ -6,7 +6,7 @@
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { type CommandResult, expectOk, Fleet, run, until } from '../rig/fleet.ts'
 
 const keyIn = ({ stdout }: CommandResult): string => /recovery key +(hmr_\S+)/.exec(stdout)?.[1] ?? 'no key'
 

@@ -11,9 +11,9 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
 import { skip } from '../../packages/roles/nginx/test/nginx.ts'
-import { get } from '../support/clients.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { get } from '../rig/clients/steady-clients.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 t.teardown(async () => {

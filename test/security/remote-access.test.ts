@@ -19,9 +19,9 @@ import {
 } from '@hivemind/api'
 import { includesPermission, PERMISSIONS, type TokenPermission } from '@hivemind/control'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
-import { openProvider, signInAs } from '../support/openid-provider.ts'
-import { freePort } from '../support/ports.ts'
+import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../rig/fleet.ts'
+import { openProvider, signInAs } from '../rig/programs/openid-provider.ts'
+import { freePort } from '../rig/ports.ts'
 
 const ROUTES = Object.keys(PATHS) as RouteName[]
 // Single sign-on then uses the requests that know of a proxy, and must bypass this one for a provider on loopback.

@@ -7,8 +7,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
-import { expectOk, Fleet, lite, run, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, lite, run, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const SECRET = /hunter2/
 const WAIT_MS = 180_000

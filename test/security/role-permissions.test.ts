@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import type { AskPermission } from '@hivemind/api'
 import { SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import t, { type Test } from 'tap'
-import { type CommandResult, expectOk, until } from '../support/fleet.ts'
+import { type CommandResult, expectOk, until } from '../rig/fleet.ts'
 import { codeOf, type NodeName, PermissionCluster, type TestCaller } from './permission-cluster.ts'
 
 const cluster = new PermissionCluster()

@@ -14,8 +14,8 @@ import { join } from 'node:path'
 import { finished } from 'node:stream/promises'
 import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { type CommandResult, expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 const directory = mkdtempSync(join(tmpdir(), 'hm-rights-'))

@@ -7,8 +7,8 @@ import { hash } from 'node:crypto'
 import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, run } from '../support/fleet.ts'
-import { Desk } from '../support/role-dev.ts'
+import { expectOk, Fleet, run } from '../rig/fleet.ts'
+import { Desk } from '../rig/clients/role-dev.ts'
 
 const FOLDER = '.hivemind-stripped'
 const fleet = new Fleet()

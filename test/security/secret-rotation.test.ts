@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, run, until } from '../support/fleet.ts'
+import { type CommandResult, expectOk, Fleet, run, until } from '../rig/fleet.ts'
 
 const fleet = new Fleet()
 t.teardown(async () => {

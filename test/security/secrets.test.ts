@@ -8,8 +8,8 @@ import { createHash, randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 t.teardown(async () => {

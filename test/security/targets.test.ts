@@ -12,11 +12,11 @@ import { join } from 'node:path'
 import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { askStatus } from '../support/balancers.ts'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { askStatus } from '../rig/steps/balancers.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable() || unavailable('ping')
 if (skip !== false) {

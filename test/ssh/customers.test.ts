@@ -13,9 +13,9 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
 import type { Instructions } from '../../packages/roles/ssh-proxy/src/ssh-proxy/discovery/connection.ts'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { enterOwnNetwork, Network, networkUnavailable } from '../support/host-network.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { enterOwnNetwork, Network, networkUnavailable } from '../rig/hosts/network.ts'
 
 const skip = networkUnavailable() || unavailable('sshd', 'ssh')
 if (skip !== false) {

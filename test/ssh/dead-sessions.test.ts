@@ -12,10 +12,10 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import type { Connection, ListenerState } from '../../packages/roles/ssh-proxy/src/ssh-proxy/sessions.ts'
-import { Cleanup, runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { enterOwnNetwork, Network, networkUnavailable } from '../support/host-network.ts'
-import { Client, serveEcho } from './ssh-clients.ts'
+import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { enterOwnNetwork, Network, networkUnavailable } from '../rig/hosts/network.ts'
+import { Client, serveEcho } from '../rig/clients/ssh-clients.ts'
 
 const skip = networkUnavailable() || unavailable('sshd', 'ssh', 'tc')
 if (skip !== false) {

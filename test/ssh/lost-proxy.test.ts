@@ -10,10 +10,10 @@ import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { addMonths, monthOf } from '@hivemind/system'
 import t from 'tap'
-import { clocksUnavailable, SystemClocks } from '../faults/system-clock.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
-import { Client, serveSink } from './ssh-clients.ts'
+import { clocksUnavailable, SystemClocks } from '../rig/hosts/clock.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
+import { Client, serveSink } from '../rig/clients/ssh-clients.ts'
 
 const skip =
   (!['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh') || clocksUnavailable()

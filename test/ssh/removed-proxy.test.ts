@@ -9,9 +9,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, isAlive, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
-import { Client, serveEcho } from './ssh-clients.ts'
+import { expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
+import { Client, serveEcho } from '../rig/clients/ssh-clients.ts'
 
 const skip = !['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh'
 const account = process.getuid?.() === 0 ? 'nobody' : userInfo().username

@@ -10,9 +10,9 @@ import { connect as connectTcp } from 'node:net'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
-import { Client, serveEcho, serveSink } from './ssh-clients.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
+import { Client, serveEcho, serveSink } from '../rig/clients/ssh-clients.ts'
 
 const PROGRAMS = ['/usr/sbin/sshd', '/usr/bin/ssh', '/usr/bin/ssh-keygen']
 const skip = spawnSync('ls', PROGRAMS).status !== 0 && 'needs sshd and ssh'

@@ -10,10 +10,10 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
-import { endsOf } from '../support/why.ts'
-import { Client, serveEcho, serveSink } from './ssh-clients.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
+import { endsOf } from '../rig/clients/why.ts'
+import { Client, serveEcho, serveSink } from '../rig/clients/ssh-clients.ts'
 
 if (process.getuid?.() !== 0 || spawnSync('ls', ['/usr/sbin/sshd', '/usr/bin/ssh']).status !== 0) {
   t.pass('', { skip: 'needs root, sshd and ssh' })

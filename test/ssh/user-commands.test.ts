@@ -8,8 +8,8 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const skip = spawnSync('ls', ['/usr/sbin/sshd', '/usr/bin/ssh-keygen']).status !== 0 && 'needs sshd'
 const fleet = new Fleet()

@@ -5,8 +5,8 @@
  * Roles: ssh-proxy.
  */
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { countsOf, UserImports, userTable } from './user-imports.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { countsOf, UserImports, userTable } from '../rig/steps/user-imports.ts'
 
 const USERS = 5_000
 const fleet = new Fleet()

@@ -14,11 +14,11 @@ import { buffer } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
-import { Shop } from '../applications/shop.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { Shop } from '../rig/fixtures/shop.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

@@ -11,8 +11,8 @@ import { existsSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const skip = !existsSync('/usr/lib/nginx/modules/ngx_http_lua_module.so') && 'needs nginx with its Lua module'
 const address = { a: '127.0.0.1', b: '127.0.0.2' }

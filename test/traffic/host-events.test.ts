@@ -30,8 +30,8 @@ import { FILES, MODULES, NGINX } from '../../packages/roles/nginx/src/files.ts'
 import { isAccepting } from '../../packages/roles/nginx/src/nginx/workers.ts'
 import { skip as lacksNginx } from '../../packages/roles/nginx/test/nginx.ts'
 import { childrenOf, isStopped, mappingsOf, replacedFilesOf, runSync } from '../../packages/sdk/system/src/index.ts'
-import { endPrograms, stopBalancers } from '../support/balancers.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
+import { endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const UNSHARE = ['--mount', '--propagation', 'slave', '--net']
 const skip = lacksNginx || (spawnSync('unshare', [...UNSHARE, 'nft', 'list', 'ruleset']).status !== 0 && 'needs root')

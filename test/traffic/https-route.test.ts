@@ -9,10 +9,10 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t from 'tap'
 import { skip as lacksNginx } from '../../packages/roles/nginx/test/nginx.ts'
-import { get } from '../support/clients.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { hasPebble, Pebble } from '../support/pebble.ts'
-import { freePort } from '../support/ports.ts'
+import { get } from '../rig/clients/steady-clients.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { hasPebble, Pebble } from '../rig/programs/pebble.ts'
+import { freePort } from '../rig/ports.ts'
 
 const skip = lacksNginx || (!hasPebble && 'needs pebble')
 const fleet = new Fleet()

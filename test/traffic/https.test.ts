@@ -14,9 +14,9 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { connect, type TLSSocket } from 'node:tls'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { hasPebble, Pebble } from '../support/pebble.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { hasPebble, Pebble } from '../rig/programs/pebble.ts'
+import { freePort } from '../rig/ports.ts'
 
 const FILES = ['/usr/sbin/nginx', '/usr/lib/nginx/modules/ngx_http_lua_module.so', '/usr/share/lua/5.1/cjson']
 const skip = (!hasPebble || spawnSync('ls', FILES).status !== 0) && 'needs pebble, and nginx with its Lua module'

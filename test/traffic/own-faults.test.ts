@@ -17,10 +17,10 @@ import t, { type Test } from 'tap'
 import { FILES, MODULES } from '../../packages/roles/nginx/src/files.ts'
 import { skip as lacksNginx } from '../../packages/roles/nginx/test/nginx.ts'
 import { childrenOf, mappingsOf } from '../../packages/sdk/system/src/index.ts'
-import { endPrograms, stopBalancers } from '../support/balancers.ts'
-import { runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
+import { runSystem, unavailable } from '../rig/cleanup.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = lacksNginx || unavailable('ip', 'nm', 'openssl', 'prlimit', 'ss')
 if (skip === false) enterOwnNetwork({ hidesMounts: true })

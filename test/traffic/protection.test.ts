@@ -9,12 +9,12 @@ import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
-import { get } from '../applications/load.ts'
-import { Shop } from '../applications/shop.ts'
-import { AppHosts, appsUnavailable } from '../support/app-hosts.ts'
-import { Cleanup } from '../support/cleanup.ts'
-import { expectOk } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
+import { get } from '../rig/clients/load.ts'
+import { Shop } from '../rig/fixtures/shop.ts'
+import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup } from '../rig/cleanup.ts'
+import { expectOk } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { commandLineOf, processIds, statOf } from '@hivemind/system'
-import { type Agent, until } from '../support/fleet.ts'
+import { type Agent, until } from '../rig/fleet.ts'
 
 /** A worker has the title of the master until it sets its own, and adds "is shutting down" when it stops accepting. */
 const ACCEPTING = /^nginx: (master process|worker process$)/

@@ -8,10 +8,10 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { skip } from '../../packages/roles/nginx/test/nginx.ts'
-import { type Balancer, endPrograms, startBalancers, stopBalancers } from '../support/balancers.ts'
-import { get } from '../support/clients.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { type Balancer, endPrograms, startBalancers, stopBalancers } from '../rig/steps/balancers.ts'
+import { get } from '../rig/clients/steady-clients.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 
 const fleet = new Fleet()
 t.teardown(async () => {

@@ -15,9 +15,9 @@ import { text } from 'node:stream/consumers'
 import { ROUTE_GROUPS, type RouteStatus, routeStatusOf } from '@hivemind/contracts'
 import t from 'tap'
 import { skip } from '../../packages/roles/nginx/test/nginx.ts'
-import { endPrograms, stopBalancers } from '../support/balancers.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { freePort } from '../support/ports.ts'
+import { endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort } from '../rig/ports.ts'
 import { endOfReload } from './reload.ts'
 
 const fleet = new Fleet()

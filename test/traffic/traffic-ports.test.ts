@@ -12,12 +12,12 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { connect as connectSecurely } from 'node:tls'
 import t from 'tap'
-import { askStatus, endPrograms, stopBalancers } from '../support/balancers.ts'
-import { runSystem, unavailable } from '../support/cleanup.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { enterOwnNetwork } from '../support/host-network.ts'
-import { isServed } from '../support/ports.ts'
-import { openSession, Postgres, postgresUnavailable, query } from './postgres.ts'
+import { askStatus, endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
+import { runSystem, unavailable } from '../rig/cleanup.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { isServed } from '../rig/ports.ts'
+import { openSession, Postgres, postgresUnavailable, query } from '../rig/programs/postgres.ts'
 
 const skip = unavailable('unshare', 'ip', 'nginx', 'openssl') || postgresUnavailable()
 if (skip !== false) {

@@ -17,7 +17,7 @@ import t, { type Test } from 'tap'
 import { findCommand } from '../../packages/node/cli/src/program/lookup.ts'
 import { answering, problem } from '../../packages/node/cli/test/answering.ts'
 import { ran, ranLite } from '../../packages/node/cli/test/running.ts'
-import { oldRelease, RELEASES, type Version } from '../support/old-release.ts'
+import { oldRelease, RELEASES, type Version } from '../rig/old-release.ts'
 import { callsIn, PUBLIC_KEY } from './manual.ts'
 import { loadCommandLine, type OldCommandLine, rolesIn, type Words } from './old-command-line.ts'
 

@@ -6,10 +6,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Ledger, order, stopAgent, typeAt } from '../consumers/ledger.ts'
-import { Recorder } from '../consumers/recorder.ts'
-import { expectOk, Fleet, HIVEMIND, run, until } from '../support/fleet.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { Ledger, order, stopAgent, typeAt } from '../rig/fixtures/roles/ledger.ts'
+import { Recorder } from '../rig/fixtures/roles/recorder.ts'
+import { expectOk, Fleet, HIVEMIND, run, until } from '../rig/fleet.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const SDK = new URL('../../packages/sdk/role/dist/index.js', import.meta.url).href
 const old = oldRelease(RELEASES['0.1.5'])

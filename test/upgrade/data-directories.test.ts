@@ -10,9 +10,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { clocksUnavailable, SystemClocks } from '../faults/system-clock.ts'
-import { unavailable } from '../support/cleanup.ts'
-import { HIVEMIND, until } from '../support/fleet.ts'
+import { clocksUnavailable, SystemClocks } from '../rig/hosts/clock.ts'
+import { unavailable } from '../rig/cleanup.ts'
+import { HIVEMIND, until } from '../rig/fleet.ts'
 import { archiveOf, RECORDED, type Recorded, SECRET, StoredNode, storedFields } from './data-directories/stored-node.ts'
 
 const skip = unavailable('unshare', 'mount', 'ip') || clocksUnavailable()

@@ -4,9 +4,9 @@
  */
 import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
-import { freePort } from '../support/ports.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
+import { freePort } from '../rig/ports.ts'
 
 const old = oldRelease(RELEASES['0.1.2'])
 const skip = old === null && 'the history does not contain the commit'

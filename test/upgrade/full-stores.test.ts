@@ -7,9 +7,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { stopAgent } from '../consumers/ledger.ts'
-import { expectOk, Fleet, run, until } from '../support/fleet.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { stopAgent } from '../rig/fixtures/roles/ledger.ts'
+import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.7'])
 const skip = old === null && 'the history does not contain the commit'

@@ -5,9 +5,9 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { stopAgent, typeAt } from '../consumers/ledger.ts'
-import { expectOk, Fleet, HIVEMIND, run, until } from '../support/fleet.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
+import { stopAgent, typeAt } from '../rig/fixtures/roles/ledger.ts'
+import { expectOk, Fleet, HIVEMIND, run, until } from '../rig/fleet.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.7'])
 const skip = old === null && 'the history does not contain the commit'

@@ -8,8 +8,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { get } from '../support/clients.ts'
-import { until } from '../support/fleet.ts'
+import { get } from '../rig/clients/steady-clients.ts'
+import { until } from '../rig/fleet.ts'
 import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.1')

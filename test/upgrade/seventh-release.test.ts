@@ -6,8 +6,8 @@
  * Roles: all.
  */
 import t, { type Test } from 'tap'
-import { Ledger, order } from '../consumers/ledger.ts'
-import { until } from '../support/fleet.ts'
+import { Ledger, order } from '../rig/fixtures/roles/ledger.ts'
+import { until } from '../rig/fleet.ts'
 import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.6')

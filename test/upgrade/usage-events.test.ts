@@ -8,9 +8,9 @@ import { SSH_USAGE } from '@hivemind/contracts'
 import { monthOf } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import { ROOT } from '../../packaging/assemble.ts'
-import { expectOk, Fleet, until } from '../support/fleet.ts'
-import { oldRelease, RELEASES } from '../support/old-release.ts'
-import { Installations, type Release } from './cluster/installations.ts'
+import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
+import { Installations, type Release } from '../rig/installations.ts'
 
 const old = oldRelease(RELEASES['0.1.7'])
 const skip = old === null && 'the history does not contain the commit'

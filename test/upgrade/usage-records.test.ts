@@ -16,7 +16,7 @@ import {
   USAGE,
   usageFacts
 } from '../../packages/roles/ssh-proxy/src/shared/accounting.ts'
-import { RELEASES } from '../support/old-release.ts'
+import { RELEASES } from '../rig/old-release.ts'
 import { bundleReleased, isInHistory, releasedModules } from './released-code.ts'
 
 const COMMIT = RELEASES['0.1.5']

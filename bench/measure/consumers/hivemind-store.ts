@@ -1,8 +1,8 @@
 /** Three voters with default settings, whose readers are roles. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Cleanup } from '../../../test/support/cleanup.ts'
-import { Fleet, until } from '../../../test/support/fleet.ts'
+import type { Cleanup } from '../../../test/rig/cleanup.ts'
+import { Fleet, until } from '../../../test/rig/fleet.ts'
 import type { EventStore } from './event-store.ts'
 import type { Reading } from './meter.ts'
 

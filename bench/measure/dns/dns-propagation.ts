@@ -1,7 +1,7 @@
 /** Measures the time from a change in a cluster until both of its name servers answer accordingly. */
 import { Resolver } from 'node:dns/promises'
-import { Fleet, until } from '../../../test/support/fleet.ts'
-import { freePort } from '../../../test/support/ports.ts'
+import { Fleet, until } from '../../../test/rig/fleet.ts'
+import { freePort } from '../../../test/rig/ports.ts'
 import { type Quantiles, quantilesOf } from '../quantiles.ts'
 
 export interface Propagation {

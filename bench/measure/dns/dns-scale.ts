@@ -17,7 +17,7 @@ import {
   ROWS_MAX,
   readFromRole
 } from '@hivemind/role/protocol'
-import { freePort } from '../../../test/support/ports.ts'
+import { freePort } from '../../../test/rig/ports.ts'
 import { cpuMs, residentBytes } from '../processes.ts'
 
 export interface DnsScale {

@@ -6,8 +6,8 @@ import { copyFileSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { until } from '../../../test/support/fleet.ts'
-import { freePort } from '../../../test/support/ports.ts'
+import { until } from '../../../test/rig/fleet.ts'
+import { freePort } from '../../../test/rig/ports.ts'
 import { SERVER_PATH } from '../processes.ts'
 
 export interface DnsServer {

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '@hivemind/api'
-import { type Agent, expectOk, Fleet, type RunningCommand, startCommand, until } from '../../../test/support/fleet.ts'
+import { type Agent, expectOk, Fleet, type RunningCommand, startCommand, until } from '../../../test/rig/fleet.ts'
 import { EventTracker, type TrackedEvent } from '../event-tracker.ts'
 import { leaveCluster } from './leave.ts'
 import { type MemberGroup, waitForAll } from './member-group.ts'

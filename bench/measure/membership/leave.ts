@@ -1,6 +1,6 @@
 /** Lets an agent of a test fleet leave its cluster. */
 import { HivemindError } from '@hivemind/base'
-import { type Fleet, isAlive, until } from '../../../test/support/fleet.ts'
+import { type Fleet, isAlive, until } from '../../../test/rig/fleet.ts'
 
 /** Call `leave` on the agent's own API, and wait for the end of its process. */
 export async function leaveCluster(fleet: Fleet, name: string): Promise<void> {

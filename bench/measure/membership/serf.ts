@@ -1,7 +1,7 @@
 /** Starts a serf agent on loopback. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { until } from '../../../test/support/fleet.ts'
-import { freePort } from '../../../test/support/ports.ts'
+import { until } from '../../../test/rig/fleet.ts'
+import { freePort } from '../../../test/rig/ports.ts'
 import { type TimedCommand, timeCommands } from '../processes.ts'
 
 export interface SerfAgent {

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expectOk, Fleet, until } from '../../../test/support/fleet.ts'
+import { expectOk, Fleet, until } from '../../../test/rig/fleet.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /** Each text differs from the earlier ones, because nodes keep the code that they have unpacked. */

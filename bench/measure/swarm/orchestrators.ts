@@ -2,13 +2,13 @@
 import { cpSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { unpackPackages } from '../../../test/docker/debian-packages.ts'
+import { unpackPackages } from '../../../test/rig/programs/debian-packages.ts'
 import { Docker } from '../../../test/docker/engines/docker.ts'
 import { HOST } from '../../../test/docker/engines/engine.ts'
-import { writeImage } from '../../../test/docker/image-archive.ts'
-import { AppHosts } from '../../../test/support/app-hosts.ts'
-import { type Cleanup, runSystem } from '../../../test/support/cleanup.ts'
-import { expectOk, until } from '../../../test/support/fleet.ts'
+import { writeImage } from '../../../test/rig/fixtures/images/image-archive.ts'
+import { AppHosts } from '../../../test/rig/steps/applications.ts'
+import { type Cleanup, runSystem } from '../../../test/rig/cleanup.ts'
+import { expectOk, until } from '../../../test/rig/fleet.ts'
 
 export interface Deployment {
   readonly replicas: number

@@ -7,9 +7,9 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Docker } from '../../../test/docker/engines/docker.ts'
 import { HOST } from '../../../test/docker/engines/engine.ts'
-import type { AppHosts } from '../../../test/support/app-hosts.ts'
-import { type Cleanup, runSystem } from '../../../test/support/cleanup.ts'
-import { until } from '../../../test/support/fleet.ts'
+import type { AppHosts } from '../../../test/rig/steps/applications.ts'
+import { type Cleanup, runSystem } from '../../../test/rig/cleanup.ts'
+import { until } from '../../../test/rig/fleet.ts'
 import { applyFile, importIntoSwarm, installSwarm, POLL_MS, type Service, startNode } from './orchestrators.ts'
 
 /** The bench must run on this host, because Swarm has no proxy here through which another one could reach the sites. */

@@ -7,7 +7,7 @@ import { local, MachineDirectory } from '../../../packages/roles/fleet/src/local
 import { killProcesses } from '../../../packages/roles/fleet/src/local/machine-processes.ts'
 import { interfaceOf } from '../../../packages/roles/fleet/src/local/network.ts'
 import { SshClients } from '../../../packages/tools/lab/src/clients/ssh-clients.ts'
-import { expectOk, Fleet, until } from '../../../test/support/fleet.ts'
+import { expectOk, Fleet, until } from '../../../test/rig/fleet.ts'
 
 export const CAPACITY = 10
 export const SSH_PORT = 2_222

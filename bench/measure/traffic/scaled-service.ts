@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { local, MachineDirectory } from '../../../packages/roles/fleet/src/local/local.ts'
 import { HttpClients } from '../../../packages/tools/lab/src/clients/http-clients.ts'
-import { expectOk, Fleet, run, until } from '../../../test/support/fleet.ts'
-import { freePort } from '../../../test/support/ports.ts'
+import { expectOk, Fleet, run, until } from '../../../test/rig/fleet.ts'
+import { freePort } from '../../../test/rig/ports.ts'
 import type { Trace } from './load-traces.ts'
 
 export interface Figures {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isMounted, mount } from '../../../packages/roles/hypervisor/src/hypervisor/volumes/mounts.ts'
-import { type Cleanup, runSystem } from '../../../test/support/cleanup.ts'
+import { type Cleanup, runSystem } from '../../../test/rig/cleanup.ts'
 
 /** The file stays fully written, and the kernel has no inode tables to zero while the bench measures. */
 const MKFS = ['-q', '-O', 'has_journal', '-E', 'nodiscard,assume_storage_prezeroed=1']

@@ -3,9 +3,9 @@ import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '@hivemind/system'
 import { NGINX } from '../../../packages/roles/nginx/src/files.ts'
-import { runSystem } from '../../../test/support/cleanup.ts'
-import { get } from '../../../test/support/clients.ts'
-import { until } from '../../../test/support/fleet.ts'
+import { runSystem } from '../../../test/rig/cleanup.ts'
+import { get } from '../../../test/rig/clients/steady-clients.ts'
+import { until } from '../../../test/rig/fleet.ts'
 import {
   DOCKER_HOST,
   figureIn,

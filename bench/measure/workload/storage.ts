@@ -1,6 +1,6 @@
 /** The parts of `bench -- workload` that use the disk: PostgreSQL on a volume, and the disks of replicas. */
-import { runSystem } from '../../../test/support/cleanup.ts'
-import { until } from '../../../test/support/fleet.ts'
+import { runSystem } from '../../../test/rig/cleanup.ts'
+import { until } from '../../../test/rig/fleet.ts'
 import { sum } from '../profiling/footprint.ts'
 import {
   type Application,

@@ -1,8 +1,8 @@
 /** Runs the unit tests of the examples that need PostgreSQL, in a network namespace. */
 import t, { type Test } from 'tap'
-import { runSystem } from '../../../test/support/cleanup.ts'
-import { enterOwnNetwork, networkUnavailable } from '../../../test/support/host-network.ts'
-import { Postgres, postgresUnavailable, query } from '../../../test/traffic/postgres.ts'
+import { runSystem } from '../../../test/rig/cleanup.ts'
+import { enterOwnNetwork, networkUnavailable } from '../../../test/rig/hosts/network.ts'
+import { Postgres, postgresUnavailable, query } from '../../../test/rig/programs/postgres.ts'
 import { unitTestFailure } from '../../testing/example-projects.ts'
 
 const skip = networkUnavailable() || postgresUnavailable()

@@ -13,9 +13,9 @@ import {
   nightsBetween,
   PREVIEW_DAYS,
   ZONE
-} from '../../torture/calendar/dates.ts'
-import { CALENDAR_BUGS } from '../../torture/calendar/planted.ts'
-import { expectAsleep } from '../../torture/calendar/rest.ts'
+} from '../../../test/torture/calendar/dates.ts'
+import { CALENDAR_BUGS } from '../../../test/torture/calendar/planted.ts'
+import { expectAsleep } from '../../../test/torture/calendar/rest.ts'
 
 const calendars = Array.from({ length: 100 }, (_, seed) => drawCalendar(seed + 1, 2_027 + (seed % 8)))
 

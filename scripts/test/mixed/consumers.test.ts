@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { newLedger } from '../../../test/support/writers.ts'
+import { newLedger } from '../../../test/rig/clients/writers.ts'
 import { mismatch, pathOf } from '../../mutants/mutant.ts'
-import { ExpectedEvents, taskOrderErrors } from '../../torture/consumers/checker.ts'
-import { CONSUMER_BUGS } from '../../torture/consumers/planted.ts'
+import { ExpectedEvents, taskOrderErrors } from '../../../test/torture/consumers/checker.ts'
+import { CONSUMER_BUGS } from '../../../test/torture/consumers/planted.ts'
 
 const grant = { type: 'role-granted', payload: { role: 'till' } }
 const event = (number: number, fence?: number) => ({ type: 'test.numbered', payload: { number, fence } })

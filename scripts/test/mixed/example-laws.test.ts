@@ -1,8 +1,8 @@
 /** The laws of the examples in the consumers' run accept a role that is behind, and no mistake. */
 import t from 'tap'
-import type { Entry } from '../../torture/consumers/checker.ts'
-import type { NamedEntries } from '../../torture/consumers/examples/excuses.ts'
-import { type Books, ExampleLaws } from '../../torture/consumers/examples/laws.ts'
+import type { Entry } from '../../../test/torture/consumers/checker.ts'
+import type { NamedEntries } from '../../../test/torture/consumers/examples/excuses.ts'
+import { type Books, ExampleLaws } from '../../../test/torture/consumers/examples/laws.ts'
 
 const usage = (total: number) => ({ type: 'usage.recorded', payload: { node: 'a', connections: 1, total } })
 const charge = (index: number) => ({ usage: index, node: 'a', cents: 2 })

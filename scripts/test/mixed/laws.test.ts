@@ -1,7 +1,7 @@
 /** Goal: the checker of the mixed run finds each kind of violation, and no others. Method: tables of histories. */
 import t from 'tap'
-import type { Effect, Entry, History, Observation, SeenProblem } from '../../torture/mixed/history.ts'
-import { type Violation, violationsOf } from '../../torture/mixed/laws.ts'
+import type { Effect, Entry, History, Observation, SeenProblem } from '../../../test/torture/mixed/history.ts'
+import { type Violation, violationsOf } from '../../../test/torture/mixed/laws.ts'
 
 const at = (second: number, seen: Observation): Entry => ({ ...seen, atMs: second * 1_000 })
 const iso = (second: number): string => new Date(second * 1_000).toISOString()

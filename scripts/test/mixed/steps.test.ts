@@ -3,9 +3,9 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { mismatch, pathOf } from '../../mutants/mutant.ts'
-import { PLANTED_BUGS } from '../../torture/mixed/planted.ts'
-import { commandIn, confirmedWords } from '../../torture/mixed/recovery.ts'
-import { drawRounds, FAULT_NAMES, type FaultName, parseSteps, type Step } from '../../torture/mixed/steps.ts'
+import { PLANTED_BUGS } from '../../../test/torture/mixed/planted.ts'
+import { commandIn, confirmedWords } from '../../../test/torture/mixed/recovery.ts'
+import { drawRounds, FAULT_NAMES, type FaultName, parseSteps, type Step } from '../../../test/torture/mixed/steps.ts'
 
 const root = join(import.meta.dirname, '../../..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -36,7 +36,7 @@ t.test('a seed has up to two faults at a time', async t => {
 })
 
 t.test('the fixed lists have every command and fault that a seed draws', async t => {
-  const lists = globSync('scripts/torture/mixed/lists/*.txt', { cwd: root })
+  const lists = globSync('test/torture/mixed/lists/*.txt', { cwd: root })
   t.strictSame(namesIn(lists.flatMap(path => parseSteps(read(path)))), namesIn(drawn(4)))
 })
 

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { namedEntriesIn } from '../../torture/consumers/team/advice.ts'
-import { sourceOf } from '../../torture/consumers/team/release.ts'
+import { namedEntriesIn } from '../../../test/torture/consumers/team/advice.ts'
+import { sourceOf } from '../../../test/torture/consumers/team/release.ts'
 
 t.test('skipped and repeated entries are named', async t => {
   t.strictSame(namedEntriesIn('old on a stopped before at least 2 events (entries 7 to 9), and new began after them'), [

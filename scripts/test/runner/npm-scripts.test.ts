@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
-import { until } from '../../../test/support/until.ts'
+import { until } from '../../../test/rig/until.ts'
 
 const ROOT = join(import.meta.dirname, '../../..')
 const RUN = join(ROOT, 'scripts/run.js')

@@ -26,7 +26,7 @@ export function importProblems(source: Source, manifests: readonly Manifest[]): 
 }
 
 /** The one helper that the tests of all packages share. It imports none of them. */
-const SHARED_BY_TESTS = 'test/support/until.ts'
+const SHARED_BY_TESTS = 'test/rig/until.ts'
 
 function leavesPackage({ path, packageName, folder }: Source, { specifier }: Import): string | undefined {
   if (packageName === undefined) return undefined

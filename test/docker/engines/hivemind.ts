@@ -1,7 +1,7 @@
 /** A cluster of one node as an `Engine`. Call `enterOwnNetwork` first. */
-import { AppHosts } from '../../support/app-hosts.ts'
-import type { Cleanup } from '../../support/cleanup.ts'
-import { type CommandResult, run, until } from '../../support/fleet.ts'
+import { AppHosts } from '../../rig/steps/applications.ts'
+import type { Cleanup } from '../../rig/cleanup.ts'
+import { type CommandResult, run, until } from '../../rig/fleet.ts'
 import { type Container, type Engine, HOST, type Project, REGISTRY_PORT } from './engine.ts'
 
 export class Hivemind implements Engine {

@@ -3,7 +3,7 @@
  * Method: Debian 13 under QEMU, with its own kernel, nftables, WireGuard, systemd, control groups and AppArmor.
  */
 import assert from 'node:assert/strict'
-import { until } from '../../support/until.ts'
+import { until } from '../../rig/until.ts'
 import { qemu } from '../harness/emulators.ts'
 import { ADDRESS } from '../harness/images.ts'
 import { type Machine, PATIENCE_MS } from '../harness/machine.ts'

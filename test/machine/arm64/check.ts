@@ -3,7 +3,7 @@
  * Method: its Node runs under emulation. The agent needs the native code of LevelDB, and the role `dns` that of koffi.
  */
 import { equal, match } from 'node:assert/strict'
-import { until } from '../../support/until.ts'
+import { until } from '../../rig/until.ts'
 import { onEmulatedDebian } from './emulated-debian.ts'
 
 export const checkArm64 = async (debianPackage: string): Promise<void> =>

@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { runSystem } from '../../support/cleanup.ts'
+import { runSystem } from '../../rig/cleanup.ts'
 import type { Image } from './images.ts'
 
 /** @returns a command that runs in the folder, boots `disk.img` there, and connects it to the device `tap0` */

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { join, resolve } from 'node:path'
 import { APPLICATION_PACKAGES } from '../../../packages/sdk/installer/src/setup/plan.ts'
-import { buildRoot, type Suite } from '../../support/container.ts'
+import { buildRoot, type Suite } from '../../rig/hosts/container.ts'
 
 export interface Image {
   readonly disk: string

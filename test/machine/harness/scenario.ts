@@ -1,5 +1,5 @@
 /** What `npm run test:machine` runs. */
-import type { Suite } from '../../support/container.ts'
+import type { Suite } from '../../rig/hosts/container.ts'
 import type { Emulator } from './emulators.ts'
 import type { Machine } from './machine.ts'
 

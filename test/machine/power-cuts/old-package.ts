@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { existsSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import { runSystem } from '../../support/cleanup.ts'
-import { oldRelease, RELEASES } from '../../support/old-release.ts'
+import { runSystem } from '../../rig/cleanup.ts'
+import { oldRelease, RELEASES } from '../../rig/old-release.ts'
 
 const OLD_VERSION = '0.1.3'
 const ROOT = join(import.meta.dirname, '../../..')

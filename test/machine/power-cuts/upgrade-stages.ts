@@ -3,7 +3,7 @@
  * ever hit the fraction of a second in which dpkg renames the files.
  */
 import { draw, type RandomSource } from '@hivemind/base'
-import { runSystem } from '../../support/cleanup.ts'
+import { runSystem } from '../../rig/cleanup.ts'
 
 export interface Stage {
   readonly name: string

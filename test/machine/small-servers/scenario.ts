@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { until } from '../../support/until.ts'
+import { until } from '../../rig/until.ts'
 import { exec, importImage, type } from '../application/shop.ts'
 import { qemu } from '../harness/emulators.ts'
 import { ADDRESS } from '../harness/images.ts'

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { until } from '../../support/until.ts'
+import { until } from '../../rig/until.ts'
 import { exec, type } from '../application/shop.ts'
 import { type Machine, PATIENCE_MS } from '../harness/machine.ts'
 import type { Part } from '../harness/scenario.ts'

@@ -10,7 +10,7 @@ import * as contracts from '@hivemind/contracts'
 import { sendSignal } from '@hivemind/system'
 import t from 'tap'
 import { kinds as guestKinds } from '../../../packages/roles/hypervisor/src/placement/index.ts'
-import { until } from '../../support/fleet.ts'
+import { until } from '../../rig/fleet.ts'
 import { codeOf, PermissionCluster } from '../permission-cluster.ts'
 
 /** The decisions against operators. A new field goes here, or into `operator-rights.ts` of the catalogue. */

@@ -7,7 +7,7 @@ import { type Harness, harness } from '@hivemind/role/harness'
 import { ADMIN, compiled, Deployer, type Services } from '../../../packages/roles/deployer/test/deployer.ts'
 import { directWriteProblem } from '../../../packages/roles/hypervisor/src/placement/checks/direct-writes.ts'
 import { role as placement } from '../../../packages/roles/hypervisor/src/placement/index.ts'
-import { PlacedModel } from '../../backups/placed-model.ts'
+import { PlacedModel } from '../../rig/fixtures/placed-model.ts'
 
 export type Caller = NonNullable<Parameters<Deployer['order']>[2]>
 export type Draft = Pick<ResourceRow, 'kind' | 'name' | 'definition'> & Partial<ResourceRow>

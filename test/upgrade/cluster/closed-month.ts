@@ -5,7 +5,7 @@
  */
 import { addMonths, previousMonth } from '@hivemind/system'
 import type { Test } from 'tap'
-import { until } from '../../support/fleet.ts'
+import { until } from '../../rig/fleet.ts'
 import { cluster, hivemind, json } from './upgrade-steps.ts'
 
 interface ReportRow {

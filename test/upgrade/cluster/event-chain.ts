@@ -5,10 +5,10 @@
  * Load it only after `requireRelease`, like `upgrade-steps.ts`.
  */
 import type { Test } from 'tap'
-import { Recorder } from '../../consumers/recorder.ts'
-import { until } from '../../support/fleet.ts'
-import { HOSTS } from '../../support/vm-hosts.ts'
-import type { Release } from './installations.ts'
+import { Recorder } from '../../rig/fixtures/roles/recorder.ts'
+import { until } from '../../rig/fleet.ts'
+import { HOSTS } from '../../rig/steps/guests.ts'
+import type { Release } from '../../rig/installations.ts'
 import { cluster, hivemind, json } from './upgrade-steps.ts'
 
 const { fleet } = cluster

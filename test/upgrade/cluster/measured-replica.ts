@@ -5,7 +5,7 @@
  * Load it only after `requireRelease`, like `upgrade-steps.ts`.
  */
 import type { Test } from 'tap'
-import { expectOk, until } from '../../support/fleet.ts'
+import { expectOk, until } from '../../rig/fleet.ts'
 import { applyText, request, type } from './protected-application.ts'
 import { addClient, cluster } from './upgrade-steps.ts'
 

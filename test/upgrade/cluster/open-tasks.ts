@@ -7,7 +7,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import { until } from '../../support/fleet.ts'
+import { until } from '../../rig/fleet.ts'
 import { cluster, hivemind } from './upgrade-steps.ts'
 
 const BOOKS = cluster.path('books')

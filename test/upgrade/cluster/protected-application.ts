@@ -5,10 +5,10 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import type { Test } from 'tap'
-import { get } from '../../support/clients.ts'
-import { expectOk, run, until } from '../../support/fleet.ts'
-import type { OldRelease, Version } from '../../support/old-release.ts'
-import type { Release } from './installations.ts'
+import { get } from '../../rig/clients/steady-clients.ts'
+import { expectOk, run, until } from '../../rig/fleet.ts'
+import type { OldRelease, Version } from '../../rig/old-release.ts'
+import type { Release } from '../../rig/installations.ts'
 import * as upgrade from './upgrade-steps.ts'
 
 const { cluster, hivemind, json, step } = upgrade

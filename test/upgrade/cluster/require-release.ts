@@ -1,9 +1,9 @@
 /** The first call of a test that upgrades a busy cluster. */
 import t from 'tap'
-import { unavailable } from '../../support/cleanup.ts'
-import { enterOwnNetwork } from '../../support/host-network.ts'
-import { type OldRelease, oldRelease, RELEASES, type Version } from '../../support/old-release.ts'
-import { guestsUnavailable } from '../../support/vm-hosts.ts'
+import { unavailable } from '../../rig/cleanup.ts'
+import { enterOwnNetwork } from '../../rig/hosts/network.ts'
+import { type OldRelease, oldRelease, RELEASES, type Version } from '../../rig/old-release.ts'
+import { guestsUnavailable } from '../../rig/steps/guests.ts'
 
 /** Move this process into a network of its own. It ends as skipped if the machine lacks something. */
 export function requireRelease(version: Version): OldRelease {

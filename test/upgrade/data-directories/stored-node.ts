@@ -6,8 +6,8 @@
  * on every machine. That needs root.
  */
 import { join } from 'node:path'
-import { type CommandResult, expectOk, type RunOptions, run } from '../../support/fleet.ts'
-import type { Version } from '../../support/old-release.ts'
+import { type CommandResult, expectOk, type RunOptions, run } from '../../rig/fleet.ts'
+import type { Version } from '../../rig/old-release.ts'
 
 export const RECORDED: readonly Version[] = ['0.1.0', '0.1.1', '0.1.2', '0.1.3', '0.1.4', '0.1.5']
 export const archiveOf = (version: Version): string => join(import.meta.dirname, `${version}.tar.gz`)

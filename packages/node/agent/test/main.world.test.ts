@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@hivemind/api'
 import t from 'tap'
-import { until } from '../../../../test/support/until.ts'
+import { until } from '../../../../test/rig/until.ts'
 import { newDirectory, type Test } from './fixtures/disk.ts'
 
 const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url))

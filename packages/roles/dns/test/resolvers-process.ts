@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs'
 import { promisify } from 'node:util'
 import type { FeedRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
-import { until } from '../../../../test/support/until.ts'
+import { until } from '../../../../test/rig/until.ts'
 import { role } from '../src/index.ts'
 
 const ZONE = 'hive.example'

@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { type Harness, harness } from '@hivemind/role/harness'
 import { conform } from '@hivemind/role/suite'
 import t, { type Test } from 'tap'
-import { until } from '../../../../test/support/until.ts'
+import { until } from '../../../../test/rig/until.ts'
 import { role } from '../src/index.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'hm-host-'))

@@ -6,7 +6,7 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { until } from '../../../../test/support/until.ts'
+import { until } from '../../../../test/rig/until.ts'
 import { PackageServer } from '../src/server.ts'
 import { readPackage } from '../src/store.ts'
 

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { until } from '../../../../../test/support/until.ts'
+import { until } from '../../../../../test/rig/until.ts'
 import { createIdentity, libp2pNet, type NetEvents, type PeerOptions } from '../../src/index.ts'
 import { NET_LIMITS } from '../../src/limits.ts'
 

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { bootMs } from '@hivemind/role/protocol'
 import { commandLineOf, findProgram, hasOthersInGroup, processIds } from '@hivemind/system'
 import t from 'tap'
-import { until } from '../../../../../test/support/until.ts'
+import { until } from '../../../../../test/rig/until.ts'
 import { Watchdog } from '../../src/processes/watchdog.ts'
 
 const SHELLS = [

@@ -22,7 +22,7 @@ import {
 import type { Request } from '@hivemind/kernel'
 import type { ActionRequest, ActionResult } from '@hivemind/role/protocol'
 import t from 'tap'
-import { until } from '../../../../../test/support/until.ts'
+import { until } from '../../../../../test/rig/until.ts'
 import { TaskRunner } from '../../src/roles/task-runner.ts'
 
 const SELF = nodeId('a')

@@ -1,7 +1,7 @@
 /** When the copy of a secondary counts as old: as a table, and with knot. */
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
-import { until } from '../../../../../test/support/until.ts'
+import { until } from '../../../../../test/rig/until.ts'
 import { role } from '../../src/index.ts'
 import { type Copy, nextCopy, resolverAt, type SerialAnswer, serialAt } from '../../src/monitoring/secondaries.ts'
 import { freePort, Knot, missingProgram } from '../knot.ts'

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Order, Provider } from '@hivemind/clouds'
 import t from 'tap'
-import { until } from '../../../../../test/support/until.ts'
+import { until } from '../../../../../test/rig/until.ts'
 import { local } from '../../src/local/local.ts'
 
 /** Starts a process that loses its parent, and one with a cleared environment, as roles and their programs do. */

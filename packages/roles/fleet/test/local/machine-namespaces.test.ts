@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Provider } from '@hivemind/clouds'
 import t from 'tap'
-import { until } from '../../../../../test/support/until.ts'
+import { until } from '../../../../../test/rig/until.ts'
 import { local } from '../../src/local/local.ts'
 import { interfaceOf } from '../../src/local/network.ts'
 

@@ -1,7 +1,7 @@
 /** A provider that hangs delays only its own pools. */
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
-import { until } from '../../../../../test/support/until.ts'
+import { until } from '../../../../../test/rig/until.ts'
 import { FleetHolder } from '../../src/holder.ts'
 import { fleetRole } from '../../src/index.ts'
 import { ProviderDouble } from '../provider-double.ts'

@@ -6,7 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseTestRequest, WAITS } from '@hivemind/contracts'
 import t from 'tap'
-import { until } from '../../../../../test/support/until.ts'
+import { until } from '../../../../../test/rig/until.ts'
 import { FILES } from '../../src/files.ts'
 import { InstanceTests } from '../../src/instances/instance-tests.ts'
 import { AnswerWindow, serviceReports } from '../../src/monitoring/wait-reports.ts'

@@ -1,7 +1,7 @@
 /** Which instances NAT keeps from a balancer, and where it connects to those of its own node. Tables. */
 import type { MemberRow, PublishedService } from '@hivemind/role'
 import t from 'tap'
-import { until } from '../../../../../test/support/until.ts'
+import { until } from '../../../../../test/rig/until.ts'
 import { InstanceTests } from '../../src/instances/instance-tests.ts'
 import { OwnInstances } from '../../src/instances/own-instances.ts'
 import { measureInstance } from '../../src/instances/test-request.ts'

@@ -1,7 +1,7 @@
 /** A role lets nodes join and removes nodes that are gone, as far as its manifest declares it. */
 import t from 'tap'
 import * as z from 'zod'
-import { until } from '../../../../../test/support/until.ts'
+import { until } from '../../../../../test/rig/until.ts'
 import { defineRole, type RoleDefinition } from '../../src/definition/definition.ts'
 import { harness } from '../../src/harness.ts'
 

@@ -1,7 +1,7 @@
 /** Settings that a node cannot use: refused while they are proposed, and later replaced by the last good ones. */
 import t from 'tap'
 import * as z from 'zod'
-import { until } from '../../../../../test/support/until.ts'
+import { until } from '../../../../../test/rig/until.ts'
 import { type ConfigCheck, defineRole } from '../../src/definition/definition.ts'
 import { chooseSettings, waitUntilUsable } from '../../src/runner/settings-check.ts'
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { SERVICES } from '@hivemind/role/protocol'
 import t, { type Test } from 'tap'
-import { until } from '../../../../../../test/support/until.ts'
+import { until } from '../../../../../../test/rig/until.ts'
 import { RoleFacts } from '../../../src/roles/footprint/role-facts.ts'
 import { type Facts, fitInstances, SavedInstances } from '../../../src/roles/footprint/saved-instances.ts'
 import type { RoleCaller } from '../../../src/roles/requests/role-requests.ts'

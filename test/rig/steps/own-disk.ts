@@ -1,0 +1,42 @@
+/** For scenarios about disk space: the node `a` on a disk of its own, and an image to fill it with. */
+import { mkdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { dockerArchive } from '../../../packages/roles/hypervisor/test/support/tar-archive.ts'
+import type { AppHosts } from './applications.ts'
+import { runSystem } from '../cleanup.ts'
+
+/**
+ * Start the node with its data directory on a sparse loop disk, which takes only the space that is written.
+ *
+ * @param rootPercent - what ext4 keeps for root; servers usually have 5
+ */
+export async function initOnDisk({ fleet }: AppHosts, size: string, rootPercent = 0): Promise<void> {
+  const disk = join(fleet.directory, 'disk')
+  const point = join(fleet.directory, 'a')
+  mkdirSync(point)
+  runSystem('truncate', '--size', size, disk)
+  runSystem('mkfs.ext4', '-q', '-m', String(rootPercent), disk)
+  runSystem('mount', '-o', 'loop,noinit_itable', disk, point)
+  runSystem('rmdir', join(point, 'lost+found'))
+  await fleet.init('a')
+}
+
+export function freeMiBOf({ fleet }: AppHosts): number {
+  const { bavail, bsize } = statfsSync(join(fleet.directory, 'a'))
+  return Math.floor((bavail * bsize) / 1_048_576)
+}
+
+/** Import BusyBox as the image `tools`. */
+export async function importTools(cluster: AppHosts): Promise<void> {
+  const archive = join(cluster.fleet.directory, 'tools.tar')
+  writeFileSync(
+    archive,
+    dockerArchive({}, [
+      [
+        { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+        { type: 'link', name: 'bin/sh', text: 'busybox' }
+      ]
+    ])
+  )
+  await cluster.hivemind('image', 'import', 'tools', archive)
+}

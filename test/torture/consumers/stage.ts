@@ -1,0 +1,77 @@
+/** What the faults of the run act on, and the steps that they share. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { draw, type RandomSource } from '@hivemind/base'
+import { until } from '../../rig/until.ts'
+import type { HeldStatement } from './database-proxy.ts'
+import type { Deployment } from './examples/deployment.ts'
+import { LOOPBACK, NODES, type Site } from './site.ts'
+import type { Team } from './team/team.ts'
+import type { Workload } from './workload.ts'
+
+export interface Stage {
+  readonly site: Site
+  readonly examples: Deployment
+  readonly workload: Workload
+  readonly team: Team
+  readonly chance: RandomSource
+}
+
+/** @returns null if it has missed its moment, and must be tried again */
+export type Fault = (stage: Stage) => Promise<string | null>
+/** Takes a node away while something is awaited. */
+export type Outage = (site: Site, node: string, meanwhile: () => Promise<unknown>) => Promise<void>
+
+export function pick<Item>(chance: RandomSource, items: readonly Item[]): Item {
+  return items[draw(chance, items.length)] as Item
+}
+
+export const othersThan = (node: string): string[] => NODES.filter(other => other !== node)
+
+export const senderOf = ({ network }: Site, { senderIp }: HeldStatement): string =>
+  NODES.find(node => network.ip(node) === senderIp) ?? senderIp
+
+export const killed: Outage = async ({ fleet }, node, meanwhile) => {
+  await fleet.kill(node)
+  await meanwhile()
+  await fleet.start(node)
+}
+
+const cutFrom =
+  (hostsOf: (node: string) => readonly string[]): Outage =>
+  async ({ network }, node, meanwhile) => {
+    network.cut(
+      hostsOf(node).flatMap(
+        other =>
+          [
+            [node, other],
+            [other, node]
+          ] as const
+      )
+    )
+    await meanwhile().finally(() => network.cut([]))
+  }
+
+/** The node still reaches the database. */
+export const cutOff = cutFrom(othersThan)
+export const unplugged = cutFrom(node => [...othersThan(node), 'db'])
+
+export const restartDatabase: Fault = async ({ site, chance }) => {
+  const downMs = draw(chance, 2_000)
+  await site.postgres.crash()
+  await pause(downMs)
+  await site.postgres.serve([LOOPBACK])
+  return `after ${downMs} ms`
+}
+
+/** Wait until a role works on another node. */
+export const successorOf = (site: Site, role: string, node: string): Promise<string> =>
+  until(`a successor of ${node} for ${role}`, async () => {
+    await pause(200)
+    for (const other of othersThan(node)) if ((await site.role(role, other)).here?.state === 'ready') return other
+    return null
+  })
+
+/** An election or a node that has only just returned may refuse the move, so it is asked for until it holds. */
+export async function move(site: Site, name: string, to: string): Promise<void> {
+  await until(`${name} to move to ${to}`, () => site.client(to).call('role-move', { params: { name }, body: { to } }))
+}

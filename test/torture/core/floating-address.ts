@@ -1,0 +1,252 @@
+/**
+ * Two balancers with a real nginx, one floating address, and a client that asks it all the time while the node that has
+ * it fails.
+ *
+ * Uses network namespaces, and sends signals to agents, roles and nginx.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Cleanup, unavailable } from '../../rig/cleanup.ts'
+import { expectOk, Fleet, isAlive, until } from '../../rig/fleet.ts'
+import { Network, networkUnavailable } from '../../rig/hosts/network.ts'
+import { AddressClient, longestPause } from './address-client.ts'
+
+/** @returns why the address cannot be tested here; false if it can */
+export const addressUnavailable = (): string | false => networkUnavailable() || unavailable('nginx', 'perl')
+
+const ADDRESS = '198.18.0.100'
+const ADDRESS_6 = 'fd00::100'
+const VOTERS = ['a', 'b', 'c']
+/** Nodes with an nginx, of which one has the address. */
+const BALANCERS = ['a', 'b']
+const STEADY_MS = 1_500
+const other = (balancer: string): string => BALANCERS.find(name => name !== balancer) ?? ''
+
+/** What happens to the node that has the address, and how soon the address must answer again. */
+export const LIMITS_MS = {
+  'planned move': 200,
+  'nginx killed': 2_000,
+  'nginx frozen': 2_000,
+  'role killed': 2_000,
+  'agent killed': 6_000,
+  'node killed': 6_000,
+  'node cut off': 6_000,
+  'agent frozen': 6_000,
+  'node frozen': 6_000
+} as const
+export type AddressFault = keyof typeof LIMITS_MS
+export const ADDRESS_FAULTS = Object.keys(LIMITS_MS) as readonly AddressFault[]
+
+export class FloatingAddress {
+  readonly #network: Network
+  readonly fleet: Fleet
+  readonly #cleanup: Cleanup
+  readonly #nginx = new Map<string, ChildProcess>()
+  /** Asks the IPv4 address. */
+  #client: AddressClient | null = null
+
+  constructor(cleanup: Cleanup) {
+    this.#cleanup = cleanup
+    this.#network = new Network(cleanup, [...VOTERS, 'client'])
+    this.fleet = new Fleet({}, name => ({ address: this.#network.address(name), prefix: this.#network.prefix(name) }))
+    cleanup.add(() => {
+      this.fleet.killAll()
+      for (const { pid } of this.#nginx.values()) kill(-(pid ?? 0), 'SIGKILL')
+    })
+  }
+
+  async start(): Promise<void> {
+    await this.fleet.voters(VOTERS.length)
+    for (const [at, name] of [...BALANCERS, 'client'].entries())
+      this.#network.configure(name, `address add fd00::${at + 1}/64 dev eth0 nodad`)
+    for (const name of BALANCERS) this.#startNginx(name)
+    await this.#hivemind('role', 'enable', 'floating-ip', '--on', BALANCERS.join())
+    await this.#hivemind('address', 'add', `${ADDRESS}/24`, '--check', 'http://127.0.0.1:80/')
+    this.#client = await this.#ask(ADDRESS)
+  }
+
+  get client(): AddressClient {
+    if (this.#client === null) throw new Error('the cluster has not started')
+    return this.#client
+  }
+
+  async #ask(ip: string): Promise<AddressClient> {
+    const client = new AddressClient(this.#cleanup, this.#network, ip, BALANCERS)
+    await until('the first answer', async () => client.answers.length > 0)
+    return client
+  }
+
+  /** Add an IPv6 address, and move it. @returns the longest time without an answer */
+  async moveIpv6(): Promise<number> {
+    await this.#hivemind('address', 'add', `${ADDRESS_6}/64`, '--name', 'six')
+    const client = await this.#ask(ADDRESS_6)
+    const from = client.answers.length - 1
+    const to = other(client.answers[from]?.node ?? '')
+    await this.#hivemind('address', 'move', 'six', '--to', to)
+    await until('an answer of the other node', async () => client.answers.at(-1)?.node === to)
+    return longestPause(client.answers.slice(from))
+  }
+
+  async #hivemind(...words: readonly string[]): Promise<string> {
+    return expectOk(await this.fleet.run('c', words)).stdout
+  }
+
+  #startNginx(name: string): void {
+    const file = join(this.fleet.directory, `nginx-${name}.conf`)
+    const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+      path => `${path}_temp_path ${this.fleet.directory}/${name}-${path};`
+    )
+    writeFileSync(
+      file,
+      `daemon off; error_log stderr; pid ${file}.pid; worker_processes 1; events {}
+      http { access_log off; ${paths.join(' ')}
+        server { listen 80; listen [::]:80; location / { return 200 ${name}; } } }`
+    )
+    const [command = '', ...rest] = [...this.#network.prefix(name), 'nginx', '-c', file, '-e', 'stderr']
+    this.#nginx.set(name, spawn(command, rest, { stdio: 'ignore', detached: true }))
+  }
+
+  /**
+   * Inject a fault on the node that has the address, until the address answers again, and repair everything.
+   *
+   * @returns the longest time without an answer
+   */
+  async inject(fault: AddressFault): Promise<number> {
+    await this.#steady()
+    const from = this.client.answers.length - 1
+    const node = this.client.answers[from]?.node ?? ''
+    const isLocal = fault === 'role killed'
+    const repair = await this.#disturb(fault, node)
+    await until('an answer after the fault', async () => {
+      const last = this.client.answers.at(-1)
+      return last !== undefined && Date.now() - last.atMs < 200 && (isLocal || last.node !== node)
+    })
+    const count = this.client.answers.length
+    await until('more answers', async () => this.client.answers.length > count + 50)
+    const ms = longestPause(this.client.answers.slice(from))
+    await repair()
+    return ms
+  }
+
+  /** Wait until both balancers are ready, and the address has answered without a pause. */
+  async #steady(): Promise<void> {
+    await until('two balancers that are ready', async () => {
+      const shown = await this.#hivemind('address', 'show', ADDRESS, '-o', 'json')
+      const { item: nodes } = JSON.parse(shown) as { readonly item: ReadonlyArray<{ readonly ready: boolean }> }
+      return nodes.filter(({ ready }) => ready).length === BALANCERS.length
+    })
+    await until('steady answers', async () => {
+      const recent = this.client.answers.filter(({ atMs }) => atMs > Date.now() - STEADY_MS)
+      const nodes = new Set(recent.map(({ node }) => node))
+      return recent.length > STEADY_MS / 50 && longestPause(recent) < 200 && nodes.size === 1
+    })
+  }
+
+  /** @returns how to repair it */
+  async #disturb(fault: AddressFault, node: string): Promise<() => Promise<void>> {
+    const { pid } = this.fleet.agent(node)
+    const others = [...VOTERS, 'client'].filter(name => name !== node)
+    const restart = async (): Promise<void> => await this.fleet.start(node)
+    switch (fault) {
+      case 'planned move':
+        await this.#hivemind('address', 'move', ADDRESS, '--to', other(node))
+        return async () => {}
+      case 'nginx killed':
+        kill(-(this.#nginx.get(node)?.pid ?? 0), 'SIGKILL')
+        return async () => this.#startNginx(node)
+      case 'nginx frozen': {
+        const group = -(this.#nginx.get(node)?.pid ?? 0)
+        kill(group, 'SIGSTOP')
+        return async () => kill(group, 'SIGCONT')
+      }
+      case 'role killed': {
+        const role = await this.#rolePid(node)
+        kill(role, 'SIGKILL')
+        await until('its end', async () => !isAlive(role))
+        return async () => {}
+      }
+      case 'agent killed':
+        await this.fleet.kill(node)
+        return restart
+      case 'node killed':
+        for (const one of this.#processes(node)) kill(one, 'SIGKILL')
+        this.fleet.agent(node).pid = 0
+        this.#network.configure(node, 'link set eth0 down')
+        return async () => {
+          this.#network.configure(node, 'link set eth0 up')
+          this.#startNginx(node)
+          await restart()
+        }
+      case 'node cut off':
+        this.#network.cut(
+          others.flatMap(
+            other =>
+              [
+                [other, node],
+                [node, other]
+              ] as const
+          )
+        )
+        return async () => this.#network.cut([])
+      case 'agent frozen':
+        kill(pid, 'SIGSTOP')
+        return async () => kill(pid, 'SIGCONT')
+      case 'node frozen': {
+        const all = this.#processes(node)
+        for (const one of all) kill(one, 'SIGSTOP')
+        return async () => {
+          for (const one of all) kill(one, 'SIGCONT')
+        }
+      }
+    }
+  }
+
+  /** All processes of a node, except the one that keeps its network namespace readable. */
+  #processes(node: string): readonly number[] {
+    return processesIn(this.#network.prefix(node)[1] ?? '').filter(pid => !commandOf(pid).startsWith('sleep'))
+  }
+
+  async #rolePid(node: string): Promise<number> {
+    const { items } = await this.fleet.agent(node).client.call('role-list')
+    return items.find(({ name }) => name === 'floating-ip')?.here?.pid ?? 0
+  }
+
+  /** Disable the role, and wait until no node has the address. */
+  async disable(): Promise<void> {
+    await this.#steady()
+    await this.#hivemind('role', 'disable', 'floating-ip', '--yes')
+    await until('the end of the address', async () => this.client.owners === '')
+  }
+}
+
+function kill(pid: number, signal: NodeJS.Signals): void {
+  try {
+    if (pid !== 0) process.kill(pid, signal)
+  } catch {
+    /* It has exited. */
+  }
+}
+
+const commandOf = (pid: number): string => {
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')
+  } catch {
+    return ''
+  }
+}
+
+/** Processes in a network namespace. @param option - `--net=FILE`, as `Network` enters it */
+function processesIn(option: string): readonly number[] {
+  const wanted = `net:[${statSync(option.replace('--net=', '')).ino}]`
+  return readdirSync('/proc')
+    .filter(name => /^\d+$/.test(name))
+    .map(Number)
+    .filter(pid => {
+      try {
+        return readlinkSync(`/proc/${pid}/ns/net`) === wanted
+      } catch {
+        return false
+      }
+    })
+}

@@ -1,0 +1,155 @@
+/** A cluster of three nodes, and the things that incidents break on it. Starts agents, web servers and clients. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { dockerArchive } from '../../../packages/roles/hypervisor/test/support/tar-archive.ts'
+import { get } from '../../rig/clients/load.ts'
+import { AppHosts, HOSTS } from '../../rig/steps/applications.ts'
+import type { Cleanup } from '../../rig/cleanup.ts'
+import { expectOk, run, until } from '../../rig/fleet.ts'
+
+const REQUEST_MS = 500
+
+/** A page that fails unless a command succeeds. */
+const pageOf = (command: string): string =>
+  `#!/bin/sh\n${command} || printf 'HTTP/1.1 500 Failed\\r\\n'\nprintf 'Content-Type: text/plain\\r\\n\\r\\nok'\n`
+
+/** The program of every container. It runs the file /flaw first, which outlives a restart. */
+const SERVE = 'test -e /flaw && . /flaw\nhttpd -f -p 8000 -h /site &\nwait $!\n'
+
+export class Stage {
+  readonly cluster: AppHosts
+  readonly #hosts = new Set<string>()
+  readonly #servers = new Map<string, { node: string; port: number; child?: ChildProcess }>()
+  #containers: Promise<void> | undefined
+
+  constructor(cleanup: Cleanup) {
+    this.cluster = new AppHosts(cleanup)
+    const clients = setInterval(() => {
+      for (const host of this.#hosts) get(this.cluster.network.ip('a'), host).catch(() => {})
+    }, REQUEST_MS)
+    cleanup.add(() => {
+      clearInterval(clients)
+      this.cluster.network.configure('client', 'link delete eth0') // The next stage needs its name at once.
+    })
+  }
+
+  async start(): Promise<void> {
+    await this.cluster.fleet.voters(HOSTS.length)
+    for (const node of HOSTS) await this.hivemind(`node tag ${node} place=${node}`)
+    await this.hivemind('role enable host')
+    await this.hivemind('role enable nginx --on a')
+  }
+
+  /** Runs a command on `a`, which no incident harms. @param more - words that may have spaces */
+  async hivemind(line: string, ...more: readonly string[]): Promise<string> {
+    return await this.cluster.hivemind(...line.split(' '), ...more)
+  }
+
+  path(name: string): string {
+    return join(this.cluster.fleet.directory, name)
+  }
+
+  /** @returns its path */
+  write(name: string, text: string | Uint8Array): string {
+    mkdirSync(dirname(this.path(name)), { recursive: true })
+    writeFileSync(this.path(name), text, { mode: 0o755 })
+    return this.path(name)
+  }
+
+  /** A web server that is a registered service, with the route NAME.test and a client. */
+  async publish(name: string, node = 'b'): Promise<void> {
+    const port = 9_000 + this.#servers.size
+    this.#servers.set(name, { node, port })
+    this.setPage(name, 'true')
+    this.listen(name, '0.0.0.0')
+    expectOk(await this.cluster.run(['service', 'register', name, '--port', `${port}`, '--check', `tcp:${port}`], node))
+    await this.hivemind(`route add ${name}.test --to service:${name}`)
+    await this.#visit(name)
+  }
+
+  setPage(name: string, command: string): void {
+    this.write(`${name}/cgi-bin/index.cgi`, pageOf(command))
+  }
+
+  /** Ends the web server of a service, and starts it again if it gets an address. */
+  listen(name: string, address: string | null): void {
+    const server = this.#servers.get(name)
+    if (server === undefined) throw new Error(`there is no service ${name}`)
+    const [command = '', ...words] = [
+      ...this.cluster.network.prefix(server.node),
+      'busybox',
+      'httpd',
+      '-f',
+      '-p',
+      `${address}:${server.port}`
+    ]
+    const start = (): void => {
+      if (address !== null) server.child = spawn(command, words, { cwd: this.path(name), stdio: 'ignore' })
+    }
+    if (server.child === undefined) start()
+    else server.child.once('exit', start).kill()
+  }
+
+  /** Enables the roles for containers, and imports the image `site`. */
+  async allowContainers(): Promise<void> {
+    this.#containers ??= (async () => {
+      await this.hivemind('role enable hypervisor')
+      await this.hivemind('role enable hivemind-deployer')
+      const archive = this.write(
+        'site.tar',
+        dockerArchive({ Cmd: ['/bin/sh', '/serve'] }, [
+          [
+            { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+            { type: 'link', name: 'bin/sh', text: 'busybox' },
+            { type: 'file', name: 'serve', text: SERVE },
+            { type: 'file', name: 'site/cgi-bin/index.cgi', text: pageOf('eval "$NEEDS"') }
+          ]
+        ])
+      )
+      await until('the image', async () => await this.hivemind('image import site', archive))
+    })()
+    await this.#containers
+  }
+
+  /** @param services - keys of Compose by service; `web` gets the route NAME.test. @returns the file */
+  compose(name: string, services: Readonly<Record<string, object>>): string {
+    const base = { image: 'site', mem_limit: '32M', storage_opt: { size: '16M' }, stop_grace_period: '1s' }
+    const route = { 'x-hivemind': { route: `${name}.test`, port: 8_000 } }
+    return this.write(
+      `${name}/compose.yaml`,
+      JSON.stringify({
+        name,
+        services: Object.fromEntries(
+          Object.entries(services).map(([service, keys]) => [
+            service,
+            { ...base, ...(service === 'web' && route), ...keys }
+          ])
+        ),
+        volumes: { data: { 'x-hivemind': { size: '16M' } } }
+      })
+    )
+  }
+
+  async deploy(name: string, services: Readonly<Record<string, object>> = { web: {} }): Promise<void> {
+    await this.allowContainers()
+    expectOk(await this.cluster.apply(this.compose(name, services), ['--yes']))
+    if ('web' in services) await this.#visit(name)
+  }
+
+  /** The script may end its own container, so its exit code means nothing. */
+  async inside(app: string, service: string, script: string): Promise<void> {
+    await run(['app', 'exec', app, service, '--data-dir', this.path('a'), '--', 'sh', '-c', script])
+  }
+
+  /** From now on, a service runs this script before its server. */
+  async plant(app: string, service: string, flaw: string): Promise<void> {
+    await this.inside(app, service, `echo '${flaw}' > /flaw; kill $(busybox pidof httpd)`)
+  }
+
+  async #visit(name: string): Promise<void> {
+    const host = `${name}.test`
+    await until(`an answer of ${host}`, async () => (await get(this.cluster.network.ip('a'), host)).status === 200)
+    this.#hosts.add(host)
+  }
+}

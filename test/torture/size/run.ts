@@ -1,0 +1,204 @@
+/**
+ * Takes a cluster of many real agents through its joins, an upgrade, the death of its leader and a partition, while a
+ * client writes.
+ *
+ * Builds the earlier release from the history (needs npm), and uses what `LargeCluster` uses.
+ */
+import { setTimeout as pause } from 'node:timers/promises'
+import { ROOT } from '../../../packaging/assemble.ts'
+import { Cleanup } from '../../rig/cleanup.ts'
+import { until } from '../../rig/fleet.ts'
+import { type Cut, networkUnavailable } from '../../rig/hosts/network.ts'
+import { convergedLogs, type Row, readLog } from '../../rig/clients/logs.ts'
+import { oldRelease } from '../../rig/old-release.ts'
+import { appendNumbers, type Ledger, logErrors, newLedger } from '../../rig/clients/writers.ts'
+import type { Release } from '../../rig/installations.ts'
+import { fewAtOnce, LargeCluster, VOTERS } from './large-cluster.ts'
+
+/** Each side of the partition needs a member, and all nodes share a network of 254 addresses. */
+export const AGENTS = { min: VOTERS + 2, max: 250 }
+/** Every node applies every entry, so frequent writes would take the cores of the one machine. */
+const WRITE_EVERY_MS = 1_000
+const WRITE_DEADLINE_MS = 60_000
+
+type Say = (line: string) => void
+
+/** @param commit - the release with which the cluster begins, if not this one. @returns the number of violations */
+export async function tortureSize(say: Say, size: number, commit?: string): Promise<number> {
+  const lacking = networkUnavailable()
+  if (lacking !== false) throw new Error(`many agents cannot run here: that ${lacking}`)
+  const old = commit === undefined ? undefined : oldRelease(commit)
+  if (old === null) throw new Error(`the history does not contain ${commit}; fetch all of it (git fetch --unshallow)`)
+  const cleanup = new Cleanup()
+  try {
+    const cluster = new LargeCluster(cleanup, size)
+    const stages = new Stages(say, cluster)
+    say(`${size} agents in ${cluster.fleet.directory}`)
+    await cluster.programs.assemble('new', ROOT)
+    if (old === undefined) {
+      await stages.join(size, 'new')
+    } else {
+      await cluster.programs.assemble('old', old.root)
+      await stages.join(Math.floor(0.9 * size), 'old')
+      await stages.upgrade()
+      await stages.join(size, 'new')
+    }
+    await stages.killLeader()
+    await stages.partition()
+    return await stages.check()
+  } finally {
+    cleanup.run()
+  }
+}
+
+class Stages {
+  readonly #say: Say
+  readonly #cluster: LargeCluster
+  readonly #ledger: Ledger = newLedger()
+  #writes = 0
+  #seenIndex = 0
+
+  constructor(say: Say, cluster: LargeCluster) {
+    this.#say = say
+    this.#cluster = cluster
+  }
+
+  /** @param size - of the cluster afterwards */
+  async join(size: number, release: Release): Promise<void> {
+    const cluster = this.#cluster
+    if (cluster.fleet.agents.size === 0) await cluster.startVoters(release)
+    await this.#underWrites(`nodes of the ${release} release join, up to ${size}`, 'n1', async () => {
+      await cluster.join(cluster.names.slice(cluster.fleet.agents.size, size), release)
+      await cluster.settle()
+    })
+  }
+
+  async upgrade(): Promise<void> {
+    const cluster = this.#cluster
+    const members = cluster.names.slice(VOTERS, cluster.fleet.agents.size)
+    const [member = ''] = members
+    await this.#underWrites(`${members.length} members are upgraded`, 'n1', async () => {
+      await fewAtOnce(members, async name => await cluster.upgrade(name))
+      await cluster.settle()
+    })
+    await this.#underWrites('the voters are upgraded', member, async () => {
+      for (let left = VOTERS; left > 0; left--) {
+        await cluster.upgrade(
+          await until<string>(
+            'the next voter',
+            async () => JSON.parse(await cluster.hivemind(member, 'upgrade', 'status', '-o', 'json')).item.next?.name
+          )
+        )
+        await cluster.settle()
+      }
+    })
+    await this.#underWrites('the upgrade is finished', member, async () => {
+      this.#say((await cluster.hivemind('n1', 'upgrade', 'finish')).trim().split('\n').at(-1) ?? '')
+      await cluster.settle()
+    })
+  }
+
+  async killLeader(): Promise<void> {
+    const cluster = this.#cluster
+    const [{ name }, member = ''] = [await cluster.fleet.leader(), cluster.names.at(-1)]
+    await cluster.fleet.kill(name)
+    await this.#underWrites(`the leader ${name} is killed`, member, async () => await cluster.settle([name]))
+    await this.#underWrites(`${name} returns`, member, async () => {
+      await cluster.start(name)
+      await cluster.settle()
+    })
+  }
+
+  /** The leader and a third of the members are cut off. They must commit nothing, and their roles must go on. */
+  async partition(): Promise<void> {
+    const cluster = this.#cluster
+    const { names, network, fleet } = cluster
+    const [leader, member = ''] = [await fleet.leader(), names.at(-1)]
+    const away = [leader.name, ...names.slice(VOTERS, VOTERS + Math.ceil((names.length - VOTERS) / 3))]
+    const others = names.filter(name => !away.includes(name))
+    network.cut(
+      away.flatMap(one =>
+        others.flatMap((other): Cut[] => [
+          [one, other],
+          [other, one]
+        ])
+      )
+    )
+    await this.#underWrites(`${away.length} nodes are cut off, with the leader`, member, async () => {
+      await cluster.settle(away)
+    })
+    await Promise.all(
+      away.map(async name => {
+        if (await this.#write(name, 2_000)) throw new Error(`${name} has acknowledged a write without a quorum`)
+        await cluster.register(name, 'late')
+      })
+    )
+    network.cut([])
+    await this.#underWrites('the partition heals', member, async () => {
+      await cluster.settle()
+      await cluster.awaitService('late', away)
+    })
+  }
+
+  /** @returns the number of violations */
+  async check(): Promise<number> {
+    const cluster = this.#cluster
+    const { names, fleet } = cluster
+    await cluster.awaitService('web', names)
+    const warnings = await cluster.awaitHealth()
+    this.#say(
+      `the largest voter has ${cluster.memoryMiB(names.slice(0, VOTERS))} MiB, and the largest member ` +
+        `${cluster.memoryMiB(names.slice(VOTERS))} MiB; remaining warnings: ${warnings.join(', ') || 'none'}`
+    )
+    // All exports at once would starve the voters, which share the machine's cores.
+    let last: Promise<readonly Row[]> = Promise.resolve([])
+    const logs = await convergedLogs(
+      names.map(name => fleet.agent(name)),
+      agent => {
+        last = last.then(async () => await until(`the log of ${agent.name}`, async () => await readLog(agent)))
+        return last
+      }
+    )
+    // The log of a member may begin with a snapshot, but the hash of its last entry covers all earlier ones.
+    const differing = names.filter((_, at) => logs[at]?.at(-1)?.hash !== logs[0]?.at(-1)?.hash)
+    const errors = [...logErrors(this.#ledger, logs[0] ?? []), ...differing.map(name => `${name} has another log`)]
+    for (const error of errors) this.#say(`  VIOLATION: ${error}`)
+    this.#say(`${names.length} agents, ${this.#ledger.acknowledged.size} writes: ${errors.length} violations`)
+    return errors.length
+  }
+
+  /** Do some work while a client writes through a node, and print what the client and the log have seen. */
+  async #underWrites(title: string, through: string, work: () => Promise<void>): Promise<void> {
+    const agent = this.#cluster.fleet.agent(through)
+    const startMs = performance.now()
+    let isDone = false
+    let slowestMs = 0
+    const keepWriting = async (): Promise<void> => {
+      for (; !isDone; await pause(WRITE_EVERY_MS)) {
+        const sentMs = performance.now()
+        if (!(await this.#write(through, WRITE_DEADLINE_MS))) throw new Error(`a write has failed while ${title}`)
+        slowestMs = Math.max(slowestMs, performance.now() - sentMs)
+      }
+    }
+    const working = work()
+      .then(() => (performance.now() - startMs) / 1_000)
+      .finally(() => {
+        isDone = true
+      })
+    const [seconds] = await Promise.all([working, keepWriting()])
+    const rows = (await readLog(agent)).filter(({ index }) => index > this.#seenIndex)
+    this.#seenIndex = rows.at(-1)?.index ?? this.#seenIndex
+    this.#say(
+      `${title}: ${seconds.toFixed(1)} s; the slowest write took ${slowestMs.toFixed(0)} ms; ` +
+        `nodes declared failed: ${rows.filter(({ type }) => type.endsWith('member-failed')).length}`
+    )
+  }
+
+  /** @returns whether it was acknowledged */
+  async #write(through: string, deadlineMs: number): Promise<boolean> {
+    const { client } = this.#cluster.fleet.agent(through)
+    const first = ++this.#writes
+    await appendNumbers([client], this.#ledger, { first, count: 1, inFlight: 1, deadlineMs, whileDegraded: 'wait' })
+    return this.#ledger.acknowledged.has(first)
+  }
+}
