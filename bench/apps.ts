@@ -6,15 +6,12 @@
  * Starts three agents with networks of their own, runc and nginx; needs root. `--runs 5`, `--json`.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { dockerArchive } from '../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { get } from '../test/rig/clients/load.ts'
-import { AppHosts, HOSTS } from '../test/rig/steps/applications.ts'
-import { Cleanup } from '../test/rig/cleanup.ts'
-import { expectOk } from '../test/rig/fleet.ts'
-import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk } from '../test/rig/index.ts'
+import { applyFile, appSite, balancersOf, HOSTS } from '../test/rig/steps/applications.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { quantilesOf } from './measure/quantiles.ts'
 
@@ -28,10 +25,10 @@ const { values } = parseArgs({
 })
 enterOwnNetwork()
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
+const site = appSite({ cleanup })
 
 function project(name: string, count: number, replicas: number, version: number): string {
-  const file = join(cluster.fleet.directory, `${name}.yaml`)
+  const file = site.path(`${name}.yaml`)
   const services = Object.fromEntries(
     Array.from({ length: count }, (_, at) => [
       `web-${at}`,
@@ -67,13 +64,13 @@ async function update(version: number): Promise<Update> {
   let endedMs = Infinity
   const look = async (): Promise<void> => {
     while (endedMs === Infinity) {
-      const answers = await Promise.all(cluster.addresses.map(async address => await get(address, 'web.test')))
+      const answers = await Promise.all(balancersOf(site).map(async address => await get(address, 'web.test')))
       if (answers.every(({ body }) => body === String(version)))
         servedMs = Math.min(servedMs, performance.now() - startedMs)
       await pause(LOOK_MS)
     }
   }
-  const applied = cluster.apply(project('web', 1, 3, version)).finally(() => {
+  const applied = applyFile(site, project('web', 1, 3, version)).finally(() => {
     endedMs = performance.now() - startedMs
   })
   await Promise.all([look(), applied.then(expectOk)])
@@ -81,21 +78,20 @@ async function update(version: number): Promise<Update> {
 }
 
 async function planMs(count: number): Promise<number> {
-  expectOk(await cluster.apply(project(`of-${count}`, count, 0, 1)))
+  expectOk(await applyFile(site, project(`of-${count}`, count, 0, 1)))
   const file = project(`of-${count}`, count, 0, 2)
   const times: number[] = []
-  while (times.length < Number(values.runs))
-    times.push(await timed(async () => await cluster.hivemind('plan', '-f', file)))
+  while (times.length < Number(values.runs)) times.push(await timed(async () => await site.run('plan -f', file)))
   return quantilesOf(times).p50Ms
 }
 
 try {
-  await cluster.fleet.voters(HOSTS.length)
-  await cluster.hivemind('role', 'enable', 'hypervisor')
-  const image = join(cluster.fleet.directory, 'box.tar')
+  await site.voters(HOSTS.length)
+  await site.run('role enable hypervisor')
+  const image = site.path('box.tar')
   writeFileSync(image, dockerArchive({}, [[{ type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }]]))
-  await cluster.hivemind('image', 'import', 'box', image)
-  expectOk(await cluster.apply(project('web', 1, 3, 0), ['--yes']))
+  await site.run('image import box', image)
+  expectOk(await applyFile(site, project('web', 1, 3, 0), ['--yes']))
   const updates: Update[] = []
   while (updates.length < Number(values.runs)) updates.push(await update(updates.length + 1))
   const served = updates.map(({ servedMs }) => servedMs)

@@ -12,10 +12,8 @@ import { parseArgs } from 'node:util'
 import { formatSize } from '@hivemind/system'
 import { Backups } from '../test/rig/fixtures/database/backups.ts'
 import { Bank, serviceText } from '../test/rig/fixtures/database/bank.ts'
-import { HOSTS } from '../test/rig/steps/applications.ts'
-import { Cleanup, runSystem } from '../test/rig/cleanup.ts'
-import { expectOk, until } from '../test/rig/fleet.ts'
-import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, runSystem, until } from '../test/rig/index.ts'
+import { bringBack, HOSTS, loseNode as loseNode2 } from '../test/rig/steps/applications.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const LONGEST_MS = 1_000
@@ -83,21 +81,21 @@ async function lastBackup(bank: Bank, backups: Backups): Promise<number> {
 }
 
 async function loseNode(bank: Bank, backups: Backups): Promise<void> {
-  const { cluster } = bank
+  const { cluster: site } = bank
   const node = await bank.avoidDatabaseNode()
   const atMs = await lastBackup(bank, backups)
-  await cluster.lose(node)
-  await until('the report of the loss', async () => /unreachable/.test(await cluster.hivemind('member', 'list')))
+  await loseNode2(site, node)
+  await until('the report of the loss', async () => /unreachable/.test(await site.run('member list')))
   const startMs = performance.now()
-  await cluster.hivemind('app', 'restore', 'bank', '--yes')
+  await site.run('app restore bank --yes')
   await bank.served()
   report(`${node} is lost: the site serves ${secondsSince(startMs)} after app restore began`, await bank.audit(atMs))
-  await cluster.bringBack(node)
+  await bringBack(site, node)
   const seen = new Set<string>()
   const watch = setInterval(() => {
     for (const host of bank.databaseNodes()) seen.add(host)
   }, 100)
-  await until('its kept disk', async () => (await cluster.hivemind('vm', 'disks')).includes('volume.bank_data'))
+  await until('its kept disk', async () => (await site.run('vm disks')).includes('volume.bank_data'))
   const errors = await bank.audit()
   clearInterval(watch)
   report(`${node} is back, and keeps its copy; the database runs on ${[...seen].join(' and ')}`, [
@@ -107,28 +105,26 @@ async function loseNode(bank: Bank, backups: Backups): Promise<void> {
 }
 
 async function loseCluster(bank: Bank, backups: Backups): Promise<void> {
-  const {
-    cluster,
-    cluster: { fleet, network }
-  } = bank
+  const site = bank.cluster
+  const { network } = site
   const atMs = await lastBackup(bank, backups)
   await backups.rotateKey()
-  for (const host of HOSTS) await cluster.lose(host)
+  for (const host of HOSTS) await loseNode2(site, host)
   for (const host of HOSTS) {
-    const { client, dataDir } = fleet.agent(host)
+    const { client, dataDir } = site.node(host)
     client.close()
-    fleet.agents.delete(host)
+    site.nodes.delete(host)
     network.replaceHost(host)
     renameSync(dataDir, `${dataDir}-destroyed`)
   }
   network.cut([])
   const startMs = performance.now()
-  const { address, prefix } = await fleet.addAgent('a')
+  const { address, prefix } = await site.add('a')
   const restore = ['backup', 'restore', ...backups.place, '--name', 'a', '--listen', address]
-  expectOk(await fleet.run('a', restore, { prefix }))
-  fleet.started('a')
-  for (const host of HOSTS.slice(1)) await fleet.join(host, 'a', ['--voter'])
-  await cluster.hivemind('app', 'restore', 'bank', '--yes')
+  await site.a.run(restore, { prefix })
+  site.a.adoptAgent()
+  for (const host of HOSTS.slice(1)) await site.join(host, 'a', ['--voter'])
+  await site.run('app restore bank --yes')
   await bank.served()
   report(
     `all nodes are lost: the site serves ${secondsSince(startMs)} after backup restore began`,
@@ -137,9 +133,9 @@ async function loseCluster(bank: Bank, backups: Backups): Promise<void> {
 }
 
 /** The most memory that any agent or hypervisor has had, in bytes. */
-async function peakMemory({ cluster }: Bank): Promise<number> {
+async function peakMemory({ cluster: site }: Bank): Promise<number> {
   const pids = await Promise.all(
-    [...cluster.fleet.agents.values()].map(async ({ pid, client }) => [
+    [...site.nodes.values()].map(async ({ pid, client }) => [
       pid,
       (await client.call('role-show', { params: { name: 'hypervisor' } })).item.here?.pid ?? pid
     ])
@@ -158,7 +154,7 @@ async function withFiles(bank: Bank, backups: Backups, files: number) {
   const startMs = performance.now()
   await backups.take()
   const backupMs = performance.now() - startMs
-  await bank.cluster.hivemind('app', 'restore', 'bank', '--yes')
+  await bank.cluster.run('app restore bank --yes')
   const restoreMs = performance.now() - startMs - backupMs
   const bytes = await peakMemory(bank)
   const found = await until('the files', async () => await bank.query("SELECT count(*) FROM pg_ls_dir('files')"))

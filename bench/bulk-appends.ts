@@ -14,8 +14,7 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { Cleanup } from '../test/rig/cleanup.ts'
-import { type Agent, expectOk, Fleet, until } from '../test/rig/fleet.ts'
+import { Cleanup, type Node, Site, until } from '../test/rig/index.ts'
 import { requireRelease } from './measure/clusters.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { quantilesOf } from './measure/quantiles.ts'
@@ -36,8 +35,7 @@ const { values } = parseArgs({
 })
 const old = values.release === undefined ? {} : { hivemind: requireRelease(values.release).hivemind }
 const cleanup = new Cleanup()
-const fleet = new Fleet({}, () => old)
-cleanup.add(() => fleet.killAll())
+const site = new Site({ cleanup, each: () => old })
 
 /** `resume` runs each time that the role begins to work, so every further line in its file is an interruption. */
 const roleText = (name: string, file: string): string => `
@@ -58,12 +56,12 @@ export const role = defineRole({
 
 /** @returns a function that counts how often the role has had to begin again */
 async function enableRole(node: string): Promise<() => number> {
-  const source = join(fleet.directory, `code-${node}`)
-  const file = join(fleet.directory, `starts-${node}`)
+  const source = site.path(`code-${node}`)
+  const file = site.path(`starts-${node}`)
   mkdirSync(source)
   writeFileSync(file, '')
   writeFileSync(join(source, 'index.ts'), roleText(`billing-${node}`, file))
-  expectOk(await fleet.run('a', ['role', 'enable', source, '--on', node]))
+  await site.a.run('role enable', source, '--on', node)
   const starts = (): number => readFileSync(file, 'utf8').split('\n').length - 1
   await until(`the role on ${node} to resume`, () => starts() > 0)
   return () => starts() - 1
@@ -78,13 +76,13 @@ function startNode(words: readonly string[]): Promise<string> {
 /** @returns the number of acknowledged events */
 async function produce(nth: number): Promise<number> {
   const nodes = values.through.split(',')
-  const { dataDir } = fleet.agent(nodes[nth % nodes.length] ?? '')
+  const { dataDir } = site.node(nodes[nth % nodes.length] ?? '')
   const way = nth < PRODUCERS / 2 ? 'client' : 'http'
   return Number(await startNode(['--conditions=hivemind-src', PRODUCER, dataDir, values.seconds, way]))
 }
 
 /** A removal reads before it writes. @returns the time of each call; infinite for one that failed */
-async function administer({ name, client }: Agent, isOver: () => boolean): Promise<readonly number[]> {
+async function administer({ name, client }: Node, isOver: () => boolean): Promise<readonly number[]> {
   const timesMs: number[] = []
   const measure = async (call: () => Promise<unknown>): Promise<void> => {
     const startMs = performance.now()
@@ -105,7 +103,7 @@ async function administer({ name, client }: Agent, isOver: () => boolean): Promi
 }
 
 /** @returns how often the problems, read every five seconds, have named a node that is behind */
-async function countAlarms({ client }: Agent, isOver: () => boolean): Promise<number> {
+async function countAlarms({ client }: Node, isOver: () => boolean): Promise<number> {
   let alarms = 0
   while (!isOver()) {
     const { items } = await client.call('problem-list', {}, { deadlineMs: 60_000 })
@@ -115,15 +113,15 @@ async function countAlarms({ client }: Agent, isOver: () => boolean): Promise<nu
   return alarms
 }
 
-const voters = await fleet.voters(3)
-await fleet.join('d', 'a')
-const interruptions = await Promise.all([...fleet.agents.keys()].map(enableRole))
-const termOf = async (): Promise<number> => (await fleet.agent('a').client.status({ deadlineMs: 60_000 })).term
+const voters = await site.voters(3)
+await site.join('d', 'a')
+const interruptions = await Promise.all([...site.nodes.keys()].map(enableRole))
+const termOf = async (): Promise<number> => (await site.a.client.status({ deadlineMs: 60_000 })).term
 const termBefore = await termOf()
 for (let nth = 0; nth < Number(values.busy); nth++) void startNode(['-e', 'for (;;);'])
 let isOver = false
 const admins = Promise.all(voters.map(agent => administer(agent, () => isOver)))
-const alarms = countAlarms(fleet.agent('a'), () => isOver)
+const alarms = countAlarms(site.a, () => isOver)
 const counts = await Promise.all(Array.from({ length: PRODUCERS }, (_, nth) => produce(nth)))
 isOver = true
 const timesMs = (await admins).flat()
@@ -143,7 +141,7 @@ else {
   console.table(result)
   console.log(loadAverageText())
 }
-for (const { client, dataDir } of fleet.agents.values()) {
+for (const { client, dataDir } of site.nodes.values()) {
   client.close()
   const lines = readFileSync(join(dataDir, 'agent.log'), 'utf8').split('\n')
   if (result.lostLeases > 0) console.error(lines.filter(line => line.includes('"level":"warn"')).join('\n'))

@@ -11,7 +11,7 @@ import { readdirSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { LIMITS } from '@hivemind/base'
-import { Fleet, until } from '../test/rig/fleet.ts'
+import { Site, until } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { LightCluster } from './measure/membership/light-cluster.ts'
 import { cpuMs, residentBytes } from './measure/processes.ts'
@@ -32,11 +32,10 @@ const { values } = parseArgs({
 const members = Number(values.members)
 const voters = Number(values.voters)
 const light = members - voters
-const fleet = new Fleet()
-process.on('exit', () => fleet.killAll())
+const site = new Site()
 const cluster = new LightCluster()
 
-const [a] = await fleet.voters(voters)
+const [a] = await site.voters(voters)
 if (a === undefined) throw new Error('--voters must be 1 or more')
 const append = async (): Promise<number> => (await a.client.log.append({ type: 'bench.size', payload: 1 })).index
 const rows: Array<{ phase: string; seconds: number; cpuPercent: number; mb: number; files: number }> = []
@@ -61,7 +60,7 @@ async function measure<Result>(phase: string, work: () => Promise<Result>): Prom
 }
 
 const firstTerm = (await a.client.status()).term
-const token = await fleet.token(['--uses', String(light)])
+const token = await site.token(['--uses', String(light)])
 await measure('all join', () => cluster.join(light, a.address, token))
 // Only now: otherwise each join would be sent to all earlier members, which takes minutes on two cores.
 await measure('all fetch the log', async () => {
@@ -84,9 +83,9 @@ const writes = await measure('five writes a second', async () => {
 })
 const elections = (await a.client.status()).term - firstTerm
 const published = await cluster.count('facts')
-await fleet.kill(a.name)
+await site.node(a.name).kill()
 await measure('the voter starts again, until all have a new write', async () => {
-  await fleet.start(a.name)
+  await site.node(a.name).start()
   await cluster.arrivals([await until('a write', append)])
 })
 const restartMs = (rows.at(-1)?.seconds ?? Infinity) * 1_000

@@ -15,12 +15,10 @@ import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { run } from '@hivemind/system'
 import { HTPASSWD, push, startRegistry } from '../packages/roles/hypervisor/test/support/registry.ts'
-import { AppHosts, HOSTS } from '../test/rig/steps/applications.ts'
-import { Cleanup, runSystem } from '../test/rig/cleanup.ts'
 import { copyPackages } from '../test/rig/fixtures/images/debian-root.ts'
-import { expectOk, until } from '../test/rig/fleet.ts'
-import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, runSystem, until } from '../test/rig/index.ts'
 import { Pebble } from '../test/rig/programs/pebble.ts'
+import { appSite, balancersOf, HOSTS } from '../test/rig/steps/applications.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const HOST = 'shop.example.com'
@@ -28,8 +26,8 @@ const HOST = 'shop.example.com'
 enterOwnNetwork()
 const cleanup = new Cleanup()
 // The CA and the registry listen on the loopback of a.
-const cluster = new AppHosts(cleanup, 'a')
-const { directory } = cluster.fleet
+const site = appSite({ cleanup, own: 'a' })
+const { directory } = site
 const project = join(directory, 'shop')
 const pebble = new Pebble(directory)
 const file = join(project, 'compose.yaml')
@@ -81,12 +79,12 @@ async function publishRedis(): Promise<string> {
   writeFileSync(htpasswd, HTPASSWD)
   const registry = await startRegistry(directory, { auth: { htpasswd: { realm: 'trial', path: htpasswd } } })
   const words = ['build', '--target=cache', `--tag=docker-archive:${archive}`, project]
-  await run('buildah', words, { env: { ...process.env, ...cluster.env } })
+  await run('buildah', words, { env: { ...process.env, ...site.commandEnv } })
   await push(`docker-archive:${archive}`, registry, 'cache:7', '--dest-creds=ann:secret')
   const host = `127.0.0.1:${registry.port}`
   const credentials = JSON.stringify({ auths: { [host]: { username: 'ann', password: 'secret' } } })
-  expectOk(await cluster.run(['secret', 'set', 'registry-credentials', '--roles', 'hypervisor'], 'a', credentials))
-  await cluster.hivemind('role', 'update', 'hypervisor', '--set', `registries={"${host}":{"plainHttp":true}}`)
+  await site.a.run('secret set registry-credentials --roles hypervisor', { input: credentials })
+  await site.run('role update hypervisor --set', `registries={"${host}":{"plainHttp":true}}`)
   return `${host}/cache:7`
 }
 
@@ -95,13 +93,13 @@ const secondsSince = (ms: number): string => ((performance.now() - ms) / 1_000).
 try {
   writeProject()
   writeVariables({})
-  await cluster.fleet.voters(HOSTS.length)
+  await site.voters(HOSTS.length)
   await pebble.start(80)
   const joinedMs = performance.now()
   const settings = JSON.stringify({ agreed: true, directory: pebble.url, caFile: pebble.caFile })
-  await cluster.hivemind('role', 'enable', 'certificates', '--on', 'a', '--config', settings)
-  console.log(await cluster.hivemind('apply', '-f', file, '--yes', '--builder', 'buildah'))
-  for (const [at, address] of cluster.addresses.entries())
+  await site.run('role enable certificates --on a --config', settings)
+  console.log(await site.run('apply -f', file, '--yes', '--builder', 'buildah'))
+  for (const [at, address] of balancersOf(site).entries())
     assert.deepEqual(await until('HTTPS', async () => await visit(address)), {
       version: '1',
       postgres: at + 1,
@@ -113,8 +111,8 @@ try {
   writeFileSync(override, `services:\n  redis:\n    build: !reset null\n    image: ${await publishRedis()}\n`)
   writeVariables({ VERSION: '2' })
   const changedMs = performance.now()
-  console.log(await cluster.hivemind('apply', '-f', file, '-f', override, '--builder', 'buildah'))
-  assert.deepEqual(await visit(cluster.network.ip('a')), { version: '2', postgres: HOSTS.length + 1, redis: 1 })
+  console.log(await site.run('apply -f', file, '-f', override, '--builder', 'buildah'))
+  assert.deepEqual(await visit(site.network.ip('a')), { version: '2', postgres: HOSTS.length + 1, redis: 1 })
   console.log(`the second version, with the same database: ${secondsSince(changedMs)} s\n${loadAverageText()}`)
 } finally {
   await pebble.stop()

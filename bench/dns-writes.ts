@@ -7,8 +7,7 @@
  */
 import { parseArgs } from 'node:util'
 import type { Client } from '@hivemind/api'
-import { Fleet, until } from '../test/rig/fleet.ts'
-import { freePort } from '../test/rig/ports.ts'
+import { freePort, Site, until } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { cpuMs } from './measure/processes.ts'
 import { quantilesOf } from './measure/quantiles.ts'
@@ -68,10 +67,10 @@ const medianOf = (costs: readonly Cost[]): Cost => {
   }
 }
 
-const fleet = new Fleet()
+const site = new Site()
 const found: { readonly without: Cost[]; readonly withRole: Cost[] } = { without: [], withRole: [] }
 try {
-  const { client, pid } = await fleet.init()
+  const { client, pid } = await site.init()
   await createResources(client)
   const listen = `127.0.0.1:${await freePort()}`
   for (let round = 0; round < rounds; round++) {
@@ -86,7 +85,7 @@ try {
     await client.call('role-disable', { params: { name: 'dns' } })
   }
 } finally {
-  await fleet.stop()
+  await site.stop()
 }
 
 const without = medianOf(found.without)

@@ -6,12 +6,10 @@
  * books a backlog into SQLite. `--events 20000`, `--runs 9`, `--json`.
  */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { Cleanup } from '../test/rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../test/rig/fleet.ts'
+import { Cleanup, Site, until } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { quantilesOf } from './measure/quantiles.ts'
 
@@ -30,15 +28,14 @@ const { values } = parseArgs({
 const events = Number(values.events)
 const runs = Number(values.runs)
 const cleanup = new Cleanup()
-const fleet = new Fleet()
-cleanup.add(() => fleet.killAll())
-const voters = await fleet.voters(3)
-const leader = await fleet.leader()
+const site = new Site({ cleanup })
+const voters = await site.voters(3)
+const leader = await site.leader()
 const follower = voters.find(one => one !== leader) ?? leader
-const store = join(fleet.directory, 'usage.db')
+const store = site.path('usage.db')
 
 async function enableRole(name: string, parts: string): Promise<void> {
-  const source = join(fleet.directory, `${name}.ts`)
+  const source = site.path(`${name}.ts`)
   writeFileSync(
     source,
     `
@@ -50,7 +47,7 @@ const DECLARED = defineEvent('declared', fields, { needs: 'admin' })
 const INVOICED = defineEvent('invoiced', fields, { needs: 'role' })
 export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'one', ${parts} })`
   )
-  expectOk(await fleet.run(leader.name, ['role', 'enable', source, '--on', follower.name]))
+  await site.node(leader.name).run('role enable', source, '--on', follower.name)
 }
 
 async function appendsPerSecond(type: string): Promise<number> {

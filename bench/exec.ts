@@ -14,15 +14,12 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
-import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { commandLineOf } from '@hivemind/system'
 import { HTTPS_PORT, Laptop } from '../test/rig/clients/laptop.ts'
 import { APP, Shop } from '../test/rig/fixtures/shop.ts'
-import { AppHosts } from '../test/rig/steps/applications.ts'
-import { Cleanup, runSystem } from '../test/rig/cleanup.ts'
-import { expectOk } from '../test/rig/fleet.ts'
-import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk, runSystem } from '../test/rig/index.ts'
+import { applyFile, appSite, containersOf } from '../test/rig/steps/applications.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { requireProgram, residentBytes } from './measure/processes.ts'
 
@@ -35,9 +32,9 @@ type Start = (script: string) => ChildProcessWithoutNullStreams
 requireProgram('sshd', 'openssh-server')
 enterOwnNetwork()
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const { network, fleet } = cluster
-const laptop = new Laptop(cluster)
+const site = appSite({ cleanup })
+const { network } = site
+const laptop = new Laptop(site)
 const onLaptop = network.prefix('c')
 const relayHost = network.ip('client')
 
@@ -65,8 +62,8 @@ async function openLink(port: number): Promise<number> {
 }
 
 async function prepareSsh(): Promise<Start> {
-  const key = join(fleet.directory, 'key')
-  const known = join(fleet.directory, 'known_hosts')
+  const key = site.path('key')
+  const known = site.path('known_hosts')
   runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', key)
   writeFileSync(known, `* ${readFileSync(`${key}.pub`, 'utf8')}`)
   mkdirSync('/run/sshd', { recursive: true })
@@ -85,14 +82,14 @@ async function prepareSsh(): Promise<Start> {
 }
 
 async function prepareCluster(): Promise<Start> {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
-  await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'b')
-  const { file } = new Shop(fleet.directory)
+  await site.init('a')
+  await site.join('b', 'a')
+  await site.run('role enable hypervisor --on b')
+  const { file } = new Shop(site.directory)
   const box = { build: 'image', command: ['sh', '-c', 'sleep 9999'], storage_opt: { size: '64M' } }
   writeFileSync(file, JSON.stringify({ name: APP, services: { box } }))
-  expectOk(await cluster.apply(file, ['--yes']))
-  assert.equal(cluster.containers('b').length, 1)
+  expectOk(await applyFile(site, file, ['--yes']))
+  assert.equal(containersOf(site, 'b').length, 1)
   await laptop.signIn(['bench', '--permission', 'admin'], `${relayHost}:${await openLink(HTTPS_PORT)}`)
   network.cut([['c', 'a']]) // The context has also learned the direct address.
   return script => laptop.start(['app', 'exec', APP, 'box', '--', 'sh', '-c', script], onLaptop)
@@ -125,7 +122,7 @@ async function peakMemory(start: Start, megabytes: number): Promise<Record<strin
   const peaks: Record<string, number> = {}
   const watched: Start = script => {
     const child = start(script)
-    const pids = { client: child.pid ?? 0, 'agent a': fleet.agent('a').pid, 'agent b': fleet.agent('b').pid, role }
+    const pids = { client: child.pid ?? 0, 'agent a': site.a.pid, 'agent b': site.b.pid, role }
     const timer = setInterval(() => {
       for (const [name, pid] of Object.entries(pids))
         peaks[name] = Math.max(peaks[name] ?? 0, Math.round(residentBytes(pid) / MB) || 0)

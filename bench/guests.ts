@@ -7,7 +7,7 @@
  */
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { Fleet, until } from '../test/rig/fleet.ts'
+import { Site, until } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { cpuMs, unsharedBytes } from './measure/processes.ts'
 import { quantilesOf } from './measure/quantiles.ts'
@@ -36,10 +36,10 @@ interface Shown {
   readonly address: string
 }
 
-const fleet = new Fleet()
+const site = new Site()
 try {
-  const { client } = await fleet.init()
-  await fleet.join('b', 'a')
+  const { client } = await site.init()
+  await site.join('b', 'a')
   const at = fileURLToPath(
     new URL('../packages/roles/hypervisor/test/placement/instant-hypervisor.ts', import.meta.url)
   )
@@ -141,5 +141,5 @@ try {
         ].join('\n')
   )
 } finally {
-  await fleet.stop()
+  await site.stop()
 }

@@ -14,10 +14,8 @@ import { REPLICA_BYTES_MAX, SEGMENT_BYTES } from '../packages/roles/hypervisor/s
 import { readOwner } from '../packages/roles/hypervisor/src/hypervisor/logs/segments.ts'
 import { dockerArchive } from '../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { get } from '../test/rig/clients/load.ts'
-import { AppHosts, HOSTS } from '../test/rig/steps/applications.ts'
-import { Cleanup } from '../test/rig/cleanup.ts'
-import { expectOk, until } from '../test/rig/fleet.ts'
-import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk, until } from '../test/rig/index.ts'
+import { applyFile, appSite, balancersOf, HOSTS } from '../test/rig/steps/applications.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { quantilesOf } from './measure/quantiles.ts'
 
@@ -35,7 +33,7 @@ const { values } = parseArgs({
 })
 enterOwnNetwork()
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
+const site = appSite({ cleanup })
 
 const service = (line: string, replicas: number = HOSTS.length) => ({
   image: 'box',
@@ -49,21 +47,21 @@ const talker = (bursts: number) =>
   service(`for i in $$(seq ${bursts}); do ${FLOOD} | head -n 13000; sleep 0.8; done; while sleep 1; do echo tick; done`)
 
 async function deploy(): Promise<void> {
-  await cluster.fleet.voters(HOSTS.length)
-  await cluster.hivemind('role', 'enable', 'hypervisor')
-  const image = join(cluster.fleet.directory, 'box.tar')
-  const file = join(cluster.fleet.directory, 'compose.yaml')
+  await site.voters(HOSTS.length)
+  await site.run('role enable hypervisor')
+  const image = site.path('box.tar')
+  const file = site.path('compose.yaml')
   writeFileSync(image, dockerArchive({}, [[{ type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }]]))
-  await cluster.hivemind('image', 'import', 'box', image)
+  await site.run('image import box', image)
   const web = { ...service('echo up > /index.html; httpd -f -v'), 'x-hivemind': { route: 'web.test', port: 80 } }
   const services = { web, small: talker(3), large: talker(30), flood: service(FLOOD, 0) }
   writeFileSync(file, JSON.stringify({ name: 'shop', services }))
-  expectOk(await cluster.apply(file, ['--yes']))
+  expectOk(await applyFile(site, file, ['--yes']))
 }
 
 /** The most that a replica of a service has on its disk, with the file that conmon writes. */
 function largestMiB(name: string): number {
-  const logs = globSync(`${cluster.fleet.directory}/*/roles/*/logs/*`).filter(log => readOwner(log)?.service === name)
+  const logs = globSync(`${site.directory}/*/roles/*/logs/*`).filter(log => readOwner(log)?.service === name)
   return Math.max(
     ...logs.map(log => {
       const files = globSync([
@@ -77,7 +75,7 @@ function largestMiB(name: string): number {
 
 async function lastMinuteMs(name: string): Promise<number> {
   const startedMs = performance.now()
-  const printed = await cluster.hivemind('app', 'logs', 'shop', name, '--since', '1m')
+  const printed = await site.run('app logs shop', name, '--since', '1m')
   if (!/^(\S+ \| tick\n){150,200}$/.test(printed)) throw new Error(`the last minute of ${name} has other lines`)
   return performance.now() - startedMs
 }
@@ -85,11 +83,11 @@ async function lastMinuteMs(name: string): Promise<number> {
 async function measureSince() {
   await until('the end of the bursts', async () => {
     await pause(5_000)
-    return !(await cluster.hivemind('app', 'logs', 'shop', 'large', '--tail', '1')).includes('x')
+    return !(await site.run('app logs shop large --tail 1')).includes('x')
   })
   await pause(60_000)
   const load = setInterval(() => {
-    for (const address of cluster.addresses) void get(address, 'web.test')
+    for (const address of balancersOf(site)) void get(address, 'web.test')
   }, 100).unref()
   const [small, large]: [number[], number[]] = [[], []]
   while (small.length < Number(values.runs)) {
@@ -115,9 +113,9 @@ async function floodPeakMiB(seconds: number): Promise<number> {
 try {
   await deploy()
   const since = await measureSince()
-  await cluster.hivemind('app', 'scale', 'shop', `flood=${HOSTS.length}`, '--detach')
+  await site.run('app scale shop', `flood=${HOSTS.length}`, '--detach')
   const floodMiB = await floodPeakMiB(Number(values['flood-seconds']))
-  for (const host of HOSTS) await cluster.fleet.kill(host)
+  for (const host of HOSTS) await site.node(host).kill()
   const row = { ...since, floodMiB, unattendedMiB: await floodPeakMiB(Number(values['flood-seconds']) / 4) }
   const isMet =
     row.largeP50Ms <= RATIO_MAX * row.smallP50Ms &&

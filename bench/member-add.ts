@@ -5,7 +5,7 @@
  * the user's command: `hivemind join --voter`, or etcd's call to add a member. After each run the new node leaves
  * again. `--runs 5`, `--entries 100000`, `--json`.
  */
-import { expectOk, Fleet, until } from '../test/rig/fleet.ts'
+import { startSite, until } from '../test/rig/index.ts'
 import { type AddedMember, startEtcd } from './measure/etcd.ts'
 import { leaveCluster } from './measure/membership/leave.ts'
 import { writeMany } from './measure/operations.ts'
@@ -24,28 +24,27 @@ interface GrowingCluster {
 }
 
 async function startHivemind(): Promise<GrowingCluster> {
-  const fleet = new Fleet()
-  await fleet.voters(3)
-  const token = await fleet.token(['--voter', '--uses', '1000'])
+  const site = await startSite({ nodes: 'abc' })
+  const token = await site.token(['--voter', '--uses', '1000'])
   return {
     name: 'hivemind',
     fill: async count =>
-      await writeMany({ product: 'hivemind', address: `${(await fleet.leader()).dataDir}/agent.sock` }, count),
+      await writeMany({ product: 'hivemind', address: `${(await site.leader()).dataDir}/agent.sock` }, count),
     addMember: async name => {
-      const { appliedIndex } = await (await fleet.leader()).client.status()
-      const { client } = await fleet.join(name, 'a', ['--voter', '--token', token])
+      const { appliedIndex } = await (await site.leader()).client.status()
+      const { client } = await site.join(name, 'a', ['--voter', '--token', token])
       await until('the new node to be a voter that has caught up', async () => {
         const [status, peers] = await Promise.all([client.status(), client.controlPlane()])
         return status.appliedIndex >= appliedIndex && peers.some(({ id, raft }) => id === status.id && raft === 'voter')
       })
       return {
         remove: async () => {
-          expectOk(await fleet.run('a', ['cp', 'remove', name, '--yes']))
-          await leaveCluster(fleet, name)
+          await site.a.run('cp remove', name, '--yes')
+          await leaveCluster(site, name)
         }
       }
     },
-    stop: () => fleet.stop()
+    stop: () => site.stop()
   }
 }
 

@@ -11,8 +11,7 @@ import { createServer, get } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { Fleet, until } from '../test/rig/fleet.ts'
-import { freePort } from '../test/rig/ports.ts'
+import { freePort, Site, until } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { cpuMs, unsharedBytes } from './measure/processes.ts'
 import { quantilesOf } from './measure/quantiles.ts'
@@ -37,7 +36,7 @@ const { values } = parseArgs({
 const routes = Number(values.routes)
 const runs = Number(values.runs)
 
-const fleet = new Fleet()
+const site = new Site()
 const server = createServer((_, answer) => answer.end('here'))
 const statusOf = (port: number, host: string): Promise<number> =>
   new Promise(resolve => {
@@ -56,14 +55,14 @@ const sum = (figures: readonly number[]): number => figures.reduce((one, other) 
 try {
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const { port: backend } = server.address() as AddressInfo
-  const { client, dataDir } = await fleet.init()
-  await fleet.join('b', 'a')
+  const { client, dataDir } = await site.init()
+  await site.join('b', 'a')
   const port = await freePort()
   await client.call('role-enable', { body: { source: { type: 'package', at: 'host' } } })
   const config = { port, address: '127.0.0.1' }
   await client.call('role-enable', { body: { source: { type: 'package', at: 'nginx' }, members: ['a'], config } })
   const ask = async (node: string, ask: 'register' | 'deregister', input: Input): Promise<void> => {
-    await fleet.agent(node).client.call('role-ask', { params: { name: 'host', ask }, body: { input } })
+    await site.node(node).client.call('role-ask', { params: { name: 'host', ask }, body: { input } })
   }
   const register = async (node: string, at: number, port: number): Promise<void> =>
     await ask(node, 'register', { name: `${node}-${at}`, port, address: '127.0.0.1' })
@@ -133,6 +132,6 @@ try {
   )
 } finally {
   server.close().closeAllConnections()
-  if (fleet.agents.size > 0) await fleet.run('a', ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  if (site.nodes.size > 0) await site.a.try('agent stop --processes')
+  await site.stop()
 }

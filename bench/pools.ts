@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util'
 import { runSync } from '@hivemind/system'
 import type { SshClients } from '../packages/tools/lab/src/clients/ssh-clients.ts'
 import { enterNetwork } from '../packages/tools/lab/src/cluster/own-network.ts'
-import { run } from '../test/rig/fleet.ts'
+import { run } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { CAPACITY, PoolCluster, SSH_PORT } from './measure/traffic/pool-cluster.ts'
 
@@ -107,8 +107,8 @@ async function refresh(cluster: PoolCluster): Promise<void> {
   try {
     await cluster.hivemind('pool refresh px')
     await cluster.wait('a third machine', async () => (await cluster.machines()).length === 3)
-    const { items } = await cluster.fleet.agent('a').client.call('role-list')
-    await cluster.fleet.kill(items.find(({ name }) => name === 'fleet')?.holding[0]?.name ?? '')
+    const { items } = await cluster.site.a.client.call('role-list')
+    await cluster.site.node(items.find(({ name }) => name === 'fleet')?.holding[0]?.name ?? '').kill()
     await cluster.wait('new machines', async () => (await cluster.machines()).every(({ name }) => !old.includes(name)))
     await cluster.settled('ready', 'ready')
   } finally {
@@ -163,7 +163,7 @@ async function idle(cluster: PoolCluster): Promise<void> {
   )
 }
 
-async function faults({ fleet: { directory } }: PoolCluster): Promise<void> {
+async function faults({ site: { directory } }: PoolCluster): Promise<void> {
   const { code, stdout, stderr } = await run([
     'lab',
     'fleet',

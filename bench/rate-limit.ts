@@ -8,8 +8,8 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { Site, until } from '../test/rig/index.ts'
 import { askStatus, type Balancer, startBalancers, stopBalancers } from '../test/rig/steps/balancers.ts'
-import { expectOk, Fleet, until } from '../test/rig/fleet.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const ERROR_MAX = 0.03
@@ -63,11 +63,11 @@ async function measure(clients: string, balancers: readonly Balancer[], name: st
   }
 }
 
-const fleet = new Fleet()
+const site = new Site()
 const server = createServer((_, answer) => answer.end('here'))
 try {
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
-  const balancers = await startBalancers(fleet, 3)
+  const balancers = await startBalancers(site, 3)
   const to = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const rows: Row[] = []
   for (const [clients, used] of [
@@ -75,7 +75,7 @@ try {
     ['one', balancers.slice(0, 1)]
   ] as const) {
     const name = `${clients.replace(' ', '-')}.test`
-    expectOk(await fleet.run('a', ['route', 'add', name, '--to', to, '--rate', `${rate}/s`]))
+    await site.a.run('route add', name, '--to', to, '--rate', `${rate}/s`)
     for (const balancer of balancers)
       await until(`the route on ${balancer.agent.name}`, async () => (await askStatus(balancer, name)) === 200)
     rows.push(await measure(clients, used, name))
@@ -96,5 +96,5 @@ try {
   )
 } finally {
   server.close().closeAllConnections()
-  await stopBalancers(fleet)
+  await stopBalancers(site)
 }

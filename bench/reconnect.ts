@@ -8,7 +8,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { Fleet, until } from '../test/rig/fleet.ts'
+import { Site, until } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { limitCpu } from './measure/membership/cpu-limit.ts'
 import { LightCluster } from './measure/membership/light-cluster.ts'
@@ -26,21 +26,20 @@ const { values } = parseArgs({
 })
 const members = Number(values.members)
 const cores = Number(values.cores)
-const fleet = new Fleet()
-process.on('exit', () => fleet.killAll())
+const site = new Site()
 const prefix = limitCpu(cores)
 const light = new LightCluster()
 
-const voter = await fleet.init()
+const voter = await site.init()
 const append = async (): Promise<number> => (await voter.client.log.append({ type: 'bench.storm', payload: 1 })).index
-await light.join(members, voter.address, await fleet.token(['--uses', String(members)]))
+await light.join(members, voter.address, await site.token(['--uses', String(members)]))
 await light.follow()
 await light.arrivals([await append()])
-await fleet.kill(voter.name)
+await site.node(voter.name).kill()
 await light.closePorts()
 
 const startedAt = Date.now()
-await fleet.launch(voter.name, { prefix, ...(values.agent === undefined ? {} : { program: values.agent }) })
+site.node(voter.name).launch({ prefix, ...(values.agent === undefined ? {} : { program: values.agent }) })
 /** The seconds after which the number of connected members changed, and that number. */
 const progress: Array<{ readonly seconds: number; readonly connected: number }> = []
 let connected = 0

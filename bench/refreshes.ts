@@ -8,13 +8,10 @@
  * children, and is taken over --seconds N (60), after --settle N (30) seconds.
  */
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { AppHosts } from '../test/rig/steps/applications.ts'
-import { Cleanup, runSystem } from '../test/rig/cleanup.ts'
-import { expectOk } from '../test/rig/fleet.ts'
-import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk, runSystem, type Site } from '../test/rig/index.ts'
+import { applyFile, appSite } from '../test/rig/steps/applications.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { measureFootprints } from './measure/profiling/footprint.ts'
 
@@ -56,32 +53,31 @@ interface Figures {
   readonly cpuPercent: number
 }
 
-async function deployWithCopy(cluster: AppHosts): Promise<void> {
-  const path = (name: string): string => join(cluster.fleet.directory, name)
+async function deployWithCopy(site: Site): Promise<void> {
+  const path = (name: string): string => site.path(name)
   for (const folder of ['image', 'repository']) mkdirSync(path(folder))
   copyFileSync('/bin/busybox', path('image/busybox'))
   writeFileSync(path('image/Dockerfile'), 'FROM scratch\nCOPY busybox /busybox\n')
   writeFileSync(path('compose.yaml'), COMPOSE)
-  await cluster.fleet.init('a')
-  const { recoveryKey } = JSON.parse(await cluster.hivemind('secret', 'rotate', '-o', 'json')).item
-  expectOk(await cluster.apply(path('compose.yaml'), ['-p', 'blog', '--yes']))
-  expectOk(await cluster.run(['backup', 'enable', path('repository'), '--recovery-key-file', '-'], 'a', recoveryKey))
-  await cluster.hivemind('app', 'backup', 'blog')
-  await restore(cluster, 1, '--as', 'staging')
+  await site.init('a')
+  const { recoveryKey } = (await site.json('secret rotate')).item
+  expectOk(await applyFile(site, path('compose.yaml'), ['-p', 'blog', '--yes']))
+  await site.a.run('backup enable', path('repository'), '--recovery-key-file', '-', { input: recoveryKey })
+  await site.run('app backup blog')
+  await restore(site, 1, '--as', 'staging')
 }
 
-async function restore(cluster: AppHosts, times: number, ...words: readonly string[]): Promise<void> {
-  for (let count = 0; count < times; count++)
-    await cluster.hivemind('app', 'restore', 'blog', ...words, '--yes', '--wait', '5m')
+async function restore(site: Site, times: number, ...words: readonly string[]): Promise<void> {
+  for (let count = 0; count < times; count++) await site.run('app restore blog', ...words, '--yes', '--wait', '5m')
 }
 
-async function measure(cluster: AppHosts, after: string): Promise<Figures> {
-  const { dataDir, pid } = cluster.living
+async function measure(site: Site, after: string): Promise<Figures> {
+  const { dataDir, pid } = site.living
   await delay(settle * 1_000)
   const footprints = await measureFootprints(seconds, `/proc/${pid}/ns/net`)
   const cpuPercent = footprints.find(({ name }) => name === 'role hypervisor')?.cpuPercent
   if (cpuPercent === undefined) throw new Error('the hypervisor does not run')
-  const kept: Array<{ sizeMiB: number }> = JSON.parse(await cluster.hivemind('volume', 'disks', '-o', 'json')).items
+  const kept: Array<{ sizeMiB: number }> = (await site.json('volume disks')).items
   const keptMiB = kept.reduce((sum, { sizeMiB }) => sum + sizeMiB, 0)
   const diskMiB = Number.parseInt(runSystem('du', '--summarize', '--one-file-system', '-m', dataDir), 10)
   const files = runSystem('losetup', '--list', '--noheadings', '--output', 'BACK-FILE').split('\n')
@@ -96,14 +92,14 @@ async function measure(cluster: AppHosts, after: string): Promise<Figures> {
 enterOwnNetwork()
 const cleanup = new Cleanup()
 try {
-  const cluster = new AppHosts(cleanup)
-  await deployWithCopy(cluster)
-  await restore(cluster, 2, '--as', 'staging', '--replace')
-  const first = await measure(cluster, '2 refreshes')
-  await restore(cluster, refreshes - 2, '--as', 'staging', '--replace')
-  const refreshed = await measure(cluster, `${refreshes} refreshes`)
-  await restore(cluster, restores)
-  const restored = await measure(cluster, `${restores} restores`)
+  const site = appSite({ cleanup })
+  await deployWithCopy(site)
+  await restore(site, 2, '--as', 'staging', '--replace')
+  const first = await measure(site, '2 refreshes')
+  await restore(site, refreshes - 2, '--as', 'staging', '--replace')
+  const refreshed = await measure(site, `${refreshes} refreshes`)
+  await restore(site, restores)
+  const restored = await measure(site, `${restores} restores`)
   console.log(loadAverageText())
   const isSameDisk = refreshed.keptDisks === first.keptDisks && refreshed.diskMiB < first.diskMiB + first.keptMiB / 2
   const isAsIdle = [refreshed, restored].every(

@@ -9,8 +9,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { expectOk, Fleet, until } from '../test/rig/fleet.ts'
 import { Desk } from '../test/rig/clients/role-dev.ts'
+import { Site, until } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const RATIO_MAX = 2
@@ -54,15 +54,13 @@ interface Round {
 
 async function measure(runs: number): Promise<readonly Round[]> {
   const desk = new Desk()
-  const fleet = new Fleet()
+  const site = new Site()
   const started = join(desk.home, 'started')
   const reloaded = join(desk.home, 'reloaded')
   try {
     for (const directory of ['ordinary', 'developed']) desk.save(`${directory}/index.ts`, code(0))
-    const { client } = await fleet.init()
-    expectOk(
-      await fleet.run('a', ['role', 'enable', join(desk.home, 'ordinary'), '--in-place', '--set', `file=${started}`])
-    )
+    const { client } = await site.init()
+    await site.a.run('role enable', join(desk.home, 'ordinary'), '--in-place', '--set', `file=${started}`)
     await desk.develop('developed', ['--set', `file=${reloaded}`]).prints(/has reconciled/)
     const rounds: Round[] = []
     for (let round = 1; round <= runs + 1; round++) {
@@ -79,7 +77,7 @@ async function measure(runs: number): Promise<readonly Round[]> {
     }
     return rounds.slice(1)
   } finally {
-    await Promise.all([desk.clear(), fleet.stop()])
+    await Promise.all([desk.clear(), site.stop()])
   }
 }
 

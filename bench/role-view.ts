@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { Client } from '@hivemind/api'
-import { type Agent, Fleet, until } from '../test/rig/fleet.ts'
+import { type Node, Site, until } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { cpuMs } from './measure/processes.ts'
 import { type Quantiles, quantilesOf } from './measure/quantiles.ts'
@@ -59,8 +59,8 @@ interface Result extends Quantiles {
 }
 
 /** @param last - number of the last run, before these */
-async function measure(agents: readonly Agent[], role: WatchingRole, last: number, directory: string): Promise<Result> {
-  const [{ client }] = agents as readonly [Agent]
+async function measure(agents: readonly Node[], role: WatchingRole, last: number, directory: string): Promise<Result> {
+  const [{ client }] = agents as readonly [Node]
   const log = join(directory, `${role}.log`)
   const at = writeWatchingRole(directory, role)
   writeFileSync(log, '')
@@ -84,15 +84,15 @@ async function measure(agents: readonly Agent[], role: WatchingRole, last: numbe
   return { role, ...quantilesOf(timesMs), cpuMs: usedMs / runs, written: quantilesOf(writtenMs) }
 }
 
-const fleet = new Fleet()
+const site = new Site()
 const results: Result[] = []
 try {
-  const agents = await fleet.voters(3)
-  await createResources(fleet.agent('a').client)
+  const agents = await site.voters(3)
+  await createResources(site.a.client)
   for (const [at, role] of WATCHING_ROLES.entries())
-    results.push(await measure(agents, role, at * runs, fleet.directory))
+    results.push(await measure(agents, role, at * runs, site.directory))
 } finally {
-  await fleet.stop()
+  await site.stop()
 }
 
 const isMet = results.every(({ p99Ms }) => p99Ms <= P99_MS_MAX)

@@ -12,10 +12,9 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { AppHosts } from '../test/rig/steps/applications.ts'
-import { Cleanup } from '../test/rig/cleanup.ts'
-import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork } from '../test/rig/index.ts'
 import { oldRelease } from '../test/rig/old-release.ts'
+import { appSite } from '../test/rig/steps/applications.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { requireProgram } from './measure/processes.ts'
 import { measureFootprints, startedPrograms, sum } from './measure/profiling/footprint.ts'
@@ -111,8 +110,8 @@ async function measureIdle(servers: readonly Server[], count: number, directory:
 }
 
 async function measure(cleanup: Cleanup): Promise<void> {
-  const cluster = new AppHosts(cleanup, SWARM_HOST, release?.hivemind)
-  const image = buildImage(cluster.fleet.directory)
+  const cluster = appSite({ cleanup, own: SWARM_HOST, hivemind: release?.hivemind })
+  const image = buildImage(cluster.directory)
   const servers = await Promise.all(
     sides.map(async side => {
       const server = await STARTS[side](cluster, image, cleanup)
@@ -125,7 +124,7 @@ async function measure(cleanup: Cleanup): Promise<void> {
     [few, many]
   ] as const) {
     await Promise.all(servers.map(server => deployAll(server, sites.slice(deployed, count))))
-    await measureIdle(servers, count, cluster.fleet.directory)
+    await measureIdle(servers, count, cluster.directory)
     const updated = { name: `site${count}`, version: 2 }
     sites[count - 1] = updated
     for (const server of servers) await time(server, updateRow(count), [updated], () => server.deploy(updated))

@@ -8,14 +8,13 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { CACHE } from '../test/rig/programs/debian-packages.ts'
 import { Docker, installDocker } from '../test/docker/engines/docker.ts'
 import type { Engine } from '../test/docker/engines/engine.ts'
 import { Hivemind } from '../test/docker/engines/hivemind.ts'
-import { buildImage } from '../test/rig/fixtures/images/debian-images.ts'
 import { deployStack, projectOf, STACKS, type Stack } from '../test/docker/stacks/stacks.ts'
-import { Cleanup } from '../test/rig/cleanup.ts'
-import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
+import { buildImage } from '../test/rig/fixtures/images/debian-images.ts'
+import { Cleanup, enterOwnNetwork } from '../test/rig/index.ts'
+import { CACHE } from '../test/rig/programs/debian-packages.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const ALL = STACKS.map(({ name }) => name).join()

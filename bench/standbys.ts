@@ -20,9 +20,8 @@ import { formatSize } from '@hivemind/system'
 import { Bank, serviceText } from '../test/rig/fixtures/database/bank.ts'
 import { Standby, VOLUME } from '../test/rig/fixtures/database/standby.ts'
 import { witnessed } from '../test/rig/fixtures/database/witness.ts'
-import { Cleanup } from '../test/rig/cleanup.ts'
-import { until } from '../test/rig/fleet.ts'
-import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, until } from '../test/rig/index.ts'
+import { bringBack, isolate, loseNode } from '../test/rig/steps/applications.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const LIMITS = { transactionMs: 1_000, backMs: 45_000, lostIntervals: 2, pauseFactor: 2 } as const
@@ -136,7 +135,7 @@ async function full(bank: Bank, standby: Standby): Promise<void> {
 
 /** @param promote - @returns when the time until the site is back begins to count */
 async function powerOff(bank: Bank, standby: Standby, cause: string, promote: () => Promise<number>): Promise<void> {
-  const { cluster } = bank
+  const { cluster: site } = bank
   const old = await standby.volume()
   let offMs = 0
   let orderedMs = 0
@@ -148,8 +147,8 @@ async function powerOff(bank: Bank, standby: Standby, cause: string, promote: ()
     } = await standby.caughtUp()
     await delay(Math.max(0, (receivedAt ?? 0) + seconds * 1_000 - Date.now()))
     offMs = Date.now()
-    await cluster.lose(old.node)
-    cluster.network.killProcesses([old.node])
+    await loseNode(site, old.node)
+    site.network.killProcesses([old.node])
     orderedMs = await promote()
     await bank.served()
     await until('the published port', async () => await bank.query('SELECT 1'))
@@ -172,7 +171,7 @@ async function powerOff(bank: Bank, standby: Standby, cause: string, promote: ()
       ...(await bank.audit(offMs - lossMs))
     ]
   )
-  await cluster.bringBack(old.node)
+  await bringBack(site, old.node)
   await standby.discardKept(old)
 }
 
@@ -204,7 +203,7 @@ async function fence(bank: Bank, standby: Standby): Promise<void> {
 }
 
 async function partition(bank: Bank, standby: Standby): Promise<void> {
-  const { cluster } = bank
+  const { cluster: site } = bank
   const old = await standby.volume()
   const hasFork = async (host?: string): Promise<boolean> =>
     (await until('an answer', async () => await bank.query("SELECT to_regclass('fork') IS NOT NULL", host))) === 't'
@@ -216,13 +215,13 @@ async function partition(bank: Bank, standby: Standby): Promise<void> {
     async () =>
       void (await bank.underLoad(async () => {
         await standby.caughtUp()
-        cluster.partition(old.node)
+        isolate(site, old.node)
         cutMs = Date.now()
         await bank.query('CREATE TABLE fork ()', old.node)
         await standby.awaitProblem('volume-lost')
         await bank.hivemind('volume', 'promote', VOLUME, '--yes')
         await bank.served()
-        cluster.network.cut([])
+        site.network.cut([])
         healedMs = Date.now()
         await until('one database', async () => bank.databaseNodes().length === 1)
         stoppedMs = Date.now()

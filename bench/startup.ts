@@ -6,10 +6,9 @@
  * Starts one agent on loopback, and one of serf (Debian package `serf`).
  */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { Fleet } from '../test/rig/fleet.ts'
+import { Site } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { startSerf } from './measure/membership/serf.ts'
 import { hasPeer, medianOf, summarize, type TimedCommand, timeCommands } from './measure/processes.ts'
@@ -30,13 +29,13 @@ interface StartupRow {
 
 /** @param runs - number of runs of each command */
 async function measureStartup(runs: number, withSerf: boolean): Promise<readonly StartupRow[]> {
-  const fleet = new Fleet()
+  const site = new Site()
   const serf = withSerf ? await startSerf() : null
   try {
-    const { dataDir } = await fleet.init()
+    const { dataDir } = await site.init()
     const node = (name: string, args: readonly string[]): TimedCommand => ({ name, command: process.execPath, args })
     // `node -e 0` would load modules that a program in a file does not need.
-    const empty = join(fleet.directory, 'empty.cjs')
+    const empty = site.path('empty.cjs')
     writeFileSync(empty, '')
     const commands = [
       node('empty Node program', [empty]),
@@ -53,7 +52,7 @@ async function measureStartup(runs: number, withSerf: boolean): Promise<readonly
     }))
   } finally {
     serf?.child.kill('SIGTERM')
-    await fleet.stop()
+    await site.stop()
   }
 }
 

@@ -12,7 +12,7 @@ import { addMonths, oldestKeptMonth, pastMonths, previousMonth } from '@hivemind
 import { unsavedParts } from '../packages/roles/ssh-proxy/src/accounts/usage/usage-log.ts'
 import { trackAccounts } from '../packages/roles/ssh-proxy/src/accounts/view.ts'
 import { USAGE, usageFacts } from '../packages/roles/ssh-proxy/src/shared/accounting.ts'
-import { expectOk, Fleet } from '../test/rig/fleet.ts'
+import { expectOk, Site } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const REPORT_MS_MAX = 2_000
@@ -95,9 +95,9 @@ tracker.apply(proxiesAfter(lastMonth, Number(values.proxies)))
 saveAll(now)
 const sumMs = await slowestOfFive(async () => users.map(({ name }) => usage.reportersIn(lastMonth, name)))
 
-const fleet = new Fleet()
+const site = new Site()
 try {
-  const { client } = await fleet.init()
+  const { client } = await site.init()
   const left = resources.values()
   await Promise.all(
     Array.from({ length: 16 }, async () => {
@@ -105,9 +105,9 @@ try {
         await client.call('resource-create', { body: { kind, name, definition: definition as Record<string, never> } })
     })
   )
-  expectOk(await fleet.run('a', ['role', 'enable', 'accounts', '--timeout', '60s']))
+  await site.a.run('role enable accounts --timeout 60s')
   const commandMs = await slowestOfFive(async () => {
-    const { stdout } = expectOk(await fleet.run('a', ['user', 'usage', '--month', oldestKeptMonth(now), '-o', 'csv']))
+    const { stdout } = expectOk(await site.a.try('user usage --month', oldestKeptMonth(now), '-o', 'csv'))
     const found = stdout.split(`,${MONTHLY_BYTES},`).length - 1
     if (found !== users.length) throw new Error(`the report has ${found} right totals, expected ${users.length}`)
   })
@@ -125,5 +125,5 @@ try {
     ].join('\n')
   )
 } finally {
-  await fleet.stop()
+  await site.stop()
 }

@@ -8,13 +8,10 @@
  * little CPU time, and fill the volume faster than most real dumps do.
  */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { databaseService, importImage, queriesOf } from '../test/rig/fixtures/database/engines.ts'
-import { AppHosts } from '../test/rig/steps/applications.ts'
-import { Cleanup } from '../test/rig/cleanup.ts'
-import { expectOk, run, until } from '../test/rig/fleet.ts'
-import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk, run, type Site, until } from '../test/rig/index.ts'
+import { applyFile, appSite } from '../test/rig/steps/applications.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { quantilesOf } from './measure/quantiles.ts'
 
@@ -44,47 +41,47 @@ const LOAD = `row="(NULL,'$(printf %01990d 0)')"
   cat $(i=0; while [ $((i += 1)) -le ${megabytes} ]; do echo /rows.sql; done)
 } | mariadb -h 127.0.0.1 -u shop -px shop`
 
-async function removeDatabase(cluster: AppHosts): Promise<void> {
-  await cluster.hivemind('app', 'remove', 'mariadb', '--yes')
-  await cluster.hivemind('volume', 'remove', VOLUME, '--yes')
-  await until('the kept disk', async () => (await cluster.hivemind('vm', 'disks')).includes(VOLUME))
-  await cluster.hivemind('vm', 'discard', `volume.${VOLUME}`, '--name', `volume.${VOLUME}`)
+async function removeDatabase(site: Site): Promise<void> {
+  await site.run('app remove mariadb --yes')
+  await site.run('volume remove', VOLUME, '--yes')
+  await until('the kept disk', async () => (await site.run('vm disks')).includes(VOLUME))
+  await site.run('vm discard', `volume.${VOLUME}`, '--name', `volume.${VOLUME}`)
 }
 
 /** @returns the seconds of the load alone, because the start takes long enough to hide a difference */
-async function measure(cluster: AppHosts, side: 'stated' | 'growing'): Promise<number> {
-  const file = join(cluster.fleet.directory, 'compose.yaml')
+async function measure(site: Site, side: 'stated' | 'growing'): Promise<number> {
+  const file = site.path('compose.yaml')
   const keys = {
     ...(!values.plain && { backup: 'daily' }),
     ...(side === 'stated' && { size: `${2 * megabytes + 512}m` })
   }
   const services = { db: databaseService('mariadb') }
   writeFileSync(file, JSON.stringify({ name: 'mariadb', services, volumes: { data: { 'x-hivemind': keys } } }))
-  const applied = await cluster.apply(file, ['--yes'])
+  const applied = await applyFile(site, file, ['--yes'])
   expectOk(applied)
   const startMs = performance.now()
-  expectOk(await run(['app', 'exec', 'mariadb', 'db', '--data-dir', cluster.living.dataDir, '--', 'sh', '-c', LOAD]))
+  expectOk(await run(['app', 'exec', 'mariadb', 'db', '--data-dir', site.living.dataDir, '--', 'sh', '-c', LOAD]))
   const seconds = (performance.now() - startMs) / 1_000
-  const rows = Number(await queriesOf(cluster)('mariadb', 'SELECT count(*) FROM posts'))
+  const rows = Number(await queriesOf(site)('mariadb', 'SELECT count(*) FROM posts'))
   if (rows !== megabytes * ROWS_A_STATEMENT) throw new Error(`only ${rows} rows have arrived`)
-  const [size] = /[\d.]+ [MG]iB/.exec(await cluster.hivemind('volume', 'list')) ?? []
+  const [size] = /[\d.]+ [MG]iB/.exec(await site.run('volume list')) ?? []
   console.log(`${side}: serves after ${applied.rollout.seconds} s, loads in ${seconds.toFixed(1)} s, and has ${size}`)
-  await removeDatabase(cluster)
+  await removeDatabase(site)
   return seconds
 }
 
 enterOwnNetwork()
 const cleanup = new Cleanup()
 try {
-  const cluster = new AppHosts(cleanup)
-  await cluster.fleet.init('a')
-  await cluster.hivemind('role', 'enable', 'hypervisor')
-  await importImage(cluster, 'mariadb')
+  const site = appSite({ cleanup })
+  await site.init('a')
+  await site.run('role enable hypervisor')
+  await importImage(site, 'mariadb')
   const ratios: number[] = []
   for (let round = 0; round < rounds; round++) {
     const seconds = { stated: 0, growing: 0 }
     const sides = ['growing', 'stated'] as const
-    for (const side of round % 2 === 0 ? sides : sides.toReversed()) seconds[side] = await measure(cluster, side)
+    for (const side of round % 2 === 0 ? sides : sides.toReversed()) seconds[side] = await measure(site, side)
     ratios.push(seconds.growing / seconds.stated)
   }
   const { p50Ms: ratio } = quantilesOf(ratios)

@@ -9,7 +9,7 @@ import { parseArgs } from 'node:util'
 import { index, wallMs } from '@hivemind/base'
 import { type LogEntry, openWal } from '@hivemind/wal'
 import { encodeEnvelope } from '@hivemind/wire'
-import { type Agent, Fleet, until } from '../test/rig/fleet.ts'
+import { type Node, Site, until } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 
 const LIMIT_MS = 200
@@ -56,7 +56,7 @@ function roundOf(number: number, first: number): readonly Write[] {
 }
 
 /** @returns the last index */
-async function writeLog({ dataDir }: Agent, identity: string, rounds: number): Promise<number> {
+async function writeLog({ dataDir }: Node, identity: string, rounds: number): Promise<number> {
   const wal = await openWal({ directory: join(dataDir, 'wal'), identity })
   const { term, index: before } = wal.last()
   const around = { version: 1, txid: '00', trace: '', session: '', sequence: 0, at: wallMs(Date.now()) }
@@ -77,7 +77,7 @@ async function writeLog({ dataDir }: Agent, identity: string, rounds: number): P
 }
 
 /** @returns milliseconds @throws if the answer is not the expected one */
-async function ask({ client }: Agent, object: string, origin: string): Promise<number> {
+async function ask({ client }: Node, object: string, origin: string): Promise<number> {
   const startMs = performance.now()
   const found = await client.call('why', { query: { object } }).then(
     ({ items: [one] }) => one?.notes[0] ?? one?.stories.at(-1)?.origin.type,
@@ -91,19 +91,19 @@ const { values } = parseArgs({
   options: { entries: { type: 'string', default: '1000000' }, json: { type: 'boolean', default: false } }
 })
 const rounds = Math.ceil(Number(values.entries) / ROUND)
-const fleet = new Fleet()
+const site = new Site()
 try {
-  const agent = await fleet.init()
+  const agent = await site.init()
   const [{ id = '' } = {}] = await agent.client.members()
-  await fleet.kill('a')
+  await site.a.kill()
   const entries = await writeLog(agent, id, rounds)
   const start = async (): Promise<void> => {
-    await fleet.launch('a', {})
+    site.a.launch()
     await until('the whole log', async () => (await agent.client.call('status')).meta.index > entries, READY_MS)
   }
   await start()
   await until('the index', async () => await ask(agent, `px-${rounds - 1}`, 'measurement'), READY_MS)
-  await fleet.kill('a')
+  await site.a.kill()
   await start()
   const firstMs = await ask(agent, 'px-0', 'measurement')
   const kinds = [
@@ -132,5 +132,5 @@ try {
         ].join('\n')
   )
 } finally {
-  await fleet.stop()
+  await site.stop()
 }

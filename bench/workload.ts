@@ -11,8 +11,7 @@
  */
 import { parseArgs } from 'node:util'
 import { installDocker } from '../test/docker/engines/docker.ts'
-import { Cleanup } from '../test/rig/cleanup.ts'
-import { enterOwnNetwork } from '../test/rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork } from '../test/rig/index.ts'
 import { loadAverageText } from './measure/comparison.ts'
 import { requireProgram } from './measure/processes.ts'
 import { mountJournalledExt4 } from './measure/workload/journal.ts'

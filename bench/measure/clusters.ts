@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { PATHS } from '@hivemind/api'
-import { type Agent, Fleet, until } from '../../test/rig/fleet.ts'
+import { type Node, Site, until } from '../../test/rig/index.ts'
 import { type OldRelease, oldRelease } from '../../test/rig/old-release.ts'
 import type { MemberAddress } from './operations.ts'
 import { MONITOR_MODULE } from './profiling/event-loop-monitor.ts'
@@ -53,9 +53,9 @@ export async function startMonitored(options: MonitoredOptions = {}): Promise<Cl
   const { voters = 3, profiles, release, withRoles = false } = options
   const old = release === undefined ? undefined : requireRelease(release)
   const monitorDirectory = mkdtempSync(join(tmpdir(), 'monitor-'))
-  const fleet = new Fleet({}, () => (old === undefined ? {} : { hivemind: old.hivemind }))
-  const agents = await fleet.voters(voters)
-  const { program, env } = commandOf(fleet.agent('a').pid)
+  const site = new Site({ each: () => (old === undefined ? {} : { hivemind: old.hivemind }) })
+  const agents = await site.voters(voters)
+  const { program, env } = commandOf(site.a.pid)
   const launch = {
     detached: false,
     env: { ...env, NODE_OPTIONS: `--import=${MONITOR_MODULE}`, HIVEMIND_MONITOR: monitorDirectory },
@@ -66,20 +66,19 @@ export async function startMonitored(options: MonitoredOptions = {}): Promise<Cl
     Object.assign(launch.env, { HIVEMIND_PROFILE: profiles })
   }
   for (const { name } of agents) {
-    await fleet.kill(name)
-    await fleet.start(name, launch)
+    await site.node(name).restart(launch)
   }
-  if (withRoles) await enableShippedRoles(fleet)
-  const cluster = clusterOf(fleet, agents)
+  if (withRoles) await enableShippedRoles(site)
+  const cluster = clusterOf(site, agents)
   return {
     ...cluster,
     name: release ?? (withRoles ? WITH_ROLES : cluster.name),
     monitorDirectory,
     addressOf: name => ({ ...cluster.addressOf(name), ...(old === undefined ? {} : { checkout: old.root }) }),
-    start: name => fleet.start(name, launch),
+    start: name => site.node(name).start(launch),
     async stop() {
-      if (withRoles) await stopWithRoles(fleet)
-      await fleet.stop()
+      if (withRoles) await stopWithRoles(site)
+      await site.stop()
       rmSync(monitorDirectory, { recursive: true, force: true })
     }
   }
@@ -104,29 +103,28 @@ function commandOf(pid: number): { readonly program: string; readonly env: NodeJ
  * @param env - additional environment variables of the agents
  */
 export async function startInSession(env: NodeJS.ProcessEnv): Promise<Cluster> {
-  const fleet = new Fleet(env)
+  const site = new Site({ env })
   const options = { detached: false }
-  const agents = await fleet.voters(3)
+  const agents = await site.voters(3)
   for (const { name } of agents) {
-    await fleet.kill(name)
-    await fleet.start(name, options)
+    await site.node(name).restart(options)
   }
-  return { ...clusterOf(fleet, agents), start: name => fleet.start(name, options) }
+  return { ...clusterOf(site, agents), start: name => site.node(name).start(options) }
 }
 
 /** Start three voters with default settings. @param env - additional environment variables of the agents */
 export async function startHivemind(env: NodeJS.ProcessEnv = {}): Promise<Cluster> {
-  const fleet = new Fleet(env)
-  return clusterOf(fleet, await fleet.voters(3))
+  const site = new Site({ env })
+  return clusterOf(site, await site.voters(3))
 }
 
 /** Start three voters of an earlier release with its default settings. */
 export async function startRelease(commit: string): Promise<Cluster> {
   const { hivemind } = requireRelease(commit)
-  const fleet = new Fleet({}, () => ({ hivemind }))
-  const cluster = clusterOf(fleet, await fleet.voters(3))
+  const site = new Site({ each: () => ({ hivemind }) })
+  const cluster = clusterOf(site, await site.voters(3))
   const commands = new Map(cluster.targets.map(({ name }) => [name, commandOf(cluster.pid(name))]))
-  return { ...cluster, name: commit, start: name => fleet.start(name, commands.get(name)) }
+  return { ...cluster, name: commit, start: name => site.node(name).start(commands.get(name)) }
 }
 
 /** The release that `--before` names, which is built when it is first used. */
@@ -136,7 +134,7 @@ export function requireRelease(commit: string): OldRelease {
   return old
 }
 
-function clusterOf(fleet: Fleet, agents: readonly Agent[]): Cluster {
+function clusterOf(site: Site, agents: readonly Node[]): Cluster {
   return {
     name: 'hivemind',
     targets: agents.map(targetOf),
@@ -146,18 +144,18 @@ function clusterOf(fleet: Fleet, agents: readonly Agent[]): Cluster {
         for (const { client } of agents) await client.status({ deadlineMs: 2_000 })
         return true
       })
-      return (await fleet.leader()).name
+      return (await site.leader()).name
     },
     term: async () =>
       Math.max(...(await Promise.all(agents.map(async ({ client }) => (await client.status(STATUS_DEADLINE)).term)))),
-    addressOf: name => ({ product: 'hivemind', address: `${fleet.agent(name).dataDir}/agent.sock` }),
-    pid: name => fleet.agent(name).pid,
-    start: name => fleet.start(name),
-    stop: () => fleet.stop()
+    addressOf: name => ({ product: 'hivemind', address: `${site.node(name).dataDir}/agent.sock` }),
+    pid: name => site.node(name).pid,
+    start: name => site.node(name).start(),
+    stop: () => site.stop()
   }
 }
 
-const targetOf = ({ name, dataDir }: Agent): Target => ({
+const targetOf = ({ name, dataDir }: Node): Target => ({
   name,
   request: { socketPath: `${dataDir}/agent.sock`, path: PATHS['log-append'].path, headers: { host: 'agent' } },
   body: number => JSON.stringify({ events: [{ type: 'bench.write', payload: { number } }] }),

@@ -1,5 +1,6 @@
 /** Kills all members of a cluster and starts them again. */
-import { isAlive, until } from '../../test/rig/fleet.ts'
+
+import { isAlive, until } from '../../test/rig/index.ts'
 import type { Cluster } from './clusters.ts'
 import { Writer } from './writer.ts'
 

@@ -1,18 +1,17 @@
 /** All shipped roles in a cluster of a bench. Each runs on every voter where it can, and has nothing to do. */
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
-import { expectOk, type Fleet, until } from '../../test/rig/fleet.ts'
+import { freePort, type Site, until } from '../../test/rig/index.ts'
 import { localSettings } from '../../test/rig/steps/local-settings.ts'
-import { freePort } from '../../test/rig/ports.ts'
 
 /** Roles that listen on a port. The voters share one machine, so only one of them holds these. */
 const LISTENING = new Set(['dns', 'nginx', 'package-server', 'ssh-proxy'])
 
 /** Enable them, and wait until they work. */
-export async function enableShippedRoles(fleet: Fleet): Promise<void> {
-  const { client } = await fleet.leader()
+export async function enableShippedRoles(site: Site): Promise<void> {
+  const { client } = await site.leader()
   const enabled = []
   for (const { name } of SHIPPED_ROLES) {
-    const config = localSettings(name, await freePort(), fleet.directory)
+    const config = localSettings(name, await freePort(), site.directory)
     const body = {
       source: { type: 'package', at: name } as const,
       config,
@@ -32,6 +31,6 @@ export async function enableShippedRoles(fleet: Fleet): Promise<void> {
 }
 
 /** Stop the agents together with the programs of their roles, which would outlive them. */
-export async function stopWithRoles(fleet: Fleet): Promise<void> {
-  for (const name of fleet.agents.keys()) expectOk(await fleet.run(name, ['agent', 'stop', '--processes']))
+export async function stopWithRoles(site: Site): Promise<void> {
+  for (const name of site.nodes.keys()) await site.node(name).run('agent stop --processes')
 }

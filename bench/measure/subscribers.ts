@@ -1,7 +1,7 @@
 /** Many subscribers of one cluster: publishes events, and measures when the last subscriber has the last event. */
 import { connect } from '@hivemind/api'
 import { parseHostPort } from '@hivemind/base'
-import { until } from '../../test/rig/fleet.ts'
+import { until } from '../../test/rig/until.ts'
 import { Grpc } from './grpc.ts'
 import { type MemberAddress, putRequest } from './operations.ts'
 import { EVENT_NAMES, type Subscription, subscribe } from './subscription.ts'

@@ -5,10 +5,10 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Shop } from '../../test/rig/fixtures/shop.ts'
-import { AppHosts } from '../../test/rig/steps/applications.ts'
 import { Cleanup } from '../../test/rig/cleanup.ts'
-import type { CommandResult } from '../../test/rig/fleet.ts'
+import type { CommandResult } from '../../test/rig/commands.ts'
+import { Shop } from '../../test/rig/fixtures/shop.ts'
+import { appSite } from '../../test/rig/steps/applications.ts'
 
 const configuration = (machines: string): string => `hivemind: 1
 source: main
@@ -77,18 +77,18 @@ const READS = [
 export async function commandOutputs(program: string): Promise<string> {
   const cleanup = new Cleanup()
   try {
-    const cluster = new AppHosts(cleanup, undefined, program)
-    const { directory } = cluster.fleet
+    const site = appSite({ cleanup, hivemind: program })
+    const { directory } = site
     const file = join(directory, 'hivemind.yaml')
     mkdirSync(join(directory, 'machines'))
     writeFileSync(file, configuration(join(directory, 'machines')))
     const shop = `-f ${new Shop(directory).write('v1')}`
     const applies = [`apply ${shop} --builder buildah --yes`, `plan ${shop}`, `plan -f ${file}`, `apply -f ${file}`]
-    await cluster.fleet.init('a')
+    await site.init('a')
     let text = ''
     for (const line of [...applies, ...WRITES, ...READS])
-      text += `$ hivemind ${line}\n${describe(await cluster.run([...line.split(' '), '-o', 'json']))}\n\n`
-    return `${text}$ hivemind export\n${await cluster.hivemind('export')}`.replaceAll(directory, 'DIRECTORY')
+      text += `$ hivemind ${line}\n${describe(await site.try(line, '-o', 'json'))}\n\n`
+    return `${text}$ hivemind export\n${await site.run('export')}`.replaceAll(directory, 'DIRECTORY')
   } finally {
     await cleanup.run()
   }

@@ -5,7 +5,8 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import t from 'tap'
-import { hasClosedFiles, isAlive, until } from '../../test/rig/fleet.ts'
+import { hasClosedFiles, isAlive } from '../../test/rig/processes.ts'
+import { until } from '../../test/rig/until.ts'
 
 const PROGRAM = `import ctypes, sys, threading
 threading.Thread(target=sys.stdin.read).start()

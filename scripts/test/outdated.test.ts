@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { type CommandResult, run } from '../../test/rig/fleet.ts'
+import { type CommandResult, run } from '../../test/rig/commands.ts'
 
 const SCRIPT = join(import.meta.dirname, '../outdated.ts')
 

@@ -1,9 +1,9 @@
 /** How a soak tells a leak from what levels off. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { applyMutant, pathOf } from '../mutants/mutant.ts'
 import { judgeGrowth, ROUNDS_MIN } from '../../test/torture/soak/growth.ts'
 import { SOAK_BUGS } from '../../test/torture/soak/planted.ts'
+import { applyMutant, pathOf } from '../mutants/mutant.ts'
 
 const sampled = (valueAt: (round: number) => number, rounds = 60): number[] =>
   Array.from({ length: rounds }, (_, round) => valueAt(round))

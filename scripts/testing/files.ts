@@ -4,6 +4,8 @@ import { join, relative, resolve } from 'node:path'
 
 const SUFFIX = '.test.ts'
 const SCENARIOS = 'test'
+/** Its only test files belong to a team's project, which `example-projects.ts` copies and runs. */
+const TORTURE = 'test/torture'
 /** Types, lint, tidy and docs as a test. It is in neither suite, but a step of its own in `.ci/run`. */
 export const REPOSITORY_TEST = 'scripts/test/repository.test.ts'
 
@@ -38,6 +40,7 @@ function testsUnder(root: string, path: string): string[] {
   return readdirSync(join(root, path))
     .filter(name => name !== 'node_modules' && name !== 'dist')
     .map(name => `${path}/${name}`)
+    .filter(inner => inner !== TORTURE)
     .filter(inner => inner.endsWith(SUFFIX) || statSync(join(root, inner)).isDirectory())
     .flatMap(inner => testsUnder(root, inner))
 }

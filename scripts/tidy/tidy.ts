@@ -9,6 +9,7 @@ import { commandImportProblems } from './imports/command-imports.ts'
 import { folderCycles, importCycles } from './imports/import-cycles.ts'
 import { importProblems, manifestProblems } from './imports/package-imports.ts'
 import { roleClientProblems } from './imports/role-clients.ts'
+import { testImportProblems } from './imports/test-imports.ts'
 import { unreachableFiles } from './imports/unreachable-files.ts'
 import { leakProblems } from './leaks.ts'
 import { oldNameProblems } from './old-names.ts'
@@ -27,6 +28,7 @@ export function tidy({ sources, manifests, started }: Repository): Problem[] {
     ...sources.flatMap(source => [
       ...importProblems(source, manifests),
       ...commandImportProblems(source),
+      ...testImportProblems(source),
       ...roleClientProblems(
         source,
         SHIPPED_ROLES.map(({ name }) => name)

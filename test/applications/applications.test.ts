@@ -6,17 +6,22 @@
  * Roles: certificates, deployer, hypervisor, nginx.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { type Explanation, resourceIn } from '@hivemind/api'
 import t from 'tap'
-import { AppHosts, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { get, Load } from '../rig/clients/load.ts'
 import { readLog } from '../rig/clients/logs.ts'
 import { endsOf, otherEnds } from '../rig/clients/why.ts'
-import { get, Load } from '../rig/clients/load.ts'
 import { APP, DB, migrationsAt, Shop, WEB } from '../rig/fixtures/shop.ts'
+import { Cleanup, type CommandResult, enterOwnNetwork, expectOk, run, until } from '../rig/index.ts'
+import {
+  applyFile,
+  appSite,
+  appStatus,
+  appsUnavailable,
+  balancersOf,
+  containersOf,
+  HOSTS
+} from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -26,9 +31,9 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const shop = new Shop(cluster.fleet.directory)
-const [first = ''] = cluster.addresses
+const site = appSite({ cleanup })
+const shop = new Shop(site.directory)
+const [first = ''] = balancersOf(site)
 let load: Load | null = null
 t.teardown(async () => {
   await load?.stop()
@@ -36,24 +41,24 @@ t.teardown(async () => {
 })
 
 const replicasOf = async (service: string): Promise<readonly string[]> =>
-  (await cluster.status(APP)).replicas.filter(one => one.service === service).map(({ name }) => name)
+  (await appStatus(site, APP)).replicas.filter(one => one.service === service).map(({ name }) => name)
 
 t.test('on a new cluster, plan shows what is exposed, and apply enables no role unasked', async t => {
-  await cluster.fleet.voters(HOSTS.length)
+  await site.voters(HOSTS.length)
   const file = shop.write('1')
-  t.match(await cluster.run(['plan', '-f', file]), {
+  t.match(await site.try('plan -f', file), {
     code: 0,
     stdout: /web +add +3.*exposed: shop.test\/ .* web:8000, to everybody.*role enable nginx/s
   })
-  t.match(await cluster.run(['apply', '-f', file, '--builder', 'buildah']), { code: 6, stderr: /Add --yes/ })
-  t.same((await cluster.living.client.call('role-list', {})).items, [])
+  t.match(await site.try('apply -f', file, '--builder', 'buildah'), { code: 6, stderr: /Add --yes/ })
+  t.same((await site.living.client.call('role-list', {})).items, [])
 })
 
 t.test('one command enables the roles, builds, migrates and serves on all nodes', async t => {
-  const { code, rollout, stderr } = await cluster.apply(shop.file, ['--yes'])
+  const { code, rollout, stderr } = await applyFile(site, shop.file, ['--yes'])
   t.match({ code, ...rollout }, { code: 0, outcome: 'serving', release: 1 }, stderr)
-  for (const address of cluster.addresses) t.same(await get(address, WEB), { status: 200, body: '1' })
-  const { replicas } = await cluster.status(APP)
+  for (const address of balancersOf(site)) t.same(await get(address, WEB), { status: 200, body: '1' })
+  const { replicas } = await appStatus(site, APP)
   t.same(
     replicas
       .filter(({ service }) => service === 'web')
@@ -62,31 +67,31 @@ t.test('one command enables the roles, builds, migrates and serves on all nodes'
     HOSTS
   )
   t.same(await migrationsAt(first), ['1'])
-  load = new Load(cluster.addresses, WEB)
+  load = new Load(balancersOf(site), WEB)
 })
 
 t.test('the same files change nothing, although they are built again', async t => {
-  t.match(await cluster.apply(shop.file), { code: 0, rollout: { changed: false, release: 1, outcome: 'serving' } })
+  t.match(await applyFile(site, shop.file), { code: 0, rollout: { changed: false, release: 1, outcome: 'serving' } })
 })
 
 t.test('a canary waits for promote, and an unchanged service keeps its container', async t => {
   const db = await replicasOf('db')
-  t.match(await cluster.apply(shop.write('2'), ['--canary', '50%']), { code: 0, rollout: { outcome: 'canary' } })
+  t.match(await applyFile(site, shop.write('2'), ['--canary', '50%']), { code: 0, rollout: { outcome: 'canary' } })
   await until('an answer of the canary', async () => load?.answers.has('2'))
-  t.match(await cluster.run(['app', 'promote', APP]), { code: 0, stdout: /release 2 of shop serves/ })
+  t.match(await site.try('app promote', APP), { code: 0, stdout: /release 2 of shop serves/ })
   t.same(await get(first, WEB), { status: 200, body: '2' })
   t.same(await replicasOf('db'), db)
 })
 
 t.test('a version that crashes is rolled back, and an operator on a laptop sees its last lines', async t => {
-  const env = { ...cluster.env, HOME: join(cluster.fleet.directory, 'laptop') }
+  const env = { ...site.commandEnv, HOME: site.path('laptop') }
   const laptop = async (words: readonly string[], input = ''): Promise<CommandResult> =>
     await run([...words, '--timeout', '60s'], undefined, { env, input })
   const body = { on: true, listen: `${first}:7443` }
   const {
     item: { url, pin }
-  } = await cluster.fleet.agent('a').client.call('https-set', { body })
-  const token = await cluster.hivemind('access-token', 'create', 'laptop', '--permission', 'operator')
+  } = await site.a.client.call('https-set', { body })
+  const token = await site.run('access-token create laptop --permission operator')
   mkdirSync(env.HOME)
   expectOk(await laptop(['context', 'add', 'prod', `${url}/#${pin}`]))
   expectOk(await laptop(['auth', 'login'], token))
@@ -97,7 +102,7 @@ t.test('a version that crashes is rolled back, and an operator on a laptop sees 
 })
 
 t.test('a clone gets each write, reaches the real database in no way, and is promoted', async t => {
-  const at = ['--data-dir', cluster.living.dataDir, '--timeout', '60s']
+  const at = ['--data-dir', site.living.dataDir, '--timeout', '60s']
   const inside = async (guest: string, line: string): Promise<string> =>
     expectOk(await run(['vm', 'exec', guest, ...at, '--', 'sh', '-c', line])).stdout
   const [real = ''] = await replicasOf('db')
@@ -105,13 +110,13 @@ t.test('a clone gets each write, reaches the real database in no way, and is pro
   await get(first, WEB, '/cgi-bin/order?before', 'POST')
   // Only the answers of `db` are compared, and it gets no request before the end of this test.
   const options = ['--shadow', '--promote', '--route', DB, '--answers', '5']
-  const applied = cluster.apply(shop.write('4', 'none', 'site'), options)
-  await until('the clone', async () => /answers were compared/.test((await cluster.status(APP)).shadow?.note ?? ''))
-  for (const address of cluster.addresses) await get(address, WEB, '/cgi-bin/order?during', 'POST')
+  const applied = applyFile(site, shop.write('4', 'none', 'site'), options)
+  await until('the clone', async () => /answers were compared/.test((await appStatus(site, APP)).shadow?.note ?? ''))
+  for (const address of balancersOf(site)) await get(address, WEB, '/cgi-bin/order?during', 'POST')
   const ORDERS = 'before\nduring\nduring\nduring\n'
   await until('the orders in the clone', async () => (await inside(clone, 'cat /data/orders')) === ORDERS)
-  const { items } = await cluster.living.client.call('resource-list', { query: { kind: 'network-address' } })
-  const balancers = [...cluster.addresses, ...items.map(({ definition }) => String(definition['address']))]
+  const { items } = await site.living.client.call('resource-list', { query: { kind: 'network-address' } })
+  const balancers = [...balancersOf(site), ...items.map(({ definition }) => String(definition['address']))]
   const ways = [`${(await inside(real, 'hostname -i')).trim()}:8000`, ...balancers]
   const order = `wget -q -O /dev/null --header 'Host: ${DB}' http://$way/cgi-bin/order?astray && echo $way`
   const tries = `for way in ${ways.join(' ')}; do timeout 2 ${order} & done; wait; way=db:8000; ${order}`
@@ -120,17 +125,17 @@ t.test('a clone gets each write, reaches the real database in no way, and is pro
   t.equal(await inside(clone, 'cat /data/migrations'), '1\n2\n3\n4\n')
   await until('the verdict', async () => {
     await get(first, DB, '/cgi-bin/about')
-    return (await cluster.status(APP)).releases[0]?.verdict !== ''
+    return (await appStatus(site, APP)).releases[0]?.verdict !== ''
   })
   t.match(await applied, { code: 0, rollout: { outcome: 'serving', verdict: 'same', shadows: [{ route: DB }] } })
   t.equal(await inside(real, 'cat /data/orders'), ORDERS)
-  t.notMatch(await cluster.hivemind('resource', 'list'), /\.shadow-4/)
-  t.match(await cluster.hivemind('shadow', 'report', 'shop.4'), /verdict: same/)
+  t.notMatch(await site.run('resource list'), /\.shadow-4/)
+  t.match(await site.run('shadow report shop.4'), /verdict: same/)
 })
 
 t.test('a renamed service has taken over its route, and the output of the migration stays', async t => {
-  await until('the new name in the route', async () => /shop-site/.test(await cluster.hivemind('route', 'list')))
-  t.match(await cluster.hivemind('app', 'logs', APP, 'migrate'), /\b4$/m)
+  await until('the new name in the route', async () => /shop-site/.test(await site.run('route list')))
+  t.match(await site.run('app logs', APP, 'migrate'), /\b4$/m)
 })
 
 t.test('no request has failed, and each migration has run once', async t => {
@@ -141,19 +146,19 @@ t.test('no request has failed, and each migration has run once', async t => {
 })
 
 t.test('remove ends all containers, and keeps the volume', async t => {
-  await cluster.hivemind('app', 'remove', APP, '--yes')
-  await until('the end of the containers', async () => cluster.containers().length === 0)
-  t.match(await cluster.hivemind('volume', 'list'), /shop_data/)
+  await site.run('app remove', APP, '--yes')
+  await until('the end of the containers', async () => containersOf(site).length === 0)
+  t.match(await site.run('volume list'), /shop_data/)
 })
 
 t.test('each replica that there ever was goes back to who applied its release, or to a failed check', async t => {
   // An agent waits only two seconds for its index, and then answers with what it has.
   const why = async (object: string): Promise<readonly Explanation[]> =>
     await until('a whole answer', async () => {
-      const { items } = await cluster.living.client.call('why', { query: { object } })
+      const { items } = await site.living.client.call('why', { query: { object } })
       return !items.some(({ notes }) => notes.join().includes('still reading its log')) && items
     })
-  const replicas = (await readLog(cluster.living))
+  const replicas = (await readLog(site.living))
     .flatMap(({ type, payload }) => resourceIn(type, payload) ?? [])
     .filter(({ kind, name }) => kind === 'vm' && name.startsWith(`${APP}.`))
   const told = (await Promise.all(replicas.map(async ({ id }) => await why(id)))).flat()
@@ -184,7 +189,7 @@ services:
   web: { build: image, mem_limit: 32M, storage_opt: { size: 64M }, init: true, ${keys} }
 networks: { default: ${network} }`
     )
-    t.match(await cluster.apply(shop.file), { code: 0, rollout: { outcome: 'serving' } })
+    t.match(await applyFile(site, shop.file), { code: 0, rollout: { outcome: 'serving' } })
   }
   const serve = (text: string): string => `command: [sh, -c, "echo ${text} > index.html; exec httpd -f"]`
   await deploy('stock', `${serve('stock')}, container_name: inventory`, '{ name: backend }')
@@ -193,6 +198,6 @@ networks: { default: ${network} }`
     'for nth in 1 2 3 4 5 6 7 8; do wget -q -O - http://web | grep till || exit 1; done'
   const keys = `${serve('till')}, deploy: { mode: global }, healthcheck: { test: "${check}", start_period: 5m }`
   await deploy('till', keys, '{ name: backend, external: true }')
-  t.same((await cluster.status('till')).replicas.map(({ node }) => node).sort(), HOSTS)
-  t.match((await cluster.run(['app', 'remove', 'stock', '--yes'])).stderr, /have left it: till/)
+  t.same((await appStatus(site, 'till')).replicas.map(({ node }) => node).sort(), HOSTS)
+  t.match((await site.try('app remove stock --yes')).stderr, /have left it: till/)
 })

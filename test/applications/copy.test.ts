@@ -8,11 +8,8 @@ import { randomBytes } from 'node:crypto'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { until } from '../rig/until.ts'
+import { enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -21,9 +18,7 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const photo = randomBytes(30_000_001)
 const service = {
@@ -42,13 +37,13 @@ const home = t.testdir({
   site: { page: 'hello' },
   app: { data: { photo }, cache: { note: 'a note', away: t.fixture('symlink', '../../site/page') } }
 })
-const copy = async (...words: readonly string[]) => await cluster.run(['app', 'cp', 'My_Shop', ...words])
+const copy = async (...words: readonly string[]) => await site.try('app cp My_Shop', ...words)
 
 t.before(async () => {
-  await cluster.fleet.init('a')
-  await cluster.hivemind('role', 'enable', 'hypervisor')
-  await cluster.hivemind('image', 'import', 'box', `${home}/box.tar`)
-  expectOk(await cluster.apply(`${home}/compose.yaml`, ['--yes', '-p', 'My_Shop']))
+  await site.init('a')
+  await site.run('role enable hypervisor')
+  await site.run('image import box', `${home}/box.tar`)
+  expectOk(await applyFile(site, `${home}/compose.yaml`, ['--yes', '-p', 'My_Shop']))
 })
 
 t.test('a folder goes into a volume and a tmpfs, and comes back without its link to the outside', async t => {
@@ -77,7 +72,7 @@ t.test('wrong paths are named', async t => {
 })
 
 t.test('the audit log has the application, the direction and the whole path', async t => {
-  const audited = (): string => readFileSync(`${cluster.living.dataDir}/audit.log`, 'utf8')
+  const audited = (): string => readFileSync(`${site.living.dataDir}/audit.log`, 'utf8')
   t.match(audited(), / of application my-shop\) out \/app\/cache\/away/)
   const padding = '/.'.repeat(130) + '/app/..'.repeat(400)
   await copy(`my_web:${padding}/hidden`, `${home}/hidden`)
@@ -86,6 +81,6 @@ t.test('the audit log has the application, the direction and the whole path', as
 })
 
 t.test('other commands also take the name that apply was given', async t => {
-  expectOk(await cluster.run(['app', 'history', 'My_Shop']))
-  t.match(await cluster.hivemind('app', 'remove', 'My_Shop', '--yes'), /my-shop is removed/)
+  await site.run('app history My_Shop')
+  t.match(await site.run('app remove My_Shop --yes'), /my-shop is removed/)
 })

@@ -6,11 +6,9 @@
  */
 import { rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, run } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, expectOk, run } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
+import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { MarkedShop } from './marked-shop.ts'
 
 const old = oldRelease(RELEASES['0.1.3'])
@@ -21,11 +19,9 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup, undefined, old?.hivemind)
-t.teardown(() => cleanup.run())
+const site = appSite({ t, hivemind: old?.hivemind })
 
-const shop = new MarkedShop(cluster)
+const shop = new MarkedShop(site)
 
 t.test('a deployer of 0.1.3 takes a file, unless it would drop the volume that a new key names', async t => {
   await shop.start()
@@ -35,8 +31,7 @@ t.test('a deployer of 0.1.3 takes a file, unless it would drop the volume that a
 })
 
 t.test('its release is protected as soon as the node is upgraded', async t => {
-  await cluster.fleet.kill('a')
-  await cluster.fleet.start('a')
+  await site.a.restart()
   t.match(await shop.apply(), { code: 0, stdout: /release 1: nothing changes/ })
   shop.write('mysql', 'x-hivemind: { size: 64M }')
   t.match(await shop.apply(), { code: 6, stderr: /would get the new, empty volume shop_mysql/ })
@@ -60,7 +55,7 @@ t.test(
     expectOk(await shop.type(['upgrade', 'finish']))
     t.match(await shop.apply(), { code: 0, stdout: /release 2: nothing changes/ })
     t.match(await store(), { code: 0, stdout: /one hivemind apply is needed/ })
-    const older = ['apply', '-f', shop.pathOf('compose.yaml'), '--data-dir', cluster.living.dataDir]
+    const older = ['apply', '-f', shop.pathOf('compose.yaml'), '--data-dir', site.living.dataDir]
     t.match(await run(older, old?.hivemind), { code: 6, stderr: /has stored variables/ })
     rmSync(shop.pathOf('.env'))
     t.match(await shop.apply(), { code: 0, stdout: /^db +keep .*release 3 of shop serves/ms })

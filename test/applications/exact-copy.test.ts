@@ -9,10 +9,8 @@ import { mkdirSync, readFileSync, statSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, expectOk, runSystem, unavailable } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable() || unavailable('rsync', 'setfacl', 'setfattr')
 if (skip !== false) {
@@ -21,9 +19,7 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const service = { image: 'box', command: ['/sleep', '600'], stop_signal: 'SIGKILL', storage_opt: { size: '64M' } }
 const volume = { 'x-hivemind': { size: '64M' } }
@@ -40,14 +36,14 @@ const home = t.testdir({
   tree: {},
   empty: {}
 })
-const app = async (verb: string, ...words: readonly string[]) => await cluster.run(['app', verb, 'shop', ...words])
+const app = async (verb: string, ...words: readonly string[]) => await site.try('app', verb, 'shop', ...words)
 const copy = async (...words: readonly string[]) => await app('cp', '--archive', ...words)
 
 t.before(async () => {
-  await cluster.fleet.init('a')
-  await cluster.hivemind('role', 'enable', 'hypervisor')
-  await cluster.hivemind('image', 'import', 'box', `${home}/box.tar`)
-  expectOk(await cluster.apply(`${home}/compose.yaml`, ['--yes', '-p', 'shop', '--no-start']))
+  await site.init('a')
+  await site.run('role enable hypervisor')
+  await site.run('image import box', `${home}/box.tar`)
+  expectOk(await applyFile(site, `${home}/compose.yaml`, ['--yes', '-p', 'shop', '--no-start']))
 })
 
 async function countOrders(folder: string): Promise<unknown> {
@@ -79,7 +75,7 @@ t.test('a database that was copied while it ran has all its orders after a secon
     stdout: /deleted 2 .*: shop.db-shm, shop.db-wal/
   })
   t.equal(await countOrders('exact'), 100)
-  t.match(readFileSync(`${cluster.living.dataDir}/audit.log`, 'utf8'), ' in --delete /db')
+  t.match(readFileSync(`${site.living.dataDir}/audit.log`, 'utf8'), ' in --delete /db')
 })
 
 /** The sparse file is larger than the volume. */

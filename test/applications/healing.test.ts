@@ -7,13 +7,11 @@
 import { writeFileSync } from 'node:fs'
 import type { ReplicaStatus } from '@hivemind/contracts'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { topOf } from '../rig/clients/why.ts'
 import { get } from '../rig/clients/load.ts'
+import { topOf } from '../rig/clients/why.ts'
 import { APP, Shop, WEB } from '../rig/fixtures/shop.ts'
+import { Cleanup, enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { applyFile, appSite, appStatus, appsUnavailable, bringBack, loseNode } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -23,8 +21,8 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const { file } = new Shop(cluster.fleet.directory)
+const site = appSite({ cleanup })
+const { file } = new Shop(site.directory)
 t.teardown(() => cleanup.run())
 
 // The page of `web` has a line for each of its starts, which says whether `db` answered then.
@@ -57,35 +55,22 @@ services:
 
 /** The fleet adds options at the end, which only a shell ignores. */
 const exec = async (script: string) =>
-  await cluster.fleet.run('a', [
-    'app',
-    'exec',
-    APP,
-    'web',
-    '--data-dir',
-    cluster.fleet.agent('a').dataDir,
-    '--timeout',
-    '60s',
-    '--',
-    'sh',
-    '-c',
-    script
-  ])
+  await site.a.try('app exec', APP, 'web', '--data-dir', site.a.dataDir, '--timeout', '60s', '--', 'sh', '-c', script)
 
 const web = async (): Promise<ReplicaStatus | undefined> =>
-  (await cluster.status(APP)).replicas.find(({ service }) => service === 'web')
+  (await appStatus(site, APP)).replicas.find(({ service }) => service === 'web')
 
 /** @returns what the page says once it has so many lines */
 const awaitStarts = async (count: number): Promise<readonly string[]> =>
   await until('the site', async () => {
-    const { status, body } = await get(cluster.network.ip('a'), WEB)
+    const { status, body } = await get(site.network.ip('a'), WEB)
     const lines = body.trim().split('\n')
     return status === 200 && lines.length >= count && lines
   })
 
 t.before(async () => {
-  await cluster.fleet.init('a')
-  expectOk(await cluster.apply(file, ['--yes']))
+  await site.init('a')
+  expectOk(await applyFile(site, file, ['--yes']))
 })
 
 t.test('a replica that hangs is restarted, and the restart is counted', async t => {
@@ -102,7 +87,7 @@ t.test('a process that is killed for memory is counted, and shown with the limit
 
 t.test('why leads from the site to the replica that lacks memory', async t => {
   const top = await until('the cause', async () => {
-    const lines = topOf(await cluster.hivemind('why', WEB))
+    const lines = topOf(await site.run('why', WEB))
     return /lack of memory/.test(lines) && lines
   })
   t.match(top, /^route\/shop\.test\n.*its limit is 32\.0 MiB/s)
@@ -110,8 +95,8 @@ t.test('why leads from the site to the replica that lacks memory', async t => {
 
 t.test('after a loss of power, a service starts when its database is healthy', async t => {
   const { length } = await awaitStarts(1)
-  await cluster.lose('a')
-  await cluster.bringBack('a')
+  await loseNode(site, 'a')
+  await bringBack(site, 'a')
   t.equal((await awaitStarts(length + 1)).at(-1), 'up')
 })
 
@@ -120,7 +105,7 @@ t.test('why quotes the error with which a replica keeps crashing', async t => {
   expectOk(await exec(': > /damaged'))
   await exec('kill $(busybox pidof httpd)')
   const top = await until('the cause', async () => {
-    const lines = topOf(await cluster.hivemind('why', WEB))
+    const lines = topOf(await site.run('why', WEB))
     return /critical +vm\/.*exit code 1/.test(lines) && lines
   })
   t.match(top, /exit code 1.*\n +shop\.web\.\S+ logs: PANIC: no valid checkpoint$/)

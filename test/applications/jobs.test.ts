@@ -5,14 +5,11 @@
  * Roles: certificates, deployer, hypervisor, nginx.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { isOpenRun, type RunStatus } from '@hivemind/contracts'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, run, startCommand, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 import { APP, Shop } from '../rig/fixtures/shop.ts'
+import { Cleanup, type CommandResult, enterOwnNetwork, expectOk, run, startCommand, until } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable, jobRuns } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -22,8 +19,8 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const { file } = new Shop(cluster.fleet.directory)
+const site = appSite({ cleanup })
+const { file } = new Shop(site.directory)
 t.teardown(() => cleanup.run())
 
 writeFileSync(
@@ -53,7 +50,7 @@ const runWords = (...words: readonly string[]): string[] => [
   'app',
   'run',
   '--data-dir',
-  cluster.living.dataDir,
+  site.living.dataDir,
   '--timeout',
   '60s',
   APP,
@@ -66,15 +63,15 @@ const shell = async (script: string, options: readonly string[] = [], input = ''
 /** The last run of a service, once it has ended. */
 const result = async (service: string): Promise<RunStatus> =>
   await until('the end of the run', async () => {
-    const [last] = await cluster.runs(APP, service)
+    const [last] = await jobRuns(site, APP, service)
     return last !== undefined && !isOpenRun(last) && last
   })
 const outputOf = async ({ replica }: RunStatus): Promise<string> =>
-  await cluster.hivemind('app', 'logs', APP, '--replica', replica)
+  await site.run('app logs', APP, '--replica', replica)
 
 t.before(async () => {
-  await cluster.fleet.init('a')
-  expectOk(await cluster.apply(file, ['--yes']))
+  await site.init('a')
+  expectOk(await applyFile(site, file, ['--yes']))
 })
 
 t.test('a command gets stdin, the environment and the network, and ends with its exit code', async t => {
@@ -121,21 +118,21 @@ t.test('a command ends with its client', async t => {
 t.test('a detached command goes on until it is cancelled, and its output stays', async t => {
   expectOk(await shell('echo began; sleep 1000', ['--detach']))
   const { run } = await until('its start', async () =>
-    (await cluster.runs(APP, 'db')).find(one => isOpenRun(one) && one.guest !== undefined)
+    (await jobRuns(site, APP, 'db')).find(one => isOpenRun(one) && one.guest !== undefined)
   )
-  await cluster.hivemind('app', 'cancel', APP, 'db', String(run))
+  await site.run('app cancel', APP, 'db', String(run))
   const ended = await result('db')
   t.match([ended.state, await outputOf(ended)], ['cancelled', 'began'])
 })
 
 t.test('a token with the grant runs a command over HTTPS', async t => {
-  const body = { on: true, listen: `${cluster.network.ip('a')}:7443` }
+  const body = { on: true, listen: `${site.network.ip('a')}:7443` }
   const {
     item: { url, pin }
-  } = await cluster.living.client.call('https-set', { body })
+  } = await site.living.client.call('https-set', { body })
   const scope = ['--permission', 'deployer', '--apps', APP, '--grant', 'run']
-  const token = await cluster.hivemind('access-token', 'create', 'ci', ...scope)
-  const env = { HOME: join(cluster.fleet.directory, 'runner'), HIVEMIND_TOKEN: token.trim() }
+  const token = await site.run('access-token create ci', ...scope)
+  const env = { HOME: site.path('runner'), HIVEMIND_TOKEN: token.trim() }
   mkdirSync(env.HOME)
   expectOk(await run(['context', 'add', 'ci', `${url}/#${pin}`], undefined, { env }))
   const words = ['app', 'run', APP, 'db', '--timeout', '60s', '--', 'sh']
@@ -143,13 +140,13 @@ t.test('a token with the grant runs a command over HTTPS', async t => {
 })
 
 t.test('a job that exceeds its timeout is stopped, and is a problem', async t => {
-  await cluster.hivemind('app', 'trigger', APP, 'stuck')
+  await site.run('app trigger', APP, 'stuck')
   t.match(await result('stuck'), { state: 'failed', note: /timeout of 2 s/ })
-  await until('the problem', async () => (await cluster.run(['problems', '--json'])).stdout.includes('job-failed'))
-  t.match(await cluster.hivemind('why', `app/${APP}/stuck`), /has failed.*\n.* logs: FATAL: no lock/)
+  await until('the problem', async () => (await site.try('problems --json')).stdout.includes('job-failed'))
+  t.match(await site.run('why', `app/${APP}/stuck`), /has failed.*\n.* logs: FATAL: no lock/)
 })
 
 t.test('a scheduled job runs by itself, and its output stays', async t => {
-  const done = await until('a run', async () => (await cluster.runs(APP, 'report')).find(one => one.exitCode === 0))
+  const done = await until('a run', async () => (await jobRuns(site, APP, 'report')).find(one => one.exitCode === 0))
   t.match([done, await outputOf(done)], [{ by: 'schedule', state: 'succeeded' }, '42 rows'])
 })

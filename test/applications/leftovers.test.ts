@@ -6,13 +6,10 @@
  */
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { commandLineOf } from '@hivemind/system'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, isAlive, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { type CommandResult, enterOwnNetwork, expectOk, isAlive, run, runSystem, until } from '../rig/index.ts'
+import { appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -21,21 +18,17 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const { fleet, network } = cluster
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
+const { network } = site
 
-const pathOf = (name: string): string => join(fleet.directory, name)
+const pathOf = (name: string): string => site.path(name)
 const file = pathOf('compose.yaml')
-const env = { ...cluster.env, HOME: pathOf('runner'), HIVEMIND_TOKEN: '' }
+const env = { ...site.commandEnv, HOME: pathOf('runner'), HIVEMIND_TOKEN: '' }
 
-const admin = async (line: string, input = ''): Promise<CommandResult> =>
-  expectOk(await cluster.run(line.split(' '), 'a', input))
+const admin = async (line: string, input = ''): Promise<CommandResult> => expectOk(await site.a.try(line, { input }))
 const withToken = async (line: string, input = ''): Promise<CommandResult> =>
   expectOk(await run(line.split(' '), undefined, { env, input }))
-const inside = async (script: string): Promise<string> =>
-  expectOk(await fleet.run('a', ['app', 'exec', 'shop', 'web', '--', 'sh', '-c', script])).stdout
+const inside = async (script: string): Promise<string> => await site.a.run('app exec shop web -- sh -c', script)
 const commandsIn = ({ stderr }: CommandResult): string[] => stderr.match(/(?<=^ {2}hivemind ).*/gm) ?? []
 
 /** @returns an archive whose file `/origin` has that name */
@@ -64,8 +57,8 @@ volumes:
   )
 
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   await admin('role enable hypervisor --on b')
   await admin(`image import clean ${packImage('clean')}`)
   useImage('clean')
@@ -78,7 +71,7 @@ t.test('the commands that a revocation lists remove what the token has left', as
   const body = { on: true, listen: `${network.ip('a')}:7443` }
   const {
     item: { url, pin }
-  } = await fleet.agent('a').client.call('https-set', { body })
+  } = await site.a.client.call('https-set', { body })
   mkdirSync(env.HOME)
   env.HIVEMIND_TOKEN = (await admin('access-token create ci --permission admin')).stdout.trim()
   await withToken(`context add ci ${url}/#${pin}`)
@@ -102,7 +95,7 @@ t.test('the commands that a revocation lists remove what the token has left', as
     'app restart shop',
     'image remove other'
   ])
-  t.notMatch((await cluster.run(['problems'])).stdout, /token/, 'a revocation raises no alarm')
+  t.notMatch((await site.try('problems')).stdout, /token/, 'a revocation raises no alarm')
   useImage('clean')
   for (const command of commands) {
     const [first = '', second] = command.split(' || hivemind ')
@@ -110,7 +103,7 @@ t.test('the commands that a revocation lists remove what the token has left', as
     else await admin(first).catch(async () => await admin(second, 'fresh'))
   }
   t.equal(await inside(observe), 'clean ours fresh\n')
-  t.equal(cluster.containers('b').length, 1)
+  t.equal(containersOf(site, 'b').length, 1)
 })
 
 t.test('the listed command also removes variables that are named like options', async t => {
@@ -119,7 +112,7 @@ t.test('the listed command also removes variables that are named like options', 
   t.match((await admin('app env list blog')).stdout, '--help')
   const commands = commandsIn(await admin('access-token revoke odd'))
   // `admin` would append an option, which is one more name after the `--`.
-  for (const command of commands.filter(one => one.includes('blog'))) expectOk(await fleet.run('a', command.split(' ')))
+  for (const command of commands.filter(one => one.includes('blog'))) await site.a.run(command)
   t.strictSame(JSON.parse((await admin('app env list blog -o json')).stdout).items, [])
 })
 
@@ -135,14 +128,14 @@ t.test('the removal of a person names the tokens of setup', async t => {
 t.test('a removed hypervisor ends its programs and loses the transfer key, and its data can return', async t => {
   const programs = (): string[] => network.processesOf('b').map(pid => commandLineOf(pid)[0] ?? '')
   const keyVersion = async (): Promise<number | undefined> =>
-    (await fleet.agent('a').client.call('secret-list')).items.find(({ name }) => name === 'placement.transfer')?.version
+    (await site.a.client.call('secret-list')).items.find(({ name }) => name === 'placement.transfer')?.version
   t.match(programs().join(), 'dnsmasq')
   t.equal(await keyVersion(), 1)
   // The removal may cut its start short.
-  expectOk(await fleet.run('a', ['app', 'run', 'shop', 'web', '--detach', '--', 'sh', '-c', 'sleep 9999']))
+  await site.a.run('app run shop web --detach -- sh -c', 'sleep 9999')
   t.match((await admin('node remove b --force --reason sold --yes')).stderr, 'any replicas on b shut down')
-  await until('the end of its agent', async () => !isAlive(fleet.agent('b').pid))
-  t.strictSame(cluster.containers('b'), [])
+  await until('the end of its agent', async () => !isAlive(site.b.pid))
+  t.strictSame(containersOf(site, 'b'), [])
   await until('the end of its resolver and its tunnel', async () => programs().length === 0)
   const onHost = (...words: string[]): string =>
     execFileSync('env', [...network.prefix('b'), ...words], { encoding: 'utf8' })
@@ -150,8 +143,8 @@ t.test('a removed hypervisor ends its programs and loses the transfer key, and i
   t.notMatch(onHost('nft', 'list', 'tables'), /hivemind-hn/)
   await until('a new transfer key', async () => (await keyVersion()) === 2)
 
-  expectOk(await fleet.run('b', ['agent', 'reset', '--yes']))
-  await fleet.join('b', 'a')
+  await site.b.run('agent reset --yes')
+  await site.join('b', 'a')
   await admin('node add b --role hypervisor')
   t.equal(await until('the service', async () => await inside('cat /data/file')), 'orders\n')
 })

@@ -1,24 +1,22 @@
 /** A project whose one service has a marker file in its volume, and a key from `.env`. It runs on the node `a`. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import type { AppHosts } from '../rig/steps/applications.ts'
-import { type CommandResult, expectOk, run } from '../rig/fleet.ts'
+import { type CommandResult, expectOk, run, type Site } from '../rig/index.ts'
 
 export class MarkedShop {
-  readonly #cluster: AppHosts
+  readonly #cluster: Site
 
-  constructor(cluster: AppHosts) {
-    this.#cluster = cluster
+  constructor(site: Site) {
+    this.#cluster = site
   }
 
   pathOf(name: string): string {
-    return join(this.#cluster.fleet.directory, name)
+    return this.#cluster.path(name)
   }
 
   /** Start the node, and deploy the volume `dbdata` with the marker `orders` and the key `live`. */
   async start(): Promise<void> {
-    await this.#cluster.fleet.init('a')
+    await this.#cluster.init('a')
     writeFileSync(
       this.pathOf('box.tar'),
       dockerArchive({ Cmd: ['/bin/sh', '-c', 'sleep 9999'] }, [
@@ -28,8 +26,8 @@ export class MarkedShop {
         ]
       ])
     )
-    await this.#cluster.hivemind('role', 'enable', 'hypervisor')
-    await this.#cluster.hivemind('image', 'import', 'box', this.pathOf('box.tar'))
+    await this.#cluster.run('role enable hypervisor')
+    await this.#cluster.run('image import box', this.pathOf('box.tar'))
     writeFileSync(this.pathOf('.env'), 'STRIPE_KEY=live\n')
     this.write('dbdata', 'x-hivemind: { size: 64M }')
     expectOk(await this.apply())

@@ -8,11 +8,9 @@
 import { copyFileSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, run, startCommand, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 import { get } from '../rig/clients/load.ts'
+import { type CommandResult, enterOwnNetwork, expectOk, run, runSystem, startCommand, until } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -21,15 +19,13 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const PREVIEW = 'shop-pr-42'
-const address = cluster.network.ip('a')
-const project = join(cluster.fleet.directory, 'project')
+const address = site.network.ip('a')
+const project = site.path('project')
 const file = join(project, 'compose.yaml')
-const env = { ...cluster.env, HOME: join(cluster.fleet.directory, 'runner'), HIVEMIND_TOKEN: '' }
+const env = { ...site.commandEnv, HOME: site.path('runner'), HIVEMIND_TOKEN: '' }
 
 mkdirSync(project)
 mkdirSync(env.HOME)
@@ -54,28 +50,18 @@ const ci = async (...words: readonly string[]): Promise<CommandResult> =>
   await run([...words, '--timeout', '60s'], undefined, { env })
 const apply = async (name: string, ...words: readonly string[]): Promise<CommandResult> =>
   await ci('apply', '-f', file, '--builder', 'buildah', '-p', name, ...words)
-const rowsOf = async (kind: string) => (await cluster.living.client.call('resource-list', { query: { kind } })).items
-const volumeFiles = (): string[] => globSync(`${cluster.living.dataDir}/**/volume.ext4`)
+const rowsOf = async (kind: string) => (await site.living.client.call('resource-list', { query: { kind } })).items
+const volumeFiles = (): string[] => globSync(`${site.living.dataDir}/**/volume.ext4`)
 
 t.test('a deployer builds and deploys a preview beside the application of an admin', async t => {
-  await cluster.fleet.init('a')
-  expectOk(await cluster.apply(file, ['-p', 'bank', '--yes']))
+  await site.init('a')
+  expectOk(await applyFile(site, file, ['-p', 'bank', '--yes']))
   const body = { on: true, listen: `${address}:7443` }
   const {
     item: { url, pin }
-  } = await cluster.living.client.call('https-set', { body })
+  } = await site.living.client.call('https-set', { body })
   env.HIVEMIND_TOKEN = (
-    await cluster.hivemind(
-      'access-token',
-      'create',
-      'ci',
-      '--permission',
-      'deployer',
-      '--apps',
-      'shop-pr-*',
-      '--hosts',
-      'shop-pr-*.test'
-    )
+    await site.run('access-token create ci --permission deployer --apps shop-pr-* --hosts shop-pr-*.test')
   ).trim()
   expectOk(await ci('context', 'add', 'ci', `${url}/#${pin}`))
   expectOk(await apply(PREVIEW, '--expires', '3d'))
@@ -167,10 +153,10 @@ t.test('creating a token warns of the applications that lack a memory limit', as
     ['vpn', 'cap_add: [NET_ADMIN]']
   ] as const) {
     writeFileSync(more, `services: { web: { build: { dockerfile: bank.Dockerfile }, mem_limit: 64m, ${rights} } }`)
-    expectOk(await cluster.apply(file, ['-f', more, '-p', app, '--yes']))
+    expectOk(await applyFile(site, file, ['-f', more, '-p', app, '--yes']))
   }
   const create = async (line: string): Promise<CommandResult> =>
-    expectOk(await cluster.run(`access-token create ${line} --permission deployer --hosts *.test`.split(' ')))
+    expectOk(await site.try(`access-token create ${line} --permission deployer --hosts *.test`))
   tokens.plain = (await create('plain --apps blog,vpn')).stdout.trim()
   tokens.granted = (await create('granted --apps blog,vpn --grant exec,run')).stdout.trim()
   t.strictSame((await create('wide --apps b*')).stderr.match(/warning: [^.]*/g), [
@@ -220,7 +206,7 @@ async function forwardOutcome(token: string, line: string): Promise<string> {
 }
 
 t.test('a deployer may do what the table of permissions says, and no refusal advises it to become root', async t => {
-  expectOk(await cluster.run(['app', 'env', 'set', 'vpn', 'KEY'], 'a', 'x'))
+  await site.a.run('app env set vpn KEY', { input: 'x' })
   for (const [column, [name, token]] of Object.entries(tokens).entries()) {
     for (const [line, ...expected] of PERMISSIONS) {
       const found = await Promise.all(APPS.map(async app => await outcomeOf(token, line.replace('APP', app))))
@@ -230,13 +216,13 @@ t.test('a deployer may do what the table of permissions says, and no refusal adv
 })
 
 t.test('a deployer sees the problems of its own applications only', async t => {
-  await Promise.all(APPS.map(async app => await cluster.hivemind('app', 'scale', app, 'web=0')))
+  await Promise.all(APPS.map(async app => await site.run('app scale', app, 'web=0')))
   const objectsIn = ({ stdout }: CommandResult): string[] =>
     JSON.parse(stdout)
       .items.map(({ object }: { object: string }) => object)
       .sort()
   await until('the problems', async () => {
-    const objects = objectsIn(await cluster.run(['problems', '-o', 'json']))
+    const objects = objectsIn(await site.try('problems -o json'))
     return APPS.every(app => objects.includes(`route/${app}.test`))
   })
   for (const token of Object.values(tokens)) {

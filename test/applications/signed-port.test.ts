@@ -6,13 +6,10 @@
  */
 import { spawn } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
 import { STREAM_MODULE } from '../../packages/roles/nginx/src/nginx/stream-lines.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Cleanup, type CommandResult, enterOwnNetwork, expectOk, run, runSystem, until } from '../rig/index.ts'
+import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -22,12 +19,12 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup, 'a')
+const site = appSite({ cleanup, own: 'a' })
 t.teardown(() => cleanup.run())
 
 /** The network is the test's own, so these ports are free. */
 const PORTS = { direct: 7443, terminating: 8443, passing: 9443 } as const
-const pathOf = (name: string): string => join(cluster.fleet.directory, name)
+const pathOf = (name: string): string => site.path(name)
 const authority = pathOf('authority.pem')
 const signed = pathOf('signed.pem')
 const compose = pathOf('shop/compose.yaml')
@@ -70,12 +67,11 @@ stream {
 )
 
 async function laptop(line: string, trusted = authority): Promise<CommandResult> {
-  const env = { ...cluster.env, HOME: pathOf('laptop'), NODE_EXTRA_CA_CERTS: trusted }
+  const env = { ...site.commandEnv, HOME: pathOf('laptop'), NODE_EXTRA_CA_CERTS: trusted }
   return await run(['--timeout', '60s', ...line.split(' ')], undefined, { env })
 }
 
-const linkFor = async (person: string): Promise<string> =>
-  JSON.parse(await cluster.hivemind('person', 'add', person, '--admin', '-o', 'json')).item.link
+const linkFor = async (person: string): Promise<string> => (await site.json('person add', person, '--admin')).item.link
 
 /** Without the voters that it has learned, a context cannot go around a proxy. */
 const forgetVoters = (): void => rmSync(pathOf('laptop/.hivemind/voters.json'), { force: true })
@@ -83,12 +79,12 @@ const forgetVoters = (): void => rmSync(pathOf('laptop/.hivemind/voters.json'), 
 async function installCertificate(): Promise<void> {
   const name = ['-addext', 'subjectAltName=DNS:localhost']
   writeFileSync(signed, runSystem('openssl', ...REQUEST, '/CN=api', ...name, '-CA', authority))
-  await cluster.hivemind('agent', 'https', 'on', '--certificate', signed, '--key', signed)
+  await site.run('agent https on --certificate', signed, '--key', signed)
 }
 
 t.test('contexts and links with a pin still work after the port has got a certificate of a CA', async t => {
-  await cluster.fleet.init('a')
-  await cluster.hivemind('agent', 'https', 'on', '--listen', `127.0.0.1:${PORTS.direct}`)
+  await site.init('a')
+  await site.run('agent https on --listen', `127.0.0.1:${PORTS.direct}`)
   expectOk(await laptop(`context add pinned ${await linkFor('pinned')}`))
   const unused = (await linkFor('late')).replace(`127.0.0.1:${PORTS.direct}`, `localhost:${PORTS.passing}`)
   await installCertificate()

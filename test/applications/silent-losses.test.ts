@@ -6,10 +6,8 @@
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, expectOk, runSystem, unavailable, until } from '../rig/index.ts'
+import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { MarkedShop } from './marked-shop.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'btrfs')
@@ -19,23 +17,21 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
-const shop = new MarkedShop(cluster)
+const shop = new MarkedShop(site)
 const backupProblems = async (): Promise<string[]> =>
-  (await cluster.living.client.call('problem-list')).items
+  (await site.living.client.call('problem-list')).items
     .filter(({ type }) => type === 'backups-stopped')
     .map(({ severity, cause }) => `${severity}: ${cause}`)
 
 t.before(async () => {
-  runSystem('env', ...cluster.network.prefix('a'), 'ip', 'route', 'add', 'blackhole', '10.208.0.0/16')
+  runSystem('env', ...site.network.prefix('a'), 'ip', 'route', 'add', 'blackhole', '10.208.0.0/16')
   await shop.start()
 })
 
 t.test('a new network hides no route of the node unannounced', async t => {
-  t.match(await cluster.hivemind('network', 'list'), /^shop\S* +10\.209\.0\.0\/22 /m)
+  t.match(await site.run('network list'), /^shop\S* +10\.209\.0\.0\/22 /m)
   t.match(await shop.type(['network', 'add', 'lan', '10.208.1.0/24', '--dry-run']), {
     code: 0,
     stderr: /^warning: this .* of the route to 10\.208\.0\.0\/16 on /m
@@ -93,16 +89,16 @@ t.test('a backup schedule is a warning and a problem until backups are enabled',
   t.strictSame(await backupProblems(), [
     'warning: role hivemind-backup is disabled, so nobody serves 1 backup schedule: volume.shop_fresh'
   ])
-  await cluster.hivemind('role', 'enable', 'hivemind-backup')
+  await site.run('role enable hivemind-backup')
   t.match(await shop.apply(), { code: 0, stdout: /^warning: nothing backs up fresh: .*there is no repository/m })
-  const { recoveryKey } = JSON.parse(await cluster.hivemind('secret', 'rotate', '-o', 'json')).item
+  const { recoveryKey } = (await site.json('secret rotate')).item
   const repository = shop.pathOf('repository')
   mkdirSync(repository)
-  t.match(await cluster.run(['backup', 'enable', repository], 'a', ''), {
+  t.match(await site.a.try('backup enable', repository, { input: '' }), {
     code: 2,
     stderr: /no recovery key was given/
   })
-  expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
+  await site.a.run('backup enable', repository, '--recovery-key-file', '-', { input: recoveryKey })
   t.notMatch(expectOk(await shop.apply()).stdout, /warning:/)
   await until('the end of the problem', async () => (await backupProblems()).length === 0)
 })

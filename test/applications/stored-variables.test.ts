@@ -9,11 +9,9 @@ import { join } from 'node:path'
 import type { StoredVariable } from '@hivemind/contracts'
 import { commandLineOf, processIds } from '@hivemind/system'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 import { get, Load } from '../rig/clients/load.ts'
+import { type CommandResult, enterOwnNetwork, expectOk, run, until } from '../rig/index.ts'
+import { appSite, appStatus, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -22,16 +20,14 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 /** Every value begins with this, so that one search finds a leak of any. */
 const MARK = `sk_${process.pid}_live`
-const address = cluster.network.ip('a')
-const checkout = join(cluster.fleet.directory, 'shop')
+const address = site.network.ip('a')
+const checkout = site.path('shop')
 const file = join(checkout, 'compose.yaml')
-const env = { ...cluster.env, HOME: join(cluster.fleet.directory, 'runner'), HIVEMIND_TOKEN: '' }
+const env = { ...site.commandEnv, HOME: site.path('runner'), HIVEMIND_TOKEN: '' }
 
 mkdirSync(checkout)
 mkdirSync(env.HOME)
@@ -70,29 +66,19 @@ const served = async (): Promise<string> => (await get(address, 'shop.test')).bo
 const listed = async (): Promise<StoredVariable[]> =>
   JSON.parse(expectOk(await ci('app env list shop -o json')).stdout).items
 const databases = async (): Promise<string[]> =>
-  (await cluster.status('shop')).replicas.filter(({ service }) => service === 'db').map(({ name }) => name)
+  (await appStatus(site, 'shop')).replicas.filter(({ service }) => service === 'db').map(({ name }) => name)
 
 t.test('variables are stored on a new cluster, and a checkout without .env deploys with them', async t => {
-  await cluster.fleet.init('a')
+  await site.init('a')
   const saved = `\ufeff# Production\r\nexport KEY='${MARK} $1' # quoted\r\n\r\nPASSWORD = ${MARK}-db\r\n`
-  printed.push(expectOk(await cluster.run(['app', 'env', 'set', 'shop', '--file', '-', '--yes'], 'a', saved)).stdout)
-  await cluster.hivemind('role', 'enable', 'nginx')
+  printed.push(await site.a.run('app env set shop --file - --yes', { input: saved }))
+  await site.run('role enable nginx')
   const body = { on: true, listen: `${address}:7443` }
   const {
     item: { url, pin }
-  } = await cluster.living.client.call('https-set', { body })
+  } = await site.living.client.call('https-set', { body })
   env.HIVEMIND_TOKEN = (
-    await cluster.hivemind(
-      'access-token',
-      'create',
-      'ci',
-      '--permission',
-      'deployer',
-      '--apps',
-      'shop',
-      '--hosts',
-      'shop.test'
-    )
+    await site.run('access-token create ci --permission deployer --apps shop --hosts shop.test')
   ).trim()
   expectOk(await ci(`context add ci ${url}/#${pin}`))
   t.match(await ci(`apply -f ${file} --builder buildah`, '', { PASSWORD: `${MARK}-laptop` }), {
@@ -121,9 +107,8 @@ t.test('the previous value returns if the release fails, although the deployer i
     ['KEY']
   )
   expectOk(await ci('app env set shop KEY --detach', `${MARK}-bad`))
-  await cluster.fleet.kill('a')
-  await cluster.fleet.start('a')
-  await until('the failure', async () => (await cluster.status('shop')).releases[0]?.state === 'failed')
+  await site.a.restart()
+  await until('the failure', async () => (await appStatus(site, 'shop')).releases[0]?.state === 'failed')
   t.strictSame(await listed(), before)
   t.match(await ci(`plan -f ${file}`), { code: 0, stdout: /^web +keep/m })
   t.equal(await served(), `${MARK}-2`)
@@ -135,15 +120,15 @@ t.test('no value is in an output, an error, a log, an export or a command line',
   t.match(await ci('app env set shop --file -', 'URL=db://$PASSWORD'), { code: 2, stderr: /a stored variable.*: URL/ })
   t.match(await ci('app env set bank KEY', MARK), { stderr: /only for the applications shop/ })
   const [agent = '', audit = ''] = ['agent.log', 'audit.log'].map(name =>
-    readFileSync(join(cluster.living.dataDir, name), 'utf8')
+    readFileSync(join(site.living.dataDir, name), 'utf8')
   )
   t.match(audit, 'app-env-set')
   const places = {
     printed: printed.join(),
     agent,
     audit,
-    log: await cluster.hivemind('log', 'export'),
-    exported: await cluster.hivemind('export'),
+    log: await site.run('log export'),
+    exported: await site.run('export'),
     processes: processIds()
       .flatMap(pid => commandLineOf(pid))
       .join()

@@ -14,13 +14,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { EXIT } from '@hivemind/base'
 import { commandLineOf, processIds, run as runProgram } from '@hivemind/system'
 import t, { type Test } from 'tap'
-import { databaseService, IS_SWEEP, importImage } from '../rig/fixtures/database/engines.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { expectOk, run, startCommand, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { oldRelease, RELEASES } from '../rig/old-release.ts'
 import { Laptop } from '../rig/clients/laptop.ts'
+import { databaseService, IS_SWEEP, importImage } from '../rig/fixtures/database/engines.ts'
+import { Cleanup, enterOwnNetwork, expectOk, run, startCommand, unavailable, until } from '../rig/index.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
+import { applyFile, appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 
 const old = oldRelease(RELEASES['0.1.3'])
 const skip = appsUnavailable() || unavailable('psql', 'pg_restore')
@@ -31,9 +29,9 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const laptop = new Laptop(cluster)
-const { directory } = cluster.fleet
+const site = appSite({ cleanup })
+const laptop = new Laptop(site)
+const { directory } = site
 t.teardown(() => cleanup.run())
 
 const exec = (...command: readonly string[]): string[] => ['app', 'exec', 'shop', 'db', '--', ...command]
@@ -58,10 +56,10 @@ async function startIdle(prefix?: readonly string[]) {
 }
 
 t.before(async () => {
-  await cluster.fleet.init('a')
-  for (const name of ['b', 'c']) await cluster.fleet.join(name, 'a')
-  await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'b')
-  await importImage(cluster, 'postgres')
+  await site.init('a')
+  for (const name of ['b', 'c']) await site.join(name, 'a')
+  await site.run('role enable hypervisor --on b')
+  await importImage(site, 'postgres')
   const small = { image: 'postgres', mem_limit: '256M', storage_opt: { size: '64M' } }
   const services = {
     db: { ...small, ...databaseService('postgres') },
@@ -70,12 +68,12 @@ t.before(async () => {
   const file = join(directory, 'compose.yaml')
   const volumes = { data: { 'x-hivemind': { size: '256M' } } }
   writeFileSync(file, JSON.stringify({ name: 'shop', services, volumes }))
-  expectOk(await cluster.apply(file, ['--yes']))
+  expectOk(await applyFile(site, file, ['--yes']))
   await laptop.signIn(['ann', '--permission', 'deployer', '--apps', 'shop', '--grant', 'exec'])
 })
 
 t.test('exec copies more than a window in both directions at once, with stderr and the exit code', async t => {
-  t.same([cluster.containers('a').length, cluster.containers('b').length], [0, 2])
+  t.same([containersOf(site, 'a').length, containersOf(site, 'b').length], [0, 2])
   const input = randomBytes(20_000_000)
   const child = laptop.start(exec('sh', '-c', 'cat; echo done >&2; exit 7'))
   child.stdin.end(input)
@@ -100,7 +98,7 @@ t.test('on a terminal, a command gets one unless -T is given', async t => {
 })
 
 t.test('the command line of 0.1.3 still runs a command', { skip: old === null && 'no such release' }, async t => {
-  const words = ['--data-dir', cluster.living.dataDir, '--timeout', '60s', ...exec('cat')]
+  const words = ['--data-dir', site.living.dataDir, '--timeout', '60s', ...exec('cat')]
   t.same(await run(words, old?.hivemind, { input: 'old' }), { code: 0, stdout: 'old', stderr: '' })
 })
 
@@ -115,7 +113,7 @@ t.test('psql and a parallel pg_restore work through forward, which is audited', 
   await psql('postgres', 'CREATE DATABASE copy')
   await runProgram('pg_restore', ['--jobs', '3', '--exit-on-error', '-d', 'copy', dump], { env })
   t.equal(await psql('copy', 'SELECT count(*) FROM orders WHERE md5 = md5(id::text)'), '150000\n')
-  t.match(readFileSync(join(cluster.fleet.agent('b').dataDir, 'audit.log'), 'utf8'), /token:ann.*forward.* 5432/)
+  t.match(readFileSync(join(site.b.dataDir, 'audit.log'), 'utf8'), /token:ann.*forward.* 5432/)
   child.kill('SIGINT')
   await ended
   t.equal(child.exitCode, 0)
@@ -143,13 +141,13 @@ t.test('a caller gets 20 connections to a node, and is told about the next one',
 })
 
 t.test('through a node that does not vote, a command needs a token, and ends with it', async t => {
-  const words = ['--data-dir', cluster.fleet.agent('c').dataDir, '--timeout', '60s', ...exec('cat')]
+  const words = ['--data-dir', site.c.dataDir, '--timeout', '60s', ...exec('cat')]
   t.equal((await run(words)).code, EXIT.policy)
-  const token = await cluster.hivemind('access-token', 'create', 'bob', '--permission', 'admin')
+  const token = await site.run('access-token create bob --permission admin')
   const { child, written, ended } = startCommand(words, 'pipe', { HIVEMIND_TOKEN: token.trim() })
   child.stdin?.write('echo\n')
   t.equal(await until('its output', async () => written() || false), 'echo\n')
-  await cluster.hivemind('access-token', 'revoke', 'bob')
+  await site.run('access-token revoke bob')
   await ended
   t.equal(child.exitCode, EXIT.unreachable)
 })
@@ -163,15 +161,15 @@ t.test('a command ends with its client', async () => {
 if (IS_SWEEP) {
   t.test('a command ends within a minute after its laptop is cut off, while a slow reader goes on', async t => {
     const slow = laptop.start(exec('head', '-c', '50000000', '/dev/zero'))
-    const { ended, awaitEnd } = await startIdle(cluster.network.prefix('c'))
-    cluster.network.cut([
+    const { ended, awaitEnd } = await startIdle(site.network.prefix('c'))
+    site.network.cut([
       ['a', 'c'],
       ['c', 'a']
     ])
     const [cutMs, unread] = [performance.now(), sleep(65_000)] // Longer than any timeout on the way.
     await Promise.all([awaitEnd(), ended])
     t.ok(performance.now() - cutMs < 60_000, `after ${Math.round(performance.now() - cutMs)} ms`)
-    cluster.network.cut([])
+    site.network.cut([])
     await unread
     t.equal((await buffer(slow.stdout)).length, 50_000_000)
   })
@@ -184,7 +182,7 @@ t.test('a command and a forwarded connection end when their token is revoked', a
   await once(socket, 'data')
   const closed = once(socket, 'close')
   const errors = text(idle.child.stderr)
-  await cluster.hivemind('access-token', 'revoke', 'ann')
+  await site.run('access-token revoke ann')
   await Promise.all([closed, idle.awaitEnd()])
   t.match(await errors, /the connection to b has ended/)
   connect(port.local, '127.0.0.1').on('error', () => {})

@@ -8,13 +8,11 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { GALLERY, linesOf, writeGallery } from '../rig/fixtures/gallery.ts'
 import { get, Load } from '../rig/clients/load.ts'
+import { GALLERY, linesOf, writeGallery } from '../rig/fixtures/gallery.ts'
 import { migrationsAt, Shop, WEB } from '../rig/fixtures/shop.ts'
+import { Cleanup, enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -24,12 +22,12 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const shop = new Shop(cluster.fleet.directory)
-const address = cluster.network.ip('a')
+const site = appSite({ cleanup })
+const shop = new Shop(site.directory)
+const address = site.network.ip('a')
 const ports = `${shop.file}.ports.yaml`
 writeFileSync(ports, 'services: { db: { ports: ["8000:8000"], x-hivemind: { public: true } } }')
-const apply = async (file: string) => await cluster.apply(file, ['-f', ports, '--yes'])
+const apply = async (file: string) => await applyFile(site, file, ['-f', ports, '--yes'])
 let load: Load | null = null
 t.teardown(async () => {
   await load?.stop()
@@ -37,7 +35,7 @@ t.teardown(async () => {
 })
 
 t.test('one command deploys an application on a new cluster', async t => {
-  await cluster.fleet.init('a')
+  await site.init('a')
   const { code, rollout, stderr } = await apply(shop.write('1'))
   t.match({ code, ...rollout }, { code: 0, outcome: 'serving', release: 1 }, stderr)
   t.same(await get(address, WEB), { status: 200, body: '1' })
@@ -67,7 +65,7 @@ t.test('no request has failed, and the volume has kept its data', async t => {
 
 t.test('a service with a volume is updated in either order, and no request fails', async t => {
   const deploy = async (version: string, isConcurrent: boolean) =>
-    expectOk(await cluster.apply(writeGallery(shop, version, { isConcurrent, startSeconds: 0 }), ['--yes']))
+    expectOk(await applyFile(site, writeGallery(shop, version, { isConcurrent, startSeconds: 0 }), ['--yes']))
   await deploy('1', true)
   load = new Load([address], GALLERY)
   await deploy('2', true)
@@ -87,7 +85,7 @@ t.test('a route has the settings of its file', async t => {
 })
 
 t.test('a server that listens only on the loopback is named as such', async t => {
-  expectOk(await cluster.fleet.run('a', ['apply', '-f', shop.write('4', 'loopback'), '-f', ports, '--yes', '--detach']))
-  const shown = async (): Promise<string> => (await cluster.fleet.run('a', ['app', 'show', 'shop'])).stdout
+  await site.a.run('apply -f', shop.write('4', 'loopback'), '-f', ports, '--yes', '--detach')
+  const shown = async (): Promise<string> => (await site.a.try('app show shop')).stdout
   await t.resolves(until('the cause', async () => /at port 8000 only on 127\.0\.0\.1/.test(await shown()), 60_000))
 })

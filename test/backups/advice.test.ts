@@ -8,7 +8,7 @@
 import { beginMove, lifeOf, nextInstallation, type VolumeState, wipeDisks } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import t from 'tap'
-import { commandsOf } from '../remedies/case.ts'
+import { commandsOf } from '../rig/clients/remedies.ts'
 import { RecoveryModel } from './recovery-model.ts'
 
 /** It shares no factor with the size of a dimension, so a sample has every value of each. */
@@ -128,7 +128,7 @@ async function arrange({ state, application, node, copies }: Situation, names = 
 function ordersIn(text: string): readonly string[] {
   const [, node] = /Bring (\w+) back.*remove it from the cluster/.exec(text) ?? []
   if (node !== undefined) return [`node remove ${node}`]
-  return commandsOf(text, { from: '', raises: [] }).filter(line => /restore|promote|adopt|define|remove/.test(line))
+  return commandsOf(text).filter(line => /restore|promote|adopt|define|remove/.test(line))
 }
 
 const dryRun = async (model: RecoveryModel, line: string): Promise<readonly string[]> =>
@@ -212,7 +212,7 @@ t.test('a promotion is not advised while the node of the standby is drained', as
   const [, name = ''] = /its standby is on (\w+)/.exec(model.problems.map(({ cause }) => cause).join()) ?? []
   model.node(name).isDraining = true
   await model.settle()
-  const advised = model.problems.flatMap(({ remedy }) => commandsOf(remedy, { from: '', raises: [] }))
+  const advised = model.problems.flatMap(({ remedy }) => commandsOf(remedy))
   t.same([...new Set(advised.filter(line => /promote|drain/.test(line)))], [`node drain ${name} --undo`])
 })
 

@@ -9,9 +9,16 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { clusterAccess, listSnapshots, restic } from '@hivemind/system/restic'
 import t from 'tap'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { damage, HARMS, newResticUnavailable, OBJECTS, RESTICS, resticSwitch, withPrograms } from '../rig/programs/damage.ts'
-import { expectOk, Fleet } from '../rig/fleet.ts'
+import { Cleanup, expectOk, Site, unavailable } from '../rig/index.ts'
+import {
+  damage,
+  HARMS,
+  newResticUnavailable,
+  OBJECTS,
+  RESTICS,
+  resticSwitch,
+  withPrograms
+} from '../rig/programs/damage.ts'
 import { S3_KEYS, S3Server, s3Unavailable } from '../rig/programs/s3.ts'
 
 const skip = unavailable('restic') || s3Unavailable() || newResticUnavailable()
@@ -29,19 +36,18 @@ const CASES =
       ] as const)
 
 const cleanup = new Cleanup()
-t.teardown(() => fleet.stop().finally(() => cleanup.run()))
+t.teardown(() => site.stop().finally(() => cleanup.run()))
 const s3 = await S3Server.create(cleanup)
 const programs = join(s3.directory, 'bin')
 const useRestic = resticSwitch(programs)
-const fleet = new Fleet({}, () => ({ prefix: withPrograms(programs) }))
-const hivemind = async (...words: readonly string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout
+const site = new Site({ each: () => ({ prefix: withPrograms(programs) }) })
 
-await fleet.init('a')
-const { recoveryKey } = JSON.parse(await hivemind('secret', 'rotate', '-o', 'json')).item
+await site.init('a')
+const { recoveryKey } = JSON.parse(await site.a.run('secret rotate -o json')).item
 const keyFile = join(s3.directory, 'recovery.key')
 writeFileSync(keyFile, recoveryKey, { mode: 0o600 })
 const place = [s3.repository, '--keys-file', s3.keysFile, '--recovery-key-file', keyFile]
-await hivemind('backup', 'enable', ...place)
+await site.a.run('backup enable', ...place)
 
 const accessOf = (generation: number) =>
   clusterAccess({ location: s3.repository, keys: S3_KEYS }, recoveryKey, generation)
@@ -60,11 +66,11 @@ for (const [index, [which, type, harm]] of CASES.entries()) {
   t.test(`restic ${which} finds and overcomes a ${harm} object of the type ${type}`, async t => {
     useRestic(which)
     await damage(accessOf(index + 1), type, harm)
-    t.match(await fleet.run('a', ['backup', 'verify', '--read-back']), {
+    t.match(await site.a.try('backup verify --read-back'), {
       code: 1,
       stdout: /^cluster is damaged: .*\n.*: hivemind backup repair cluster\n$/
     })
-    await hivemind('backup', 'repair', 'cluster')
+    await site.a.run('backup repair cluster')
     await restic(accessOf(index + 2), [
       'restore',
       '--no-lock',
@@ -77,14 +83,14 @@ for (const [index, [which, type, harm]] of CASES.entries()) {
 }
 
 t.test('backup restore takes the newest backup of the repaired repository', async t => {
-  t.equal(await hivemind('backup', 'verify', '--read-back'), 'cluster is whole\n')
+  t.equal(await site.a.run('backup verify --read-back'), 'cluster is whole\n')
   const [newest] = JSON.parse(await restic(accessOf(CASES.length + 1), ['snapshots', '--json', '--no-lock', 'latest']))
   t.match(newest.program_version, /^restic 0\.18\./, 'the agent has followed the switch')
-  const { address } = await fleet.addAgent('b')
+  const { address } = await site.add('b')
   const { stderr } = expectOk(
-    await fleet.run('b', ['backup', 'restore', ...place, '--name', 'b', '--listen', address, '--paused'])
+    await site.b.try('backup restore', ...place, '--name', 'b', '--listen', address, '--paused')
   )
-  await fleet.run('b', ['agent', 'stop'])
+  await site.b.try('agent stop')
   t.match(stderr, `recovery key is from ${new Date(newest.time).toISOString()}`)
 })
 
@@ -92,7 +98,7 @@ t.test('an outage is no damage', async t => {
   await s3.kill()
   for (const which of RESTICS) {
     useRestic(which)
-    t.match(await fleet.run('a', ['backup', 'verify', '--read-back']), {
+    t.match(await site.a.try('backup verify --read-back'), {
       code: 1,
       stdout: /^cluster could not be read: .*connection refused/
     })

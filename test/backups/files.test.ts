@@ -8,10 +8,8 @@ import { hash } from 'node:crypto'
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { type CommandResult, enterOwnNetwork, expectOk, run, unavailable, until } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { flipByte, packsOf } from './packs.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
@@ -21,11 +19,8 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-t.teardown(() => cleanup.run())
-const cluster = new AppHosts(cleanup)
-const { fleet } = cluster
-const inFleet = (...names: readonly string[]): string => join(fleet.directory, ...names)
+const site = appSite({ t })
+const inFleet = (...names: readonly string[]): string => join(site.directory, ...names)
 const tokens = { admin: '', operator: '' }
 const ODD = '-Grüße [a]*'
 
@@ -45,10 +40,8 @@ const FILES = `cd /uploads; mkdir -p invoices './${ODD}/sub'; head -c 3000000 /d
   echo whole | tee /plain/small > invoices/8.pdf; cd './${ODD}'; echo odd > 'sub/a b?'; mkfifo pipe; ln -s /etc out
   ln -s 'sub/a b?' in; truncate -s 9M sparse; sync`
 
-const type = async (line: string): Promise<string> => await cluster.hivemind(...line.split(' '))
 const inside = async (script: string): Promise<string> =>
-  expectOk(await run(['app', 'exec', 'shop', 'web', '--data-dir', fleet.agent('a').dataDir, '--', 'sh', '-c', script]))
-    .stdout
+  expectOk(await run(['app', 'exec', 'shop', 'web', '--data-dir', site.a.dataDir, '--', 'sh', '-c', script])).stdout
 const laptop = async (words: readonly string[], token = tokens.admin): Promise<CommandResult> =>
   await run([...words, '--timeout', '60s', ...(words[0] === 'context' ? [] : ['--context', 'prod'])], undefined, {
     env: { HOME: inFleet('laptop'), HIVEMIND_TOKEN: token }
@@ -62,26 +55,26 @@ const fetchTo = async (
   await laptop(['app', 'restore', 'shop', '--volume', 'uploads', `--path=${path}`, '--to', to, ...more], token)
 
 t.before(async () => {
-  await fleet.init('a')
+  await site.init('a')
   for (const folder of ['shop', 'laptop', 'repository']) mkdirSync(inFleet(folder))
   copyFileSync('/bin/busybox', inFleet('shop', 'busybox'))
   writeFileSync(inFleet('shop', 'Dockerfile'), 'FROM scratch\nCOPY busybox /bin/busybox\nCOPY busybox /bin/sh\n')
   writeFileSync(inFleet('shop', 'compose.yaml'), COMPOSE)
-  for (const role of ['hypervisor', 'placement']) await type(`role enable ${role}`)
-  await type('volume define plain --size 16M --backup daily')
-  expectOk(await cluster.apply(inFleet('shop', 'compose.yaml'), ['--yes']))
+  for (const role of ['hypervisor', 'placement']) await site.run(`role enable ${role}`)
+  await site.run('volume define plain --size 16M --backup daily')
+  expectOk(await applyFile(site, inFleet('shop', 'compose.yaml'), ['--yes']))
   await inside(FILES)
-  const { recoveryKey } = JSON.parse(await type('secret rotate -o json')).item
-  expectOk(await cluster.run(['backup', 'enable', inFleet('repository'), '--recovery-key-file', '-'], 'a', recoveryKey))
-  const body = { on: true, listen: `${cluster.network.ip('a')}:7443` }
+  const { recoveryKey } = JSON.parse(await site.run('secret rotate -o json')).item
+  await site.a.run('backup enable', inFleet('repository'), '--recovery-key-file', '-', { input: recoveryKey })
+  const body = { on: true, listen: `${site.network.ip('a')}:7443` }
   const {
     item: { url, pin }
-  } = await cluster.living.client.call('https-set', { body })
+  } = await site.living.client.call('https-set', { body })
   for (const name of ['admin', 'operator'] as const)
-    tokens[name] = (await type(`access-token create ${name} --permission ${name}`)).trim()
+    tokens[name] = (await site.run(`access-token create ${name} --permission ${name}`)).trim()
   expectOk(await laptop(['context', 'add', 'prod', `${url}/#${pin}`]))
   for (const volume of ['shop_uploads', 'plain'])
-    await until(`a backup of ${volume}`, async () => (await type('backup list -o json')).includes(`"${volume}"`))
+    await until(`a backup of ${volume}`, async () => (await site.run('backup list -o json')).includes(`"${volume}"`))
 })
 
 t.test('an admin fetches a file through a context, which is audited, and replaces nothing', async t => {
@@ -92,7 +85,7 @@ t.test('an admin fetches a file through a context, which is audited, and replace
     await inside('sha256sum < /uploads/invoices/7.pdf')
   )
   t.match(await fetchTo(to, 'invoices/7.pdf'), { code: 6, stderr: /exists already/ })
-  t.match(readFileSync(join(fleet.agent('a').dataDir, 'audit.log'), 'utf8'), 'app-files shop uploads /invoices/7.pdf')
+  t.match(readFileSync(join(site.a.dataDir, 'audit.log'), 'utf8'), 'app-files shop uploads /invoices/7.pdf')
 })
 
 t.test('a folder with an odd name arrives, with a list of what cannot', async t => {
@@ -121,9 +114,9 @@ t.test('an operator and bad input get an error, and no file', async t => {
 t.test('a deployer with the grant exec fetches a file of its application, unless that is admin-only', async t => {
   const file = inFleet('shop', 'blog.yaml')
   writeFileSync(file, COMPOSE.replace(', "plain:/plain"', '').replace('trap', 'echo post > /uploads/1; sync; trap'))
-  expectOk(await cluster.apply(file, ['-p', 'blog', '--yes']))
-  await type('app backup blog')
-  const token = (await type('access-token create dev --permission deployer --apps shop,blog --grant exec')).trim()
+  expectOk(await applyFile(site, file, ['-p', 'blog', '--yes']))
+  await site.run('app backup blog')
+  const token = (await site.run('access-token create dev --permission deployer --apps shop,blog --grant exec')).trim()
   const to = t.testdir()
   t.match(await fetchTo(to, 'invoices', [], token), { code: 4, stderr: /only an admin may do this in shop/ })
   expectOk(await laptop(['app', 'restore', 'blog', '--volume', 'uploads', '--path', '1', '--to', to], token))
@@ -134,7 +127,7 @@ t.test('a deployer with the grant exec fetches a file of its application, unless
 
 const damageProblem = async (subject: string): Promise<unknown> =>
   await until(`the damage of ${subject}`, async () => {
-    const { items } = JSON.parse((await cluster.run(['problems', '-o', 'json'])).stdout)
+    const { items } = JSON.parse((await site.try('problems -o json')).stdout)
     return items.some(({ type, object }: Record<string, string>) => type === 'backup-damaged' && object === subject)
   })
 
@@ -144,9 +137,9 @@ t.test('damage fails a fetch and a restore, which name the option that restores 
   t.match(await fetchTo(to, 'invoices'), { stderr: /is damaged.*--salvage/s })
   t.strictSame(readdirSync(to), [])
   await damageProblem('app/shop')
-  t.match(await cluster.run(['app', 'restore', 'shop', '--yes']), { code: 1, stdout: /is damaged.*--salvage/ })
+  t.match(await site.try('app restore shop --yes'), { code: 1, stdout: /is damaged.*--salvage/ })
   t.match(
-    await type('app restore shop --salvage --yes'),
+    await site.run('app restore shop --salvage --yes'),
     /unreadable in its backup:\n {2}invoices\/7\.pdf\n\S+ shop is restored/
   )
   t.equal(await inside('cd /uploads/invoices; ls; cat 8.pdf'), '8.pdf\nwhole\n')
@@ -154,7 +147,7 @@ t.test('damage fails a fetch and a restore, which name the option that restores 
 
 t.test('a volume of no application is salvaged too, and its damage becomes a problem', async t => {
   flipByte(packsOf(inFleet('repository/volume/plain'))[0] ?? '')
-  t.match(await type('volume restore plain --salvage --yes'), /unreadable in its backup:\n\s*big\n/)
+  t.match(await site.run('volume restore plain --salvage --yes'), /unreadable in its backup:\n\s*big\n/)
   t.equal(await inside('cd /plain; ls; cat small'), 'small\nwhole\n')
   await damageProblem('volume/plain')
 })

@@ -11,9 +11,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort, isServed } from '../rig/ports.ts'
+import { freePort, runSystem, Site, unavailable, until } from '../rig/index.ts'
+import { isServed } from '../rig/ports.ts'
 
 /** restic loses what ssh has said in about one of three runs. */
 const ATTEMPTS = 12
@@ -24,8 +23,8 @@ t.test('a new host key is named, and the printed commands accept it', { skip }, 
   const port = await freePort()
   const script = `mount --bind ${home}/config /etc/ssh/ssh_config && exec "$@"`
   const prefix = ['unshare', '--mount', '--propagation=slave', 'sh', '-c', script, 'sh']
-  const fleet = new Fleet({}, () => ({ prefix }))
-  t.teardown(async () => await fleet.stop().finally(() => rmSync(home, { recursive: true })))
+  const site = new Site({ each: () => ({ prefix }) })
+  t.teardown(async () => await site.stop().finally(() => rmSync(home, { recursive: true })))
   for (const key of ['user', 'old', 'new'])
     runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', `${home}/${key}`)
   writeFileSync(
@@ -53,31 +52,31 @@ t.test('a new host key is named, and the printed commands accept it', { skip }, 
   }
 
   const stop = await serve('old')
-  const { client } = await fleet.init()
-  const input = JSON.parse(expectOk(await fleet.run('a', ['secret', 'rotate', '-o', 'json'])).stdout).item.recoveryKey
-  expectOk(await fleet.run('a', ['backup', 'enable', `sftp:root@127.0.0.1:${home}/backups`], { input }))
+  const { client } = await site.init()
+  const input = (await site.a.json('secret rotate')).item.recoveryKey
+  await site.a.run('backup enable', `sftp:root@127.0.0.1:${home}/backups`, { input })
   await stop()
   await serve('new')
 
   const [, fingerprint] = runSystem('ssh-keygen', '-l', '-f', `${home}/new.pub`).split(' ')
   const named = `the backup host has a new ssh host key, ${fingerprint}`
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-    const { stderr } = await fleet.run('a', ['app', 'backup', 'cluster'])
+    const { stderr } = await site.a.try('app backup cluster')
     t.match(stderr.replace(/\s+/g, ' '), named)
   }
   const failure = async () => (await client.call('problem-list')).items.find(({ type }) => type === 'backup-failed')
   const { steps = [] } = await until('the problem', failure)
-  t.match((await fleet.run('a', ['problems'])).stdout.split('\n')[1], named)
+  t.match((await site.a.try('problems')).stdout.split('\n')[1], named)
 
   const [forget = [], store = [], [, ...retry] = []] = steps.flatMap(({ command }) => (command ? [command] : []))
   runSystem(...prefix, ...forget)
-  t.match((await fleet.run('a', retry)).stderr, /host key of the backup host is unknown/, 'halfway, the cause changes')
+  t.match((await site.a.try(retry)).stderr, /host key of the backup host is unknown/, 'halfway, the cause changes')
   await until(
     'the advice for an unknown key',
     async () => (await failure())?.steps?.find(({ command }) => command)?.command?.join() === store.join()
   )
   writeFileSync(`${home}/answer`, `#!/bin/sh\necho ${fingerprint}`, { mode: 0o700 })
   runSystem(...prefix, 'env', `SSH_ASKPASS=${home}/answer`, 'SSH_ASKPASS_REQUIRE=force', ...store)
-  expectOk(await fleet.run('a', retry))
+  await site.a.run(retry)
   await until('the end of the problem', async () => (await failure()) === undefined)
 })

@@ -13,11 +13,9 @@ import { clusterAccess, listSnapshots, type ResticAccess, restic } from '@hivemi
 import t from 'tap'
 import { get } from '../rig/clients/load.ts'
 import { APP, DB, migrationsAt, Shop } from '../rig/fixtures/shop.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Cleanup, type CommandResult, enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
 import { S3_KEYS, S3Server, s3Unavailable } from '../rig/programs/s3.ts'
+import { applyFile, appSite, appsUnavailable, loseNode } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs') || s3Unavailable()
 if (skip !== false) {
@@ -28,12 +26,12 @@ enterOwnNetwork()
 
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
-const cluster = new AppHosts(cleanup)
-const { fleet, network } = cluster
+const site = appSite({ cleanup })
+const { network } = site
 const s3 = await S3Server.create(cleanup, network.ip('client'))
 
 const NEW_KEYS = { ...S3_KEYS, AWS_SECRET_ACCESS_KEY: 'issued-after-the-loss' }
-const newKeysFile = join(fleet.directory, 'new.env')
+const newKeysFile = site.path('new.env')
 writeFileSync(
   newKeysFile,
   Object.entries(NEW_KEYS)
@@ -43,89 +41,88 @@ writeFileSync(
 let recoveryKey = ''
 
 async function rotate(): Promise<void> {
-  recoveryKey = JSON.parse(await cluster.hivemind('secret', 'rotate', '-o', 'json')).item.recoveryKey
+  recoveryKey = (await site.json('secret rotate')).item.recoveryKey
 }
 
 const withKeys = (keysFile: string): string[] => [s3.repository, '--keys-file', keysFile, '--recovery-key-file', '-']
 
 const enable = async (keysFile: string, words: readonly string[] = [], key = recoveryKey): Promise<CommandResult> =>
-  await cluster.run(['backup', 'enable', ...withKeys(keysFile), ...words], cluster.living.name, key)
+  await site.node(site.living.name).try('backup enable', ...withKeys(keysFile), ...words, { input: key })
 
-const listed = async (name: string): Promise<BackupEntry[]> =>
-  JSON.parse(await cluster.hivemind('backup', 'list', name, '-o', 'json')).items
+const listed = async (name: string): Promise<BackupEntry[]> => (await site.json('backup list', name)).items
 
 const ofCluster = (): ResticAccess => clusterAccess({ location: s3.repository, keys: NEW_KEYS }, recoveryKey)
 
 t.test('backup enable refuses wrong keys, and with the right ones backs up the cluster', async t => {
-  await fleet.init('a')
+  await site.init('a')
   await rotate()
-  t.match(await cluster.run(['backup', 'list']), { code: 2, stderr: /backups are not enabled/ })
+  t.match(await site.try('backup list'), { code: 2, stderr: /backups are not enabled/ })
   t.match(await enable(s3.keysFile, [], newRecoveryKey()), { stderr: /not the present recovery key/ })
   t.match(await enable(newKeysFile), { stderr: /the server refuses the keys/ })
-  t.notMatch(await cluster.hivemind('secret', 'list'), BACKUP_ROLE)
+  t.notMatch(await site.run('secret list'), BACKUP_ROLE)
   t.match(expectOk(await enable(s3.keysFile)).stdout, /backups go to s3:.*\nbacked up cluster\/\w+: 2 files/)
 })
 
 t.test('a volume and the images of its release are backed up by themselves, and on request', async t => {
-  await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'a', '--detach')
-  const file = new Shop(fleet.directory).write('1')
+  await site.run('role enable hypervisor --on a --detach')
+  const file = new Shop(site.directory).write('1')
   writeFileSync(
     file,
     readFileSync(file, 'utf8')
       .replace('replicas: 3', 'replicas: 1')
       .replace('data: {}', 'data: { x-hivemind: { backup: hourly, size: 64M } }')
   )
-  expectOk(await cluster.apply(file, ['--yes']))
+  expectOk(await applyFile(site, file, ['--yes']))
   await until('a backup of the volume, and one of the images', async () => (await listed(APP)).length === 2)
   await get(network.ip('a'), DB, '/cgi-bin/migrations?kept')
-  t.match(await cluster.hivemind('app', 'backup', APP), /backed up shop_data: \d+ files/)
-  t.match(await cluster.hivemind('backup', 'list'), /\ncluster .*\napp\/shop .* shop_data\n/s)
-  t.match(await cluster.run(['app', 'backup', 'shoe']), { code: 5 })
+  t.match(await site.run('app backup', APP), /backed up shop_data: \d+ files/)
+  t.match(await site.run('backup list'), /\ncluster .*\napp\/shop .* shop_data\n/s)
+  t.match(await site.try('app backup shoe'), { code: 5 })
 })
 
 t.test('no hypervisor may read a password while it has no job, and no log has a key', async t => {
-  const { items } = await cluster.living.client.call('secret-list')
+  const { items } = await site.living.client.call('secret-list')
   t.same(
     items.filter(({ name }) => name.startsWith(BACKUP_ROLE)).map(({ roles }) => roles),
     [[BACKUP_ROLE], [BACKUP_ROLE]]
   )
-  const logs = ['agent.log', 'audit.log'].map(name => readFileSync(join(cluster.living.dataDir, name), 'utf8')).join()
+  const logs = ['agent.log', 'audit.log'].map(name => readFileSync(join(site.living.dataDir, name), 'utf8')).join()
   for (const key of [recoveryKey, S3_KEYS.AWS_SECRET_ACCESS_KEY]) t.notOk(logs.includes(key))
 })
 
 t.test('after a rotation and the loss of all, two commands bring the site back on new machines', async t => {
-  expectOk(await cluster.run(['app', 'env', 'set', 'bank', 'KEY'], 'a', 'kept'))
+  await site.a.run('app env set bank KEY', { input: 'kept' })
   await rotate()
-  await cluster.lose('a')
-  fleet.agent('a').client.close()
-  fleet.agents.delete('a')
+  await loseNode(site, 'a')
+  site.a.client.close()
+  site.nodes.delete('a')
   await s3.kill()
   await s3.start(NEW_KEYS.AWS_SECRET_ACCESS_KEY)
   const before = await listSnapshots(ofCluster())
 
-  const { dataDir, address } = await fleet.addAgent('b')
+  const { dataDir, address } = await site.add('b')
   mkdirSync(dataDir, { mode: 0o700 })
-  const { pid } = await fleet.launch('b', { more: ['--standby'] })
+  const { pid } = site.b.launch({ more: ['--standby'] })
   await until('the waiting service', async () => existsSync(join(dataDir, 'agent.pid')))
   const restore = async (input: string): Promise<CommandResult> =>
-    await fleet.run('b', ['backup', 'restore', ...withKeys(newKeysFile), '--name', 'b', '--listen', address], {
+    await site.b.try('backup restore', ...withKeys(newKeysFile), '--name', 'b', '--listen', address, {
       input,
       prefix: network.prefix('b')
     })
   t.match(await restore(newRecoveryKey()), { code: 1, stderr: /no backup for this recovery key/ })
   t.notMatch(expectOk(await restore(recoveryKey)).stdout, 'nowhere')
-  t.equal(fleet.started('b').pid, pid, 'the service has taken over')
-  await fleet.join('c', 'b')
-  await cluster.hivemind('app', 'restore', APP, '--yes')
+  t.equal(site.b.adoptAgent().pid, pid, 'the service has taken over')
+  await site.join('c', 'b')
+  await site.run('app restore', APP, '--yes')
   t.same(await until('the site', async () => await migrationsAt(network.ip('b'))), ['1', 'kept'])
   const bank = 'services: { web: { image: bank, environment: [KEY] } }'
   t.match(
-    await cluster.run(['plan', '-p', 'bank', '-f', '-'], 'b', bank),
+    await site.b.try('plan -p bank -f -', { input: bank }),
     { code: 0, stdout: /these variables are stored.*: KEY$/m },
     'a stored variable can be read again'
   )
 
-  t.match(await cluster.run(['app', 'backup', APP]), { stderr: /only reads the repository/ })
+  t.match(await site.try('app backup', APP), { stderr: /only reads the repository/ })
   t.match(await enable(newKeysFile), { stderr: /add --yes/ })
   t.same(await listSnapshots(ofCluster()), before)
 })
@@ -133,9 +130,9 @@ t.test('after a rotation and the loss of all, two commands bring the site back o
 t.test('after the confirmation backups go on, and plain restic reads them with the recovery key', async t => {
   expectOk(await enable(newKeysFile, ['--yes']))
   await get(network.ip('b'), DB, '/cgi-bin/migrations?later')
-  await cluster.hivemind('app', 'backup', APP)
+  await site.run('app backup', APP)
   const { [`app/${APP}`]: password } = JSON.parse(await restic(ofCluster(), ['dump', 'latest', '/passwords.json']))
-  const out = join(fleet.directory, 'out')
+  const out = site.path('out')
   await restic({ repository: `${s3.repository}/app/${APP}`, password, keys: NEW_KEYS }, [
     'restore',
     'latest',

@@ -8,13 +8,11 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { Laptop } from '../rig/clients/laptop.ts'
-import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
 import { heading, photograph, show, Visitor } from '../rig/clients/visitor.ts'
 import { databaseService, ENGINES, importImage, queriesOf } from '../rig/fixtures/database/engines.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, expectOk, run, unavailable, until } from '../rig/index.ts'
+import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
+import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs', 'psql')
 if (skip !== false) {
@@ -29,40 +27,37 @@ writeFileSync('/proc/sys/net/ipv6/conf/default/addr_gen_mode', '1')
 const APP = 'postgres'
 const PANIC = /PANIC: +could not locate a valid checkpoint record/
 
-const cleanup = new Cleanup()
-t.teardown(() => cleanup.run())
-const cluster = new AppHosts(cleanup, 'a')
-const type = async (line: string): Promise<string> => await cluster.hivemind(...line.split(' '))
-const itemOf = async (line: string) => JSON.parse(await type(`${line} -o json`)).item
-const query = queriesOf(cluster)
+const site = appSite({ t, own: 'a' })
+const itemOf = async (line: string) => JSON.parse(await site.run(`${line} -o json`)).item
+const query = queriesOf(site)
 
-const { client, dataDir } = await cluster.fleet.init('a')
-await type('role enable hypervisor')
+const { client, dataDir } = await site.init('a')
+await site.run('role enable hypervisor')
 const { recoveryKey } = await itemOf('secret rotate')
-const repository = join(cluster.fleet.directory, 'repository')
-expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
-await importImage(cluster, APP)
-const file = join(cluster.fleet.directory, 'compose.yaml')
+const repository = site.path('repository')
+await site.a.run('backup enable', repository, '--recovery-key-file', '-', { input: recoveryKey })
+await importImage(site, APP)
+const file = site.path('compose.yaml')
 const volumes = { data: { 'x-hivemind': { backup: 'daily', size: '256M' } } }
 writeFileSync(file, JSON.stringify({ name: APP, services: { db: databaseService(APP) }, volumes }))
-expectOk(await cluster.apply(file, ['--yes']))
+expectOk(await applyFile(site, file, ['--yes']))
 await query(APP, 'CREATE TABLE orders AS SELECT 1 AS id')
-await type(`app backup ${APP}`)
+await site.run(`app backup ${APP}`)
 await query(APP, 'INSERT INTO orders VALUES (2)')
 const loss = `cd ${ENGINES[APP].path}; read pid < postmaster.pid; rm pg_wal/0*; kill -QUIT $pid`
 await run(['app', 'exec', APP, 'db', '--data-dir', dataDir, '--', 'sh', '-c', loss])
-await until('the problem', async () => /guest-fails/.test(await type('problems')))
+await until('the problem', async () => /guest-fails/.test(await site.run('problems')))
 
 t.test('problems begins with the PANIC, and its advice ends with the backup', async t => {
-  const [, cause, advice] = (await type('problems')).split('\n')
-  await until('the missing replica', async () => /replicas-missing/.test(await type('problems')))
+  const [, cause, advice] = (await site.run('problems')).split('\n')
+  await until('the missing replica', async () => /replicas-missing/.test(await site.run('problems')))
   t.match(cause, new RegExp(`exit code 1.*; it logs: .*${PANIC.source}$`))
   t.match(advice, /^ +\S+ Read its output /, 'a first release has no rollback')
   t.match(
     advice,
     /the latest backup, which is [\w ]+ old, and lose what was written to the volume data since then: hivemind [^,]+$/
   )
-  t.match(await type(`why app/${APP}`), new RegExp(`logs: .*${PANIC.source}\n(.*\n)*.*restore the latest backup`))
+  t.match(await site.run(`why app/${APP}`), new RegExp(`logs: .*${PANIC.source}\n(.*\n)*.*restore the latest backup`))
 })
 
 t.test('the cluster itself neither reports nor stores the line', async t => {
@@ -77,7 +72,7 @@ t.test('the cluster itself neither reports nor stores the line', async t => {
 
 t.test('a token gets the line only if it may read the logs, and no error otherwise', async t => {
   const problemsOf = async (name: string, rights: string): Promise<string> => {
-    const laptop = new Laptop(cluster)
+    const laptop = new Laptop(site)
     await laptop.signIn([name, ...rights.split(' ')])
     const { stdout, stderr } = expectOk(await laptop.run(['problems']))
     t.equal(stderr, '')
@@ -115,12 +110,12 @@ t.test('the console quotes the line, and links to the logs', { skip: NO_BROWSER 
 })
 
 t.test('the printed commands cure it, although a later backup has the damage', async t => {
-  await type(`app backup ${APP}`)
-  const { items } = JSON.parse(await type('problems -o json'))
+  await site.run(`app backup ${APP}`)
+  const { items } = JSON.parse(await site.run('problems -o json'))
   const { steps } = items.find(({ type }: { type: string }) => type === 'guest-fails')
   t.match(steps.at(-1).text, 'the last backup from before this problem')
-  t.match(await cluster.hivemind(...steps[0].command.slice(1)), PANIC)
-  await cluster.hivemind(...steps.at(-1).command.slice(1), '--yes')
+  t.match(await site.run(steps[0].command.slice(1)), PANIC)
+  await site.run(steps.at(-1).command.slice(1), '--yes')
   t.equal(await query(APP, 'SELECT id FROM orders'), '1')
-  await until('the end of the problem', async () => !(await type('problems')).includes('critical'))
+  await until('the end of the problem', async () => !(await site.run('problems')).includes('critical'))
 })

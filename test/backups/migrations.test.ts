@@ -7,7 +7,6 @@
  * Roles: backup, deployer, hypervisor, nginx.
  */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
 import { Backups } from '../rig/fixtures/database/backups.ts'
 import {
@@ -20,11 +19,9 @@ import {
   sql,
   TESTED_ENGINES
 } from '../rig/fixtures/database/engines.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Cleanup, type CommandResult, enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
 import { s3Unavailable } from '../rig/programs/s3.ts'
+import { appSite, appStatus, appsUnavailable, bringBack, loseNode } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs', 'psql') || s3Unavailable()
 if (skip !== false) {
@@ -40,12 +37,11 @@ const SWEEP_SIZES = { postgres: '640M', mariadb: '900M' } as const
 
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
-const cluster = new AppHosts(cleanup)
-const { fleet } = cluster
-await fleet.init('a')
-await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'a')
-const { s3 } = await Backups.enable(cleanup, cluster)
-const query = queriesOf(cluster)
+const site = appSite({ cleanup })
+await site.init('a')
+await site.run('role enable hypervisor --on a')
+const { s3 } = await Backups.enable(cleanup, site)
+const query = queriesOf(site)
 
 async function apply(app: Engine, migration: string): Promise<CommandResult> {
   const { path, environment, random } = ENGINES[app]
@@ -58,17 +54,17 @@ async function apply(app: Engine, migration: string): Promise<CommandResult> {
     load: { ...client, tmpfs: [path], command: ['sh', '-c', `while :; do ${insert}; sleep 0.1; done`] },
     migrate: { ...client, volumes, command: ['sh', '-c', migration], deploy: { mode: 'replicated-job' } }
   }
-  const file = join(fleet.directory, 'compose.yaml')
+  const file = site.path('compose.yaml')
   const volume = { 'x-hivemind': { backup: 'daily', size: IS_SWEEP ? SWEEP_SIZES[app] : '128M' } }
   writeFileSync(file, JSON.stringify({ name: app, services, volumes: { data: volume } }))
-  return await cluster.run(['apply', '-f', file, '--yes', '--wait', '5m'])
+  return await site.try('apply -f', file, '--yes', '--wait', '5m')
 }
 
 /** Apply a migration that fails after its work. @returns the commands that `apply` prints */
 async function fail(app: Engine, release: number, migration: string): Promise<readonly string[]> {
   const applied = apply(app, `${migration}; exit 1`)
   const { at } = await until('the snapshot', async () =>
-    (await cluster.status(app)).snapshots?.find(one => one.release === release && one.state !== 'wanted')
+    (await appStatus(site, app)).snapshots?.find(one => one.release === release && one.state !== 'wanted')
   )
   t.comment(`${app}: release ${release} has waited at most ${Date.now() - Date.parse(at)} ms for its snapshot`)
   const { code, stdout } = await applied
@@ -83,16 +79,16 @@ async function committed(app: Engine): Promise<readonly [string, string]> {
   return [statement, await query(app, statement)]
 }
 
-const type = async (line = ''): Promise<CommandResult> => await cluster.run([...line.split(' '), '--yes'])
+const type = async (line = ''): Promise<CommandResult> => await site.try(line, '--yes')
 
 for (const app of TESTED_ENGINES) {
   const options = { skip: unavailable(ENGINES[app].program) }
   const command = (release: number): string => `app restore ${app} --before-release ${release}`
 
   await t.test(`${app}: the printed command brings back a dropped table`, options, async t => {
-    await importImage(cluster, app)
+    await importImage(site, app)
     expectOk(await apply(app, sql(app, 'CREATE TABLE orders (id serial PRIMARY KEY, amount int, note text)')))
-    await cluster.hivemind('app', 'backup', app)
+    await site.run('app backup', app)
     await s3.kill()
     const [statement, rows] = await committed(app)
     const drop = sql(app, 'DROP TABLE orders')
@@ -102,9 +98,9 @@ for (const app of TESTED_ENGINES) {
     await t.rejects(query(app, statement), /exist/, 'data never goes back by itself')
     t.match(await type(`${command(2)} --undo`), { code: 2, stderr: /cannot be combined/ })
 
-    await cluster.lose('a')
+    await loseNode(site, 'a')
     await s3.start()
-    await cluster.bringBack('a')
+    await bringBack(site, 'a')
     expectOk(await type(command(2)))
     t.equal(await query(app, statement), rows)
   })
@@ -124,7 +120,7 @@ for (const app of TESTED_ENGINES) {
   })
 
   await t.test(`${app}: a snapshot that gives way to the service is a problem, and is refused`, options, async t => {
-    await cluster.hivemind('app', 'backup', app)
+    await site.run('app backup', app)
     await s3.kill()
     const filler = `${ENGINES[app].path}/filler`
     const isFull = `[ $$(df -Pm ${filler} | awk 'END { print $$4 }') -lt 100 ]`
@@ -134,10 +130,10 @@ for (const app of TESTED_ENGINES) {
       `until head -c 20000000 /dev/zero >> ${filler}; sync; ${isFull}; do :; done; rm ${filler}`
     )
     const isReported = async (): Promise<boolean> =>
-      (await cluster.run(['problems', '-o', 'json'])).stdout.includes(`release ${4 + RETRIES} was dropped`)
+      (await site.try('problems -o json')).stdout.includes(`release ${4 + RETRIES} was dropped`)
     await until('the problem', isReported)
     t.match(await type(command(4 + RETRIES)), { stderr: /needed the space.*app restore \w+ --at app\./s })
     await s3.start()
-    await cluster.hivemind('app', 'remove', app, '--yes')
+    await site.run('app remove', app, '--yes')
   })
 }

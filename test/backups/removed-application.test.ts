@@ -5,14 +5,11 @@
  * Roles: backup, deployer, hypervisor.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
+import { commandsOf } from '../rig/clients/remedies.ts'
 import { buildImage } from '../rig/fixtures/images/debian-images.ts'
-import { commandsOf } from '../remedies/case.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, expectOk, run, unavailable, until } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable, loseNode } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs', 'pgbench')
 if (skip !== false) {
@@ -34,70 +31,54 @@ volumes:
 `
 const RESTORE = 'app restore shop --volume data'
 
-const cleanup = new Cleanup()
-t.teardown(() => cleanup.run())
-const cluster = new AppHosts(cleanup)
-const { fleet } = cluster
-const file = join(fleet.directory, 'compose.yaml')
+const site = appSite({ t })
+const file = site.path('compose.yaml')
 
-const type = async (line: string): Promise<string> => await cluster.hivemind(...line.split(' '))
 const restoresIn = (text: string): readonly string[] =>
   text
     .split('\n')
-    .flatMap(line => commandsOf(line, { from: '', raises: [] }))
+    .flatMap(line => commandsOf(line))
     .filter(command => command.includes('restore'))
 
 async function query(sql: string): Promise<string> {
-  const words = [
-    'app',
-    'exec',
-    'shop',
-    'db',
-    '--data-dir',
-    fleet.agent('a').dataDir,
-    '--',
-    'psql',
-    '-Upostgres',
-    '-qAtc',
-    sql
-  ]
+  const words = ['app', 'exec', 'shop', 'db', '--data-dir', site.a.dataDir, '--', 'psql', '-Upostgres', '-qAtc', sql]
   return expectOk(await run(words)).stdout.trim()
 }
 
 t.before(async () => {
-  const image = join(fleet.directory, 'postgres.tar')
-  const repository = join(fleet.directory, 'repository')
+  const image = site.path('postgres.tar')
+  const repository = site.path('repository')
   buildImage('postgres', image)
   mkdirSync(repository)
   writeFileSync(file, FILE)
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   for (const line of ['role enable hypervisor', 'node tag b data=yes', `image import postgres ${image}`])
-    await type(line)
-  expectOk(await cluster.apply(file, ['--yes']))
+    await site.run(line)
+  expectOk(await applyFile(site, file, ['--yes']))
   await query('CREATE TABLE orders AS SELECT generate_series(1, 1000) AS number')
-  const { recoveryKey } = JSON.parse(await type('secret rotate -o json')).item
-  expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
-  for (const line of ['app backup shop', 'app remove shop --yes', 'node tag a data=yes']) await type(line)
+  const { recoveryKey } = JSON.parse(await site.run('secret rotate -o json')).item
+  await site.a.run('backup enable', repository, '--recovery-key-file', '-', { input: recoveryKey })
+  for (const line of ['app backup shop', 'app remove shop --yes', 'node tag a data=yes']) await site.run(line)
 })
 
 t.test('a restore leaves the intact volume of a removed application alone', async t => {
-  t.match((await cluster.run(['app', 'restore', 'shop', '--yes'])).stderr, /still have newer data.*hivemind apply/s)
+  t.match((await site.try('app restore shop --yes')).stderr, /still have newer data.*hivemind apply/s)
 })
 
 t.test('once its node is gone, all advice names one restore, after which apply serves the rows', async t => {
-  await cluster.lose('b')
-  await type('node remove b --force --reason burnt --yes')
+  await loseNode(site, 'b')
+  await site.run('node remove b --force --reason burnt --yes')
   const { remedy } = await until('the problem of the volume', async () =>
-    (await fleet.agent('a').client.call('problem-list')).items.find(({ object }) => object === 'vm/volume.shop_data')
+    (await site.a.client.call('problem-list')).items.find(({ object }) => object === 'vm/volume.shop_data')
   )
   t.same(restoresIn(remedy), [RESTORE])
   for (const words of [
     ['apply', '-f', file],
     ['volume', 'restore', 'shop_data']
   ])
-    t.same(restoresIn((await cluster.run([...words, '--yes'])).stderr), [RESTORE], words.join(' '))
-  t.match(await type(`${RESTORE} --yes`), /the volumes of shop are restored, .*: hivemind apply\n$/)
-  expectOk(await cluster.apply(file))
+    t.same(restoresIn((await site.try(words, '--yes')).stderr), [RESTORE], words.join(' '))
+  t.match(await site.run(`${RESTORE} --yes`), /the volumes of shop are restored, .*: hivemind apply\n$/)
+  expectOk(await applyFile(site, file))
   t.equal(await query('SELECT count(*), sum(number) FROM orders'), '1000|500500')
 })

@@ -15,9 +15,9 @@ import { recordUnreadable } from '../../packages/roles/hypervisor/src/hypervisor
 import { salvageFiles } from '../../packages/roles/hypervisor/src/hypervisor/backups/volumes.ts'
 import { pathIn } from '../../packages/roles/hypervisor/src/hypervisor/os/untrusted-paths.ts'
 import { shell } from '../../packages/roles/hypervisor/test/support/odd-files.ts'
-import { NEW_RESTIC } from '../../scripts/setup/conda.js'
-import { Cleanup } from '../rig/cleanup.ts'
+import { Cleanup } from '../rig/index.ts'
 import { S3_KEYS, S3Server } from '../rig/programs/s3.ts'
+import { NEW_RESTIC } from '../rig/repository.ts'
 import { flipByte, packsOf } from './packs.ts'
 
 const isSweep = process.env['SWEEP'] === 'all'

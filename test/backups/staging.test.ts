@@ -5,14 +5,11 @@
  * Roles: backup, deployer, hypervisor, nginx.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
 import { get } from '../rig/clients/load.ts'
 import { Shop } from '../rig/fixtures/shop.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, expectOk, runSystem, unavailable, until } from '../rig/index.ts'
+import { applyFile, appSite, appStatus, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
 if (skip !== false) {
@@ -21,11 +18,9 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-t.teardown(() => cleanup.run())
-const cluster = new AppHosts(cleanup)
-const { fleet, network } = cluster
-const { file } = new Shop(fleet.directory)
+const site = appSite({ t })
+const { network } = site
+const { file } = new Shop(site.directory)
 
 const REFRESH = 'app restore blog --as staging --replace --wait 2m'
 
@@ -43,45 +38,44 @@ volumes:
 
 async function apply(app: string, volume = 'data', ...words: readonly string[]): Promise<void> {
   writeFileSync(file, composeOf(app, volume))
-  expectOk(await cluster.apply(file, ['-p', app, '--yes', ...words]))
+  expectOk(await applyFile(site, file, ['-p', app, '--yes', ...words]))
 }
 
-const type = async (line: string): Promise<string> => await cluster.hivemind(...line.split(' '))
 const list = async (line: string): Promise<Array<Record<string, string>>> =>
-  JSON.parse(await type(`${line} -o json`)).items
+  JSON.parse(await site.run(`${line} -o json`)).items
 
 /** @param row - is added first */
 const rows = async (app: string, row = ''): Promise<string[]> =>
   (await get(network.ip('a'), `${app}.test`, `/cgi-bin/migrations?${row}`)).body.split('\n').filter(Boolean)
 
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
-  const { recoveryKey } = JSON.parse(await type('secret rotate -o json')).item
-  const repository = join(fleet.directory, 'repository')
+  await site.init('a')
+  await site.join('b', 'a')
+  const { recoveryKey } = JSON.parse(await site.run('secret rotate -o json')).item
+  const repository = site.path('repository')
   mkdirSync(repository)
   await apply('blog')
   await rows('blog', 'first')
-  expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
-  await type('app backup blog')
+  await site.a.run('backup enable', repository, '--recovery-key-file', '-', { input: recoveryKey })
+  await site.run('app backup blog')
 })
 
 t.test('a copy takes a file with the image of its source', async t => {
-  await type('app restore blog --as staging --wait 2m')
+  await site.run('app restore blog --as staging --wait 2m')
   await apply('staging')
   t.same(await rows('staging', 'trial'), ['first', 'trial'])
 })
 
 t.test('a refresh names routes and egress, asks, changes only the copy, and can be undone', async t => {
   await rows('blog', 'second')
-  await type('app backup blog')
+  await site.run('app backup blog')
   await rows('blog', 'third')
-  t.match(await cluster.run(REFRESH.split(' ')), {
+  t.match(await site.try(REFRESH), {
     stdout: /open routes: staging.test\/\nwarning: these services have egress.*: web\n/,
     stderr: /replace the data of staging \(volume data\) with that of blog/
   })
   t.same(await rows('staging'), ['first', 'trial'])
-  t.match(await type(`${REFRESH} --yes`), 'to go back: hivemind app restore staging --undo')
+  t.match(await site.run(`${REFRESH} --yes`), 'to go back: hivemind app restore staging --undo')
   t.same(
     [await rows('staging'), await rows('blog')],
     [
@@ -89,8 +83,8 @@ t.test('a refresh names routes and egress, asks, changes only the copy, and can 
       ['first', 'second', 'third']
     ]
   )
-  t.match(await type('app backup staging'), 'backed up staging_data')
-  await type('app restore staging --undo --yes')
+  t.match(await site.run('app backup staging'), 'backed up staging_data')
+  await site.run('app restore staging --undo --yes')
   t.same(await rows('staging'), ['first', 'trial'])
 })
 
@@ -99,10 +93,10 @@ t.test('commands of volumes list and discard the kept disk, and move the volume'
     (await list('volume disks')).map(({ name }) => name),
     ['staging_data']
   )
-  t.match(await type('volume discard staging_data --yes'), 'deleted its disks')
+  t.match(await site.run('volume discard staging_data --yes'), 'deleted its disks')
   const nodeOfCopy = async () => (await list('volume list')).find(({ name }) => name === 'staging_data')?.['node']
   const other = (await nodeOfCopy()) === 'a' ? 'b' : 'a'
-  await type(`volume migrate staging_data --to ${other} --yes`)
+  await site.run(`volume migrate staging_data --to ${other} --yes`)
   t.equal(await nodeOfCopy(), other)
   t.same(
     (await list('app stats staging')).map(({ node }) => node),
@@ -114,46 +108,46 @@ t.test('commands of volumes list and discard the kept disk, and move the volume'
 const keptIds = async (): Promise<unknown[]> => (await list('volume disks')).map(({ id }) => id).sort()
 const idOfCopy = async () => (await list('volume list')).find(({ name }) => name === 'staging_data')?.['id']
 
-const refresh = async (...words: string[]) => expectOk(await cluster.run([...REFRESH.split(' '), '--yes', ...words]))
+const refresh = async (...words: string[]) => expectOk(await site.try(REFRESH, '--yes', ...words))
 
 /** How many files of volumes the nodes have, and how many loop devices use their files. */
 const footprint = (): number[] =>
   [
-    runSystem('find', fleet.directory, '-xdev', '-name', 'volume.ext4'),
+    runSystem('find', site.directory, '-xdev', '-name', 'volume.ext4'),
     runSystem('losetup', '--noheadings', '-O', 'BACK-FILE')
-  ].map(text => text.split('\n').filter(path => path.startsWith(`${fleet.directory}/`)).length)
+  ].map(text => text.split('\n').filter(path => path.startsWith(`${site.directory}/`)).length)
 
 t.test('a refresh deletes the disks of earlier refreshes, says so first, and spares that of a restore', async t => {
   const ofRestore = await idOfCopy()
-  await type('app restore staging --yes --wait 2m')
+  await site.run('app restore staging --yes --wait 2m')
   const first = await idOfCopy()
   const { stderr } = await refresh()
   t.notMatch(stderr, 'this deletes')
   const second = await idOfCopy()
   const before = footprint()
   const announcement = new RegExp(`this deletes the disks that earlier refreshes.*\\(${first}, `)
-  const asked = await cluster.run(REFRESH.split(' '))
+  const asked = await site.try(REFRESH)
   t.match(asked.stdout + asked.stderr, announcement)
   t.strictSame(await keptIds(), [ofRestore, first].sort())
   t.match((await refresh()).stderr, announcement)
   t.strictSame(await keptIds(), [ofRestore, second].sort())
   t.strictSame(footprint(), before)
-  t.match(await type('volume disks'), /^staging_data +. +stopped +[\d.]+ MiB +\d+ min ago /m)
+  t.match(await site.run('volume disks'), /^staging_data +. +stopped +[\d.]+ MiB +\d+ min ago /m)
 })
 
 t.test('a refresh whose service fails deletes nothing, even when that service is stopped', async t => {
   const before = await keptIds()
   const present = await idOfCopy()
   await rows('blog', 'staging-poison')
-  await type('app backup blog')
-  expectOk(await fleet.run('a', 'app exec blog web -- busybox sed -i /poison/d /data/migrations'.split(' ')))
+  await site.run('app backup blog')
+  await site.a.run('app exec blog web -- busybox sed -i /poison/d /data/migrations')
   await refresh('--detach')
-  await until('its failing check', async () => (await type('app logs staging --health')).includes('poison'))
-  await type('app stop staging --yes --wait 2m')
+  await until('its failing check', async () => (await site.run('app logs staging --health')).includes('poison'))
+  await site.run('app stop staging --yes --wait 2m')
   t.strictSame(await keptIds(), [...before, present].sort())
-  t.equal((await cluster.status('staging')).restore?.discarding?.length, 1)
-  await type('app restore staging --undo --yes --wait 2m')
-  await type('app start staging --wait 2m')
+  t.equal((await appStatus(site, 'staging')).restore?.discarding?.length, 1)
+  await site.run('app restore staging --undo --yes --wait 2m')
+  await site.run('app start staging --wait 2m')
   t.strictSame([await idOfCopy(), await rows('staging')], [present, ['first', 'second']])
   t.strictSame(
     (await keptIds()).filter(id => before.includes(id)),
@@ -162,19 +156,19 @@ t.test('a refresh whose service fails deletes nothing, even when that service is
 })
 
 t.test('the advice leads back to the data after apply --empty and volume remove', async t => {
-  const follow = async (text: string): Promise<string> => await type(/: hivemind (.+)/.exec(text)?.[1] ?? text)
+  const follow = async (text: string): Promise<string> => await site.run(/: hivemind (.+)/.exec(text)?.[1] ?? text)
   await apply('blog', 'fresh', '--empty', 'fresh')
-  const removed = await type('volume remove blog_data --yes')
-  await until('the kept disk', async () => (await type('volume disks')).includes('blog_data'), 30_000)
+  const removed = await site.run('volume remove blog_data --yes')
+  await until('the kept disk', async () => (await site.run('volume disks')).includes('blog_data'), 30_000)
   t.match(await follow(removed), /^blog_data /m)
-  await follow((await cluster.run('app restore blog --before-release 2 --yes'.split(' '))).stderr)
+  await follow((await site.try('app restore blog --before-release 2 --yes')).stderr)
   t.same(await rows('blog'), ['first', 'second', 'third'])
 })
 
 t.test('app logs shows what a failing health check has printed', async t => {
-  t.equal(await type('app logs staging --health'), '')
+  t.equal(await site.run('app logs staging --health'), '')
   await rows('staging', 'staging-poison')
-  const printed = await until('a failure', async () => (await type('app logs staging --health')) || undefined)
+  const printed = await until('a failure', async () => (await site.run('app logs staging --health')) || undefined)
   t.match(printed, /\| staging-poison$/m)
 })
 
@@ -191,17 +185,16 @@ volumes:
   data: { x-hivemind: { backup: daily, size: 64M } }
 `
   )
-  const read = async (): Promise<string> =>
-    expectOk(await fleet.run('a', 'app exec moved db -- busybox cat /data/rows'.split(' '))).stdout
-  const dump = join(fleet.directory, 'rows')
+  const read = async (): Promise<string> => await site.a.run('app exec moved db -- busybox cat /data/rows')
+  const dump = site.path('rows')
   writeFileSync(dump, 'dump\n')
-  expectOk(await cluster.apply(file, ['-p', 'moved', '--yes', '--no-start']))
-  await type(`app cp moved ${dump} db:/data/copied`)
-  await t.rejects(type('app start moved db'), /moved_data before the snapshot of release 1/)
-  await type('app start moved db --force --wait 2m')
-  await type(`app cp moved ${dump} db:/data/rows`)
-  await type('app start moved --wait 2m')
+  expectOk(await applyFile(site, file, ['-p', 'moved', '--yes', '--no-start']))
+  await site.run(`app cp moved ${dump} db:/data/copied`)
+  await t.rejects(site.run('app start moved db'), /moved_data before the snapshot of release 1/)
+  await site.run('app start moved db --force --wait 2m')
+  await site.run(`app cp moved ${dump} db:/data/rows`)
+  await site.run('app start moved --wait 2m')
   t.equal(await read(), 'migrated\n')
-  await type('app restore moved --before-release 1 --yes --wait 2m')
+  await site.run('app restore moved --before-release 1 --yes --wait 2m')
   t.equal(await read(), 'dump\n')
 })

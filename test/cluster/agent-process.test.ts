@@ -20,8 +20,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@hivemind/api'
 import t from 'tap'
-import { run, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, run, until } from '../rig/index.ts'
 
 const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const root = mkdtempSync(join(tmpdir(), 'hm-process-'))

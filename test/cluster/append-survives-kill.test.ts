@@ -4,20 +4,19 @@
  * them while processes are killed.
  */
 import t from 'tap'
-import { Fleet } from '../rig/fleet.ts'
 import { convergedLogs } from '../rig/clients/logs.ts'
 import { appendNumbers, firstDifference, logErrors, newLedger } from '../rig/clients/writers.ts'
+import { Site } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 t.test('killing the leader during 1,000 appends loses and duplicates nothing', async t => {
-  await fleet.voters(3)
-  await fleet.join('d', 'b')
-  const agents = [...fleet.agents.values()]
+  await site.voters(3)
+  await site.join('d', 'b')
+  const agents = [...site.nodes.values()]
   const ledger = newLedger()
   for (const cycle of [0, 1]) {
-    const leader = await fleet.leader()
+    const leader = await site.leader()
     const survivors = agents.filter(agent => agent !== leader).map(agent => agent.client)
     let killing: Promise<void> | null = null
     await appendNumbers(survivors, ledger, {
@@ -28,11 +27,11 @@ t.test('killing the leader during 1,000 appends loses and duplicates nothing', a
       // On a busy machine an election can outlast the 1.2 s after which agents refuse writes.
       whileDegraded: 'wait',
       between: count => {
-        if (count >= cycle * 1_000 + 500) killing ??= fleet.kill(leader.name)
+        if (count >= cycle * 1_000 + 500) killing ??= site.node(leader.name).kill()
       }
     })
     await killing
-    await fleet.start(leader.name)
+    await site.node(leader.name).start()
   }
   t.equal(ledger.acknowledged.size, 2_000, 'every append is acknowledged in the end')
   const exports = await convergedLogs(agents)
@@ -47,7 +46,7 @@ t.test('killing the leader during 1,000 appends loses and duplicates nothing', a
 })
 
 t.test('killing all agents at once loses no acknowledged event', async t => {
-  const agents = [...fleet.agents.values()]
+  const agents = [...site.nodes.values()]
   const ledger = newLedger()
   let killing: Promise<unknown> | null = null
   await appendNumbers(
@@ -60,13 +59,13 @@ t.test('killing all agents at once loses no acknowledged event', async t => {
       deadlineMs: 1_500,
       whileDegraded: 'wait',
       between: count => {
-        if (count >= 300) killing ??= Promise.all(agents.map(agent => fleet.kill(agent.name)))
+        if (count >= 300) killing ??= Promise.all(agents.map(agent => site.node(agent.name).kill()))
       }
     }
   )
   await killing
   t.ok(ledger.acknowledged.size >= 300, 'some events were acknowledged before the end')
-  await Promise.all(agents.map(agent => fleet.start(agent.name)))
-  await fleet.leader()
+  await Promise.all(agents.map(agent => site.node(agent.name).start()))
+  await site.leader()
   for (const rows of await convergedLogs(agents)) t.same(logErrors(ledger, rows), [])
 })

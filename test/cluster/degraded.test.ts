@@ -3,27 +3,26 @@
  * returns, the others recover without a restart. Method: three real voters, two of which are killed.
  */
 import t from 'tap'
-import { Fleet, lite, run, until } from '../rig/fleet.ts'
+import { lite, run, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 t.test(
   'without two of three voters the cluster is degraded, refuses writes and serves reads until one returns',
   async t => {
-    await fleet.voters(3)
-    await fleet.join('d', 'a')
-    const token = await fleet.token()
-    const a = fleet.agent('a')
+    await site.voters(3)
+    await site.join('d', 'a')
+    const token = await site.token()
+    const a = site.a
     await a.client.log.append({ type: 'test.before', payload: 1 })
-    await fleet.kill('b')
-    await fleet.kill('c')
+    await site.b.kill()
+    await site.c.kill()
 
     const append = await run(['log', 'append', '--type', 'test.refused', '{}', '--data-dir', a.dataDir])
     t.equal(append.code, 7, 'append exits with code 7')
     t.match(append.stderr, /HIVE_DEGRADED/)
     await until('a and d to say degraded', async () =>
-      (await Promise.all([a, fleet.agent('d')].map(agent => agent.client.status()))).every(status => status.degraded)
+      (await Promise.all([a, site.d].map(agent => agent.client.status()))).every(status => status.degraded)
     )
 
     const shown = await lite(['status', '--data-dir', a.dataDir])
@@ -40,11 +39,11 @@ t.test(
       'a linearizable read is refused'
     )
 
-    const { result } = await fleet.tryJoin('e', 'a', ['--token', token])
+    const { result } = await site.tryJoin('e', 'a', ['--token', token])
     t.equal(result.code, 7, 'a join is refused')
     t.match(result.stderr, /HIVE_DEGRADED/)
 
-    await fleet.start('b')
+    await site.b.start()
     await until('a leader', async () => (await a.client.status()).leader)
     const again = await a.client.log.append({ type: 'test.after', payload: 2 })
     t.ok(again.index > 0)

@@ -8,13 +8,12 @@ import os from 'node:os'
 import { join } from 'node:path'
 import type { HostFacts } from '@hivemind/api'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 const factsOf = async (name: string, via: string): Promise<HostFacts | null> =>
-  (await fleet.agent(via).client.call('member-show', { params: { name } })).item.facts
+  (await site.node(via).client.call('member-show', { params: { name } })).item.facts
 
 const known = (name: string, via: string, more: (facts: HostFacts) => boolean = () => true): Promise<HostFacts> =>
   until(`facts of ${name} at ${via}`, async () => {
@@ -23,9 +22,9 @@ const known = (name: string, via: string, more: (facts: HostFacts) => boolean = 
   })
 
 t.before(async () => {
-  await fleet.voters(3)
-  await fleet.join('d', 'a')
-  await fleet.join('e', 'b')
+  await site.voters(3)
+  await site.join('d', 'a')
+  await site.join('e', 'b')
 })
 
 t.test('the facts of a member are correct and the same on all voters', async t => {
@@ -48,7 +47,7 @@ t.test('a member without the facts of others requests what it has to show', asyn
 })
 
 t.test('node show prints facts as text and as JSON', async t => {
-  const { code, stdout, stderr } = await fleet.run('b', ['node', 'show', 'd'])
+  const { code, stdout, stderr } = await site.b.try('node show d')
   t.equal(code, 0, stderr)
   for (const name of [
     'facts +updated ',
@@ -59,13 +58,13 @@ t.test('node show prints facts as text and as JSON', async t => {
     'agent +hivemind \\d'
   ])
     t.match(stdout, new RegExp(`^${name}`, 'm'), name)
-  const json = await fleet.run('b', ['node', 'show', 'd', '--json'])
+  const json = await site.b.try('node show d --json')
   const { item } = JSON.parse(json.stdout) as { item: { facts: HostFacts } }
   t.equal(item.facts.host?.name, os.hostname())
 })
 
 t.test('the state that a role observes is shown beside the definition of a resource, and is no log entry', async t => {
-  const path = join(fleet.agent('d').dataDir, 'watcher')
+  const path = join(site.d.dataDir, 'watcher')
   mkdirSync(path)
   writeFileSync(
     join(path, 'index.ts'),
@@ -79,34 +78,33 @@ export const role = defineRole({
   }
 })`
   )
-  expectOk(await fleet.run('a', ['role', 'enable', path, '--on', 'd']))
-  expectOk(await fleet.run('a', ['resource', 'create', 'vm', 'web-1', '-d', '{"cpus":2}', '--parent', 'd']))
-  const seen = async (via: string): Promise<string> => (await fleet.run(via, ['resource', 'show', 'vm/web-1'])).stdout
+  await site.a.run('role enable', path, '--on', 'd')
+  await site.a.run('resource create vm web-1 -d {"cpus":2} --parent d')
+  const seen = async (via: string): Promise<string> => (await site.node(via).try('resource show vm/web-1')).stdout
   for (const via of ['a', 'b', 'e']) {
     await until(`the observed state at ${via}`, async () =>
       /^definition +\{"cpus":2\}\nobserved +\{"cpus":2,"up":true\} {2}d, role watcher, /m.test(await seen(via))
     )
   }
-  t.match((await fleet.run('b', ['node', 'show', 'd'])).stdout, /^observes +vm\/web-1 +\{"cpus":2,"up":true\}/m)
-  expectOk(await fleet.run('a', ['resource', 'change', 'web-1', '-d', '{"cpus":4}']))
+  t.match((await site.b.try('node show d')).stdout, /^observes +vm\/web-1 +\{"cpus":2,"up":true\}/m)
+  await site.a.run('resource change web-1 -d {"cpus":4}')
   await until('the current observation', async () => /observed +\{"cpus":4/.test(await seen('a')))
   t.match(await seen('a'), /^version +2$/m, 'an observation does not change the definition')
-  expectOk(await fleet.run('a', ['role', 'disable', 'watcher', '--yes']))
+  await site.a.run('role disable watcher --yes')
   await until('the observation to be withdrawn', async () => !/observed/.test(await seen('a')))
 })
 
 t.test('facts survive the restart of a member, and newer ones of a restarted node replace them', async t => {
   const before = await known('d', 'b')
-  await fleet.kill('a')
-  await fleet.start('a')
+  await site.a.restart()
   t.equal((await known('d', 'a')).boot, before.boot)
-  await fleet.kill('d')
+  await site.d.kill()
   t.same(
     { ...(await factsOf('d', 'b')), ageMs: 0 },
     { ...before, ageMs: 0 },
     'the last facts of a stopped node are shown'
   )
-  await fleet.start('d')
+  await site.d.start()
   for (const via of ['a', 'b', 'c']) {
     const after = await known('d', via, ({ boot }) => boot > before.boot)
     t.not(after.agent?.startedAt, before.agent?.startedAt, via)
@@ -114,18 +112,18 @@ t.test('facts survive the restart of a member, and newer ones of a restarted nod
 })
 
 t.test('removed nodes have no facts any more, and neither have those that left', async t => {
-  t.equal((await fleet.run('a', ['node', 'remove', 'd', '--yes'])).code, 0)
-  t.equal((await fleet.run('e', ['leave', '--yes'])).code, 0)
-  fleet.agent('e').pid = 0
+  t.equal((await site.a.try('node remove d --yes')).code, 0)
+  t.equal((await site.node('e').try('leave --yes')).code, 0)
+  site.node('e').pid = 0
   for (const via of ['a', 'b', 'c']) {
     for (const name of ['d', 'e']) {
       await until(
         `the facts of ${name} to disappear at ${via}`,
-        async () => (await fleet.run(via, ['node', 'show', name])).code === 5
+        async () => (await site.node(via).try('node show', name)).code === 5
       )
     }
     await until('the facts of both to disappear', async () =>
-      /^hivemind_feed_origins 3$/m.test(await fleet.agent(via).client.call('metrics'))
+      /^hivemind_feed_origins 3$/m.test(await site.node(via).client.call('metrics'))
     )
   }
 })

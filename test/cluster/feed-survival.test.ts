@@ -6,12 +6,12 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, until } from '../rig/fleet.ts'
+import { Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const directory = mkdtempSync(join(tmpdir(), 'hm-feed-'))
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
   rmSync(directory, { recursive: true, force: true })
 })
 
@@ -47,17 +47,17 @@ function seenBy(name: string): string {
 }
 
 t.test('the next holder of a role gets the facts of the holder that died', async t => {
-  await fleet.voters(3)
-  for (const name of ['d', 'e']) await fleet.join(name, 'a')
-  const { client } = fleet.agent('a')
+  await site.voters(3)
+  for (const name of ['d', 'e']) await site.join(name, 'a')
+  const { client } = site.a
   const enable = async (at: string, members: readonly string[], config = {}): Promise<unknown> =>
     await client.call('role-enable', { body: { source: { type: 'path', at }, members: [...members], config } })
   await enable(writeRole('meter', METER), [])
   const sum = writeRole('sum', SUM)
   await enable(sum, ['d'], { directory })
   await until('the facts of all nodes', async () => seenBy('d') === 'a,b,c,d,e')
-  process.kill(fleet.agent('d').pid, 'SIGKILL')
-  fleet.agent('d').pid = 0
+  process.kill(site.d.pid, 'SIGKILL')
+  site.d.pid = 0
   await enable(sum, ['d', 'e'], { directory })
   await until('the facts of all nodes, also of the dead one', async () => seenBy('e') === 'a,b,c,d,e')
   t.pass()

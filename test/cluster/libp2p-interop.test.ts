@@ -4,13 +4,11 @@
  */
 import t from 'tap'
 import { noise, rawNode, tls } from '../../packages/core/net/test/fixtures/raw-node.ts'
-import { Fleet } from '../rig/fleet.ts'
+import { startSite } from '../rig/index.ts'
 
 t.test('a libp2p node connects with Noise and with TLS', async t => {
-  const fleet = new Fleet()
-  t.teardown(async () => await fleet.stop())
-  await fleet.voters(1)
-  const { address } = fleet.agent('a')
+  const site = await startSite({ t })
+  const { address } = site.a
   for (const [encrypter, name] of [
     [noise(), '/noise'],
     [tls(), '/tls/1.0.0']

@@ -4,16 +4,15 @@
  * `npm run torture -- --entries 100000` does it at full size.
  */
 import t from 'tap'
-import { Fleet, until } from '../rig/fleet.ts'
 import { appendNumbers, newLedger } from '../rig/clients/writers.ts'
+import { Site, until } from '../rig/index.ts'
 import { setRetention } from '../rig/steps/retention.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 t.test('a new voter installs a snapshot, fetches the remaining history, and votes', async t => {
-  const a = await fleet.init('a')
-  await setRetention(fleet, 'a', 5_000)
+  const a = await site.init('a')
+  await setRetention(site, 'a', 5_000)
   const ledger = newLedger()
   await appendNumbers([a.client], ledger, {
     first: 0,
@@ -28,7 +27,7 @@ t.test('a new voter installs a snapshot, fetches the remaining history, and vote
     const status = await a.client.status()
     return status.snapshotIndex >= 50_000 && status.firstIndex > 1 && status
   })
-  const b = await fleet.join('b', 'a', ['--voter'])
+  const b = await site.join('b', 'a', ['--voter'])
   await until('b to vote and agree', async () => {
     const left = await a.client.status()
     const right = await b.client.status()

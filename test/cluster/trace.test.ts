@@ -7,12 +7,11 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { Fleet, run, startCommand, until } from '../rig/fleet.ts'
 import { convergedLogs } from '../rig/clients/logs.ts'
+import { run, Site, startCommand, until } from '../rig/index.ts'
 
 const CHECKER = fileURLToPath(new URL('../../examples/02-check-election-safety.ts', import.meta.url))
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 interface Row {
   readonly event: string
@@ -21,7 +20,7 @@ interface Row {
   readonly number: number
 }
 
-const traceOf = (name: string): string => join(fleet.directory, `${name}.ndjson`)
+const traceOf = (name: string): string => site.path(`${name}.ndjson`)
 const rowsOf = (name: string): readonly Row[] =>
   readFileSync(traceOf(name), 'utf8')
     .trimEnd()
@@ -30,17 +29,16 @@ const rowsOf = (name: string): readonly Row[] =>
 const files = ['a', 'b', 'c'].map(traceOf)
 
 t.test('the traces of three voters show one leader for each term', async t => {
-  const agents = await fleet.voters(3)
+  const agents = await site.voters(3)
   for (const { name } of agents) {
-    await fleet.kill(name)
-    await fleet.start(name, { more: ['--trace', traceOf(name)] })
+    await site.node(name).restart({ more: ['--trace', traceOf(name)] })
   }
-  const first = await fleet.leader()
+  const first = await site.leader()
   await first.client.log.append({ type: 'test.traced', payload: {} })
-  await fleet.kill(first.name)
-  const second = await fleet.leader()
+  await site.node(first.name).kill()
+  const second = await site.leader()
   await second.client.log.append({ type: 'test.traced', payload: {} })
-  await fleet.start(first.name, { more: ['--trace', traceOf(first.name)] })
+  await site.node(first.name).start({ more: ['--trace', traceOf(first.name)] })
   await convergedLogs(agents)
   const checked = await run(files, CHECKER)
   t.match(checked, { code: 0, stdout: /lines in 3 traces: \d+ terms with one leader each/ })
@@ -53,23 +51,23 @@ t.test('the traces of three voters show one leader for each term', async t => {
 })
 
 t.test('a trace ends with a complete line after a graceful stop', async t => {
-  const { name } = await fleet.leader()
+  const { name } = await site.leader()
   const livesOf = (): number => rowsOf(name).filter(({ number }) => number === 1).length
   const before = livesOf()
-  await fleet.run(name, ['agent', 'stop'])
-  fleet.agent(name).pid = 0
-  const words = ['agent', 'run', '--data-dir', fleet.agent(name).dataDir, '--trace', traceOf(name)]
+  await site.node(name).try('agent stop')
+  site.node(name).pid = 0
+  const words = ['agent', 'run', '--data-dir', site.node(name).dataDir, '--trace', traceOf(name)]
   const running = startCommand(words)
   t.teardown(() => running.child.kill('SIGKILL'))
-  await until('the agent to answer', () => fleet.agent(name).client.status({ deadlineMs: 1_000 }))
-  await fleet.run(name, ['agent', 'stop'])
+  await until('the agent to answer', () => site.node(name).client.status({ deadlineMs: 1_000 }))
+  await site.node(name).try('agent stop')
   await running.ended
   t.ok(readFileSync(traceOf(name), 'utf8').endsWith('}\n'), 'the last line is complete')
   t.equal(livesOf(), before + 1, 'process starts are distinguished')
 })
 
 t.test('the checker reports a term with two leaders', async t => {
-  const forged = join(fleet.directory, 'forged.ndjson')
+  const forged = site.path('forged.ndjson')
   const stolen = rowsOf('b')
     .concat(rowsOf('a'), rowsOf('c'))
     .find(({ event }) => event === 'BecomeLeader')
@@ -79,8 +77,8 @@ t.test('the checker reports a term with two leaders', async t => {
 })
 
 t.test('an agent does not start if its trace cannot be opened', async t => {
-  const { dataDir, name } = [...fleet.agents.values()].find(({ pid }) => pid === 0) ?? fleet.agent('a')
-  if (fleet.agent(name).pid !== 0) await fleet.kill(name)
-  const result = await run(['agent', 'run', '--data-dir', dataDir, '--trace', join(fleet.directory, 'no', 'such')])
+  const { dataDir, name } = [...site.nodes.values()].find(({ pid }) => pid === 0) ?? site.a
+  if (site.node(name).pid !== 0) await site.node(name).kill()
+  const result = await run(['agent', 'run', '--data-dir', dataDir, '--trace', join(site.directory, 'no', 'such')])
   t.match(result, { code: 78, stderr: /HIVE_AGENT_TRACE/ })
 })

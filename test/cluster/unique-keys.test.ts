@@ -4,20 +4,19 @@
  */
 import { HivemindError } from '@hivemind/base'
 import t from 'tap'
-import { type Agent, type CommandResult, Fleet, until } from '../rig/fleet.ts'
+import { type CommandResult, type Node, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 const CLAIMS = 1_000
 
 t.before(async () => {
-  await fleet.voters(3)
-  await fleet.join('d', 'a')
+  await site.voters(3)
+  await site.join('d', 'a')
 })
 
 const ok = async (agent: string, words: string): Promise<CommandResult> => {
-  const result = await fleet.run(agent, words.split(' '))
+  const result = await site.node(agent).try(words)
   if (result.code !== 0) throw new Error(`${words}: ${result.stderr}`)
   return result
 }
@@ -48,7 +47,7 @@ function decide<Answer>(call: () => Promise<Answer>): Promise<Decision<Answer>> 
 }
 
 /** @returns `won`, or the code and the message of the refusal without its index */
-async function claim({ client }: Agent, key: string, holder: string): Promise<string> {
+async function claim({ client }: Node, key: string, holder: string): Promise<string> {
   const { refusal, isInDoubt } = await decide(() => client.call('key-claim', { body: { key, holder } }))
   if (refusal === undefined || (isInDoubt && refusal.message.includes(`is held by "${holder}"`))) return 'won'
   return `${refusal.code}: ${refusal.message.replace(/ since index \d+$/, ' since index N')}`
@@ -58,7 +57,7 @@ const countsOf = (outcomes: readonly string[]): Record<string, number> =>
   Object.fromEntries([...Map.groupBy(outcomes, outcome => outcome)].map(([outcome, all]) => [outcome, all.length]))
 
 t.test('one of 1,000 concurrent claims of a key succeeds, and the others learn the name of the holder', async t => {
-  const agents = [...fleet.agents.values()]
+  const agents = [...site.nodes.values()]
   const key = 'ip-10.0.0.7'
   const outcomes = await Promise.all(
     Array.from({ length: CLAIMS }, (_, at) => claim(agents[at % agents.length]!, key, `worker-${at}`))
@@ -73,7 +72,7 @@ t.test('one of 1,000 concurrent claims of a key succeeds, and the others learn t
 
 t.test('a key has one holder in all its spellings', async t => {
   const spellings = ['mac-02:42:0A:00:00:01', 'mac-02:42:0a:00:00:01', 'mac-0242.0a00.0001', 'mac-02-42-0A-00-00-01']
-  const agents = [...fleet.agents.values()]
+  const agents = [...site.nodes.values()]
   const outcomes = await Promise.all(spellings.map((key, at) => claim(agents[at]!, key, `worker-${at}`)))
   t.same(countsOf(outcomes.map(outcome => outcome.replace(/:.*/, ''))), { won: 1, HIVE_KEY_TAKEN: 3 })
   const shown = await Promise.all(
@@ -84,13 +83,13 @@ t.test('a key has one holder in all its spellings', async t => {
 })
 
 t.test('a resource is created with all of its keys or not at all, and releases them', async t => {
-  const { client } = fleet.agent('b')
+  const { client } = site.b
   await ok('a', 'resource create vm web-1 --parent d --keys ip-10.0.0.5,port-d/80 --tags zone=ams')
-  const refused = await fleet.run('b', ['resource', 'create', 'vm', 'web-2', '--keys', 'ip-10.0.0.6,port-d/80'])
+  const refused = await site.b.try('resource create vm web-2 --keys ip-10.0.0.6,port-d/80')
   t.equal(refused.code, 6)
   t.match(refused.stderr, /port-d\/80 is held by vm\/web-1/)
   await t.rejects(client.call('key-show', { params: { key: 'ip-10.0.0.6' } }), { code: 'HIVE_NOT_FOUND' })
-  await until('the resource at d', () => fleet.agent('d').client.call('resource-show', { params: { name: 'web-1' } }))
+  await until('the resource at d', () => site.d.client.call('resource-show', { params: { name: 'web-1' } }))
   t.match((await ok('d', 'node tree')).stdout, /^d {2}up.*\n {2}vm\/web-1 {2}zone=ams ip-10\.0\.0\.5 port-d\/80$/m)
   await client.call('resource-change', { params: { name: 'web-1' }, body: { keys: ['ip-10.0.0.5'] } })
   const shop = { kind: 'site', name: 'shop', parent: 'vm/web-1', keys: ['port-d/80'], definition: { port: 80 } }
@@ -108,9 +107,9 @@ t.test('a resource is created with all of its keys or not at all, and releases t
 })
 
 t.test('one of two concurrent changes to the same version of a resource fails', async t => {
-  await fleet.agent('a').client.call('resource-create', { body: { kind: 'site', name: 'blog' } })
+  await site.a.client.call('resource-create', { body: { kind: 'site', name: 'blog' } })
   const changes = await Promise.allSettled(
-    [...fleet.agents.values()].map(
+    [...site.nodes.values()].map(
       async ({ name, client }) =>
         await client.call('resource-change', {
           params: { name: 'blog' },
@@ -128,12 +127,12 @@ t.test('concurrent changes that expect no version all take effect', async t => {
     item: {
       resource: { id }
     }
-  } = await fleet.agent('a').client.call('resource-create', { body: { kind: 'site', name: 'wiki' } })
+  } = await site.a.client.call('resource-create', { body: { kind: 'site', name: 'wiki' } })
   const changes = { a: { name: 'notes' }, b: { tags: { team: 'docs' } }, d: { definition: { port: 81 } } }
   const params = { name: id }
   const decisions = await Promise.all(
     Object.entries(changes).map(([agent, body]) =>
-      decide(() => fleet.agent(agent).client.call('resource-change', { params, body }))
+      decide(() => site.node(agent).client.call('resource-change', { params, body }))
     )
   )
   t.same(
@@ -142,7 +141,7 @@ t.test('concurrent changes that expect no version all take effect', async t => {
   )
   const last = Math.max(...decisions.map(({ answer }) => answer?.item.resource.version ?? 0))
   const changed = await until('the last change', async () => {
-    const { item } = await fleet.agent('a').client.call('resource-show', { params })
+    const { item } = await site.a.client.call('resource-show', { params })
     return item.version >= last && item
   })
   t.has(changed, { ...changes.a, ...changes.b, ...changes.d })

@@ -1,33 +1,27 @@
-/**
- * Goal: every command works through a leader, a follower and a plain member, in every output format, and explains wrong
- * arguments. Method: a real cluster of three voters and a member, driven as by a user.
- */
-import { join } from 'node:path'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, lite, run, startCommand, until } from '../rig/fleet.ts'
 import { convergedLogs } from '../rig/clients/logs.ts'
+import { type CommandResult, lite, run, Site, startCommand, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 const json = (result: CommandResult): { apiVersion: string; kind: string; item: never; items: never[] } =>
   JSON.parse(result.stdout)
 
 /** Wait until all agents have applied a change of a role or of the log. */
-const settled = async (): Promise<unknown> => await convergedLogs([...fleet.agents.values()])
+const settled = async (): Promise<unknown> => await convergedLogs([...site.nodes.values()])
 
 t.before(async () => {
-  await fleet.voters(3)
-  await fleet.join('d', 'a')
-  t.match(await fleet.run('d', ['epoch', 'bump', '--yes']), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
-  expectOk(await fleet.run('a', ['config', 'set', 'members.write', 'all'])) // The commands work on every node.
+  await site.voters(3)
+  await site.join('d', 'a')
+  t.match(await site.d.try('epoch bump --yes'), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
+  await site.a.run('config set members.write all') // The commands work on every node.
   await settled()
 })
 
 /** Repeat a command until the cluster is stable enough for it. */
 const done = async (name: string, words: readonly string[]): Promise<string> =>
   await until(`${words.join(' ')} to succeed`, async () => {
-    const { code, stdout, stderr } = await fleet.run(name, [...words])
+    const { code, stdout, stderr } = await site.node(name).try(words)
     if (code !== 0) throw new Error(stderr)
     return stdout
   })
@@ -65,11 +59,7 @@ for (const [name, who] of [
 t.test('a follower shows everything as JSON', async t => {
   await Promise.all(
     LOOKS.map(async ([words, kind]) => {
-      t.match(
-        json(await fleet.run('b', [...words.split(' '), '-o', 'json'])),
-        { apiVersion: 'hivemind/v1', kind },
-        words
-      )
+      t.match(json(await site.b.try(words, '-o', 'json')), { apiVersion: 'hivemind/v1', kind }, words)
     })
   )
 })
@@ -103,7 +93,7 @@ const WRONG: ReadonlyArray<readonly [words: string, exit: number, says: RegExp]>
 t.test('impossible requests fail with an exit code, a reason and a hint', async t => {
   await Promise.all(
     WRONG.map(async ([words, exit, says]) => {
-      const { code, stdout, stderr } = await fleet.run('b', words.split(' '))
+      const { code, stdout, stderr } = await site.b.try(words)
       t.equal(code, exit, words)
       t.equal(stdout, '')
       t.match(stderr, says)
@@ -113,12 +103,12 @@ t.test('impossible requests fail with an exit code, a reason and a hint', async 
 })
 
 t.test('an address or a directory without an agent gives exit code 3', async t => {
-  t.equal((await run(['status', '--data-dir', join(fleet.directory, 'nobody')])).code, 3)
+  t.equal((await run(['status', '--data-dir', site.path('nobody')])).code, 3)
   t.equal((await run(['status', '--addr', 'unix:///nowhere/agent.sock'])).code, 3)
 })
 
 t.test('the agent is found through environment variables', async t => {
-  const { dataDir } = fleet.agent('d')
+  const { dataDir } = site.d
   const byDirectory = await run(['status'], undefined, { env: { HIVEMIND_DATA_DIR: dataDir } })
   t.match(byDirectory.stdout, /agent +d /)
   const byAddress = await run(['status'], undefined, { env: { HIVEMIND_ADDR: `unix://${dataDir}/agent.sock` } })
@@ -126,21 +116,21 @@ t.test('the agent is found through environment variables', async t => {
 })
 
 t.test('lines from stdin are appended in order, and an error names the next line', async t => {
-  const made = await fleet.run('d', ['log', 'append', '--type', 'step', '-'], { input: '1\n2\n3\n' })
+  const made = await site.d.try('log append --type step -', { input: '1\n2\n3\n' })
   t.equal(made.stdout.trim().split('\n').length, 3)
   await settled()
-  const rows = json(await fleet.run('b', ['log', 'tail', '--type', 'step', '-o', 'json'])).items
+  const rows = json(await site.b.try('log tail --type step -o json')).items
   t.same(
     rows.map(({ payload }) => payload),
     [1, 2, 3]
   )
-  const bad = await fleet.run('d', ['log', 'append', '--type', 'step', '-'], { input: '4\n{bad\n' })
+  const bad = await site.d.try('log append --type step -', { input: '4\n{bad\n' })
   t.equal(bad.code, 2)
   t.match(bad.stderr, /line 2 of stdin is not valid JSON[\s\S]*No line was appended/)
 })
 
 t.test('log tail -f continues after a restart of its agent, without gaps or duplicates', async t => {
-  const { dataDir } = fleet.agent('d')
+  const { dataDir } = site.d
   const tail = startCommand(['log', 'tail', '-f', '-n', '0', '--type', 'beat', '-o', 'ndjson', '--data-dir', dataDir])
   const beats = (): readonly unknown[] =>
     tail
@@ -150,16 +140,16 @@ t.test('log tail -f continues after a restart of its agent, without gaps or dupl
       .filter(line => line.startsWith('{'))
       .map(line => (JSON.parse(line) as { payload: unknown }).payload)
   const beat = async (number: number): Promise<unknown> =>
-    await fleet.agent('a').client.log.append({ type: 'beat', payload: number })
+    await site.a.client.log.append({ type: 'beat', payload: number })
   let sent = 0
   await until('the tail to start', async () => {
     await beat(sent++)
     return beats().length > 0
   })
   const first = Number(beats()[0])
-  await fleet.kill('d')
+  await site.d.kill()
   await beat(sent++)
-  await fleet.start('d')
+  await site.d.start()
   await beat(sent++)
   await until('the tail to catch up', async () => beats().at(-1) === sent - 1)
   t.same(
@@ -171,33 +161,33 @@ t.test('log tail -f continues after a restart of its agent, without gaps or dupl
 })
 
 t.test('log export is the same on every member, and --from skips the beginning', async t => {
-  const logs = await convergedLogs([...fleet.agents.values()])
+  const logs = await convergedLogs([...site.nodes.values()])
   for (const log of logs) t.same(log, logs[0])
-  const part = await fleet.run('d', ['log', 'export', '--from', '5'])
+  const part = await site.d.try('log export --from 5')
   t.same(JSON.parse(part.stdout.split('\n')[0] ?? ''), logs[0]?.[4])
 })
 
 t.test('a token has all options, is printed alone, and is invalid once revoked', async t => {
   const words = ['join-token', 'create', '--role', 'web', '--uses', '3', '--ttl', '2h', '--voter', '--reason', 'test']
-  const plain = await fleet.run('d', words)
+  const plain = await site.d.try(words)
   t.match(plain.stdout, /^hmj_\S+\n$/)
   t.match(plain.stderr, /3 uses, 2 h 0 m, voters/)
-  const made = json(await fleet.run('b', [...words, '-o', 'json']))
+  const made = json(await site.b.try(words, '-o', 'json'))
   t.match(made, { kind: 'JoinTokenCreated', item: { role: 'web', uses: 3, voter: true } })
   const { id, token } = made.item as { id: string; token: string }
-  t.equal((await fleet.run('b', ['join-token', 'revoke', id, '--yes'])).code, 0)
-  const { result } = await fleet.tryJoin('x', 'b', ['--token', token])
+  t.equal((await site.b.try('join-token revoke', id, '--yes')).code, 0)
+  const { result } = await site.tryJoin('x', 'b', ['--token', token])
   t.equal(result.code, 9)
   t.match(result.stderr, /HIVE_TOKEN_REVOKED/)
 })
 
 t.test('a join without a token shows its progress, and an operator approves it', async t => {
-  const joining = fleet.tryJoin('n', 'd', [])
+  const joining = site.tryJoin('n', 'd', [])
   const request = await until('the request to be listed', async () =>
-    (await fleet.agent('a').client.call('join-request-list')).items.find(({ status }) => status === 'waiting')
+    (await site.a.client.call('join-request-list')).items.find(({ status }) => status === 'waiting')
   )
   t.match(await done('b', ['join-request', 'show', request.id]), /name +n/)
-  const newcomer = ['--data-dir', join(fleet.directory, 'n')]
+  const newcomer = ['--data-dir', site.path('n')]
   const seen = await until('the newcomer to know its request', async () => {
     const { stdout } = await run(['status', ...newcomer])
     return stdout.includes(request.id) && stdout
@@ -206,60 +196,60 @@ t.test('a join without a token shows its progress, and an operator approves it',
   t.match(seen, `approval, request ${request.id}`)
   const early = await run(['log', 'append', '--type', 'x', '1', ...newcomer])
   t.match(early.stderr, /HIVE_NOT_MEMBER/)
-  t.equal((await fleet.run('c', ['join-request', 'approve', request.id, '--reason', 'known'])).code, 0)
+  t.equal((await site.c.try('join-request approve', request.id, '--reason', 'known')).code, 0)
   const { result } = await joining
   t.equal(result.code, 0, result.stderr)
   t.match(result.stderr, /reached [\s\S]*found cluster test[\s\S]*approved[\s\S]*ready/)
-  const again = await fleet.run('a', ['join-request', 'approve', request.id])
+  const again = await site.a.try('join-request approve', request.id)
   t.match(again, { code: 0, stdout: /nothing changed: J-\S+ was approved before/ })
-  const other = await fleet.run('a', ['join-request', 'deny', request.id, '--reason', 'too late'])
+  const other = await site.a.try('join-request deny', request.id, '--reason', 'too late')
   t.match(other, { code: 6, stderr: /HIVE_REQUEST_DECIDED/ }, 'a request is decided once')
 })
 
 t.test('leadership goes to the named voter, or to any', async t => {
   t.match(await done('d', ['cp', 'transfer', 'b']), /^b is the leader/)
-  await until('b to lead', async () => (await fleet.leader()).name === 'b')
+  await until('b to lead', async () => (await site.leader()).name === 'b')
   t.match(await done('a', ['cp', 'transfer', '-o', 'json']), /LeadershipTransferred/)
 })
 
 t.test('a member becomes a voter, and the leader stops voting but stays a member', async t => {
-  t.match((await fleet.run('a', ['cp', 'add', 'd', '--reason', 'more'])).stdout, /^added voter d\nindex \d+/)
-  const { name } = await fleet.leader()
-  const removed = await fleet.run('d', ['cp', 'remove', name, '--yes'])
+  t.match((await site.a.try('cp add d --reason more')).stdout, /^added voter d\nindex \d+/)
+  const { name } = await site.leader()
+  const removed = await site.d.try('cp remove', name, '--yes')
   t.match(removed.stdout, new RegExp(`^removed voter ${name}`), removed.stderr)
   await settled()
-  const peers = json(await fleet.run('d', ['cp', 'peers', '-o', 'json'])).items as ReadonlyArray<{ name: string }>
+  const peers = json(await site.d.try('cp peers -o json')).items as ReadonlyArray<{ name: string }>
   t.same(
     peers.map(peer => peer.name).sort(),
     ['a', 'b', 'c', 'd'].filter(one => one !== name)
   )
-  t.match((await fleet.run('d', ['node', 'show', name])).stdout, /membership +member/)
+  t.match((await site.d.try('node show', name)).stdout, /membership +member/)
 })
 
 t.test('an epoch has a reason, and -w on a terminal shows the change', async t => {
-  const watching = startCommand(['epoch', 'show', '-w', '--data-dir', fleet.agent('a').dataDir], 'terminal')
+  const watching = startCommand(['epoch', 'show', '-w', '--data-dir', site.a.dataDir], 'terminal')
   await until('the first picture', async () => watching.written().includes('account:'))
-  const bumped = await fleet.run('d', ['epoch', 'bump', '--yes', '--from', '1', '--reason', 'spring'])
+  const bumped = await site.d.try('epoch bump --yes --from 1 --reason spring')
   t.match(bumped.stdout, /^epoch 2\nindex \d+/)
   await until('the second picture', async () => watching.written().includes('spring'))
   t.match(watching.written(), '\u001b[H\u001b[J', 'the terminal is redrawn')
   watching.child.stdin?.write('\u0003')
   await watching.ended
-  await until('the epoch at b', async () => (await fleet.agent('b').client.status()).epoch === 2)
-  t.match((await fleet.run('b', ['epoch', 'show'])).stdout, /2 +\d+ .*spring/)
+  await until('the epoch at b', async () => (await site.b.client.status()).epoch === 2)
+  t.match((await site.b.try('epoch show')).stdout, /2 +\d+ .*spring/)
 })
 
 t.test('an agent stops and starts by command, and doctor reports its state', async t => {
-  const d = fleet.agent('d')
-  t.match((await fleet.run('d', ['agent', 'stop'])).stdout, /agent stopped/)
-  t.match((await fleet.run('d', ['agent', 'stop'])).stdout, /no agent runs/)
-  const stopped = await fleet.run('d', ['doctor'])
+  const d = site.d
+  t.match((await site.d.try('agent stop')).stdout, /agent stopped/)
+  t.match((await site.d.try('agent stop')).stdout, /no agent runs/)
+  const stopped = await site.d.try('doctor')
   t.equal(stopped.code, 1)
   t.match(stopped.stdout, /failing +process +the agent is not running[\s\S]*hivemind agent start/)
-  t.match((await fleet.run('d', ['agent', 'start'])).stdout, /agent d started/)
-  t.match((await fleet.run('d', ['agent', 'start'])).stdout, /already running/)
-  t.match((await fleet.run('d', ['agent', 'start', '--peer', d.address])).stdout, `you vouched for ${d.address}`)
-  await fleet.run('d', ['agent', 'stop'])
+  t.match((await site.d.try('agent start')).stdout, /agent d started/)
+  t.match((await site.d.try('agent start')).stdout, /already running/)
+  t.match((await site.d.try('agent start --peer', d.address)).stdout, `you vouched for ${d.address}`)
+  await site.d.try('agent stop')
   const running = startCommand(['agent', 'run', '--data-dir', d.dataDir])
   await until('the agent to answer', () => d.client.status({ deadlineMs: 1_000 }))
   running.child.kill('SIGTERM')
@@ -269,7 +259,7 @@ t.test('an agent stops and starts by command, and doctor reports its state', asy
 })
 
 t.test('hivemind-lite shows everything, healthy and degraded, with its age', async t => {
-  const { name, dataDir } = await fleet.leader()
+  const { name, dataDir } = await site.leader()
   const looks = ['status', 'nodes', 'log', 'health', 'who-leads', 'version']
   await until('the problem of d', async () => /voter d /.test((await lite(['health', '--data-dir', dataDir])).stdout))
   await Promise.all(
@@ -281,11 +271,11 @@ t.test('hivemind-lite shows everything, healthy and degraded, with its age', asy
       t.match(JSON.parse((await lite([word, '--json', '--data-dir', dataDir])).stdout), { apiVersion: 'hivemind/v1' })
     })
   )
-  const voters = (await fleet.agent(name).client.call('control-plane-list')).items.map(peer => peer.name)
-  for (const voter of voters) if (voter !== name && voter !== 'd') await fleet.kill(voter)
-  await until('degraded', async () => (await fleet.agent(name).client.status()).degraded)
+  const voters = (await site.node(name).client.call('control-plane-list')).items.map(peer => peer.name)
+  for (const voter of voters) if (voter !== name && voter !== 'd') await site.node(voter).kill()
+  await until('degraded', async () => (await site.node(name).client.status()).degraded)
   const codes = await Promise.all(looks.map(async word => (await lite([word, '--data-dir', dataDir])).code))
   t.same(codes, [7, 0, 0, 2, 7, 0], 'status, nodes, log, health, who-leads, version')
   t.match((await lite(['nodes', '--data-dir', dataDir])).stdout, /DEGRADED: no quorum/)
-  t.equal((await fleet.run(name, ['doctor'])).code, 7)
+  t.equal((await site.node(name).try('doctor')).code, 7)
 })

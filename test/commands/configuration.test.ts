@@ -5,32 +5,28 @@
  * Roles: all.
  */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
 import { ADA, BOB } from '../../packages/roles/ssh-proxy/test/keys.ts'
-import { type CommandResult, expectOk, Fleet } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { type CommandResult, expectOk, freePort, Site } from '../rig/index.ts'
 
 const skip = !existsSync('/usr/sbin/nginx') && 'needs nginx'
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  await site.stopProcesses()
+  await site.stop()
 })
 
-const hivemind = async (...words: readonly string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout
-const exported = async (...more: readonly string[]): Promise<string> =>
-  await hivemind('export', '--kinds', 'site', ...more)
+const exported = async (...more: readonly string[]): Promise<string> => await site.a.run('export --kinds site', ...more)
 
 async function run(verb: 'plan' | 'apply', text: string, ...more: readonly string[]): Promise<CommandResult> {
-  const file = join(fleet.directory, 'hivemind.yaml')
+  const file = site.path('hivemind.yaml')
   writeFileSync(file, text)
-  return await fleet.run('a', [verb, '-f', file, ...more])
+  return await site.a.try([verb, '-f', file, ...more])
 }
 
 /** Each write of a configuration shows in these. */
 async function versions(): Promise<unknown> {
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   const rows = [...(await client.call('resource-list')).items, ...(await client.call('role-list')).items]
   return [rows.map(({ name, changedIndex }) => [name, changedIndex]), (await client.call('cron-list')).items]
 }
@@ -43,7 +39,7 @@ export const role = defineRole({
   select: () => 0, reconcile () {}, actions: { rest: { input: z.object({}), run () {} } }
 })
 `
-const ROLE_PATH = join(fleet.directory, 'pages.ts')
+const ROLE_PATH = site.path('pages.ts')
 
 /** As `hivemind export` writes it. */
 const configuration = async (): Promise<string> => `hivemind: 1
@@ -57,7 +53,7 @@ roles:
     settings:
       providers:
         local:
-          directory: ${join(fleet.directory, 'machines')}
+          directory: ${site.path('machines')}
   nginx:
     nodes:
       - a
@@ -111,8 +107,8 @@ const withLocalClients = (text: string): string =>
   text.replace('  dns:\n    settings:\n', '$&      clients:\n        - local\n')
 
 t.test('the configuration of a cluster', { skip }, async t => {
-  await fleet.init()
-  mkdirSync(join(fleet.directory, 'machines'))
+  await site.init()
+  mkdirSync(site.path('machines'))
   writeFileSync(ROLE_PATH, ROLE)
   let text = await configuration()
 
@@ -144,7 +140,7 @@ t.test('the configuration of a cluster', { skip }, async t => {
   })
 
   await t.test('changes settings before what needs them, and keeps state', async t => {
-    await hivemind('scale', 'pause', 'px')
+    await site.a.run('scale pause px')
     text = text
       .replace(/(listen: .*)/, '$1\n      zones:\n        - example.org')
       .replace('www.hive.internal', 'example.org')
@@ -156,7 +152,7 @@ t.test('the configuration of a cluster', { skip }, async t => {
       .replace('5GB', '6GB')
     t.match(expectOk(await run('apply', text, '--prune', '--yes')).stdout, /~ pool px\n {4}maximum: 2 -> 3\n/)
     t.equal(await exported(), withLocalClients(text))
-    t.match(await hivemind('pool', 'list'), /paused/)
+    t.match(await site.a.run('pool list'), /paused/)
   })
 
   await t.test('says what was done when a role refuses something after its new settings', async t => {
@@ -172,7 +168,7 @@ t.test('the configuration of a cluster', { skip }, async t => {
   })
 
   await t.test('prunes only what it created, and only when told so', async t => {
-    await hivemind('user', 'add', 'bob', BOB)
+    await site.a.run('user add bob', BOB)
     expectOk(await run('apply', `hivemind: 1\nsource: main\nusers:\n  bob: { keys: [${BOB}], groups: [ops] }\n`))
     const empty = 'hivemind: 1\nsource: main\n'
     t.match(await run('apply', empty, '--prune'), { code: 6, stdout: /- user ada\n.*0 to change, 7 to remove/s })

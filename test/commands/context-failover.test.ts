@@ -5,23 +5,19 @@ import { createServer } from 'node:https'
 import { join } from 'node:path'
 import { contextNamed, keepVoters, knownVoters } from '@hivemind/command'
 import t from 'tap'
-import { runSystem } from '../rig/cleanup.ts'
-import { expectOk, Fleet, lite, run } from '../rig/fleet.ts'
+import { expectOk, freePort, lite, run, runSystem, Site } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
-import { freePort } from '../rig/ports.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
-const env = { HOME: join(fleet.directory, 'laptop') }
+const site = new Site({ t })
+const env = { HOME: site.path('laptop') }
 const laptop = async (line: string, program?: string) => await run(line.split(' '), program, { env })
-const on = async (name: string, line: string) => expectOk(await fleet.run(name, line.split(' '))).stdout
 const saved = () => contextNamed(env, 'prod')
 const knownPorts = () => new Set(knownVoters(env, saved()).voters.map(({ addr }) => Number(new URL(addr).port)))
 const ports = { a: await freePort(), b: await freePort(), c: await freePort() }
 
 const REQUEST = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -subj'.split(' ')
-const authorityFile = join(fleet.directory, 'authority.pem')
-const signedFile = join(fleet.directory, 'signed.pem')
+const authorityFile = site.path('authority.pem')
+const signedFile = site.path('signed.pem')
 const authority = runSystem('openssl', ...REQUEST, '/CN=authority')
 writeFileSync(authorityFile, authority)
 
@@ -36,17 +32,17 @@ const signedPem = (): string =>
 const age = (): void => keepVoters(env, saved(), { learnedAt: 0, lastAddr: saved().addr })
 
 t.test('a context learns the voters with an open port, and follows their changes', async t => {
-  await fleet.voters(3)
-  for (const name of ['a', 'c'] as const) await on(name, `agent https on --listen 127.0.0.1:${ports[name]}`)
-  expectOk(await laptop(`context add prod ${JSON.parse(await on('a', 'person add ann --admin -o json')).item.link}`))
+  await site.voters(3)
+  for (const name of ['a', 'c'] as const) await site.node(name).run(`agent https on --listen 127.0.0.1:${ports[name]}`)
+  expectOk(await laptop(`context add prod ${JSON.parse(await site.a.run('person add ann --admin -o json')).item.link}`))
   expectOk(await laptop('context use prod'))
   t.strictSame(knownPorts(), new Set([ports.a, ports.c]))
   const writtenAt = (): number => statSync(join(env.HOME, '.hivemind/contexts.json')).mtimeMs
   const before = writtenAt()
   writeFileSync(signedFile, signedPem())
-  await on('b', `agent https on --listen 127.0.0.1:${ports.b} --certificate ${signedFile} --key ${signedFile}`)
-  await on('c', 'agent https off')
-  t.match(await on('c', 'agent https -o json'), /"turnedOff": ?true/, 'setup can tell that an admin has closed it')
+  await site.b.run(`agent https on --listen 127.0.0.1:${ports.b} --certificate ${signedFile} --key ${signedFile}`)
+  await site.c.run('agent https off')
+  t.match(await site.c.run('agent https -o json'), /"turnedOff": ?true/, 'setup can tell that an admin has closed it')
   age()
   expectOk(await laptop('node list'))
   t.strictSame(knownPorts(), new Set([ports.a, ports.b]))
@@ -61,11 +57,11 @@ t.test('release 0.1.3 uses the same file', async t => {
 
 t.test('a frozen voter is passed over for one with a renewed certificate, and stays known', async t => {
   writeFileSync(signedFile, signedPem())
-  await on('b', 'agent https on')
-  process.kill(fleet.agent('a').pid, 'SIGSTOP')
+  await site.b.run('agent https on')
+  process.kill(site.a.pid, 'SIGSTOP')
   t.match(expectOk(await laptop('auth whoami')).stdout, /^node +b,/m)
-  await fleet.kill('a')
-  await fleet.leader()
+  await site.a.kill()
+  await site.leader()
   age()
   expectOk(await laptop('node tag c zone=fra'))
   t.equal(knownVoters(env, saved()).lastAddr, `https://127.0.0.1:${ports.b}`)
@@ -101,12 +97,12 @@ t.test('a server with another certificate gets no request', async t => {
 
 t.test('neither does one with another certificate of the same authority', async t => {
   // A voter of release 0.1.4 reports only the certificate of the authority.
-  const certificate = await on('b', 'agent https --pem')
+  const certificate = await site.b.run('agent https --pem')
   const voters = knownVoters(env, saved()).voters.map(one =>
     one.addr.endsWith(`:${ports.b}`) ? { ...one, certificate } : one
   )
   keepVoters(env, saved(), { voters })
-  await fleet.kill('b')
+  await site.b.kill()
   const pem = signedPem()
   let connections = 0
   let requests = 0

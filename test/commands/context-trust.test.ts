@@ -5,28 +5,23 @@
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { join } from 'node:path'
 import { contextNamed, keepVoters } from '@hivemind/command'
 import t from 'tap'
-import { runSystem } from '../rig/cleanup.ts'
-import { expectOk, Fleet, run } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { expectOk, freePort, run, runSystem, Site } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 const REQUEST = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -subj'.split(' ')
-const authority = join(fleet.directory, 'authority.pem')
-const signed = join(fleet.directory, 'signed.pem')
+const authority = site.path('authority.pem')
+const signed = site.path('signed.pem')
 writeFileSync(authority, runSystem('openssl', ...REQUEST, '/CN=authority'))
 const NAME = ['-addext', 'subjectAltName=DNS:localhost']
 writeFileSync(signed, runSystem('openssl', ...REQUEST, '/CN=api', ...NAME, '-CA', authority))
-const env = { HOME: join(fleet.directory, 'laptop'), NODE_EXTRA_CA_CERTS: authority }
+const env = { HOME: site.path('laptop'), NODE_EXTRA_CA_CERTS: authority }
 const laptop = async (line: string) => await run(line.split(' '), undefined, { env })
-const on = async (name: string, line: string) => expectOk(await fleet.run(name, line.split(' '))).stdout
 const ports = { a: await freePort(), c: await freePort() }
 
 async function add(context: string, node: string): Promise<void> {
-  const { link } = JSON.parse(await on(node, `person add ${context} --admin -o json`)).item
+  const { link } = JSON.parse(await site.node(node).run(`person add ${context} --admin -o json`)).item
   expectOk(await laptop(`context add ${context} ${link}`))
 }
 
@@ -49,24 +44,25 @@ async function connectionsOf(line: string, context: string): Promise<number> {
 }
 
 t.test('a voter that is only down is still tried', async t => {
-  await fleet.voters(3)
-  for (const [name, port] of Object.entries(ports)) await on(name, `agent https on --listen 127.0.0.1:${port}`)
+  await site.voters(3)
+  for (const [name, port] of Object.entries(ports))
+    await site.node(name).run(`agent https on --listen 127.0.0.1:${port}`)
   for (const [context, node] of [
     ['other', 'a'],
     ['own', 'c'],
     ['late', 'c']
   ] as const)
     await add(context, node)
-  await on('c', `agent https on --certificate ${signed} --key ${signed}`)
+  await site.c.run(`agent https on --certificate ${signed} --key ${signed}`)
   await add('named', 'c')
-  await fleet.kill('c')
-  await fleet.leader()
+  await site.c.kill()
+  await site.leader()
   await learn('own')
   t.not(await connectionsOf('node list', 'own'), 0)
 })
 
 t.test('a voter that is shut out is not tried, even at the address of the context', async t => {
-  await on('a', 'epoch bump --require-approval --yes')
+  await site.a.run('epoch bump --require-approval --yes')
   for (const context of ['other', 'own']) {
     await learn(context)
     t.equal(await connectionsOf('node list', context), 0, context)
@@ -81,14 +77,14 @@ t.test('the same holds for a context that knows the voter by the name in the cer
 })
 
 t.test('an approval brings the voter back', async t => {
-  await on('a', 'join-request approve c')
+  await site.a.run('join-request approve c')
   await learn('own')
   t.not(await connectionsOf('agent https', 'own'), 0)
 })
 
 t.test('a voter that was removed is not tried', async t => {
-  await on('a', 'cp remove c --yes')
-  await on('a', 'node remove c --yes')
+  await site.a.run('cp remove c --yes')
+  await site.a.run('node remove c --yes')
   await learn('late')
   t.equal(await connectionsOf('node list', 'late'), 0)
 })

@@ -9,19 +9,18 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runSync } from '@hivemind/system'
 import t from 'tap'
-import { Fleet, expectOk as ok, run, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, expectOk as ok, run, Site, until } from '../rig/index.ts'
 
 const CHECKER = fileURLToPath(new URL('../../examples/02-check-election-safety.ts', import.meta.url))
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  await fleet.run('c', ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  await site.c.try('agent stop --processes')
+  await site.stop()
 })
 
-const on = async (node: string, line: string, input = '') => await fleet.run(node, line.split(' '), { input })
-const fileOf = (node: string, name: string): string => readFileSync(join(fleet.agent(node).dataDir, name), 'utf8')
-const settingsOf = async (node: string) => (await fleet.agent(node).client.call('debug-show')).item
+const on = async (node: string, line: string, input = '') => await site.node(node).try(line, { input })
+const fileOf = (node: string, name: string): string => readFileSync(join(site.node(node).dataDir, name), 'utf8')
+const settingsOf = async (node: string) => (await site.node(node).client.call('debug-show')).item
 
 /** What must not be in a bundle, by its place. */
 const secrets = new Map<string, string>()
@@ -53,7 +52,7 @@ const roleSource = (): string => `import { defineRole } from '@hivemind/role'
   })`
 
 async function plantCanaries(): Promise<void> {
-  const source = join(fleet.directory, 'leaky.ts')
+  const source = site.path('leaky.ts')
   writeFileSync(source, roleSource())
   ok(await on('a', 'secret set password --roles leaky', canary('secret')))
   const lines = [
@@ -66,9 +65,9 @@ async function plantCanaries(): Promise<void> {
     `log append --type t.${canary('event type')} {"text":"${canary('payload')}"}`
   ]
   for (const line of lines) ok(await on('a', line))
-  secrets.set('join token', await fleet.token())
+  secrets.set('join token', await site.token())
   secrets.set('recovery key', JSON.parse(ok(await on('a', 'secret rotate -o json')).stdout).item.recoveryKey)
-  secrets.set('identity', readFileSync(join(fleet.agent('c').dataDir, 'identity.key'), 'latin1'))
+  secrets.set('identity', readFileSync(join(site.c.dataDir, 'identity.key'), 'latin1'))
   await until('the role to tell the secret', async () => fileOf('c', 'agent.log').includes(canary('secret')))
 }
 
@@ -84,7 +83,7 @@ const leaksIn = (text: string): readonly string[] =>
 
 let bundles = 0
 async function bundle(words: readonly string[], env = {}) {
-  const file = join(fleet.directory, `bundle-${++bundles}.tar.gz`)
+  const file = site.path(`bundle-${++bundles}.tar.gz`)
   const { code, stdout, stderr } = await run(['debug', 'bundle', file, '-o', 'json', ...words], undefined, { env })
   const { item } = JSON.parse(stdout) as { item: Record<'files' | 'missing', Array<{ path: string; why: string }>> }
   const read = (path: string): string =>
@@ -105,7 +104,7 @@ async function bundle(words: readonly string[], env = {}) {
     leaks: leaksIn(read('*'))
   }
 }
-const at = (node: string): readonly string[] => ['--data-dir', fleet.agent(node).dataDir]
+const at = (node: string): readonly string[] => ['--data-dir', site.node(node).dataDir]
 
 const tokens = { operator: '', admin: '' }
 /** A laptop that reaches the member c by HTTPS. */
@@ -114,8 +113,8 @@ const fromLaptop = async (token: string, line: string) =>
   await run(line.split(' '), undefined, { env: { ...laptop, HIVEMIND_TOKEN: token } })
 
 t.before(async () => {
-  await fleet.voters(2)
-  await fleet.join('c', 'a')
+  await site.voters(2)
+  await site.join('c', 'a')
   for (const permission of ['operator', 'admin'] as const) {
     tokens[permission] = ok(await on('a', `access-token create ${permission} --permission ${permission}`)).stdout.trim()
     secrets.set(`token of an ${permission}`, tokens[permission])
@@ -123,8 +122,8 @@ t.before(async () => {
   const body = { on: true, listen: `127.0.0.1:${await freePort()}` }
   const {
     item: { url, pin }
-  } = await fleet.agent('c').client.call('https-set', { body })
-  laptop.HOME = fleet.directory
+  } = await site.c.client.call('https-set', { body })
+  laptop.HOME = site.directory
   ok(await fromLaptop(tokens.admin, `context add test ${url}/#${pin}`))
   ok(await fromLaptop(tokens.admin, 'context use test'))
 })
@@ -160,7 +159,7 @@ t.test('only an admin changes an agent, and another node only through a voter', 
 })
 
 t.test('a trace that begins in mid-run starts with the state, and the checker reads it', async t => {
-  const { name, client } = await fleet.leader()
+  const { name, client } = await site.leader()
   ok(await on(name, 'debug trace on'))
   t.match(ok(await on(name, 'doctor')).stdout, /the trace is on until/)
   await client.log.append({ type: 'test.traced', payload: {} })
@@ -190,8 +189,8 @@ t.test('a bundle has all nodes and no secret', async t => {
 })
 
 t.test('without a quorum the level changes, and a bundle names the node that it lacks', async t => {
-  await fleet.kill('b')
-  await until('the loss of the quorum', async () => (await fleet.agent('a').client.status()).degraded)
+  await site.b.kill()
+  await until('the loss of the quorum', async () => (await site.a.client.status()).degraded)
   t.match(ok(await on('a', 'debug log-level debug --on c')).stdout, /log level +debug/)
   t.match(ok(await on('a', 'debug trace on')).stdout, /trace +on/)
   t.match(await on('a', 'debug trace on --on b --timeout 2s'), { stderr: /HIVE_(NET_\w+|TIMEOUT): b/ })
@@ -205,9 +204,9 @@ t.test('without a quorum the level changes, and a bundle names the node that it 
 })
 
 t.test('a bundle has the log of an agent that hangs or is down', async t => {
-  process.kill(fleet.agent('c').pid, 'SIGSTOP')
+  process.kill(site.c.pid, 'SIGSTOP')
   const frozen = await bundle([...at('c'), '--timeout', '500ms'])
-  await fleet.kill('c')
+  await site.c.kill()
   t.match(frozen, { code: 10, missing: { 'cluster/': 'HIVE_TIMEOUT' } })
   t.match(JSON.parse(frozen.read('local/process.json')), { State: /^T/ })
   const down = await bundle(at('c'))

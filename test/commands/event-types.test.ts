@@ -8,15 +8,13 @@ import { fileURLToPath } from 'node:url'
 import { defineEvent } from '@hivemind/role'
 import t from 'tap'
 import * as z from 'zod'
-import { expectOk, Fleet, type RunOptions, startCommand, until } from '../rig/fleet.ts'
+import { expectOk, type RunOptions, Site, startCommand, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
-const type = (line: string, given: RunOptions = {}, node = 'a') =>
-  fleet.run(node, [...line.split(' '), '--timeout', '60s'], given)
+const site = new Site({ t })
+const type = (line: string, given: RunOptions = {}, node = 'a') => site.node(node).try(line, '--timeout', '60s', given)
 
 function roleWith(name: string, parts: string, imports = ''): string {
-  const directory = join(fleet.directory, `role-${name}`)
+  const directory = site.path(`role-${name}`)
   mkdirSync(directory, { recursive: true })
   writeFileSync(
     join(directory, 'index.ts'),
@@ -29,8 +27,8 @@ function roleWith(name: string, parts: string, imports = ''): string {
   return directory
 }
 
-const { client, dataDir } = await fleet.init('a')
-await fleet.join('b', 'a')
+const { client, dataDir } = await site.init('a')
+await site.join('b', 'a')
 expectOk(await type(`role enable ${roleWith('shop', 'events: [SOLD]')}`))
 
 t.test('a declared type is listed and shown', async t => {
@@ -78,7 +76,7 @@ t.test('lines are appended as they arrive, also after a refused one, until Ctrl-
 
 t.test('a change of a role warns once, and so do its plan and role show', async t => {
   const source = roleWith('audit', "consumes: { all: { events: { 'member-failed': z.unknown() }, apply () {} } }")
-  const file = join(fleet.directory, 'hivemind.yaml')
+  const file = site.path('hivemind.yaml')
   writeFileSync(
     file,
     expectOk(await type('export')).stdout.replace('roles:\n', `$&  audit: { directory: ${source} }\n`)
@@ -176,7 +174,7 @@ t.test('an existing type adopts text(), and its consumer gets past an earlier NU
 })
 
 t.test("an import from outside the role's folder is explained", async t => {
-  writeFileSync(join(fleet.directory, 'lib.ts'), '')
+  site.write('lib.ts', '')
   for (const imported of ['../lib.ts', 'pg']) {
     const { stderr } = await type(`role enable ${roleWith('shared', '', `import '${imported}'`)}`)
     t.match(stderr, /Only the role's own folder is packed/)

@@ -9,9 +9,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { lacksForGuests } from '../../packages/roles/hypervisor/test/support/guest-image.ts'
-import { unavailable } from '../rig/cleanup.ts'
-import { run } from '../rig/fleet.ts'
 import { endsOf, otherEnds } from '../rig/clients/why.ts'
+import { run, unavailable } from '../rig/index.ts'
 
 const skip = !existsSync('/usr/sbin/sshd') && 'needs sshd'
 const hasNginx = existsSync('/usr/lib/nginx/modules/ngx_http_lua_module.so') && existsSync('/usr/share/lua/5.1/cjson')

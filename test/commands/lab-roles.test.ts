@@ -11,9 +11,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { shellLine } from '@hivemind/base'
 import t from 'tap'
+import { expectOk, HIVEMIND, lite, run, startCommand, until } from '../rig/index.ts'
 import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
-import { expectOk, HIVEMIND, lite, run, startCommand } from '../rig/fleet.ts'
-import { until } from '../rig/until.ts'
 
 const dir = mkdtempSync(join(tmpdir(), 'hm-'))
 const onFirst = ['--data-dir', join(dir, 'a')]

@@ -5,7 +5,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, run, startCommand } from '../rig/fleet.ts'
+import { run, Site, startCommand } from '../rig/index.ts'
 
 const WARNING = 'Node.js 25 reached its end of life on 2026-06-01, and gets no security fixes'
 
@@ -22,13 +22,12 @@ t.test('a command warns on a terminal, and prints nothing more for a script', as
 })
 
 t.test('an agent warns in its log, and doctor reports the Node of the agent without failing', async t => {
-  const fleet = new Fleet(env)
-  t.teardown(async () => await fleet.stop())
-  const { dataDir } = await fleet.init('a')
+  const site = new Site({ t, env })
+  const { dataDir } = await site.init('a')
   t.match(readFileSync(join(dataDir, 'agent.log'), 'utf8'), WARNING)
-  const { items } = JSON.parse(expectOk(await fleet.run('a', ['doctor', '-o', 'json'])).stdout) as {
+  const { items } = await site.a.json<{
     readonly items: ReadonlyArray<{ readonly name: string }>
-  }
+  }>('doctor')
   t.hasStrict(
     items.find(({ name }) => name === 'Node.js'),
     { verdict: 'warning', found: WARNING }

@@ -7,11 +7,9 @@
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
 import { type Ran, ran, ranLite } from '../../packages/node/cli/test/running.ts'
-import { Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 import { readingCommands } from './reading-commands.ts'
 
 if (process.getuid?.() !== 0 || !['nginx', 'sshd'].every(name => existsSync(`/usr/sbin/${name}`))) {
@@ -19,17 +17,17 @@ if (process.getuid?.() !== 0 || !['nginx', 'sshd'].every(name => existsSync(`/us
   process.exit()
 }
 
-const path = (name: string): string => join(fleet.directory, name)
-const fleet: Fleet = new Fleet({}, node => ({ prefix: ['env', `HIVEMIND_LITE_SOCKET=${path(`${node}.sock`)}`] }))
+const path = (name: string): string => site.path(name)
+const site: Site = new Site({ each: node => ({ prefix: ['env', `HIVEMIND_LITE_SOCKET=${path(`${node}.sock`)}`] }) })
 t.teardown(async () => {
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  await site.stopProcesses()
+  await site.stop()
 })
 
 /** @param who - `root@c` has no token, `admin@c` is signed in there, and `admin@laptop` has a context for `c` */
 async function as(who: string, line: string, stdin = ''): Promise<Ran> {
   const [, node = ''] = who.split('@')
-  const env = { HOME: path(who), ...(node !== 'laptop' && { HIVEMIND_DATA_DIR: fleet.agent(node).dataDir }) }
+  const env = { HOME: path(who), ...(node !== 'laptop' && { HIVEMIND_DATA_DIR: site.node(node).dataDir }) }
   return await ran(line.trim().split(' '), { env, stdin })
 }
 
@@ -63,14 +61,14 @@ function tarballOf(version: string): string {
     }
   })`
   )
-  execFileSync('tar', ['-czf', path('gate.tgz'), '-C', fleet.directory, 'package'])
+  execFileSync('tar', ['-czf', path('gate.tgz'), '-C', site.directory, 'package'])
   return path('gate.tgz')
 }
 
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
-  await fleet.join('c', 'a', ['--token', await fleet.token(['--role', 'dns'])])
+  await site.init('a')
+  await site.join('b', 'a')
+  await site.join('c', 'a', ['--token', await site.token(['--role', 'dns'])])
   await output('root@c', `agent https on --listen 127.0.0.1:${await freePort()}`)
   for (const who of ['admin', 'viewer']) {
     await output(`${who}@c`, 'auth login', await onVoter(`access-token create ${who}-c --permission ${who}`))
@@ -148,7 +146,7 @@ t.test('a table has the rows of all holders, unless this node is one', async t =
 
 t.test('a node that does not vote gets from the leader what only that knows', async t => {
   t.equal(JSON.parse(await output('root@c', 'cp peers --json')).items[0].lag, 0)
-  t.equal((await fleet.agent('c').client.call('service-list')).complete, true)
+  t.equal((await site.c.client.call('service-list')).complete, true)
 })
 
 t.test('a read of another node has the rights of its caller', async t => {
@@ -168,7 +166,7 @@ t.test('a read of another node has the rights of its caller', async t => {
 })
 
 t.test('nodes show the roles that they hold, also to an account without rights', async t => {
-  const { items } = await fleet.agent('c').client.call('member-list')
+  const { items } = await site.c.client.call('member-list')
   t.strictSame(
     items.slice(1).map(({ name, role, roles }) => [name, role, roles]),
     [
@@ -206,7 +204,7 @@ t.test('a role is updated from a tarball, and its messages outlast its processes
 })
 
 t.test('a holder that does not answer is named, and the others are shown', async t => {
-  await fleet.run('b', ['agent', 'stop', '--processes'])
+  await site.b.try('agent stop --processes')
   t.match(await as('root@c', 'gate list'), { exit: 10, out: /^NODE {2}AT\na {5}a\n$/, err: /b: HIVE_/ })
   t.match(await as('root@a', 'process logs b.bell-1'), { exit: 8, err: /b gave no answer/ })
 })

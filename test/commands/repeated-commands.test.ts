@@ -3,42 +3,40 @@
  * arguments it fails. Method: a real agent, and a role with actions.
  */
 import t from 'tap'
-import { Fleet, expectOk as ok } from '../rig/fleet.ts'
 import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
+import { expectOk as ok, Site } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
-const command = (words: readonly string[]) => fleet.run('a', words)
+const site = new Site({ t })
 
 t.before(async () => {
-  await fleet.init('a')
-  ok(await command(['role', 'enable', writeIdleRole(fleet.directory), '--timeout', '60s']))
+  await site.init('a')
+  ok(await site.a.try('role enable', writeIdleRole(site.directory), '--timeout', '60s'))
 })
 
 t.test('task run with the ID of the same task waits for its result', async t => {
   const words = ['task', 'run', 'idle', 'rest', '--id', 'X1', '-i', '{"by":2}']
-  ok(await command(words))
-  const again = ok(await command(words))
+  ok(await site.a.try(words))
+  const again = ok(await site.a.try(words))
   t.match(again.stderr, /task X1 at index \d+, one target; it exists already/)
   t.match(again.stdout, /state +done/)
-  t.match(await command(['task', 'run', 'idle', 'rest', '--id', 'X1']), { code: 6, stderr: /HIVE_TASK_TAKEN/ })
+  t.match(await site.a.try('task run idle rest --id X1'), { code: 6, stderr: /HIVE_TASK_TAKEN/ })
 })
 
 t.test('cron add of the same job changes nothing', async t => {
   const words = ['cron', 'add', 'nightly', '0 3 * * *', 'idle', 'rest', '--jitter', '5m']
-  t.match(ok(await command(words)).stdout, /added job nightly, next run .* 03:00:00 .*\nindex/)
-  t.match(ok(await command(words)).stdout, /nothing changed: job nightly exists with these settings, at index \d+/)
-  t.match(await command(words.with(3, '0 4 * * *')), { code: 6, stderr: /HIVE_CRON_TAKEN/ })
+  t.match(ok(await site.a.try(words)).stdout, /added job nightly, next run .* 03:00:00 .*\nindex/)
+  t.match(ok(await site.a.try(words)).stdout, /nothing changed: job nightly exists with these settings, at index \d+/)
+  t.match(await site.a.try(words.with(3, '0 4 * * *')), { code: 6, stderr: /HIVE_CRON_TAKEN/ })
 })
 
 t.test('cp transfer to the leader changes nothing', async t => {
-  t.match(ok(await command(['cp', 'transfer', 'a'])).stdout, /a is the leader already; nothing changed/)
+  t.match(ok(await site.a.try('cp transfer a')).stdout, /a is the leader already; nothing changed/)
 })
 
 t.test('a task names the failed one that it waits for, and can be cancelled twice', async t => {
-  t.equal((await command(['task', 'run', 'idle', 'fail', '--id', 'F1', '--queue', 'q', '--hold'])).code, 1)
-  ok(await command(['task', 'run', 'idle', 'rest', '--id', 'G1', '--queue', 'q', '--detach']))
-  t.match(ok(await command(['task', 'show', 'G1'])).stdout, /waits for +F1, which failed and blocks queue q/)
-  ok(await command(['task', 'cancel', 'G1']))
-  t.match(ok(await command(['task', 'cancel', 'G1'])).stdout, /nothing changed: G1 was cancelled before/)
+  t.equal((await site.a.try('task run idle fail --id F1 --queue q --hold')).code, 1)
+  ok(await site.a.try('task run idle rest --id G1 --queue q --detach'))
+  t.match(ok(await site.a.try('task show G1')).stdout, /waits for +F1, which failed and blocks queue q/)
+  ok(await site.a.try('task cancel G1'))
+  t.match(ok(await site.a.try('task cancel G1')).stdout, /nothing changed: G1 was cancelled before/)
 })

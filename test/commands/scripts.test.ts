@@ -12,11 +12,9 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
-import { AppHosts, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
 import { get } from '../rig/clients/steady-clients.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { appSite, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -29,8 +27,8 @@ const ROUNDS = process.env['SWEEP'] === 'all' ? 25 : 3
 const FAILURES_MAX = 10
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const { fleet, network } = cluster
+const site = appSite({ cleanup })
+const { network } = site
 const SERVER = network.ip('client')
 const server = createServer((_, answer) => answer.end('shop')).listen(8_000, SERVER)
 await once(server, 'listening')
@@ -47,8 +45,8 @@ interface Step {
 
 function stepsOf(name: string): readonly Step[] {
   const host = `${name}.test`
-  const key = join(fleet.directory, 'key')
-  const certificate = join(fleet.directory, 'certificate')
+  const key = site.path('key')
+  const certificate = site.path('certificate')
   execFileSync(
     'openssl',
     [
@@ -85,7 +83,7 @@ function stepsOf(name: string): readonly Step[] {
       return await resolver.resolve4(`${label}.hive.test`)
     }
   const note = async (node: string): Promise<unknown> =>
-    (await fleet.agent(node).client.call('resource-list', { query: { kind: 'note' } })).items.some(
+    (await site.node(node).client.call('resource-list', { query: { kind: 'note' } })).items.some(
       one => one.name === name
     )
   return [
@@ -106,37 +104,37 @@ function stepsOf(name: string): readonly Step[] {
 
 /** @returns what brings it back */
 async function fail(node: string, how: 'killed' | 'frozen'): Promise<() => unknown> {
-  const { pid } = fleet.agent(node)
-  if (how === 'killed') await fleet.kill(node)
+  const { pid } = site.node(node)
+  if (how === 'killed') await site.node(node).kill()
   else process.kill(pid, 'SIGSTOP')
-  return how === 'killed' ? async () => await fleet.start(node) : () => process.kill(pid, 'SIGCONT')
+  return how === 'killed' ? async () => await site.node(node).start() : () => process.kill(pid, 'SIGCONT')
 }
 
 t.before(async () => {
-  await fleet.voters(HOSTS.length)
+  await site.voters(HOSTS.length)
   const dns = JSON.stringify({ zone: 'hive.test', listen: '0.0.0.0:7453', clients: [`${SERVER}/32`] })
   for (const words of [['host'], ['nginx'], ['certificates'], ['dns', '--config', dns]])
-    await cluster.hivemind('role', 'enable', ...words)
+    await site.run('role enable', ...words)
 })
 
 for (let round = 0; round < ROUNDS; round++) {
   const how = round === 0 || round > FAILURES_MAX ? null : round % 2 === 0 ? 'frozen' : 'killed'
   t.test(`each effect holds at once, in round ${round} with a ${how ?? 'working'} leader`, async t => {
-    const { name: leader } = await fleet.leader()
+    const { name: leader } = await site.leader()
     const others = HOSTS.filter(node => node !== leader)
     const [steps, typedOn = ''] = [stepsOf(`shop${round}`), others[round % 2]]
     let bringBack: (() => unknown) | undefined
     for (const [at, { line, look, sees }] of steps.entries()) {
       if (how !== null && at === ((round - 1) * 3) % steps.length) bringBack = await fail(leader, how)
-      const { code, stderr } = await cluster.run(line.split(' '), typedOn)
+      const { code, stderr } = await site.node(typedOn).try(line)
       const nodes = bringBack === undefined ? HOSTS : others
       const seen = await Promise.all(nodes.map(async node => await look(node).then(String, error => error.code)))
       t.strictSame({ code, seen }, { code: 0, seen: nodes.map(() => sees) }, line, { stderr })
     }
     await bringBack?.()
     await until(`the return of ${leader}`, async () => {
-      const { items } = await fleet.agent(leader).client.call('role-list')
-      const { members } = await fleet.agent(typedOn).client.status()
+      const { items } = await site.node(leader).client.call('role-list')
+      const { members } = await site.node(typedOn).client.status()
       return members.alive === HOSTS.length && items.every(({ here }) => here === null || here.state === 'ready')
     })
   })
@@ -156,11 +154,11 @@ export const role = defineRole({
 `
 
 t.test('a role that fails or hangs is named by the command that concerns it, and by no other', async t => {
-  const code = join(fleet.directory, 'slow')
+  const code = site.path('slow')
   mkdirSync(code)
   writeFileSync(join(code, 'index.ts'), LAGS_ON_B)
-  await cluster.hivemind('role', 'enable', code)
-  const warningOf = async (line: string): Promise<string> => expectOk(await cluster.run(line.split(' '))).stderr
+  await site.run('role enable', code)
+  const warningOf = async (line: string): Promise<string> => expectOk(await site.try(line)).stderr
   const lag = (cause: string): string =>
     `warning: b has not followed yet: its role slow ${cause}. See: hivemind role doctor slow\n`
   t.equal(await warningOf('resource create brake error -d {}'), lag('fails'))

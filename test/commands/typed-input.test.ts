@@ -8,17 +8,16 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
-import { type CommandResult, Fleet, type RunOptions } from '../rig/fleet.ts'
+import { type CommandResult, type RunOptions, Site } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 t.before(async () => {
-  await fleet.init('a')
+  await site.init('a')
 })
 
-const run = (words: readonly string[], given: RunOptions = {}): Promise<CommandResult> => fleet.run('a', words, given)
+const run = (words: readonly string[], given: RunOptions = {}): Promise<CommandResult> => site.a.try(words, given)
 const payloads = async (type: string): Promise<readonly unknown[]> =>
-  (await fleet.agent('a').client.log.read({ type })).items.map(({ payload }) => payload)
+  (await site.a.client.log.read({ type })).items.map(({ payload }) => payload)
 
 t.test('events with values that would change are refused, and nothing is appended', async t => {
   for (const [payload, message] of [
@@ -38,7 +37,7 @@ t.test('events with values that would change are refused, and nothing is appende
     status: 400,
     text: /0xeb/
   })
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   for (const payload of [
     { id: 12345678901234567890n },
     [Number.NaN],
@@ -55,7 +54,7 @@ t.test('events with values that would change are refused, and nothing is appende
 
 t.test('numbers that are written again as they were are kept, and programs may send any finite number', async t => {
   const nanoseconds = Number('1734989734123456789') // As a program has it.
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   for (const payload of ['1734989734000000000', '1734989734123456800', '9007199254740993000']) {
     t.match(await run(['log', 'append', '--type', 'number', payload]), { code: 0 }, payload)
     t.match(await run(['log', 'append', '--type', 'number', '-'], { input: `${payload}\n` }), { code: 0 }, payload)
@@ -84,11 +83,11 @@ t.test('events are read in the encodings of editors and shells, and --dry-run ap
 })
 
 t.test('an agent starts with settings that an editor on Windows has saved', async t => {
-  const path = join(fleet.agent('a').dataDir, 'agent.json')
-  await fleet.kill('a')
+  const path = join(site.a.dataDir, 'agent.json')
+  await site.a.kill()
   writeFileSync(path, `\ufeff${readFileSync(path, 'utf8').replaceAll('\n', '\r\n')}`)
-  await fleet.start('a')
-  t.equal((await fleet.agent('a').client.status()).name, 'a')
+  await site.a.start()
+  t.equal((await site.a.client.status()).name, 'a')
 })
 
 t.test('durations, formats and tags are read as people write them, or the error names the cause', async t => {
@@ -121,9 +120,9 @@ t.test('times of settings are stored as every release reads them', async t => {
 })
 
 t.test('--dry-run checks schemas, resources and roles as the leader would, and writes nothing', async t => {
-  const file = join(fleet.directory, 'vm.json')
+  const file = site.path('vm.json')
   writeFileSync(file, '{"type":"object","required":["ip"],"properties":{"ip":{"type":"string","key":"ip"}}}')
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   const dry = (...words: readonly string[]) => run([...words, '--dry-run'])
   t.match(await dry('kind', 'define', 'vm', `@${file}`), { code: 0, stdout: /^valid \(dry run: nothing was changed\)/ })
   t.same((await client.call('kind-list')).items, [])
@@ -158,7 +157,7 @@ t.test('kind define and resource change say what they replace', async t => {
 })
 
 function post(body: string | Uint8Array): Promise<{ readonly status: number | undefined; readonly text: string }> {
-  const socketPath = join(fleet.agent('a').dataDir, 'agent.sock')
+  const socketPath = join(site.a.dataDir, 'agent.sock')
   const headers = { 'content-type': 'application/json' }
   return new Promise((resolve, reject) => {
     const sent = request({ socketPath, method: 'POST', path: '/v1/log', headers }, async reply => {

@@ -9,12 +9,12 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import t from 'tap'
-import { endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
-import { expectOk, Fleet } from '../rig/fleet.ts'
+import { photograph } from '../rig/clients/visitor.ts'
+import { expectOk, Site } from '../rig/index.ts'
 import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
+import { endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
 import { addMadeUp, fillCluster, GUESTS, guestName, ROUTE } from './large-cluster.ts'
 import { DESKTOP, goTo, PHONE, timeOfDrawing, violationsInBothThemes } from './page-checks.ts'
-import { photograph } from '../rig/clients/visitor.ts'
 
 const BUNDLE = join(import.meta.dirname, '../..', 'packages', 'node', 'ui', 'bundle')
 
@@ -46,9 +46,9 @@ const PAGES: Readonly<Record<string, string>> = {
 }
 const LARGEST = ['', 'nodes', 'guests', 'users']
 
-const fleet = new Fleet()
-t.teardown(() => stopBalancers(fleet))
-process.on('exit', () => endPrograms(fleet))
+const site = new Site()
+t.teardown(() => stopBalancers(site))
+site.cleanup.add(() => endPrograms(site))
 
 t.test('the console has less than 200 KB, compressed', async t => {
   const bytes = readdirSync(BUNDLE).reduce((sum, name) => sum + gzipSync(readFileSync(join(BUNDLE, name))).length, 0)
@@ -56,9 +56,9 @@ t.test('the console has less than 200 KB, compressed', async t => {
 })
 
 t.test('pages', { skip: NO_BROWSER }, async t => {
-  const agent = await fleet.init('a')
+  const agent = await site.init('a')
   await agent.client.call('https-set', { body: { on: true, listen: '127.0.0.1:0' } }, { deadlineMs: 60_000 })
-  const person = expectOk(await fleet.run('a', ['person', 'add', 'ann', '--permission', 'admin', '-o', 'json']))
+  const person = expectOk(await site.a.try('person add ann --permission admin -o json'))
   const {
     item: { link }
   } = JSON.parse(person.stdout) as { readonly item: { readonly link: string } }
@@ -98,7 +98,7 @@ t.test('pages', { skip: NO_BROWSER }, async t => {
   })
 
   await open('nowhere') // It reads next to nothing meanwhile.
-  await fillCluster(fleet, agent)
+  await fillCluster(site, agent)
   await addMadeUp(page, agent)
 
   await t.test('each page draws its data, and is accessible in both themes', async t => {

@@ -8,19 +8,15 @@ import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { join } from 'node:path'
 import { connect, newAccessToken } from '@hivemind/api'
 import type { Browser, Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { IMAGE, writeImage } from '../../packages/tools/lab/src/demos/shop.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, run, startCommand, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { openProvider, signInAs } from '../rig/programs/openid-provider.ts'
-import { freePort } from '../rig/ports.ts'
-import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
 import { banner, button, confirm, heading, show, statusFrom, text, tokenOf, Visitor } from '../rig/clients/visitor.ts'
+import { Cleanup, enterOwnNetwork, expectOk, freePort, run, startCommand, until } from '../rig/index.ts'
+import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
+import { openProvider, signInAs } from '../rig/programs/openid-provider.ts'
+import { applyFile, appSite, appStatus, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = NO_BROWSER || appsUnavailable()
 if (skip !== false) {
@@ -34,16 +30,16 @@ const HOUR_MS = 3_600_000
 
 const cleanup = new Cleanup()
 // Chromium drops its connections when an interface of its host changes, so containers run on another one.
-const cluster = new AppHosts(cleanup, 'a')
-const { fleet } = cluster
-const laptop = { HOME: join(fleet.directory, 'laptop') }
+const cluster = appSite({ cleanup, own: 'a' })
+const fleet = cluster
+const laptop = { HOME: fleet.path('laptop') }
 let browser: Browser
 /** The address of the HTTPS port, and the link of `hivemind ui` as root on `a`. */
 const links = { https: '', readOnly: '' }
 
-const linkOf = async (person: string): Promise<string> => (await cluster.hivemind('person', 'link', person)).trim()
+const linkOf = async (person: string): Promise<string> => (await cluster.run('person link', person)).trim()
 const isDraining = async (): Promise<boolean> =>
-  (await fleet.agent('a').client.members()).some(({ draining }) => draining === true)
+  (await fleet.a.client.members()).some(({ draining }) => draining === true)
 
 /** @returns the link that it prints */
 async function startUi(words: readonly string[], env = {}): Promise<string> {
@@ -74,13 +70,13 @@ async function appears(t: Test, what: string, shown: Locator, isTrue: () => Prom
 
 /** @param volumes - of the file; its service mounts each */
 async function apply(version: number, volumes = {}): Promise<void> {
-  const file = join(fleet.directory, 'compose.yaml')
+  const file = fleet.path('compose.yaml')
   const command = ['sh', '-c', `trap 'exit 0' TERM; echo '${HTML} ${version}'; httpd -f -p 8000 & wait`]
   const deploy = { resources: { limits: { memory: '32M' } } }
   const mounts = Object.keys(volumes).map(name => `${name}:/${name}`)
   const web = { image: IMAGE, command, storage_opt: { size: '64M' }, deploy, volumes: mounts }
   writeFileSync(file, JSON.stringify({ name: 'shop', services: { web }, volumes }))
-  expectOk(await cluster.apply(file, ['--yes']))
+  expectOk(await applyFile(cluster, file, ['--yes']))
 }
 
 t.before(async () => {
@@ -93,8 +89,8 @@ t.before(async () => {
     ['otto', 'operator']
   ] as const)
     await client.call('resource-create', { body: { kind: 'person', name, definition: { permission } } })
-  await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'b', '--set', 'reservedMiB=0')
-  await cluster.hivemind('image', 'import', IMAGE, await writeImage(fleet.directory))
+  await cluster.run('role enable hypervisor --on b --set reservedMiB=0')
+  await cluster.run('image import', IMAGE, await writeImage(fleet.directory))
   await apply(1)
   expectOk(await run(['context', 'add', 'prod', await linkOf('otto')], undefined, { env: laptop }))
   links.readOnly = await startUi(['--data-dir', dataDir])
@@ -113,7 +109,7 @@ t.test('a login link signs a person in once, until signing out or a revocation',
     t.notMatch(page.url(), /hml_/)
     t.same(await visitor.cookies(), [])
     const token = await tokenOf(page)
-    const client = connect({ dataDirectory: fleet.agent('a').dataDir, token })
+    const client = connect({ dataDirectory: fleet.a.dataDir, token })
     t.teardown(() => client.close())
     const sessionOf = async () => (await client.call('access-show')).item.token
     t.ok(Date.parse((await sessionOf())?.expiresAt ?? '') <= Date.now() + 12 * HOUR_MS, 'not the 90 days of the link')
@@ -127,13 +123,13 @@ t.test('a login link signs a person in once, until signing out or a revocation',
     await text(page, /was used, has expired/).waitFor()
     await signIn(await linkOf('vera'))
     await heading(page, 'Overview').waitFor()
-    await cluster.hivemind('access-token', 'revoke', '--person', 'vera')
+    await cluster.run('access-token revoke --person vera')
     await text(page, 'Your session has ended').waitFor()
   })
 )
 
 t.test('a node that does not vote has a session revoked, but nobody ends the token of a program', async t => {
-  const { client } = fleet.agent('a')
+  const { client } = fleet.a
   for (const [name, owner, revoked] of [
     ['session', 'vera', 'session'],
     ['shared', '', null]
@@ -145,7 +141,7 @@ t.test('a node that does not vote has a session revoked, but nobody ends the tok
       [newAccessToken(name).text, null],
       [token, revoked]
     ] as const) {
-      const onMember = connect({ dataDirectory: fleet.agent('b').dataDir, token: shown })
+      const onMember = connect({ dataDirectory: fleet.b.dataDir, token: shown })
       t.teardown(() => onMember.close())
       t.equal((await onMember.call('logout', { body: {} }, { deadlineMs: 60_000 })).item.revoked, expected)
     }
@@ -160,7 +156,7 @@ t.test('a node that does not vote has a session revoked, but nobody ends the tok
 t.test('people sign on at a real OpenID provider, and the error for a stranger is text', async t => {
   const provider = await openProvider(await freePort(), { sam: ['ops'] }, { eve: HTML })
   t.teardown(provider.close)
-  await cluster.hivemind('auth', 'provider', provider.issuer, '--groups', 'ops=operator')
+  await cluster.run('auth provider', provider.issuer, '--groups', 'ops=operator')
   await visit(t, async visitor => {
     const page = await visitor.open(links.https)
     for (const [person, outcome] of [
@@ -199,7 +195,7 @@ t.test('a viewer changes nothing, nor does root through a read-only console', t 
       t.ok((await statusFrom(page, 'GET', order)) >= 400, 'an order is no read')
     }
     t.equal(await isDraining(), false)
-    t.equal((await cluster.status('shop')).releases.length, 1)
+    t.equal((await appStatus(cluster, 'shop')).releases.length, 1)
   })
 )
 
@@ -253,7 +249,7 @@ t.test('another site can use neither the HTTPS port nor the proxy', t =>
 )
 
 t.test('HTML in logs, reasons, events and addresses stays text; names and tags cannot have any', async t => {
-  const { client } = fleet.agent('a')
+  const { client } = fleet.a
   const params = { name: 'b' }
   await t.rejects(client.call('member-rename', { params, body: { name: '<b>x</b>' } }), /invalid|expected/)
   await t.rejects(client.call('member-tag', { params, body: { put: { zone: HTML } } }), /invalid|expected/)
@@ -298,7 +294,7 @@ t.test('a rollout and a new problem appear without a reload', t =>
     await text(page, 'Release 1').waitFor()
     const second = page.getByRole('listitem').filter({ hasText: /^Release 2/ })
     const stateOfSecond = async () =>
-      (await cluster.status('shop')).releases.find(({ release }) => release === 2)?.state
+      (await appStatus(cluster, 'shop')).releases.find(({ release }) => release === 2)?.state
     await Promise.all([
       apply(2),
       appears(t, 'the start of a rollout', second, stateOfSecond).then(
@@ -312,8 +308,8 @@ t.test('a rollout and a new problem appear without a reload', t =>
       )
     ])
     await show(page, '')
-    const { client } = fleet.agent('a')
-    await fleet.agent('b').client.call('debug-set', { body: { logLevel: 'debug' } })
+    const { client } = fleet.a
+    await fleet.b.client.call('debug-set', { body: { logLevel: 'debug' } })
     await appears(t, 'a problem of another node', text(page, /the log level is debug/i), async () =>
       (await client.call('problem-list')).items.some(({ type }) => type === 'log-level-changed')
     )
@@ -322,15 +318,13 @@ t.test('a rollout and a new problem appear without a reload', t =>
 
 t.test('an operator makes a backup, and restores it', t =>
   visit(t, async visitor => {
-    const { recoveryKey } = JSON.parse(await cluster.hivemind('secret', 'rotate', '-o', 'json')).item
-    const repository = join(fleet.directory, 'backups')
+    const { recoveryKey } = (await cluster.json('secret rotate')).item
+    const repository = fleet.path('backups')
     mkdirSync(repository)
     await apply(3, { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } })
-    expectOk(await cluster.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
+    await cluster.a.run('backup enable', repository, '--recovery-key-file', '-', { input: recoveryKey })
     const inShop = async (line: string): Promise<string> =>
-      expectOk(
-        await run(['app', 'exec', 'shop', 'web', '--data-dir', fleet.agent('a').dataDir, '--', 'sh', '-c', line])
-      ).stdout
+      expectOk(await run(['app', 'exec', 'shop', 'web', '--data-dir', fleet.a.dataDir, '--', 'sh', '-c', line])).stdout
     const page = await visitor.open(await laptopLink())
     await heading(page, 'Overview').waitFor()
     await show(page, 'applications/shop/data')
@@ -357,15 +351,15 @@ t.test('ten tabs share one stream, and survive a restart of the agent', t =>
     await until('one stream', async () => visitor.streams.size === 1)
     await visit(t, async other => {
       const viaProxy = await other.open(await laptopLink())
-      const onMember = await other.open(await startUi(['--data-dir', fleet.agent('b').dataDir]))
+      const onMember = await other.open(await startUi(['--data-dir', fleet.b.dataDir]))
       for (const page of [viaProxy, onMember]) await heading(page, 'Overview').waitFor()
       await show(viaProxy, 'nodes')
-      await fleet.kill('a')
+      await fleet.a.kill()
       for (const page of [...tabs, viaProxy]) await banner(page, /agent does not answer/).waitFor()
       await banner(onMember, /quorum/).waitFor()
-      await fleet.start('a')
-      await until('the quorum', async () => !(await fleet.agent('a').client.status()).degraded)
-      await fleet.agent('a').client.call('member-tag', { params: { name: 'b' }, body: { put: { after: 'restart' } } })
+      await fleet.a.start()
+      await until('the quorum', async () => !(await fleet.a.client.status()).degraded)
+      await fleet.a.client.call('member-tag', { params: { name: 'b' }, body: { put: { after: 'restart' } } })
       for (const page of [...tabs, viaProxy]) await text(page, 'after=restart').waitFor()
       for (const page of [...tabs, viaProxy, onMember]) await banner(page, /./).waitFor({ state: 'detached' })
     })
@@ -376,7 +370,7 @@ t.test('ten tabs share one stream, and survive a restart of the agent', t =>
         .getByRole('row')
         .filter({ hasText: 'after=restart' })
         .getByText(/suspect|unreachable/i)
-    await fleet.kill('b')
+    await fleet.b.kill()
     await appears(t, 'a killed node, from the kill', stateOfB(last), async () => true)
     for (const page of tabs) await stateOfB(page).waitFor()
   })
@@ -384,9 +378,9 @@ t.test('ten tabs share one stream, and survive a restart of the agent', t =>
 
 t.test('an application shows its standby, and what promoting it would lose', t =>
   visit(t, async visitor => {
-    await fleet.start('b')
+    await fleet.b.start()
     await fleet.join('c', 'a')
-    await cluster.hivemind('role', 'update', 'hypervisor', '--on', 'b,c')
+    await cluster.run('role update hypervisor --on b,c')
     await apply(3, { data: { 'x-hivemind': { backup: 'daily', standby: '5s', size: '64M' } } })
     const page = await visitor.open(await linkOf('vera'))
     await heading(page, 'Overview').waitFor()
@@ -395,7 +389,7 @@ t.test('an application shows its standby, and what promoting it would lose', t =
       .getByRole('table', { name: '1 volume' })
       .getByText(/^c, \d+ s old$/)
       .waitFor()
-    await fleet.kill('b')
+    await fleet.b.kill()
     await text(page, /lose what was written after .*: hivemind volume promote shop_data/)
       .getByRole('button', { name: 'Copy hivemind volume promote shop_data', exact: true })
       .waitFor()

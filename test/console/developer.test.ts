@@ -6,16 +6,13 @@
  * Roles: all.
  */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import type { Browser, Locator, Page } from 'playwright-core'
 import t from 'tap'
 import { HOST, IMAGE, writeImage } from '../../packages/tools/lab/src/demos/shop.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
 import { button, confirm, heading, menu, openTab, photograph, show, text, Visitor } from '../rig/clients/visitor.ts'
+import { Cleanup, enterOwnNetwork, expectOk } from '../rig/index.ts'
+import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
+import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = NO_BROWSER || appsUnavailable()
 if (skip !== false) {
@@ -30,8 +27,7 @@ const SMALL = { image: IMAGE, storage_opt: { size: '64M' }, mem_limit: '32M' }
 const JOB = { ...SMALL, command: ['sh', '-c', 'echo 7 orders'], 'x-hivemind': { schedule: '0 3 29 2 *' } }
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup, 'a')
-const { fleet } = cluster
+const site = appSite({ cleanup, own: 'a' })
 const refused: string[] = []
 const answers: Array<Promise<string>> = []
 let browser: Browser
@@ -39,9 +35,9 @@ let visitor: Visitor
 let page: Page
 
 async function deploy(compose: object, reason: string): Promise<void> {
-  const file = join(fleet.directory, 'compose.yaml')
+  const file = site.path('compose.yaml')
   writeFileSync(file, JSON.stringify(compose))
-  expectOk(await cluster.apply(file, ['--yes', '--reason', reason]))
+  expectOk(await applyFile(site, file, ['--yes', '--reason', reason]))
 }
 
 function shop(version: number): object {
@@ -69,28 +65,21 @@ async function waitForRelease(release: number): Promise<void> {
 }
 
 t.before(async () => {
-  const { client } = await fleet.init('a')
-  await fleet.join('b', 'a')
+  const { client } = await site.init('a')
+  await site.join('b', 'a')
   const body = { on: true, listen: '127.0.0.1:0' }
   const { url } = (await client.call('https-set', { body }, { deadlineMs: 60_000 })).item
-  await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'b', '--set', 'reservedMiB=0')
-  await cluster.hivemind('role', 'enable', 'nginx', '--on', 'b')
-  await cluster.hivemind('image', 'import', IMAGE, await writeImage(fleet.directory))
-  expectOk(await cluster.run(['app', 'env', 'set', 'shop', 'PAY_KEY', '--yes'], 'a', OLD_KEY))
+  await site.run('role enable hypervisor --on b --set reservedMiB=0')
+  await site.run('role enable nginx --on b')
+  await site.run('image import', IMAGE, await writeImage(site.directory))
+  await site.a.run('app env set shop PAY_KEY --yes', { input: OLD_KEY })
   await deploy(shop(1), 'Open the shop')
   await deploy(shop(2), 'Redesign the cart')
-  const { sha256 } = JSON.parse(await cluster.hivemind('image', 'show', IMAGE, '-o', 'json')).item
+  const { sha256 } = (await site.json('image show', IMAGE)).item
   const report = { ...JOB, image: `${IMAGE}@sha256:${sha256}`, privileged: true }
   await deploy({ name: 'vpn', services: { report } }, 'Only for admins')
-  const token = await cluster.hivemind(
-    'access-token',
-    'create',
-    'dev',
-    '--permission',
-    'deployer',
-    '--apps',
-    'shop,vpn',
-    '--hosts',
+  const token = await site.run(
+    'access-token create dev --permission deployer --apps shop,vpn --hosts',
     HOST,
     '--grant',
     'images'

@@ -8,10 +8,10 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { LIMITS } from '@hivemind/base'
 import t from 'tap'
-import { expectOk, Fleet } from '../rig/fleet.ts'
+import { heading, menu, photograph, show, text, Visitor } from '../rig/clients/visitor.ts'
+import { expectOk, Site } from '../rig/index.ts'
 import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
 import { DESKTOP, goTo, PHONE, timeOfDrawing, violationsInBothThemes } from './page-checks.ts'
-import { heading, menu, photograph, show, text, Visitor } from '../rig/clients/visitor.ts'
 
 const HTML = '<img src=//other.test/x onerror=alert(1)><script>alert(2)</script>'
 const SLOW = { deadlineMs: 60_000 }
@@ -39,20 +39,19 @@ const fields = { customer: z.string(), cents: z.int(), items: z.array(z.object({
 const events = Array.from({ length: ${count} }, (_, at) => defineEvent('${name}.happened-' + at, fields))
 export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'one', events, reconcile() {} })`
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 async function enable(name: string, code: string, ...words: readonly string[]): Promise<void> {
-  const folder = join(fleet.directory, name)
+  const folder = site.path(name)
   mkdirSync(folder)
   writeFileSync(join(folder, 'index.ts'), code)
-  expectOk(await fleet.run('a', ['role', 'enable', folder, ...words]))
+  await site.a.run('role enable', folder, ...words)
 }
 
 t.test('the Events page', { skip: NO_BROWSER }, async t => {
-  const { client } = await fleet.init('a')
+  const { client } = await site.init('a')
   await client.call('https-set', { body: { on: true, listen: '127.0.0.1:0' } }, SLOW)
-  const person = expectOk(await fleet.run('a', ['person', 'add', 'vera', '--permission', 'viewer', '-o', 'json']))
+  const person = expectOk(await site.a.try('person add vera --permission viewer -o json'))
   await enable('shop', SHOP)
   const browser = await openBrowser()
   t.teardown(() => browser.close())

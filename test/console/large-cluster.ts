@@ -11,10 +11,8 @@ import { createHash } from 'node:crypto'
 import type { Reply } from '@hivemind/api'
 import { type AppStatus, DEPLOYER, HISTORY_SLOT_MS, type RouteHistoryRow, type ShadowReport } from '@hivemind/contracts'
 import type { Page } from 'playwright-core'
-import type { Agent, Fleet } from '../rig/fleet.ts'
-import { until } from '../rig/fleet.ts'
+import { freePort, type Node, type Site, until } from '../rig/index.ts'
 import { localSettings } from '../rig/steps/local-settings.ts'
-import { freePort } from '../rig/ports.ts'
 
 export const NODES = 500
 export const GUESTS = 5_000
@@ -34,7 +32,7 @@ const KEY_HEAD = Buffer.from('\0\0\0\x0bssh-ed25519\0\0\0\x20')
 const keyOf = (at: number): string =>
   `ssh-ed25519 ${Buffer.concat([KEY_HEAD, createHash('sha256').update(String(at)).digest()]).toString('base64')}`
 
-export async function fillCluster(fleet: Fleet, { client }: Agent): Promise<void> {
+export async function fillCluster(site: Site, { client }: Node): Promise<void> {
   const resources = [
     ...times(ROUTES, at => `shop-${at}.example.com`).map(host => ({
       kind: 'route',
@@ -61,7 +59,7 @@ export async function fillCluster(fleet: Fleet, { client }: Agent): Promise<void
   }
   // Only now, so that they read the resources at once, and do not work on each step.
   for (const at of ROLES) {
-    const config = localSettings(at, await freePort(), fleet.directory)
+    const config = localSettings(at, await freePort(), site.directory)
     await client.call('role-enable', { body: { source: { type: 'package', at }, config } }, SLOW)
   }
   for (const [name, ask, count] of [
@@ -203,7 +201,7 @@ function manyMembers(real: Reply<'member-list'>): Reply<'member-list'> {
 }
 
 /** Put what is made up in place of the agent's answers. */
-export async function addMadeUp(page: Page, { client }: Agent): Promise<void> {
+export async function addMadeUp(page: Page, { client }: Node): Promise<void> {
   const members = JSON.stringify(manyMembers(await client.call('member-list', {}, SLOW)))
   await page.route('**/v1/members', route => route.fulfill({ body: members }))
   for (const [ask, answer] of Object.entries(ANSWERS))

@@ -8,17 +8,24 @@
 import { spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { get } from 'node:http'
-import { join } from 'node:path'
 import type { Browser, Locator, Page } from 'playwright-core'
 import t from 'tap'
 import { HOST, IMAGE, writeImage } from '../../packages/tools/lab/src/demos/shop.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { freePort } from '../rig/ports.ts'
+import {
+  button,
+  confirm,
+  heading,
+  menu,
+  openTab,
+  photograph,
+  show,
+  statusFrom,
+  text,
+  Visitor
+} from '../rig/clients/visitor.ts'
+import { Cleanup, enterOwnNetwork, expectOk, freePort, run, until } from '../rig/index.ts'
 import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
-import { button, confirm, heading, menu, openTab, photograph, show, statusFrom, text, Visitor } from '../rig/clients/visitor.ts'
+import { applyFile, appSite, appStatus, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 
 const skip = NO_BROWSER || appsUnavailable()
 if (skip !== false) {
@@ -28,8 +35,7 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup, 'a')
-const { fleet } = cluster
+const site = appSite({ cleanup, own: 'a' })
 const visitors: Visitor[] = []
 let browser: Browser
 let proxy: string
@@ -52,15 +58,15 @@ async function apply(status: number, { hasLimit } = { hasLimit: true }): Promise
     'x-hivemind': { route: HOST, port: 8000 }
   }
   const report = { ...small, command: ['sh', '-c', 'echo 7 orders'], 'x-hivemind': { schedule: '0 3 29 2 *' } }
-  const file = join(fleet.directory, 'compose.yaml')
+  const file = site.path('compose.yaml')
   writeFileSync(file, JSON.stringify({ name: 'shop', services: { web, report } }))
-  expectOk(await cluster.apply(file, ['--yes']))
+  expectOk(await applyFile(site, file, ['--yes']))
 }
 
 /** @returns the status; 0 without an answer */
 const buy = async (): Promise<number> =>
   await new Promise(resolve => {
-    const request = { host: cluster.network.ip('b'), path: '/cgi-bin/cart', headers: { host: HOST }, agent: false }
+    const request = { host: site.network.ip('b'), path: '/cgi-bin/cart', headers: { host: HOST }, agent: false }
     get({ ...request, signal: AbortSignal.timeout(5_000) }, answer => resolve(answer.resume().statusCode ?? 0)).on(
       'error',
       () => resolve(0)
@@ -70,7 +76,7 @@ const buy = async (): Promise<number> =>
 /** With the `location` of the manual. It ends with the network of this test. @returns the address of the console */
 async function startProxy(agent: string): Promise<string> {
   const port = await freePort()
-  const file = join(fleet.directory, 'proxy.conf')
+  const file = site.path('proxy.conf')
   const folders = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(name => `${name}_temp_path proxy-${name};`)
   writeFileSync(
     file,
@@ -78,13 +84,13 @@ async function startProxy(agent: string): Promise<string> {
     http { access_log off; ${folders.join(' ')}
       server { listen 127.0.0.1:${port}; location /hive/ { proxy_pass ${agent}/; } } }`
   )
-  spawn('/usr/sbin/nginx', ['-p', fleet.directory, '-c', file, '-e', 'stderr'], { stdio: 'ignore' }).unref()
+  spawn('/usr/sbin/nginx', ['-p', site.directory, '-c', file, '-e', 'stderr'], { stdio: 'ignore' }).unref()
   const address = `http://127.0.0.1:${port}/hive/`
   return await until('the proxy', async () => (await fetch(address, { method: 'HEAD' })).ok && address)
 }
 
 async function signIn(name: string, permission: string): Promise<Page> {
-  const { item } = JSON.parse(await cluster.hivemind('person', 'add', name, '--permission', permission, '-o', 'json'))
+  const { item } = await site.json('person add', name, '--permission', permission)
   const visitor = await Visitor.of(browser)
   visitors.push(visitor)
   const tab = await visitor.open(proxy + new URL(item.link).hash)
@@ -105,14 +111,14 @@ async function openMenu(section: string): Promise<void> {
 }
 
 t.before(async () => {
-  const { client } = await fleet.init('a')
-  for (const name of ['b', 'c']) await fleet.join(name, 'a')
+  const { client } = await site.init('a')
+  for (const name of ['b', 'c']) await site.join(name, 'a')
   const body = { on: true, listen: '127.0.0.1:0' }
   proxy = await startProxy((await client.call('https-set', { body }, { deadlineMs: 60_000 })).item.url)
-  await cluster.hivemind('node', 'tag', 'b', 'disk=ssd')
-  await cluster.hivemind('role', 'enable', 'hypervisor', '--on', 'b,c', '--set', 'reservedMiB=0')
-  await cluster.hivemind('role', 'enable', 'nginx', '--on', 'b')
-  await cluster.hivemind('image', 'import', IMAGE, await writeImage(fleet.directory))
+  await site.run('node tag b disk=ssd')
+  await site.run('role enable hypervisor --on b,c --set reservedMiB=0')
+  await site.run('role enable nginx --on b')
+  await site.run('image import', IMAGE, await writeImage(site.directory))
   await apply(200)
   browser = await openBrowser()
   page = await signIn('otto', 'operator')
@@ -188,7 +194,7 @@ t.test('a question cannot be confirmed before the dry run of its present value h
 })
 
 t.test('an operator finds a hung application, and restarts it', async t => {
-  const { dataDir } = fleet.agent('a')
+  const { dataDir } = site.a
   const hang = 'read pid < /pid; kill -STOP $pid'
   expectOk(await run(['app', 'exec', 'shop', 'web', '--data-dir', dataDir, '--', 'sh', '-c', hang]))
   await openMenu('Traffic')
@@ -228,10 +234,7 @@ t.test('an operator finds a bad release, and rolls it back', async t => {
   await openMenu('Overview')
   await criticalVerdict().waitFor()
   await button(problem(/status 500/), 'Roll back').waitFor()
-  t.match(
-    await cluster.hivemind('problems'),
-    /status 500\n +\S+ Release 3 was applied .* hivemind app rollback shop 2\. See/
-  )
+  t.match(await site.run('problems'), /status 500\n +\S+ Release 3 was applied .* hivemind app rollback shop 2\. See/)
   await link(problem(/status 500/), `route ${HOST}`).click()
   await link(page.locator('.page-head'), 'application shop').click()
   await openTab(page, 'Logs')
@@ -248,19 +251,14 @@ t.test('an operator finds a bad release, and rolls it back', async t => {
 
 t.test('an operator finds that a node is too full for another replica, and mutes that', async t => {
   await apply(200, { hasLimit: false }) // With a limit that cannot fit, the order itself would be refused.
-  await until('the end of earlier replicas', async () => cluster.containers('b').length === 1)
+  await until('the end of earlier replicas', async () => containersOf(site, 'b').length === 1)
   const freeMiB = await until('their memory to be free, and the new one measured', async () => {
-    const [{ memoryMiB, freeMemoryMiB }] = JSON.parse(await cluster.hivemind('vm', 'nodes', '-o', 'json')).items
+    const [{ memoryMiB, freeMemoryMiB }] = (await site.json('vm nodes')).items
     return memoryMiB - freeMemoryMiB < 32 && Number(freeMemoryMiB)
   })
   const command = JSON.stringify(['sh', '-c', "trap 'exit 0' TERM; httpd -f & wait"])
-  await cluster.hivemind(
-    'vm',
-    'define',
-    'archive',
-    '--driver',
-    'container',
-    '--image',
+  await site.run(
+    'vm define archive --driver container --image',
     IMAGE,
     '--command',
     command,
@@ -271,7 +269,7 @@ t.test('an operator finds that a node is too full for another replica, and mutes
     '--hint',
     'b'
   )
-  await cluster.hivemind('vm', 'start', 'archive')
+  await site.run('vm start archive')
   await openTab(page, 'Overview')
   await confirm(page, 'Scale', { Replicas: '2' })
   await openMenu('Overview')
@@ -280,7 +278,7 @@ t.test('an operator finds that a node is too full for another replica, and mutes
   await photograph(page, 'full-overview')
   await confirm(noRoom, 'Mute', { Reason: 'making room' })
   await noRoom.getByText(/Muted until .* making room/).waitFor()
-  t.match(await cluster.hivemind('problems'), 'making room')
+  t.match(await site.run('problems'), 'making room')
   await confirm(noRoom, 'Unmute')
   await button(noRoom, 'Mute').waitFor()
 })
@@ -306,7 +304,7 @@ t.test('a viewer sees no button, and can call none', async t => {
   }
   const {
     items: [{ role = '', type = '', object = '' } = {}]
-  } = await fleet.agent('a').client.call('problem-list')
+  } = await site.a.client.call('problem-list')
   const deployer = 'roles/hivemind-deployer/asks'
   const placement = 'roles/placement/asks'
   for (const [path, body] of Object.entries({
@@ -342,7 +340,7 @@ t.test('the operator moves a guest off the full node, and can stop and start it'
   await confirm(page, 'Move')
   await link(card('Container'), 'c').waitFor()
   await until('two replicas', async () =>
-    (await cluster.status('shop')).services.some(({ service, ready }) => service === 'web' && ready === 2)
+    (await appStatus(site, 'shop')).services.some(({ service, ready }) => service === 'web' && ready === 2)
   )
   for (const [state, action] of [
     ['running', 'Stop'],
@@ -352,7 +350,7 @@ t.test('the operator moves a guest off the full node, and can stop and start it'
     await confirm(page, action)
   }
   await page.locator('.page-head').getByText('running').waitFor()
-  t.equal(cluster.containers('c').length, 1)
+  t.equal(containersOf(site, 'c').length, 1)
 })
 
 t.test('the menu has roles and services, and no section without content', async t => {
@@ -360,7 +358,7 @@ t.test('the menu has roles and services, and no section without content', async 
   await photograph(page, 'services')
   await page.getByRole('row').filter({ hasText: '2 of 2 passing' }).getByRole('link').click()
   await page.getByRole('table', { name: '2 instances' }).waitFor()
-  t.match(await cluster.hivemind('service', 'list'), /^b +\S*shop.*8000.*passing/m, 'the command lists them too')
+  t.match(await site.run('service list'), /^b +\S*shop.*8000.*passing/m, 'the command lists them too')
   await openMenu('Roles')
   await photograph(page, 'roles')
   await link(page, 'hypervisor').click()
@@ -370,9 +368,9 @@ t.test('the menu has roles and services, and no section without content', async 
 })
 
 t.test('the log names a node that was removed', async t => {
-  await fleet.join('client', 'a')
-  await cluster.hivemind('node', 'tag', 'client', 'spare=yes')
-  await fleet.agent('a').client.call('member-remove', { params: { name: 'client' } }, { deadlineMs: 60_000 })
+  await site.join('client', 'a')
+  await site.run('node tag client spare=yes')
+  await site.a.client.call('member-remove', { params: { name: 'client' } }, { deadlineMs: 60_000 })
   await openMenu('Log')
   for (const deed of ['removed', 'tagged']) await text(page, `node client was ${deed}`).waitFor()
   for (const visitor of visitors) t.same(await visitor.leave(), [], 'no violation, reload or foreign request')

@@ -7,16 +7,15 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
 import { typeAt } from '../rig/fixtures/roles/ledger.ts'
 import { problemOf } from '../rig/fixtures/roles/recorder.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
-const type = (line: string) => typeAt(fleet, 'a', line)
-const file = join(fleet.directory, 'billing.db')
+const site = new Site({ t })
+const type = (line: string) => typeAt(site, 'a', line)
+const file = site.path('billing.db')
 /** The handler waits while this file exists. */
-const brake = join(fleet.directory, 'brake')
+const brake = site.path('brake')
 /** The index of each usage so far. */
 const used: number[] = []
 let releases = 0
@@ -24,7 +23,7 @@ const TRAFFIC_MS = 20
 
 /** Write a version. @returns its folder */
 function release(consumer: string, statement = '', sibling = '', role = 'billing'): string {
-  const source = join(fleet.directory, `billing-${++releases}`)
+  const source = site.path(`billing-${++releases}`)
   mkdirSync(source)
   writeFileSync(
     join(source, 'index.ts'),
@@ -53,7 +52,7 @@ export const role = defineRole({
 }
 
 async function use(cents = 1): Promise<number> {
-  const { index } = await fleet.agent('a').client.log.append({ type: 'used', payload: { cents } })
+  const { index } = await site.a.client.log.append({ type: 'used', payload: { cents } })
   used.push(index)
   return index
 }
@@ -71,7 +70,7 @@ async function underTraffic<Result>(work: Promise<Result>): Promise<Result> {
 async function whileBehind(command: string): Promise<string> {
   writeFileSync(brake, '')
   const updating = underTraffic(type(command))
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   await until('the update', async () => (await client.call('role-show', { params: { name: 'billing' } })).item.update)
   const before = used.length
   await until('events after its beginning', () => used.length > before + 20)
@@ -114,7 +113,7 @@ async function replaySql(consumer: string, from: number): Promise<string> {
 const replay = (sql: string, from: number): void =>
   inDatabase(db => db.exec(`${sql} DELETE FROM charges WHERE usage >= ${from}; COMMIT`))
 
-await fleet.init('a')
+await site.init('a')
 expectOk(await type(`role enable ${release('usage')}`))
 
 t.test('the printed SQL replays from an entry, and doubles neither a row nor a follow-up', async t => {
@@ -126,7 +125,7 @@ t.test('the printed SQL replays from an entry, and doubles neither a row nor a f
   const reached = used.at(-1)
   replay(sql, from)
   t.strictSame(await books(), bookedOnce())
-  t.match((await problemOf(fleet, 'a', 'consumer-rewound', 'billing')).cause, `repeats entries ${from} to ${reached}`)
+  t.match((await problemOf(site, 'a', 'consumer-rewound', 'billing')).cause, `repeats entries ${from} to ${reached}`)
 })
 
 t.test('a rename under traffic waits for the old consumer, and skips and repeats nothing', async t => {
@@ -141,7 +140,7 @@ t.test('after a rollback, the former consumer waits, and is offered the entry af
   const { stderr } = expectOk(await underTraffic(type('role update billing --rollback')))
   t.match(stderr, /brings back the consumer usage, which charges had replaced; it waits .* at least \d+ events/)
   const [, command = ''] = /To continue, run: hivemind (.*)/.exec(stderr) ?? []
-  t.match((await problemOf(fleet, 'a', 'consumer-replaced', 'billing')).remedy, command)
+  t.match((await problemOf(site, 'a', 'consumer-replaced', 'billing')).remedy, command)
   t.match((await type('role show billing')).stdout, command)
   t.match(await type(`role seek billing usage --to ${replaced}`), { code: 6, stderr: 'a second time' })
   t.match(await type(`role update billing ${release('other')}`), { code: 6, stderr: 'Let usage continue first' })
@@ -158,7 +157,7 @@ t.test('a replay of what a predecessor has applied needs the SQL too, and repeat
 
 t.test('the rename of a stuck consumer names the events that it skips, and its advice recovers them', async t => {
   const skipped = [await use(-1), await use(), await use()]
-  await problemOf(fleet, 'a', 'consumer-failing', 'billing')
+  await problemOf(site, 'a', 'consumer-failing', 'billing')
   const events = `at least 3 events (entries ${skipped[0]} to ${skipped[2]})`
   const update = `role update billing ${release('repaired')}`
   t.match((await type(`${update} --dry-run`)).stderr, `still has ${events} to read, and repaired gets only later ones`)
@@ -174,7 +173,7 @@ t.test('the rename of a stuck consumer names the events that it skips, and its a
   const { stderr } = expectOk(await type(`role update billing ${release('bills')}`))
   const [finish = '', goOn = ''] = stderr.match(/role seek billing bills .*/g) ?? []
   expectOk(await type(finish))
-  await fleet.run('a', [...finish.split(' '), '--timeout', '3s']) // Typed twice, it must not end the wait.
+  await site.a.try(finish, '--timeout', '3s') // Typed twice, it must not end the wait.
   t.match(await type(goOn), { code: 6, stderr: 'still applying' })
   rmSync(brake)
   await until('the next wait', async () => (await type(goOn)).code === 0)

@@ -6,42 +6,41 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
 import { Ledger, order, stopAgent, typeAt } from '../rig/fixtures/roles/ledger.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
-chmodSync(fleet.directory, 0o755)
-const ledger = new Ledger(fleet.directory, 'ledger')
-const type = (line: string, node = 'a') => typeAt(fleet, node, line)
+const site = new Site({ t })
+chmodSync(site.directory, 0o755)
+const ledger = new Ledger(site.directory, 'ledger')
+const type = (line: string, node = 'a') => typeAt(site, node, line)
 const enable = `role enable ${ledger.source}${process.getuid?.() === 0 ? ' --user nobody' : ''}`
 
-await fleet.init('a')
-await fleet.join('b', 'a')
+await site.init('a')
+await site.join('b', 'a')
 
 t.test('a consumer gets the events of its types from its start on', async t => {
-  await order(fleet, 'a', 0)
+  await order(site, 'a', 0)
   expectOk(await type(`${enable} --on b`))
-  await fleet.agent('a').client.log.append({ type: 'shop.other', payload: 99 })
-  await order(fleet, 'a', 1, 2)
+  await site.a.client.log.append({ type: 'shop.other', payload: 99 })
+  await order(site, 'a', 1, 2)
   t.same(await ledger.through(2), [1, 2])
 })
 
 t.test('the next holder goes on from the checkpoint that a plain member has written', async t => {
   await ledger.through(2, 'copies')
-  await stopAgent(fleet, 'b')
-  await order(fleet, 'a', 3)
+  await stopAgent(site, 'b')
+  await order(site, 'a', 3)
   expectOk(await type('role update ledger --on a --yes'))
   t.same(await ledger.through(3), [1, 2, 3])
   t.same(await ledger.through(3, 'copies'), [1, 2, 3])
 })
 
 t.test('an invalid payload stops only its consumer, until an admin skips it', async t => {
-  const invalid = await order(fleet, 'a', 4, 'five')
-  await order(fleet, 'a', 6)
+  const invalid = await order(site, 'a', 4, 'five')
+  await order(site, 'a', 6)
   await ledger.through(6, 'copies')
   const stopped = await until('the stop', async () => {
-    const { item } = await fleet.agent('a').client.call('role-show', { params: { name: 'ledger' } })
+    const { item } = await site.a.client.call('role-show', { params: { name: 'ledger' } })
     return item.here?.consumers?.find(({ state }) => state === 'invalid')
   })
   t.match(stopped, { name: 'orders', entry: invalid })
@@ -53,13 +52,13 @@ t.test('an update can remove the last consumer, and a rollback misses no event',
   ledger.write('1.1.0', '')
   expectOk(await type(`role update ledger ${ledger.source}`))
   t.match(await type('role seek ledger orders --to end'), { code: 5, stderr: 'HIVE_CONSUMER_UNKNOWN' })
-  await order(fleet, 'a', 7)
+  await order(site, 'a', 7)
   expectOk(await type('role update ledger --rollback'))
   t.same(await ledger.through(7), [1, 2, 3, 4, 6, 7])
 })
 
 t.test('a consumer with a store replays events only after that is reset', async t => {
-  const from = await order(fleet, 'a', 8)
+  const from = await order(site, 'a', 8)
   await ledger.through(8)
   const refused = await type('role seek ledger orders --to oldest')
   t.match(refused, { code: 6, stderr: 'set its position to 0-000000000000' })
@@ -88,7 +87,7 @@ t.test('a replay from the oldest event goes back before the start, and meets a s
   ledger.reset()
   t.match(await type('role seek ledger orders --to oldest'), { code: 0, stdout: 'from entry 1 on a' })
   await until('the stop', async () => {
-    const { items } = await fleet.agent('a').client.call('problem-list')
+    const { items } = await site.a.client.call('problem-list')
     return items.some(({ object }) => object === 'role/ledger/orders')
   })
   t.match((await type('why role/ledger')).stdout, 'has stopped at entry')
@@ -109,22 +108,22 @@ t.test('a new consumer can begin with the oldest event', async t => {
 })
 
 t.test('a role for every node keeps its position on the node', async t => {
-  const local = new Ledger(fleet.directory, 'local', 'every')
+  const local = new Ledger(site.directory, 'local', 'every')
   expectOk(await type(`role enable ${local.source} --on b --detach`))
-  await order(fleet, 'a', 9)
-  await fleet.start('b')
+  await order(site, 'a', 9)
+  await site.b.start()
   t.same(await local.through(9, 'copies'), [9], 'it starts where the node got the role, although that was down')
   t.match(await type('role seek local copies --to end', 'b'), { stderr: 'HIVE_WRITE_DENIED' })
-  await stopAgent(fleet, 'b')
-  await order(fleet, 'a', 10)
-  await fleet.start('b')
+  await stopAgent(site, 'b')
+  await order(site, 'a', 10)
+  await site.b.start()
   t.same(await local.through(10, 'copies'), [9, 10])
 })
 
 t.test('log tail finds the latest events of a type behind other entries', async t => {
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   await Promise.all(Array.from({ length: 30 }, () => client.log.append({ type: 'shop.other', payload: 0 })))
-  await order(fleet, 'a', 11)
+  await order(site, 'a', 11)
   const { items } = JSON.parse((await type('log tail --type shop.ordered -n 3 -o json')).stdout)
   t.strictSame(
     items.map(({ payload }: { payload: number }) => payload),
@@ -133,14 +132,14 @@ t.test('log tail finds the latest events of a type behind other entries', async 
 })
 
 t.test('a rename says that a node which is down may skip events, and role show names them once it is back', async t => {
-  await stopAgent(fleet, 'b')
-  const missed = await order(fleet, 'a', 12)
-  const local = join(fleet.directory, 'local-code')
+  await stopAgent(site, 'b')
+  const missed = await order(site, 'a', 12)
+  const local = site.path('local-code')
   const file = join(local, 'index.ts')
   writeFileSync(file, readFileSync(file, 'utf8').replace('copies: {', 'renamed: {').replace('1.0.0', '1.1.0'))
   const { stderr } = expectOk(await type(`role update local ${local}`))
   t.match(stderr, 'the consumer copies on b may have skipped events')
-  await fleet.start('b')
+  await site.b.start()
   const note = await until('the note', async () =>
     /copies on b stopped .*/.exec((await type('role show local')).stdout)
   )

@@ -3,17 +3,15 @@
  * and a plain member, and a role that writes each mail into a file. One mail hangs until the role is told to stop.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
 import { typeAt } from '../rig/fixtures/roles/ledger.ts'
 import { problemOf } from '../rig/fixtures/roles/recorder.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
-const type = async (line: string) => expectOk(await typeAt(fleet, 'a', line))
-const outbox = join(fleet.directory, 'outbox')
-const source = join(fleet.directory, 'mailer.ts')
+const site = new Site({ t })
+const type = async (line: string) => expectOk(await typeAt(site, 'a', line))
+const outbox = site.path('outbox')
+const source = site.path('mailer.ts')
 const sent = (): string[] => (existsSync(outbox) ? readFileSync(outbox, 'utf8').trim().split('\n') : [])
 
 writeFileSync(
@@ -46,7 +44,7 @@ export const role = defineRole({
 
 /** Append sign-ups at once, and wait until the mailer hangs at the slow one. */
 async function signUp(recipients: readonly string[]): Promise<void> {
-  const { log } = fleet.agent('a').client
+  const { log } = site.a.client
   await Promise.all(recipients.map(to => log.append({ type: 'signed-up', payload: { to } })))
   const slow = recipients.find(to => to.startsWith('slow'))
   await until(`the mail to ${slow}`, () => sent().at(-1) === slow)
@@ -63,8 +61,8 @@ const welcomed = (last: string, count: number) =>
 const withSlowTwice = (recipients: readonly string[]) =>
   recipients.flatMap(to => (to.startsWith('slow') ? [to, to] : to))
 
-await fleet.init('a')
-await fleet.join('b', 'a')
+await site.init('a')
+await site.join('b', 'a')
 await type(`role enable ${source} --on b`)
 
 t.test('one bad address among 100, and an update, repeat one mail and no follow-up', async t => {
@@ -72,7 +70,7 @@ t.test('one bad address among 100, and an update, repeat one mail and no follow-
   const good = all.filter(to => to !== 'bad')
   await signUp(all)
   await type('role update mailer --set sender=shop')
-  await problemOf(fleet, 'a', 'consumer-failing', 'mailer')
+  await problemOf(site, 'a', 'consumer-failing', 'mailer')
   await type('role seek mailer welcome --to next')
   t.strictSame(await welcomed('user-99', 200), good)
   t.strictSame(sent(), withSlowTwice(good))

@@ -3,21 +3,19 @@
  * consumer sees each change of the nodes. Method: real agents, and roles that record into SQLite.
  */
 import { copyFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
 import { Ledger, typeAt } from '../rig/fixtures/roles/ledger.ts'
 import { problemOf, Recorder } from '../rig/fixtures/roles/recorder.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
-const type = async (line: string, node = 'a') => expectOk(await typeAt(fleet, node, line))
-const use = (name: string, node = 'a') => fleet.agent(node).client.log.append({ type: 'used', payload: { name } })
-const outage = join(fleet.directory, 'outage')
+const site = new Site({ t })
+const type = async (line: string, node = 'a') => expectOk(await typeAt(site, node, line))
+const use = (name: string, node = 'a') => site.node(node).client.log.append({ type: 'used', payload: { name } })
+const outage = site.path('outage')
 
-const inventory = new Recorder(fleet, 'inventory', { events: 'NODES' })
-const mailer = new Recorder(fleet, 'mailer', { events: '[BILLED]' })
-const billing = new Recorder(fleet, 'billing', {
+const inventory = new Recorder(site, 'inventory', { events: 'NODES' })
+const mailer = new Recorder(site, 'mailer', { events: '[BILLED]' })
+const billing = new Recorder(site, 'billing', {
   events: '[USED]',
   handler: `context.append(BILLED, event.payload, { after: event })
     if (event.payload.name === 'bad' || process.getBuiltinModule('fs').existsSync('${outage}')) throw new Error('no')`,
@@ -35,7 +33,7 @@ function saveStore(): () => void {
   return () => renameSync(`${billing.file}.old`, billing.file)
 }
 
-await fleet.init('a')
+await site.init('a')
 for (const { source } of [inventory, billing, mailer]) await type(`role enable ${source} --on a`)
 
 t.test('a store that goes back while idle gets its events again, and no follow-up is repeated', async t => {
@@ -46,7 +44,7 @@ t.test('a store that goes back while idle gets its events again, and no follow-u
   await billing.through('2')
   goBack()
   t.match(
-    (await problemOf(fleet, 'a', 'consumer-rewound', 'billing')).cause,
+    (await problemOf(site, 'a', 'consumer-rewound', 'billing')).cause,
     /its store went back, so it repeats entr(y|ies \d+ to) \d+/
   )
   t.equal(await billing.through('2'), 'used 1, used 2')
@@ -60,7 +58,7 @@ t.test('a skip passes only its event, also in a replay', async t => {
   await use('4')
   const { index } = await use('bad')
   await use('5')
-  await problemOf(fleet, 'a', 'consumer-failing', 'billing')
+  await problemOf(site, 'a', 'consumer-failing', 'billing')
   t.match((await type('role seek billing all --to next')).stdout, `from entry ${index + 1}`)
   await billing.through('5')
   goBack()
@@ -69,7 +67,7 @@ t.test('a skip passes only its event, also in a replay', async t => {
 })
 
 t.test('a numbered event takes effect once, and its result says which attempt that was', async t => {
-  const report = (sequence: number) => typeAt(fleet, 'a', `role ask billing report {"sequence":${sequence}}`)
+  const report = (sequence: number) => typeAt(site, 'a', `role ask billing report {"sequence":${sequence}}`)
   t.match((await report(1)).stdout, 'false,true,1')
   await type('role restart billing')
   t.match((await report(1)).stdout, 'true,true,1')
@@ -79,25 +77,25 @@ t.test('a numbered event takes effect once, and its result says which attempt th
 })
 
 t.test('a disabled consumer comes back with its store, but not with an empty one', async t => {
-  const plain = new Ledger(fleet.directory, 'plain')
+  const plain = new Ledger(site.directory, 'plain')
   plain.write('1.0.0', 'consumes: { all: { events: { used: z.unknown() }, apply () {} } }')
   await type(`role enable ${plain.source}`)
   for (const role of ['plain', 'mailer']) await type(`role disable ${role} --yes`)
   await type(`role enable ${mailer.source} --on a`)
-  const { source } = new Recorder(fleet, 'plain', { events: '[USED]' })
-  t.match(await typeAt(fleet, 'a', `role enable ${source}`), { code: 6, stderr: 'initialPosition' })
+  const { source } = new Recorder(site, 'plain', { events: '[USED]' })
+  t.match(await typeAt(site, 'a', `role enable ${source}`), { code: 6, stderr: 'initialPosition' })
 })
 
 t.test('a consumer sees nodes join, fail, return, be replaced and leave', async t => {
-  await fleet.join('b', 'a')
-  await fleet.kill('b')
+  await site.join('b', 'a')
+  await site.b.kill()
   await inventory.through('failed b')
-  await fleet.start('b')
+  await site.b.start()
   await inventory.through('returned b')
-  await fleet.kill('b')
+  await site.b.kill()
   await inventory.through('failed b')
-  rmSync(fleet.agent('b').dataDir, { recursive: true })
-  await fleet.join('b', 'a', ['--replace', 'b'])
+  rmSync(site.b.dataDir, { recursive: true })
+  await site.join('b', 'a', ['--replace', 'b'])
   await inventory.through('joined b')
   await type('leave --yes', 'b')
   const seen = (await inventory.through('left b')).replaceAll('node:', '')
@@ -105,22 +103,22 @@ t.test('a consumer sees nodes join, fail, return, be replaced and leave', async 
 })
 
 t.test('a consumer stops if a restore has kept its position but lost its follow-up', async t => {
-  const backup = join(fleet.directory, 'cluster.hivebak')
+  const backup = site.path('cluster.hivebak')
   writeFileSync(outage, '')
   await use('6')
   await type(`backup save ${backup}`)
   rmSync(outage)
   await billing.through('6')
-  await fleet.kill('a')
-  const { address } = await fleet.addAgent('n')
-  expectOk(await fleet.run('n', ['backup', 'restore', backup, '--name', 'n', '--listen', address]))
-  await fleet.start('n')
-  await until('a leader', async () => (await fleet.agent('n').client.status()).leader)
+  await site.a.kill()
+  const { address } = await site.add('n')
+  await site.node('n').run('backup restore', backup, '--name', 'n', '--listen', address)
+  await site.node('n').start()
+  await until('a leader', async () => (await site.node('n').client.status()).leader)
   for (const role of ['inventory', 'billing']) await type(`node add n --role ${role}`, 'n')
 
   await type('role seek inventory all --to stored', 'n')
   t.match(await inventory.through('joined n'), /left b, node:left a, node:joined n$/)
-  t.match(await typeAt(fleet, 'n', 'role seek billing all --to stored'), { code: 10, stdout: 'not all in this log' })
+  t.match(await typeAt(site, 'n', 'role seek billing all --to stored'), { code: 10, stdout: 'not all in this log' })
   await use('7', 'n')
   await type('role seek billing all --to next', 'n')
   t.match(await billing.through('7'), /r2, used 6, used 7$/)

@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { until } from '../rig/until.ts'
 import { AS_POSTGRES, query } from '../rig/programs/postgres.ts'
+import { until } from '../rig/until.ts'
 
 const PROGRAM = '/usr/sbin/pgbouncer'
 /** Its usual port, so start it in a network namespace. */

@@ -7,7 +7,7 @@ import pg from 'pg'
 import t, { type Test } from 'tap'
 import { inPostgres, type PostgresSql, type StoreOptions } from '../../packages/sdk/role/src/index.ts'
 import { checkProtocol, EVENTS, holder } from '../../packages/sdk/role/test/consumers/store-calls.ts'
-import { enterOwnNetwork, networkUnavailable } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, networkUnavailable } from '../rig/index.ts'
 import { openSession, Postgres, postgresUnavailable, query } from '../rig/programs/postgres.ts'
 import { POOLER_PORT, pgbouncerUnavailable, startPgbouncer } from './pgbouncer.ts'
 

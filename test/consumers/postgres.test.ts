@@ -10,7 +10,7 @@ import t from 'tap'
 import { rewindSql } from '../../packages/node/agent/src/roles/consumers/replay-sql.ts'
 import { type EventHandler, inPostgres, type PostgresSql } from '../../packages/sdk/role/src/index.ts'
 import { checkProtocol, EVENTS, holder } from '../../packages/sdk/role/test/consumers/store-calls.ts'
-import { enterOwnNetwork, networkUnavailable } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, networkUnavailable } from '../rig/index.ts'
 import { Postgres, postgresUnavailable, query } from '../rig/programs/postgres.ts'
 
 const skip = networkUnavailable() || postgresUnavailable()

@@ -7,12 +7,10 @@
  */
 import t from 'tap'
 import { mounts } from '../../packages/roles/hypervisor/src/hypervisor/volumes/mounts.ts'
-import { appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 import { Bank } from '../rig/fixtures/database/bank.ts'
 import { Standby, VOLUME } from '../rig/fixtures/database/standby.ts'
+import { Cleanup, enterOwnNetwork, runSystem, unavailable, until } from '../rig/index.ts'
+import { appsUnavailable, bringBack, HOSTS, loseNode } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable() || unavailable('pgbench', 'btrfs', 'restic')
 if (skip === false) enterOwnNetwork()
@@ -20,17 +18,17 @@ if (skip === false) enterOwnNetwork()
 /** Longer than a volume without a standby waits for the log. */
 const WATCH_MS = 35_000
 
-async function cutPower({ cluster }: Bank, hosts: readonly string[]): Promise<void> {
-  const running = hosts.filter(host => cluster.fleet.agent(host).pid !== 0)
-  await Promise.all(running.map(async host => await cluster.lose(host)))
+async function cutPower({ cluster: site }: Bank, hosts: readonly string[]): Promise<void> {
+  const running = hosts.filter(host => site.node(host).pid !== 0)
+  await Promise.all(running.map(async host => await loseNode(site, host)))
   for (const host of hosts) {
-    const below = `${cluster.fleet.agent(host).dataDir}/`
+    const below = `${site.node(host).dataDir}/`
     for (const { point } of mounts().toReversed()) if (point.startsWith(below)) runSystem('umount', '--lazy', point)
   }
 }
 
-async function boot({ cluster }: Bank, hosts: readonly string[]): Promise<void> {
-  await Promise.all(hosts.map(async host => await cluster.bringBack(host)))
+async function boot({ cluster: site }: Bank, hosts: readonly string[]): Promise<void> {
+  await Promise.all(hosts.map(async host => await bringBack(site, host)))
 }
 
 const problemOf = async (bank: Bank, wanted: string) =>
@@ -40,7 +38,7 @@ await t.test('a database with a standby', { skip }, async t => {
   const cleanup = new Cleanup()
   t.teardown(() => cleanup.run())
   const bank = await Bank.start(cleanup, { standby: '5s', size: '256m' }, 1)
-  const { cluster } = bank
+  const { cluster: site } = bank
   const standby = new Standby(bank)
   const old = await standby.caughtUp()
   const others = HOSTS.filter(host => host !== old.node)
@@ -61,15 +59,12 @@ await t.test('a database with a standby', { skip }, async t => {
     await until(() => bank.databaseNodes().length > 0 || Date.now() > Date.parse(since) + WATCH_MS)
     t.same(bank.databaseNodes(), [])
     await t.rejects(write())
-    t.match(
-      (await cluster.run(['status'])).stdout,
-      /without a quorum.* would be lost.*hivemind volume confirm bank_data/
-    )
+    t.match((await site.try('status')).stdout, /without a quorum.* would be lost.*hivemind volume confirm bank_data/)
   })
 
   await t.test('starts there without a quorum when an admin says so', async t => {
-    t.equal((await cluster.run(['volume', 'confirm', 'bank_date'])).code, 5)
-    t.match(expectOk(await cluster.run(['volume', 'confirm', VOLUME])).stdout, /will start .* will be missing/)
+    t.equal((await site.try('volume confirm bank_date')).code, 5)
+    t.match(await site.run('volume confirm', VOLUME), /will start .* will be missing/)
     await awaitDatabase()
   })
 
@@ -77,7 +72,7 @@ await t.test('a database with a standby', { skip }, async t => {
     await t.test('goes on while its agent restarts without a quorum', async t => {
       const sql = 'SELECT pg_postmaster_start_time()'
       const startedAt = await bank.query(sql)
-      await cluster.fleet.kill(old.node)
+      await site.node(old.node).kill()
       await boot(bank, [old.node])
       await problemOf(bank, 'no-quorum')
       t.equal(await until(async () => await bank.query(sql)), startedAt)

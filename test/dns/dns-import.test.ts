@@ -7,15 +7,13 @@ import { Resolver } from 'node:dns/promises'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 
 const RECORDS = 2_000
 
 t.test('a zone file is imported once, and answered', async t => {
-  const fleet = new Fleet()
-  t.teardown(() => fleet.stop())
-  const { client } = await fleet.init()
+  const site = new Site({ t })
+  const { client } = await site.init()
   const port = await freePort()
   const config = { zone: 'hive.test', zones: ['example.org'], listen: `127.0.0.1:${port}` }
   await client.call('role-enable', { body: { source: { type: 'package', at: 'dns' }, config } })
@@ -27,16 +25,7 @@ t.test('a zone file is imported once, and answered', async t => {
   const rows = Array.from({ length: RECORDS }, (_, at) => `r${at} A 10.0.${at >> 8}.${at & 255}`)
   writeFileSync(file, `${['$TTL 1h', '@ SOA ns h 1 2 3 4 5', 'caa CAA 0 issue "x"', ...rows].join('\r\n')}\r\n`)
   const imported = async (...words: readonly string[]) => {
-    const { code, stdout } = await fleet.run('a', [
-      'dns',
-      'import',
-      file,
-      '--zone',
-      'example.org',
-      '-o',
-      'json',
-      ...words
-    ])
+    const { code, stdout } = await site.a.try('dns import', file, '--zone', 'example.org', '-o', 'json', ...words)
     return { code, ...(JSON.parse(stdout) as { readonly item: object }).item }
   }
   const leftOut = [{ line: 3, name: 'caa.example.org', type: 'CAA' }]

@@ -6,39 +6,37 @@
  */
 import t from 'tap'
 import { skip as lacksNginx } from '../../packages/roles/nginx/test/nginx.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 import { hasPebble, Pebble } from '../rig/programs/pebble.ts'
-import { freePort } from '../rig/ports.ts'
 
 const skip = lacksNginx || (!hasPebble && 'needs pebble')
-const fleet = new Fleet()
-const pebble = new Pebble(fleet.directory)
+const site = new Site()
+const pebble = new Pebble(site.directory)
 t.teardown(async () => {
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
+  await site.stopProcesses()
   await pebble.stop()
-  await fleet.stop()
+  await site.stop()
 })
 
 type Row = Readonly<Record<string, string>>
-const hivemind = async (line: string): Promise<string> => expectOk(await fleet.run('a', line.split(' '))).stdout
 const enable = async (role: string, config: object): Promise<string> =>
-  await hivemind(`role enable ${role} --timeout 60s --config ${JSON.stringify(config)}`)
+  await site.a.run(`role enable ${role} --timeout 60s --config ${JSON.stringify(config)}`)
 const count = async (state: string): Promise<number> =>
-  (JSON.parse(await hivemind('certificate list -o json')).item as Row[]).filter(one => one['state'] === state).length
+  (JSON.parse(await site.a.run('certificate list -o json')).item as Row[]).filter(one => one['state'] === state).length
 const problems = async (): Promise<readonly string[]> =>
-  (JSON.parse((await fleet.run('a', ['problems', '-o', 'json'])).stdout).items as Row[])
+  (JSON.parse((await site.a.try('problems -o json')).stdout).items as Row[])
     .filter(({ role }) => role !== '')
     .map(({ severity, type }) => `${severity} ${type}`)
 
 t.test('40 names wait quietly, and one that arrives is ordered', { skip }, async t => {
-  await fleet.voters(1)
+  await site.voters(1)
   const port = await freePort()
   const httpsPort = await freePort()
   const listen = `127.0.0.1:${await freePort()}`
   await enable('dns', { zone: 'test', listen })
-  await hivemind('dns set *.test A 127.0.0.2 --ttl 1s')
+  await site.a.run('dns set *.test A 127.0.0.2 --ttl 1s')
   await enable('nginx', { port, httpsPort, address: '127.0.0.1' })
-  for (let at = 0; at < 40; at++) await hivemind(`route add site${at}.test --to redirect:https://shop.test`)
+  for (let at = 0; at < 40; at++) await site.a.run(`route add site${at}.test --to redirect:https://shop.test`)
   await pebble.start(port, listen)
   await enable('certificates', { agreed: true, directory: pebble.url, caFile: pebble.caFile, resolvers: [listen] })
   await until('40 failed orders', async () => (await count('needs DNS')) === 40)
@@ -46,11 +44,11 @@ t.test('40 names wait quietly, and one that arrives is ordered', { skip }, async
   t.same(await problems(), ['info needs-dns'])
 
   const show = 'resource show certificate/site0.test -o json'
-  await until('the first lookup', async () => (await hivemind(show)).includes('away.'))
+  await until('the first lookup', async () => (await site.a.run(show)).includes('away.'))
   // As after some hours, the next retry is far away.
-  const definition = { ...JSON.parse(await hivemind(show)).item.definition, nextAt: '2100-01-01T00:00:00.000Z' }
-  await hivemind(`resource change certificate/site0.test -d ${JSON.stringify({ ...definition, problem: 'refused' })}`)
-  await hivemind('dns set site0.test A 127.0.0.1')
+  const definition = { ...JSON.parse(await site.a.run(show)).item.definition, nextAt: '2100-01-01T00:00:00.000Z' }
+  await site.a.run(`resource change certificate/site0.test -d ${JSON.stringify({ ...definition, problem: 'refused' })}`)
+  await site.a.run('dns set site0.test A 127.0.0.1')
   await until('the certificate', async () => (await count('valid')) === 1)
   t.same(await problems(), ['info needs-dns'])
 })

@@ -6,19 +6,18 @@
  */
 import { Resolver } from 'node:dns/promises'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { expectOk, freePort, Site, until } from '../rig/index.ts'
 
 const NAME = 'web.service.hive.internal'
-const fleet = new Fleet()
+const site = new Site()
 const resolver = new Resolver({ timeout: 5_000 })
-t.teardown(() => fleet.stop())
+t.teardown(() => site.stop())
 
 const hivemind = async (...words: readonly string[]): Promise<unknown> =>
-  expectOk(await fleet.run('a', [...words, '--timeout', '60s']))
+  expectOk(await site.a.try(words, '--timeout', '60s'))
 
 t.test('a registered service has an address and a port in DNS', async t => {
-  await fleet.init('a')
+  await site.init('a')
   const listen = `127.0.0.1:${await freePort()}`
   resolver.setServers([listen])
   await hivemind('role', 'enable', 'host')
@@ -37,9 +36,9 @@ t.test('the service is never denied while the agent starts, and is answered afte
       outcomes.add(await outcomeOf(NAME))
       return (await outcomeOf(`no-${NAME}`)) === 'ENOTFOUND'
     })
-  await fleet.kill('a')
+  await site.a.kill()
   await until('the end of the name server', async () => (await outcomeOf(NAME)) === 'ECONNREFUSED')
-  await Promise.all([fleet.start('a'), loaded()])
+  await Promise.all([site.a.start(), loaded()])
   await hivemind('role', 'update', 'dns', '--set', 'responsesPerSecond=0')
   t.equal(await outcomeOf(NAME), '127.0.0.21')
   t.same(

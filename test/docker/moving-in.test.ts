@@ -8,13 +8,10 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, run } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { until } from '../rig/until.ts'
-import { Docker, installDocker } from './engines/docker.ts'
 import { buildImage, unpackPhp } from '../rig/fixtures/images/debian-images.ts'
+import { Cleanup, enterOwnNetwork, expectOk, run, runSystem, unavailable, until } from '../rig/index.ts'
+import { applyFile, appSite, appStatus, appsUnavailable, balancersOf } from '../rig/steps/applications.ts'
+import { Docker, installDocker } from './engines/docker.ts'
 
 const skip = appsUnavailable() || unavailable('mariadbd', 'iptables', 'mkfs.btrfs', 'micromamba')
 if (skip !== false) {
@@ -28,7 +25,7 @@ enterOwnNetwork()
 const cleanup = new Cleanup()
 const home = mkdtempSync(join(tmpdir(), 'hm-moving-in-'))
 cleanup.add(() => rmSync(home, { recursive: true }))
-const cluster = new AppHosts(cleanup)
+const site = appSite({ cleanup })
 t.teardown(() => cleanup.run())
 cpSync(join(import.meta.dirname, 'stacks/guest-book'), home, { recursive: true })
 chmodSync(`${home}/index.php`, 0o644)
@@ -42,24 +39,24 @@ const LIST = [
 const FILL = `cd /data; mkdir -m 2770 2026 empty; head -c 5000000 /dev/urandom > 2026/photo; echo x > 'a key'
   chmod 600 'a key'; ln -s 2026 latest; ln -s /etc away; chown -hR 33:33 .; chown 3000000:7 'a key'`
 
-const app = async (verb: string, ...words: readonly string[]) => await cluster.run(['app', verb, 'blog', ...words])
+const app = async (verb: string, ...words: readonly string[]) => await site.try('app', verb, 'blog', ...words)
 const visit = (query = ''): string =>
-  runSystem('curl', '-sS', '-H', 'Host: blog.example.com', `http://${cluster.addresses[0]}/${query}`).trim()
+  runSystem('curl', '-sS', '-H', 'Host: blog.example.com', `http://${balancersOf(site)[0]}/${query}`).trim()
 
 async function inPhp(command: readonly string[]): Promise<string> {
-  const options = ['--data-dir', cluster.living.dataDir, '--timeout', '60s']
+  const options = ['--data-dir', site.living.dataDir, '--timeout', '60s']
   return expectOk(await run(['app', 'exec', 'blog', 'php', ...options, '--', ...command])).stdout
 }
 
 t.test('five commands move the stack', async t => {
-  const host = { network: cluster.network, name: 'b' }
+  const host = { network: site.network, name: 'b' }
   const docker = await Docker.start(cleanup, { host, storage: 'overlay2', hasOwnDisk: false })
-  await cluster.fleet.init('a')
-  await cluster.hivemind('role', 'enable', 'hypervisor')
+  await site.init('a')
+  await site.run('role enable hypervisor')
   for (const name of ['mariadb', 'php', 'nginx'] as const) {
     const archive = `${home}/${name}.tar`
     buildImage(name, archive)
-    await Promise.all([docker.importImage(name, archive), cluster.hivemind('image', 'import', name, archive)])
+    await Promise.all([docker.importImage(name, archive), site.run('image import', name, archive)])
   }
   expectOk(await docker.up(project))
   expectOk(await docker.exec(project, 'php', ['sh', '-ec', FILL]))
@@ -69,7 +66,7 @@ t.test('five commands move the stack', async t => {
   for (const name of ['ann', 'bob']) expectOk(await fetch(`?name=${name}`))
   const files = expectOk(await docker.exec(project, 'php', LIST)).stdout
 
-  t.match(await cluster.apply(project.file, ['-f', `${home}/cluster.yaml`, '--no-start', '--yes']), {
+  t.match(await applyFile(site, project.file, ['-f', `${home}/cluster.yaml`, '--no-start', '--yes']), {
     code: 0,
     rollout: { outcome: 'stopped' }
   })
@@ -84,7 +81,7 @@ t.test('five commands move the stack', async t => {
 
 t.test('a stopped service takes nothing outside its volumes, and no devices or setuid bits', async t => {
   expectOk(await app('stop', '--wait', '3m'))
-  t.match(await cluster.status('blog'), { state: 'stopped' })
+  t.match(await appStatus(site, 'blog'), { state: 'stopped' })
   t.match(await app('cp', project.file, 'php:/tmp'), { stderr: /is in no writable volume/ })
   t.match(await app('cp', project.file, 'php:/data/away'), { stderr: /\/etc\/compose.yaml is in no volume/ })
   runSystem('sh', '-ec', 'mkdir "$0"; cd "$0"; mknod null c 1 3; install -m 6755 -o 5 -g 6 /dev/null su', `${home}/odd`)

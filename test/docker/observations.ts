@@ -7,7 +7,7 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { type CommandResult, expectOk, until } from '../rig/fleet.ts'
+import { type CommandResult, expectOk, until } from '../rig/index.ts'
 import { type Container, type Engine, HOST, type Project } from './engines/engine.ts'
 import type { Surroundings } from './surroundings.ts'
 import { Witness } from './witness.ts'

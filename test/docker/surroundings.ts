@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { push, type Registry, startRegistry } from '../../packages/roles/hypervisor/test/support/registry.ts'
 import { type Cleanup, runSystem } from '../rig/cleanup.ts'
 import { copyPackages } from '../rig/fixtures/images/debian-root.ts'
-import { HOST, type Project, REGISTRY_PORT } from './engines/engine.ts'
 import { writeImage } from '../rig/fixtures/images/image-archive.ts'
+import { HOST, type Project, REGISTRY_PORT } from './engines/engine.ts'
 
 export class Surroundings {
   readonly #directory: string

@@ -5,7 +5,7 @@
 import { EventEmitter, once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
-import { until } from '../rig/fleet.ts'
+import { until } from '../rig/until.ts'
 
 const PORT = 7000
 

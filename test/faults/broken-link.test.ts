@@ -5,9 +5,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { Network, networkUnavailable } from '../rig/hosts/network.ts'
+import { Network } from '../rig/hosts/network.ts'
+import { Cleanup, expectOk, networkUnavailable, Site, until } from '../rig/index.ts'
 
 const HOSTS = [...'abcde']
 
@@ -23,13 +22,11 @@ t.test('a cluster works around broken links, and names them', { skip: networkUna
   const cleanup = new Cleanup()
   t.teardown(() => cleanup.run())
   const network = new Network(cleanup, HOSTS)
-  const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
-  t.teardown(() => fleet.stop())
-  const type = async (on: string, line: string) => await fleet.run(on, line.split(' '))
+  const site = new Site({ t, each: name => ({ address: network.address(name), prefix: network.prefix(name) }) })
   const roleOn = async (on: string, name: string) =>
-    (await fleet.agent(on).client.call('role-list')).items.find(role => role.name === name)
-  await fleet.voters(3)
-  for (const name of 'de') await fleet.join(name, 'a')
+    (await site.node(on).client.call('role-list')).items.find(role => role.name === name)
+  await site.voters(3)
+  for (const name of 'de') await site.join(name, 'a')
   const directory = t.testdir()
   for (const [name, degraded, nodes] of [
     ['leased', 'stop', 'c,e'],
@@ -38,10 +35,10 @@ t.test('a cluster works around broken links, and names them', { skip: networkUna
   ] as const) {
     const file = join(directory, `${name}.ts`)
     writeFileSync(file, sourceOf(name, degraded))
-    expectOk(await type('a', `role enable ${file} --on ${nodes}`))
-    expectOk(await type('a', `role move ${name} ${nodes[0]}`))
+    expectOk(await site.a.try(`role enable ${file} --on ${nodes}`))
+    expectOk(await site.a.try(`role move ${name} ${nodes[0]}`))
   }
-  expectOk(await type('a', 'cp transfer a'))
+  expectOk(await site.a.try('cp transfer a'))
 
   // While `b` has a broken link too, no voter is a better leader.
   network.cut([
@@ -57,29 +54,33 @@ t.test('a cluster works around broken links, and names them', { skip: networkUna
   }
   for (const on of 'abce') {
     await until(`${on} to name the link`, async () =>
-      /voter (a has no connection to c|c has no connection to a)/.test((await type(on, 'problems')).stdout)
+      /voter (a has no connection to c|c has no connection to a)/.test((await site.node(on).try('problems')).stdout)
     )
-    t.match((await type(on, 'status')).stdout, /tolerates 0 failures.*voters a and c do not reach each other/s, on)
+    t.match(
+      (await site.node(on).try('status')).stdout,
+      /tolerates 0 failures.*voters a and c do not reach each other/s,
+      on
+    )
   }
-  t.match((await type('c', 'status')).stdout, 'c does not reach the leader a, which other voters follow')
+  t.match((await site.c.try('status')).stdout, 'c does not reach the leader a, which other voters follow')
   await until('e to count no holder on d', async () => (await roleOn('e', 'pinned'))?.holdingCount === 0)
   await until('the broken link to explain the missing holder', async () => {
-    const { items } = await fleet.agent('a').client.call('problem-list')
+    const { items } = await site.a.client.call('problem-list')
     return items.find(({ type }) => type === 'no-holder')?.causedBy?.type === 'link-broken'
   })
-  t.match((await type('a', 'problems')).stdout.split('\n')[0], 'link-broken')
-  t.match((await type('b', 'role move leased c')).stderr, 'c does not reach the leader')
-  t.match((await type('e', 'cp peers')).stdout, /^c .* cut off from a/m)
+  t.match((await site.a.try('problems')).stdout.split('\n')[0], 'link-broken')
+  t.match((await site.b.try('role move leased c')).stderr, 'c does not reach the leader')
+  t.match((await site.node('e').try('cp peers')).stdout, /^c .* cut off from a/m)
 
   network.cut([
     ['a', 'c'],
     ['a', 'd']
   ])
-  await until('b to lead', async () => (await fleet.agent('c').client.status()).leader?.name === 'b')
+  await until('b to lead', async () => (await site.c.client.status()).leader?.name === 'b')
   await until('the role to run on d again', async () => (await roleOn('d', 'pinned'))?.here?.state === 'ready')
-  t.notMatch(expectOk(await type('b', 'cp add e')).stderr, 'has no connection')
-  t.match(expectOk(await type('b', 'cp add d')).stderr, 'warning: d has no connection to a.')
+  t.notMatch(expectOk(await site.b.try('cp add e')).stderr, 'has no connection')
+  t.match(expectOk(await site.b.try('cp add d')).stderr, 'warning: d has no connection to a.')
 
   network.cut([])
-  await until('the problems to end', async () => (await type('b', 'status')).stdout.includes('HEALTHY'))
+  await until('the problems to end', async () => (await site.b.try('status')).stdout.includes('HEALTHY'))
 })

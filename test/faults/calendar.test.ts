@@ -5,8 +5,8 @@
  * Roles: backup, certificates, deployer, fleet, hypervisor, nginx, notifier, ssh-proxy.
  */
 import t from 'tap'
+import { enterOwnNetwork } from '../rig/index.ts'
 import { calendarUnavailable, tortureCalendar } from '../torture/calendar/run.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = calendarUnavailable()
 if (skip === false) enterOwnNetwork({ hidesMounts: true })

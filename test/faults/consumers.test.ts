@@ -4,9 +4,9 @@
  * team's changes.
  */
 import t from 'tap'
+import { enterOwnNetwork } from '../rig/index.ts'
 import { CONSUMER_FAULTS, type ConsumerFault, TEAM_FAULTS } from '../torture/consumers/faults.ts'
 import { consumersUnavailable, tortureConsumers } from '../torture/consumers/run.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 /** All of the team's changes would take several minutes. These three would double bills without the product's help. */
 const CHANGES: readonly ConsumerFault[] = ['replayed', 'rename-rolled-back', 'access-revoked']

@@ -7,37 +7,37 @@ import { chmodSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, isAlive, until } from '../rig/fleet.ts'
 import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { isAlive, until } from '../rig/index.ts'
 import { fleetWithSmallDisk } from '../rig/steps/small-disk.ts'
 
 t.test('an agent that is down', { skip: imagesUnavailable('ext4') }, async t => {
-  const { fleet, image } = fleetWithSmallDisk(t)
-  await fleet.voters(3)
-  const b = fleet.agent('b')
-  const firstLine = async (): Promise<string> => (await fleet.run('b', ['doctor'])).stdout.split('\n')[0] ?? ''
+  const { site, image } = fleetWithSmallDisk(t)
+  await site.voters(3)
+  const b = site.b
+  const firstLine = async (): Promise<string> => (await site.b.try('doctor')).stdout.split('\n')[0] ?? ''
   const absence = async () =>
-    (await fleet.agent('a').client.call('problem-list')).items.find(({ type }) => type === 'unreachable')
+    (await site.a.client.call('problem-list')).items.find(({ type }) => type === 'unreachable')
 
   await t.test('a read-only disk is named on its node, and on the others', async t => {
     image.turnReadOnly()
-    expectOk(await fleet.run('a', ['config', 'set', 'members.failed', 'never']))
+    await site.a.run('config set members.failed never')
     await until('the end of b', async () => !isAlive(b.pid))
     t.match(await firstLine(), /failing +directory +the file system of \S+ is read-only/)
     const { steps } = await until('the problem', absence)
     t.strictSame(steps?.[0]?.command, ['hivemind', 'doctor'])
-    const { stdout } = await fleet.run('a', ['problems'])
+    const { stdout } = await site.a.try('problems')
     t.match(stdout.split('\n')[1], /voter b is unreachable, because its agent has ended: the disk failed: .*EROFS/)
 
     image.restore()
-    expectOk(await fleet.run('b', ['agent', 'start']))
-    fleet.started('b')
+    await site.b.run('agent start')
+    site.b.adoptAgent()
     await until('the end of the problem', async () => (await absence()) === undefined)
     t.match(await firstLine(), /ok +directory/)
   })
 
   await t.test('a kill is named', async t => {
-    await fleet.kill('b')
+    await site.b.kill()
     t.match(await firstLine(), /failing +last end +the agent, pid \d+, was killed or has crashed/)
   })
 
@@ -45,14 +45,14 @@ t.test('an agent that is down', { skip: imagesUnavailable('ext4') }, async t => 
     const squatter = createServer().listen(Number(b.address.split(':')[1]), '127.0.0.1')
     t.teardown(() => squatter.close())
     await once(squatter, 'listening')
-    await fleet.launch('b', {})
+    site.b.launch()
     t.match(await until('the port', async () => /failing.*HIVE_NET_LISTEN.*/.exec(await firstLine())?.[0]), b.address)
     squatter.close()
     await until('the start of b', () => b.client.status({ deadlineMs: 1_000 }))
   })
 
   await t.test('an orderly stop is named', async t => {
-    expectOk(await fleet.run('b', ['agent', 'stop']))
+    await site.b.run('agent stop')
     t.match(await firstLine(), /failing +last end +the agent was stopped at \d{4}-/)
   })
 

@@ -4,8 +4,8 @@
  * agent; then the power goes, which drops what was not synced.
  */
 import t from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
 import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { Cleanup } from '../rig/index.ts'
 import { SyncFailures, tracingUnavailable } from '../torture/core/failing-sync.ts'
 
 const cleanup = new Cleanup()

@@ -6,7 +6,7 @@
  * Roles: floating-ip.
  */
 import t from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
+import { Cleanup } from '../rig/index.ts'
 import { type AddressFault, addressUnavailable, FloatingAddress } from '../torture/core/floating-address.ts'
 
 const FAULTS: readonly AddressFault[] = ['node cut off', 'planned move', 'nginx killed', 'role killed', 'node frozen']

@@ -6,54 +6,54 @@
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { type Agent, expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
-import { isServed } from '../rig/ports.ts'
 import { Image, imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { Cleanup, isAlive, type Node, runSystem, Site, unavailable, until } from '../rig/index.ts'
+import { isServed } from '../rig/ports.ts'
 
 const MEGABYTES = 64
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())
 
-const CASES: ReadonlyArray<readonly [title: string, stop: (agent: Agent, fleet: Fleet) => unknown, commits?: number]> =
+const CASES: ReadonlyArray<readonly [title: string, stop: (agent: Node, site: Site) => unknown, commits?: number]> = [
   [
-    [
-      'is removed',
-      async ({ name }, fleet) => {
-        expectOk(await fleet.run('a', ['node', 'remove', name, '--yes']))
-      }
-    ],
-    [
-      'gets SIGTERM',
-      ({ pid }) => {
-        process.kill(pid, 'SIGTERM')
-      }
-    ],
-    [
-      'gets SIGTERM while its log is busy',
-      ({ pid }) => {
-        process.kill(pid, 'SIGTERM')
-      },
-      300
-    ]
+    'is removed',
+    async ({ name }, site) => {
+      await site.a.run('node remove', name, '--yes')
+    }
+  ],
+  [
+    'gets SIGTERM',
+    ({ pid }) => {
+      process.kill(pid, 'SIGTERM')
+    }
+  ],
+  [
+    'gets SIGTERM while its log is busy',
+    ({ pid }) => {
+      process.kill(pid, 'SIGTERM')
+    },
+    300
   ]
+]
 
 const skip = unavailable('fsfreeze') || imagesUnavailable('ext4')
 
 t.test('a member with a frozen file system', { skip }, async t => {
   const image = new Image(cleanup, 'ext4', MEGABYTES)
-  const fleet = new Fleet({}, name => {
-    if (name === 'a') return {}
-    const dataDir = join(image.path, name)
-    mkdirSync(dataDir, { mode: 0o700 })
-    return { dataDir }
+  const site = new Site({
+    each: name => {
+      if (name === 'a') return {}
+      const dataDir = join(image.path, name)
+      mkdirSync(dataDir, { mode: 0o700 })
+      return { dataDir }
+    }
   })
-  cleanup.add(() => fleet.killAll())
-  t.teardown(() => fleet.stop())
-  await fleet.init('a')
+  cleanup.add(() => site.cleanup.run())
+  t.teardown(() => site.stop())
+  await site.init('a')
   for (const [at, [title, stop, commits = 0]] of CASES.entries()) {
     await t.test(title, async t => {
-      const agent = await fleet.join(`b${at}`, 'a')
+      const agent = await site.join(`b${at}`, 'a')
       const { address, dataDir, pid } = agent
       await until('it to save that it has joined', async () =>
         ['member.json', 'peers.json'].every(name => existsSync(join(dataDir, name)))
@@ -64,8 +64,8 @@ t.test('a member with a frozen file system', { skip }, async t => {
       runSystem('fsfreeze', '--freeze', image.path)
       const thaw = cleanup.add(() => runSystem('fsfreeze', '--unfreeze', image.path))
       try {
-        expectOk(await fleet.run('a', ['log', 'append', '--type', 'test.event', '1']))
-        await stop(agent, fleet)
+        await site.a.run('log append --type test.event 1')
+        await stop(agent, site)
         const startedMs = performance.now()
         await until('it to serve nothing', async () => !(await isServed(address)), 20_000)
         const tookMs = Math.round(performance.now() - startedMs)

@@ -5,9 +5,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
-import { until } from '../rig/fleet.ts'
 import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { Cleanup, until } from '../rig/index.ts'
 import { appendError, fillDisk, isFull, smallDiskCluster } from '../torture/core/full-disk.ts'
 import { clusterErrors } from '../torture/core/power-cut.ts'
 
@@ -21,22 +20,22 @@ for (const kind of ['ext4', 'btrfs'] as const) {
   t.test(`an agent survives a full ${kind}`, { skip: imagesUnavailable(kind) }, async t => {
     const cluster = await smallDiskCluster(cleanup, 1, kind)
     const {
-      fleet,
+      site,
       agents: [agent],
       image,
       ledger,
       makeRoom
     } = cluster
-    t.teardown(() => fleet.stop())
+    t.teardown(() => site.stop())
     if (agent === undefined) throw new Error('the cluster has no agent')
     const { pid } = agent
     const fills = [image.fill(0)]
     await fillDisk(cluster, agent, 0)
     t.same(await appendError(agent), ['HIVE_WAL_FULL', 'no'])
     t.equal(agent.pid, pid, 'the agent still runs')
-    await fleet.kill('a')
+    await site.a.kill()
     fills.push(image.fill(0))
-    const started = fleet.start('a').then(() => 'started', String)
+    const started = site.a.start().then(() => 'started', String)
     t.equal(await Promise.race([started, delay(WAITS_MS, 'waits')]), 'waits')
     for (const giveBack of [...fills, makeRoom]) giveBack()
     t.equal(await started, 'started')

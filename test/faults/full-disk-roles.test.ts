@@ -5,8 +5,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, isAlive, until } from '../rig/fleet.ts'
 import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { isAlive, until } from '../rig/index.ts'
 import { fleetWithSmallDisk } from '../rig/steps/small-disk.ts'
 
 const roleWriting = (marker: string): string => `import { rmSync, writeFileSync } from 'node:fs'
@@ -25,21 +25,21 @@ export const role = defineRole({
 `
 
 t.test('a role moves to a node whose disk is full, and away from it', { skip: imagesUnavailable('ext4') }, async t => {
-  const { fleet, image } = fleetWithSmallDisk(t)
-  const a = await fleet.init('a')
-  const b = await fleet.join('b', 'a')
-  const code = join(fleet.directory, 'code')
-  const marker = join(fleet.directory, 'marker')
+  const { site, image } = fleetWithSmallDisk(t)
+  const a = await site.init('a')
+  const b = await site.join('b', 'a')
+  const code = site.path('code')
+  const marker = site.path('marker')
   mkdirSync(code)
   writeFileSync(join(code, 'index.ts'), roleWriting(marker))
   const worksOn = async (node: string): Promise<boolean> =>
     await until(`the role on ${node}`, async () => readFileSync(marker, 'utf8') === node)
   const drain = async (name: string, draining: boolean): Promise<unknown> =>
     await a.client.call('member-drain', { params: { name }, body: { draining } })
-  const problems = async (): Promise<string> => (await fleet.run('a', ['problems', '-o', 'json'])).stdout
+  const problems = async (): Promise<string> => (await site.a.try('problems -o json')).stdout
 
   await drain('b', true)
-  expectOk(await fleet.run('a', ['role', 'enable', code, '--in-place', '--on', 'a,b', '--timeout', '60s']))
+  await site.a.run('role enable', code, '--in-place', '--on', 'a,b', '--timeout', '60s')
   await worksOn('a')
   const giveBack = image.fill(0)
   await drain('b', false)

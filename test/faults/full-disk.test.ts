@@ -3,10 +3,9 @@
  * there is space. Method: a voter on a file system of 20 MB that another file fills.
  */
 import t from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
 import { appendNumbers } from '../rig/clients/writers.ts'
 import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { Cleanup, until } from '../rig/index.ts'
 import { appendError, fillDisk, isFull, smallDiskCluster } from '../torture/core/full-disk.ts'
 import { clusterErrors } from '../torture/core/power-cut.ts'
 
@@ -18,13 +17,13 @@ const skip = imagesUnavailable('ext4')
 t.test('a single voter refuses writes while its disk is full, also after a restart', { skip }, async t => {
   const cluster = await smallDiskCluster(cleanup, 1)
   const {
-    fleet,
+    site,
     agents: [agent],
     image,
     ledger,
     makeRoom
   } = cluster
-  t.teardown(() => fleet.stop())
+  t.teardown(() => site.stop())
   if (agent === undefined) throw new Error('the cluster has no agent')
   await fillDisk(cluster, agent, 0)
   const { pid } = agent
@@ -37,8 +36,8 @@ t.test('a single voter refuses writes while its disk is full, also after a resta
   )
   t.match(reply, /disk|503/)
   giveBack()
-  await fleet.kill('a')
-  await fleet.start('a')
+  await site.a.kill()
+  await site.a.start()
   t.not(agent.pid, pid)
   const acknowledged = ledger.acknowledged.size
   makeRoom()
@@ -50,8 +49,8 @@ t.test('a single voter refuses writes while its disk is full, also after a resta
 
 t.test('a leader with a full disk makes way, and catches up when there is space', { skip }, async t => {
   const cluster = await smallDiskCluster(cleanup, 3)
-  const { fleet, agents, image, ledger, makeRoom } = cluster
-  t.teardown(() => fleet.stop())
+  const { site, agents, image, ledger, makeRoom } = cluster
+  t.teardown(() => site.stop())
   const [agent, other] = agents
   if (agent === undefined || other === undefined) throw new Error('the cluster has too few agents')
   const first = await fillDisk(cluster, agent, 0)
@@ -70,14 +69,14 @@ t.test('a leader with a full disk makes way, and catches up when there is space'
 })
 
 t.test('a plain member with a full disk is behind, and does not take the quorum for lost', { skip }, async t => {
-  const { fleet } = await smallDiskCluster(cleanup, 2)
-  t.teardown(() => fleet.stop())
-  expectOk(await fleet.run('b', ['cp', 'remove', 'a', '--yes']))
-  const { log } = fleet.agent('b').client
+  const { site } = await smallDiskCluster(cleanup, 2)
+  t.teardown(() => site.stop())
+  await site.b.run('cp remove a --yes')
+  const { log } = site.b.client
   for (let count = 0; count < 100; count++) await log.append({ type: 'test.filler', payload: 'x'.repeat(200_000) })
   await until('the problem', async () =>
-    (await fleet.run('b', ['problems'])).stdout.includes('node a is behind the leader, because its disk is full')
+    (await site.b.try('problems')).stdout.includes('node a is behind the leader, because its disk is full')
   )
-  const metaOfA = async () => (await fleet.agent('a').client.call('status')).meta
+  const metaOfA = async () => (await site.a.client.call('status')).meta
   t.match(await metaOfA(), { stale: true, behind: true, degraded: false, leader: 'b' })
 })

@@ -4,30 +4,31 @@
  * namespaces, whose addresses the test changes.
  */
 import t from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
-import { type Agent, expectOk, Fleet, run, until } from '../rig/fleet.ts'
-import { Network, networkUnavailable } from '../rig/hosts/network.ts'
+import { Network } from '../rig/hosts/network.ts'
+import { Cleanup, expectOk, type Node, networkUnavailable, run, Site, until } from '../rig/index.ts'
 
 const cleanup = new Cleanup()
 
 t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, async t => {
   t.teardown(() => cleanup.run())
   const network = new Network(cleanup, ['a', 'b', 'c', 'cards', 'six', 'lone', 'nat'])
-  const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
-  cleanup.add(() => fleet.killAll())
-  t.teardown(() => fleet.stop())
+  const site = new Site({
+    t,
+    cleanup,
+    each: name => ({ address: network.address(name), prefix: network.prefix(name) })
+  })
 
   /** Run `init` or `join` on a host. */
-  const create = async (name: string, words: readonly string[]): Promise<Agent> => {
-    const { dataDir, prefix } = await fleet.addAgent(name)
+  const create = async (name: string, words: readonly string[]): Promise<Node> => {
+    const { dataDir, prefix } = await site.add(name)
     expectOk(await run([...words, '--name', name, '--data-dir', dataDir], undefined, { prefix }))
-    return fleet.started(name)
+    return site.node(name).adoptAgent()
   }
   const addressOf = async (via: string, name: string): Promise<string | undefined> =>
-    (await fleet.agent(via).client.members()).find(member => member.name === name)?.addresses.join()
+    (await site.node(via).client.members()).find(member => member.name === name)?.addresses.join()
   const becomesLeader = async (): Promise<unknown> =>
     await until('a leader that reaches all voters', async () => {
-      const { client } = await fleet.leader()
+      const { client } = await site.leader()
       return (await client.status()).quorum.reachable === 3
     })
 
@@ -44,8 +45,8 @@ t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, as
       network.configure('cards', command)
     await create('cards', ['init'])
     t.equal(await addressOf('cards', 'cards'), '198.19.0.4:7400')
-    await fleet.kill('cards')
-    fleet.agents.delete('cards')
+    await site.node('cards').kill()
+    site.nodes.delete('cards')
   })
 
   await t.test('a node without IPv4 advertises its IPv6 address', async t => {
@@ -53,26 +54,26 @@ t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, as
     network.configure('six', 'address add fd00::5/64 dev eth0 nodad')
     await create('six', ['init'])
     t.equal(await addressOf('six', 'six'), '[fd00::5]:7400')
-    await fleet.kill('six')
-    fleet.agents.delete('six')
+    await site.node('six').kill()
+    site.nodes.delete('six')
   })
 
   await t.test('a node without a default route follows its device, also while it is off', async t => {
     await create('lone', ['init'])
-    await fleet.kill('lone')
+    await site.node('lone').kill()
     network.configure('lone', 'address flush dev eth0')
     network.configure('lone', 'address add 198.19.1.4/24 dev eth0')
-    await fleet.start('lone')
-    t.same((await fleet.agent('lone').client.status()).agent.advertise, ['198.19.1.4:7400'])
+    await site.node('lone').start()
+    t.same((await site.node('lone').client.status()).agent.advertise, ['198.19.1.4:7400'])
   })
 
   await t.test('a node reports a lost address that it cannot replace', async () => {
     network.configure('lone', 'address flush dev eth0')
     await until('the problem', async () =>
-      (await fleet.agent('lone').client.call('problem-list')).items.some(({ type }) => type === 'address-lost')
+      (await site.node('lone').client.call('problem-list')).items.some(({ type }) => type === 'address-lost')
     )
-    await fleet.kill('lone')
-    fleet.agents.delete('lone')
+    await site.node('lone').kill()
+    site.nodes.delete('lone')
   })
 
   await t.test('a node with --advertise that started without a link listens there when it comes', async () => {
@@ -80,20 +81,19 @@ t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, as
     const { client } = await create('nat', ['init', '--advertise', 'localhost:7401'])
     network.setLink('nat', 'up')
     await until('it to listen', async () => (await client.status()).agent.listen.join().includes(network.ip('nat')))
-    await fleet.kill('nat')
-    fleet.agents.delete('nat')
+    await site.node('nat').kill()
+    site.nodes.delete('nat')
   })
 
   await t.test('voters that listen on all interfaces find each other after a restart', async t => {
     await create('a', ['init', '--listen', '0.0.0.0:7400'])
     for (const name of ['b', 'c']) {
-      const token = await fleet.token(['--voter'])
+      const token = await site.token(['--voter'])
       await create(name, ['join', network.address('a'), '--token', token, '--voter', '--listen', '0.0.0.0:7400'])
     }
     for (const name of ['a', 'b', 'c']) t.equal(await addressOf('a', name), network.address(name))
-    const { name } = await fleet.leader()
-    await fleet.kill(name)
-    await fleet.start(name)
+    const { name } = await site.leader()
+    await site.node(name).restart()
     await becomesLeader()
   })
 
@@ -102,20 +102,20 @@ t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, as
     network.configure('c', 'address add 198.18.0.33/24 dev eth0')
     await until('the log to have the new address', async () => (await addressOf('a', 'c')) === '198.18.0.33:7400')
     await becomesLeader()
-    t.ok((await fleet.agent('c').client.log.append({ type: 'here', payload: 'c' })).index > 0)
+    t.ok((await site.c.client.log.append({ type: 'here', payload: 'c' })).index > 0)
   })
   await t.test('voters that all moved while they were off meet through one of them', async t => {
     const names = ['a', 'b', 'c']
-    for (const name of names) expectOk(await fleet.run(name, ['agent', 'stop']))
+    for (const name of names) await site.node(name).run('agent stop')
     for (const [at, name] of names.entries()) {
       network.configure(name, 'address flush dev eth0')
       network.configure(name, `address add 198.18.0.${50 + at}/24 dev eth0`)
     }
-    for (const name of names) await fleet.start(name)
-    expectOk(await fleet.run('b', ['agent', 'start', '--peer', '198.18.0.50:7400,198.18.0.52:7400']))
+    for (const name of names) await site.node(name).start()
+    await site.b.run('agent start --peer 198.18.0.50:7400,198.18.0.52:7400')
     await becomesLeader()
     for (const [at, name] of names.entries())
       await until(`the address of ${name}`, async () => (await addressOf('c', name)) === `198.18.0.${50 + at}:7400`)
-    t.ok((await fleet.agent('a').client.log.append({ type: 'here', payload: 'a' })).index > 0)
+    t.ok((await site.a.client.log.append({ type: 'here', payload: 'a' })).index > 0)
   })
 })

@@ -9,11 +9,9 @@ import { basename, dirname, join } from 'node:path'
 import { commandLineOf, sendSignal } from '@hivemind/system'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 import { topOf } from '../rig/clients/why.ts'
+import { enterOwnNetwork, expectOk, run, runSystem, unavailable, until } from '../rig/index.ts'
+import { appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable() || unavailable('wg', 'wireguard-go')
 if (skip !== false) {
@@ -22,16 +20,13 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const { fleet, network } = cluster
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
+const { network } = site
 
 const on = (host: string, script: string): string => runSystem(...network.prefix(host), 'sh', '-c', script).trim()
 const inside = async (service: string, script: string): Promise<string> =>
-  expectOk(
-    await run(['app', 'exec', 'shop', service, '--data-dir', fleet.agent('a').dataDir, '--', '/bin/sh', '-c', script])
-  ).stdout
+  expectOk(await run(['app', 'exec', 'shop', service, '--data-dir', site.a.dataDir, '--', '/bin/sh', '-c', script]))
+    .stdout
 const works = async (): Promise<unknown> =>
   await until(
     'the download',
@@ -39,7 +34,7 @@ const works = async (): Promise<unknown> =>
       (await inside('worker', 'timeout 2 wget -qO /dev/null http://db:8000/bin/sh && echo done')) === 'done\n',
     60_000
   )
-const problems = async () => (await cluster.living.client.call('problem-list')).items
+const problems = async () => (await site.living.client.call('problem-list')).items
 const problem = async (type: string, cause: RegExp) =>
   await until(
     `${type} ${cause}`,
@@ -59,10 +54,10 @@ function signal(host: string, program: string, name: NodeJS.Signals): void {
 }
 
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
-  const image = join(fleet.directory, 'box.tar')
-  const file = join(fleet.directory, 'compose.yaml')
+  await site.init('a')
+  await site.join('b', 'a')
+  const image = site.path('box.tar')
+  const file = site.path('compose.yaml')
   const service = (node: string): string =>
     'image: box, stop_grace_period: 1s, storage_opt: { size: 64M }, ' +
     `deploy: { placement: { constraints: [node.labels.host == ${node}] } }`
@@ -81,10 +76,10 @@ services:
 volumes: { data: { x-hivemind: { size: 64M } } }
 `
   )
-  for (const host of ['a', 'b']) await cluster.hivemind('node', 'tag', host, `host=${host}`)
-  await cluster.hivemind('role', 'enable', 'hypervisor')
-  await cluster.hivemind('image', 'import', 'box', image)
-  await cluster.hivemind('apply', '-f', file, '--yes')
+  for (const host of ['a', 'b']) await site.run('node tag', host, `host=${host}`)
+  await site.run('role enable hypervisor')
+  await site.run('image import box', image)
+  await site.run('apply -f', file, '--yes')
   await works()
 })
 
@@ -97,7 +92,7 @@ t.test('what somebody removes comes back long before the slow check, and only th
         `ip -oneline link show up master ${bridge} | wc -l`
     )
   const before = state()
-  const log = join(fleet.agent('b').dataDir, 'agent.log')
+  const log = join(site.b.dataDir, 'agent.log')
   for (const harm of [
     'nft flush ruleset',
     `ip address flush dev ${bridge}`,
@@ -131,7 +126,7 @@ t.test('resolvers and tunnels that are frozen or killed work again', async t => 
 t.test('a closed port is named with both nodes, and explains the application', async t => {
   firewall('b', 'input', 'udp dport 7457 drop')
   await problem('tunnel-fails', /between a and b on UDP port 7457/)
-  t.match(topOf((await cluster.run(['why', 'shop'])).stdout), /no packet passes the tunnel between a and b/)
+  t.match(topOf((await site.try('why shop')).stdout), /no packet passes the tunnel between a and b/)
 })
 
 t.test('a small MTU, a dropping firewall and harmed containers are named, and the remedies work', async t => {
@@ -139,14 +134,14 @@ t.test('a small MTU, a dropping firewall and harmed containers are named, and th
   await inside('db', 'echo orders > /data/marker')
   const mounts = readFileSync('/proc/self/mounts', 'utf8')
     .split('\n')
-    .filter(line => line.includes(fleet.directory))
+    .filter(line => line.includes(site.directory))
   const [device = '', point] = mounts.find(line => line.includes('volume-shop_data'))?.split(' ') ?? []
   on('b', `mount -o remount,ro ${point}`)
   firewall('a', 'forward', 'drop')
   await inside('worker', `while :; do timeout 1 nc ${network.ip('client')} 9; sleep 1; done > /dev/null 2>&1 &`)
   await problem('firewall-drops', /another firewall on a drops the packets that the node forwards/)
   await problem('guest-impaired', /its volume shop_data has become read-only/)
-  const runc = `runc --root ${cluster.containers('a')[0]}/runc`
+  const runc = `runc --root ${containersOf(site, 'a')[0]}/runc`
   on('a', `nft delete table inet other; ${runc} pause $(${runc} list --quiet)`)
   rmSync(readFileSync(`/sys/block/${basename(device)}/loop/backing_file`, 'utf8').trim())
   const commandOf = ({ remedy }: { readonly remedy: string }): string => /\((.*)\)/.exec(remedy)?.[1] ?? 'false'
@@ -155,15 +150,15 @@ t.test('a small MTU, a dropping firewall and harmed containers are named, and th
   await problem('guest-impaired', /worker.* it is frozen/)
   await problem('guest-impaired', /db.* has the MTU 1370, but the network now has 1258/)
   on('b', commandOf(await problem('disk-deleted', /the file of its volume shop_data was deleted/)))
-  await cluster.hivemind('app', 'restart', 'shop')
+  await site.run('app restart shop')
   await works()
   t.equal(await inside('db', 'touch /data/new && cat /data/marker'), 'orders\n')
   await until('no problems', async () => (await problems()).length === 0, 90_000)
-  t.match(await cluster.hivemind('problems', '--since', '1h'), /b has restored/)
+  t.match(await site.run('problems --since 1h'), /b has restored/)
 })
 
 t.test('a foreign route, lost routes, an emptied image and an emptied volume are named, and can be cured', async t => {
-  const [bundle = '', other = ''] = ['a', 'b'].map(host => cluster.containers(host)[0])
+  const [bundle = '', other = ''] = ['a', 'b'].map(host => containersOf(site, host)[0])
   const { pid } = JSON.parse(readFileSync(join(bundle, 'run.json'), 'utf8')) as { pid: number }
   const subnet = /^(\d+\.\d+)\.(\d+)\.0\/22 dev hn/m.exec(on('a', 'ip route')) ?? []
   const routes = [0, 2].map(half => `${subnet[1]}.${Number(subnet[2]) + half}.0/23 via ${network.ip('client')}`)
@@ -181,8 +176,8 @@ t.test('a foreign route, lost routes, an emptied image and an emptied volume are
     []
   )
   for (const route of routes) on('a', `ip r delete ${route}`)
-  await cluster.hivemind(...remedy.replace(/.*: hivemind /, '').split(' '), '--yes')
-  await cluster.hivemind('app', 'restart', 'shop', 'worker')
+  await site.run(remedy.replace(/.*: hivemind /, ''), '--yes')
+  await site.run('app restart shop worker')
   await works()
   await until(
     'only the replaced volume to be left',

@@ -6,15 +6,12 @@
  * Roles: certificates, deployer, hypervisor, nginx.
  */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { get } from '../rig/clients/load.ts'
 import { APP, Shop, WEB } from '../rig/fixtures/shop.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable, containersOf, powerOff } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -29,9 +26,9 @@ const SHORT_MS = 8_000
 const LONG_MS = 120_000
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const { fleet, network } = cluster
-const { file } = new Shop(fleet.directory)
+const site = appSite({ cleanup })
+const { network } = site
+const { file } = new Shop(site.directory)
 const ips = { a: network.ip('a'), b: network.ip('b') }
 t.teardown(() => cleanup.run())
 
@@ -51,9 +48,9 @@ services:
 )
 
 async function create(name: Node, words: readonly string[]): Promise<void> {
-  const { prefix } = await fleet.addAgent(name)
-  expectOk(await fleet.run(name, [...words, '--name', name], { prefix }))
-  fleet.started(name)
+  const { prefix } = await site.add(name)
+  await site.node(name).run(words, '--name', name, { prefix })
+  site.node(name).adoptAgent()
 }
 
 /** Like Docker's bridge, this device is there before the agent starts, and leads to no other node. */
@@ -64,14 +61,14 @@ function addForeignDevice(name: Node): void {
 }
 
 async function expectAddress(t: Test, name: Node): Promise<void> {
-  const { agent } = await fleet.agent(name).client.status()
+  const { agent } = await site.node(name).client.status()
   t.same(agent.advertise, [`${ips[name]}:7400`], `${name} advertises the address of its card`)
 }
 
 async function expectSite(t: Test): Promise<void> {
-  const { index } = await fleet.agent('a').client.log.append({ type: 'here', payload: t.name })
-  await until('b to follow the log', async () => (await fleet.agent('b').client.status()).appliedIndex >= index)
-  await until('a healthy cluster', async () => /\bHEALTHY/.test(await cluster.hivemind('status')))
+  const { index } = await site.a.client.log.append({ type: 'here', payload: t.name })
+  await until('b to follow the log', async () => (await site.b.client.status()).appliedIndex >= index)
+  await until('a healthy cluster', async () => /\bHEALTHY/.test(await site.run('status')))
   for (const name of NODES) {
     await until(`the site on ${name}`, async () => (await get(ips[name], WEB)).body === 'up\n')
     await expectAddress(t, name)
@@ -89,11 +86,11 @@ async function loseLinks(t: Test, names: readonly Node[], outageMs: number): Pro
 
 t.test('both nodes run the application', async t => {
   await create('a', ['init'])
-  await create('b', ['join', network.address('a'), '--token', await fleet.token()])
-  for (const role of ['hypervisor', 'nginx']) await cluster.hivemind('role', 'enable', role, '--on', NODES.join())
-  expectOk(await cluster.apply(file, ['--yes']))
+  await create('b', ['join', network.address('a'), '--token', await site.token()])
+  for (const role of ['hypervisor', 'nginx']) await site.run('role enable', role, '--on', NODES.join())
+  expectOk(await applyFile(site, file, ['--yes']))
   t.same(
-    NODES.map(name => cluster.containers(name).length),
+    NODES.map(name => containersOf(site, name).length),
     [1, 1]
   )
   await expectSite(t)
@@ -114,15 +111,15 @@ t.test('the site returns after both have had no link for two minutes', async t =
 
 for (const name of NODES) {
   t.test(`the site returns after ${name} has booted without a link, and so without a DHCP lease`, async t => {
-    await cluster.powerOff(name, join(fleet.directory, name))
+    await powerOff(site, name, site.path(name))
     network.setLink(name, 'down')
     network.configure(name, 'address flush dev eth0')
     addForeignDevice(name)
-    await fleet.launch(name, {})
+    site.node(name).launch()
     await delay(SHORT_MS)
     network.setLink(name, 'up')
     network.configure(name, `address add ${ips[name]}/24 dev eth0`)
-    await until(`${name} to lead or follow`, async () => (await fleet.agent(name).client.status()).leader !== null)
+    await until(`${name} to lead or follow`, async () => (await site.node(name).client.status()).leader !== null)
     await expectSite(t)
   })
 }
@@ -136,7 +133,7 @@ for (const [name, ip] of [
     network.configure(name, 'address flush dev eth0')
     network.configure(name, `address add ${ip}/24 dev eth0`)
     await until('the log to have the address', async () =>
-      (await fleet.agent('b').client.members()).some(({ addresses }) => addresses.join() === `${ip}:7400`)
+      (await site.b.client.members()).some(({ addresses }) => addresses.join() === `${ip}:7400`)
     )
     await expectSite(t)
   })

@@ -5,9 +5,9 @@
  * Roles: backup, deployer, dns, hypervisor, nginx, ssh-proxy.
  */
 import t from 'tap'
+import { enterOwnNetwork } from '../rig/index.ts'
 import { mixedUnavailable, tortureMixed } from '../torture/mixed/run.ts'
 import { parseSteps } from '../torture/mixed/steps.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const STEPS = `
   apply good

@@ -7,9 +7,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
-import { until } from '../rig/fleet.ts'
-import { type Cut, networkUnavailable } from '../rig/hosts/network.ts'
+import type { Cut } from '../rig/hosts/network.ts'
+import { Cleanup, networkUnavailable, until } from '../rig/index.ts'
 import { type PartitionResult, partition, partitionCluster } from '../torture/core/partitions.ts'
 
 /** Long enough to be noticed as a failure of the network, and shorter than keepalives need to close a connection. */
@@ -20,11 +19,11 @@ const cleanup = new Cleanup()
 t.test('a cluster under partitions', { skip: networkUnavailable() }, async t => {
   t.teardown(() => cleanup.run())
   const cluster = await partitionCluster(cleanup)
-  const { fleet, agents } = cluster
-  t.teardown(() => fleet.stop())
+  const { site, agents } = cluster
+  t.teardown(() => site.stop())
   let first = 0
   const cut = async (cuts: (leader: string, others: readonly string[]) => readonly Cut[]): Promise<PartitionResult> => {
-    const leader = await fleet.leader()
+    const leader = await site.leader()
     const others = agents.filter(agent => agent !== leader).map(({ name }) => name)
     first += 1_000
     return await partition(cluster, cuts(leader.name, others), first)
@@ -56,17 +55,17 @@ t.test('a cluster under partitions', { skip: networkUnavailable() }, async t => 
     )
     t.same(wrong, [])
     t.equal(progressMs, null)
-    t.ok(await until('a leader', () => fleet.leader()))
+    t.ok(await until('a leader', () => site.leader()))
   })
 })
 
 t.test('connections that stalled during a partition are replaced', { skip: networkUnavailable() }, async t => {
   const cleanup = new Cleanup()
   t.teardown(() => cleanup.run())
-  const { network, fleet, agents } = await partitionCluster(cleanup)
-  t.teardown(() => fleet.stop())
+  const { network, site, agents } = await partitionCluster(cleanup)
+  t.teardown(() => site.stop())
   for (const { name } of agents) network.stallAfterLoss(name)
-  const leader = await fleet.leader()
+  const leader = await site.leader()
   const [follower] = agents.filter(agent => agent !== leader)
   if (follower === undefined) throw new Error('there is no follower')
   const write = async (): Promise<unknown> => await follower.client.log.append({ type: 'test', payload: {} })

@@ -5,23 +5,22 @@
 import type { RandomSource } from '@hivemind/base'
 import { prng } from '@hivemind/base'
 import t, { type Test } from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
-import type { Agent } from '../rig/fleet.ts'
 import { type FileSystem, imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { Cleanup, type Node } from '../rig/index.ts'
 import { cutPower, type PowerCluster, powerCluster } from '../torture/core/power-cut.ts'
 
 const cleanup = new Cleanup()
 const chance: RandomSource = { prng: prng(1) }
 t.teardown(() => cleanup.run())
 
-type Victims = (cluster: PowerCluster) => Promise<readonly Agent[]>
+type Victims = (cluster: PowerCluster) => Promise<readonly Node[]>
 
-const leader: Victims = async ({ fleet }) => [await fleet.leader()]
+const leader: Victims = async ({ site }) => [await site.leader()]
 const everybody: Victims = async ({ agents }) => agents
 
 async function survives(t: Test, kind: FileSystem, voters: number, cuts: readonly Victims[]): Promise<void> {
   const cluster = await powerCluster(cleanup, kind, voters)
-  t.teardown(() => cluster.fleet.stop())
+  t.teardown(() => cluster.site.stop())
   for (const [nth, victims] of cuts.entries()) {
     const before = cluster.ledger.acknowledged.size
     t.same(await cutPower(cluster, await victims(cluster), nth * 1_000, chance), [])

@@ -5,9 +5,8 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, Fleet } from '../rig/fleet.ts'
 import { Image, imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { Cleanup, Site } from '../rig/index.ts'
 
 const MEGABYTES = 128
 const READ_ONLY = 'mount --bind /tmp /tmp && mount -o remount,bind,ro /tmp && exec "$0" "$@"'
@@ -20,13 +19,11 @@ t.test('an agent, its roles and all commands work with a read-only /tmp', { skip
   const image = new Image(cleanup, 'ext4', MEGABYTES)
   const at = (name: string): string => join(image.path, name)
   const prefix = ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', READ_ONLY]
-  const fleet = new Fleet({ HOME: image.path }, name => ({ dataDir: at(name), prefix }))
-  cleanup.add(() => fleet.killAll())
-  t.teardown(() => fleet.stop())
+  const site = new Site({ t, cleanup, env: { HOME: image.path }, each: name => ({ dataDir: at(name), prefix }) })
   mkdirSync(at('a'), { mode: 0o700 })
-  await fleet.init('a')
+  await site.init('a')
   const hivemind = async (...words: readonly string[]): Promise<string> =>
-    expectOk(await fleet.run('a', words, { prefix, env: { HOME: image.path } })).stdout
+    await site.a.run(words, { prefix, env: { HOME: image.path } })
   await hivemind('log', 'append', '--type', 'test.event', '1')
   await hivemind('role', 'scaffold', 'pages', '--dir', at('pages'))
   await hivemind('role', 'test', at('pages'))

@@ -3,7 +3,7 @@
  * Method: SIGSTOP; reads wait in its socket while others write; SIGCONT.
  */
 import t from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
+import { Cleanup } from '../rig/index.ts'
 import { stopLeader, threeVoters } from '../torture/core/stopped-leader.ts'
 
 const cleanup = new Cleanup()
@@ -11,7 +11,7 @@ t.teardown(() => cleanup.run())
 
 t.test('a stopped leader is replaced, and serves no stale read when it continues', async t => {
   const cluster = await threeVoters(cleanup)
-  t.teardown(() => cluster.fleet.stop())
+  t.teardown(() => cluster.site.stop())
   for (const first of [0, 1_000]) t.same((await stopLeader(cluster, first)).wrong, [])
   t.ok(cluster.ledger.acknowledged.size >= 140)
 })

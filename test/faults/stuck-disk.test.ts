@@ -4,20 +4,18 @@
  * removes it, or it gets SIGTERM.
  */
 import t from 'tap'
-import { unavailable } from '../rig/cleanup.ts'
-import { type Agent, expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
-import { isServed } from '../rig/ports.ts'
 import { FAILS, HANGS, spoilSyncs } from '../rig/hosts/spoiled-syncs.ts'
+import { isAlive, type Node, Site, unavailable, until } from '../rig/index.ts'
+import { isServed } from '../rig/ports.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
-const CASES: ReadonlyArray<readonly [title: string, fault: string, act: (agent: Agent) => unknown]> = [
+const CASES: ReadonlyArray<readonly [title: string, fault: string, act: (agent: Node) => unknown]> = [
   [
     'is removed while its disk hangs',
     HANGS,
     async ({ name }) => {
-      expectOk(await fleet.run('a', ['node', 'remove', name, '--yes']))
+      await site.a.run('node remove', name, '--yes')
     }
   ],
   [
@@ -31,16 +29,16 @@ const CASES: ReadonlyArray<readonly [title: string, fault: string, act: (agent: 
     'has a disk that fails',
     FAILS,
     async () => {
-      expectOk(await fleet.run('a', ['log', 'append', '--type', 'test.event', '1']))
+      await site.a.run('log append --type test.event 1')
     }
   ]
 ]
 
 t.test('a member that must stop', { skip: unavailable('strace') }, async t => {
-  await fleet.init('a')
+  await site.init('a')
   for (const [at, [title, fault, act]] of CASES.entries()) {
     await t.test(title, async t => {
-      const agent = await fleet.join(`b${at}`, 'a')
+      const agent = await site.join(`b${at}`, 'a')
       const { address, pid } = agent
       await spoilSyncs(t, pid, fault)
       await act(agent)

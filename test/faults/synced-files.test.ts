@@ -12,8 +12,8 @@ import { clearQuarantine, readQuarantine, writeQuarantine } from '../../packages
 import { Directories } from '../../packages/roles/hypervisor/src/hypervisor/os/directories.ts'
 import { HostKey } from '../../packages/roles/ssh-proxy/src/ssh-proxy/sshd/host-key.ts'
 import { lastRunsOf } from '../../packages/sdk/role/src/runner/timers/last-runs.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
 import { Image, imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { Cleanup, unavailable } from '../rig/index.ts'
 
 const cleanup = new Cleanup()
 t.teardown(() => cleanup.run())

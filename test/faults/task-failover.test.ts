@@ -3,17 +3,16 @@
  * three real agents, and a role whose actions hang on the first holder, which is killed.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
 })
 
-const SOURCE = join(fleet.directory, 'ledger.ts')
-const STARTS = join(fleet.directory, 'starts')
+const SOURCE = site.path('ledger.ts')
+const STARTS = site.path('starts')
 const ORDERS = Array.from({ length: 40 }, (_, at) => `order-${at}`)
 
 writeFileSync(STARTS, '')
@@ -38,15 +37,15 @@ export const role = defineRole({
 `
 )
 
-await fleet.voters(3)
-expectOk(await fleet.run('a', ['role', 'enable', SOURCE, '--timeout', '60s']))
-const probe = expectOk(await fleet.run('a', ['task', 'run', 'ledger', 'book', '--json']))
+await site.voters(3)
+await site.a.run('role enable', SOURCE, '--timeout', '60s')
+const probe = expectOk(await site.a.try('task run ledger book --json'))
 const holder: string = JSON.parse(probe.stdout).item.ledger[0].by
 const survivor = holder === 'a' ? 'b' : 'a'
-const { client } = fleet.agent(survivor)
+const { client } = site.node(survivor)
 
 const type = async (line: string, ...more: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run(survivor, [...line.split(' '), ...more])).stdout
+  await site.node(survivor).run(line, ...more)
 const startsOf = (prefix: string): readonly string[] =>
   readFileSync(STARTS, 'utf8')
     .split('\n')
@@ -69,8 +68,8 @@ await t.test('a queue goes on in order on the next holder, with the runs of a cr
   await type('cron pause sums')
   await type('cron run sums --detach')
   await until('both actions to hang', () => startsOf('order-9').length > 0 && startsOf('payment').length > 0)
-  await fleet.kill(holder)
-  await fleet.leader()
+  await site.node(holder).kill()
+  await site.leader()
   await addOrders(ORDERS.slice(20))
   await type('task wait order-39')
   t.strictSame(startsOf('order'), [...ORDERS.slice(0, 10), ...ORDERS.slice(9)], 'only the interrupted one is repeated')
@@ -98,7 +97,7 @@ await t.test('repeating an ID adds nothing, whether its task follows the role or
 
 await t.test('tasks that could not follow are problems until they are retried or cancelled', async t => {
   await until('both problems', async () => (await lostTasks()).length === 2)
-  const { stdout } = await fleet.run(survivor, ['problems'])
+  const { stdout } = await site.node(survivor).try('problems')
   t.match(stdout, 'task pinned (ledger book) never ran')
   t.match(stdout, 'task payment (ledger pay) has no result')
   await type('task retry pinned')

@@ -7,41 +7,40 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
 import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
-import { clocksUnavailable, SystemClocks } from '../rig/hosts/clock.ts'
+import { clocksUnavailable } from '../rig/hosts/clock.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 
 const room = mkdtempSync(join(tmpdir(), 'hm-clock-'))
-const clocks = new SystemClocks(room)
-const newFleet = (offset: string): Fleet => new Fleet({}, name => ({ prefix: clocks.prefix(name, offset) }))
-const fleet = newFleet('+0')
+const newFleet = (offset: string): Site => new Site({ each: () => ({ clock: offset }) })
+const site = newFleet('+0')
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
   rmSync(room, { recursive: true, force: true })
 })
 
 const VOTERS = ['a', 'b', 'c']
-const logOf = (name: string): string => readFileSync(join(fleet.agent(name).dataDir, 'agent.log'), 'utf8')
+const logOf = (name: string): string => readFileSync(join(site.node(name).dataDir, 'agent.log'), 'utf8')
 const stepsOf = (name: string): number => logOf(name).split('the system clock stepped').length - 1
-const job = async () => (await fleet.agent('a').client.call('cron-show', { params: { name: 'beat' } })).item
-const holders = async () => (await fleet.agent('a').client.call('role-show', { params: { name: 'idle' } })).item.holding
-const ok = async (...words: readonly string[]) => expectOk(await fleet.run('a', words))
+const job = async () => (await site.a.client.call('cron-show', { params: { name: 'beat' } })).item
+const holders = async () => (await site.a.client.call('role-show', { params: { name: 'idle' } })).item.holding
+const ok = async (...words: readonly string[]) => expectOk(await site.a.try(words))
 
-async function enableRole(on: Fleet): Promise<void> {
+async function enableRole(on: Site): Promise<void> {
   const at = writeIdleRole(room)
-  await on.agent('a').client.call('role-enable', { body: { source: { type: 'path', at } } }, { deadlineMs: 60_000 })
+  await on.a.client.call('role-enable', { body: { source: { type: 'path', at } } }, { deadlineMs: 60_000 })
 }
 
 const skip = clocksUnavailable()
 
 t.test('system clocks that are wrong for some seconds change nothing', { skip }, async t => {
-  await fleet.voters(3)
-  await fleet.join('d', 'a')
-  await enableRole(fleet)
+  await site.voters(3)
+  await site.join('d', 'a')
+  await enableRole(site)
   await ok('config', 'set', 'members.failed', 'remove-after=30m')
   await ok('cron', 'add', 'beat', '* * * * * *', 'idle', 'rest', '--any', '--overlap', '--catch-up', 'all')
-  const token = await fleet.token(['--ttl', '20m'])
-  await fleet.kill('d')
+  const token = await site.token(['--ttl', '20m'])
+  await site.d.kill()
   const before = await until('three holders', async () => {
     const found = await holders()
     return found.filter(({ reachable }) => reachable).length === 3 && found
@@ -50,11 +49,11 @@ t.test('system clocks that are wrong for some seconds change nothing', { skip },
   await until('ten runs', async () => (await job()).runs >= 10)
   for (const offset of ['+1h', '+1y', '-1h', '-1y']) {
     const steps = VOTERS.map(stepsOf)
-    for (const name of VOTERS) clocks.set(name, offset)
+    for (const name of VOTERS) site.node(name).setClock(offset)
     await until(`${offset} on all voters`, async () => VOTERS.every((name, at) => stepsOf(name) > (steps[at] ?? 0)))
     const { runs } = await job()
     await until('runs', async () => (await job()).runs >= runs + 2)
-    for (const name of VOTERS) clocks.set(name, '+0')
+    for (const name of VOTERS) site.node(name).setClock('+0')
     const { nextAt, history } = await job()
     t.ok(Math.abs(Date.parse(nextAt ?? '') - Date.now()) < 60_000, `${offset}: the next run is ${nextAt}`)
     const seconds = history.map(({ scheduled }) => Date.parse(scheduled) / 1_000)
@@ -68,28 +67,28 @@ t.test('system clocks that are wrong for some seconds change nothing', { skip },
   t.same(fences(await holders()), fences(before))
   for (const name of VOTERS) t.notMatch(logOf(name), /has not answered/)
   t.same(
-    (await fleet.agent('a').client.members()).map(({ name }) => name),
+    (await site.a.client.members()).map(({ name }) => name),
     ['a', 'b', 'c', 'd'],
     'd is not removed'
   )
-  await fleet.join('e', 'a', ['--token', token])
+  await site.join('e', 'a', ['--token', token])
 })
 
 t.test('a node that starts with a wrong clock is a full member, also after the correction', { skip }, async t => {
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   for (const [name, offset] of [
     ['e', '+1y'],
     ['d', '-1y']
   ] as const) {
-    if (name === 'e') await fleet.kill(name)
-    clocks.set(name, offset)
-    await fleet.start(name)
+    if (name === 'e') await site.node(name).kill()
+    site.node(name).setClock(offset)
+    await site.node(name).start()
     for (const now of [offset, '+0']) {
-      clocks.set(name, now)
+      site.node(name).setClock(now)
       const { index } = await client.log.append({ type: 'seen', payload: now })
       await until(
         `${name} to follow with ${now}`,
-        async () => await fleet.agent(name).client.log.show(index, { consistency: 'stale' })
+        async () => await site.node(name).client.log.show(index, { consistency: 'stale' })
       )
     }
     t.ok(
@@ -110,8 +109,8 @@ t.test('a job that names a time runs once on the days when clocks change', { ski
     await there.init('a')
     await enableRole(there)
     const words = ['named', '30 2,14 * * *', 'idle', 'rest', '--zone', 'Europe/Amsterdam']
-    t.match(expectOk(await there.run('a', ['cron', 'add', ...words])).stdout, `next run ${first}`)
-    const shown = expectOk(await there.run('a', ['cron', 'show', 'named'])).stdout
+    t.match(await there.a.run('cron add', ...words), `next run ${first}`)
+    const shown = await there.a.run('cron show named')
     t.same(
       shown
         .match(/^ +\w{3} \d{4}-.*$/gm)

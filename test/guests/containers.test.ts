@@ -11,9 +11,17 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { runSystem, unavailable } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import {
+  type CommandResult,
+  expectOk,
+  freePort,
+  run,
+  runSystem,
+  Site,
+  startCommand,
+  unavailable,
+  until
+} from '../rig/index.ts'
 
 const skip = unavailable('runc', 'conmon', 'busybox', 'script', 'mkfs.ext4', 'btrfs', 'restic')
 if (skip !== false) {
@@ -21,14 +29,14 @@ if (skip !== false) {
   process.exit()
 }
 
-const fleet = new Fleet()
-const env = { HOME: join(fleet.directory, 'laptop') }
+const site = new Site()
+const env = { HOME: site.path('laptop') }
 t.teardown(async () => {
-  await fleet.run('a', ['vm', 'stop', '*'])
-  await fleet.stop()
+  await site.a.try('vm stop *')
+  await site.stop()
 })
 
-const onVoter = async (...words: string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout.trim()
+const onVoter = async (...words: string[]): Promise<string> => (await site.a.run(words)).trim()
 const laptop = async (words: string[], input: string | Uint8Array = ''): Promise<CommandResult> =>
   await run([...words.slice(0, 2), '--timeout', '60s', ...words.slice(2)], undefined, { env, input })
 const define = async (name: string, line: string, ...more: string[]): Promise<unknown> =>
@@ -48,8 +56,8 @@ const define = async (name: string, line: string, ...more: string[]): Promise<un
   )
 
 t.test('a laptop signs in at a node that does not vote', async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   await onVoter(
     'role',
     'enable',
@@ -61,7 +69,7 @@ t.test('a laptop signs in at a node that does not vote', async () => {
     '--timeout',
     '2m'
   )
-  const image = join(fleet.directory, 'box.tar')
+  const image = site.path('box.tar')
   writeFileSync(
     image,
     dockerArchive({}, [
@@ -75,7 +83,7 @@ t.test('a laptop signs in at a node that does not vote', async () => {
   const body = { on: true, listen: `127.0.0.1:${await freePort()}` }
   const {
     item: { url, pin }
-  } = await fleet.agent('b').client.call('https-set', { body })
+  } = await site.b.client.call('https-set', { body })
   const token = await onVoter('access-token', 'create', 'laptop', '--permission', 'admin')
   mkdirSync(env.HOME)
   expectOk(await laptop(['context', 'add', 'prod', `${url}/#${pin}`]))
@@ -89,7 +97,7 @@ t.test('the start of a container that crashes fails, and shows its last lines', 
     stderr: /last lines of broken:\n {2}\tno database\n.*its program has ended with exit code 3/s
   })
   t.match(await laptop(['vm', 'logs', 'broken', '-n', '1']), { code: 0, stdout: /^\tno database\n$/ })
-  const vm = await fleet.agent('a').client.vms.get('broken')
+  const vm = await site.a.client.vms.get('broken')
   t.match(vm.metadata, { state: 'stopped', exit: { code: 3, outcome: 'failed' } })
   t.same(await Readable.from(vm.logs()).toArray(), ['\tno database'])
 })
@@ -105,10 +113,7 @@ t.test('logs are followed through a restart, and the list shows health and usage
   child.kill('SIGINT')
   await ended
   t.equal(child.exitCode, 0)
-  await until(
-    'usage',
-    async () => (await fleet.agent('a').client.vms.get('web')).metadata.usage?.cpuPercent !== undefined
-  )
+  await until('usage', async () => (await site.a.client.vms.get('web')).metadata.usage?.cpuPercent !== undefined)
   await until('its health check', async () => /^web .* healthy /m.test((await laptop(['vm', 'list'])).stdout))
   t.match((await laptop(['vm', 'list'])).stdout, /^web +running +a +- +healthy +\d+% +[\d.]+ MiB/m)
 })
@@ -139,7 +144,7 @@ t.test('on a terminal a program has one, and it ends when its user has gone', as
   const isAsleep = ['vm', 'exec', 'web', '--', 'sh', '-c', 'ps | grep -q "sleep 77[7]"']
   await until('its end', async () => (await laptop(isAsleep)).code === 1)
   t.match(await laptop(['vm', 'console', 'web'], 'exit 6\n'), { code: 6 })
-  t.notMatch(readFileSync(join(fleet.agent('a').dataDir, 'audit.log'), 'utf8'), /-input/, 'keys are not audited')
+  t.notMatch(readFileSync(join(site.a.dataDir, 'audit.log'), 'utf8'), /-input/, 'keys are not audited')
 })
 
 t.test('a volume that gets a backup schedule is converted when its container reboots, and then moves', async t => {
@@ -151,12 +156,12 @@ t.test('a volume that gets a backup schedule is converted when its container reb
     expectOk(await laptop(['vm', 'exec', 'writer', '--', 'sh', '-c', line])).stdout
   await inside('echo first > /in/note')
   await onVoter('volume', 'define', 'notes', '--backup', 'daily')
-  await until('the hint', async () => (await fleet.run('a', ['status'])).stdout.includes('writer still uses it'))
+  await until('the hint', async () => (await site.a.try('status')).stdout.includes('writer still uses it'))
   await onVoter('vm', 'reboot', 'writer')
   t.match(await inside('echo second >> /in/note; grep " /in " /proc/mounts'), 'btrfs')
   await onVoter('node', 'add', 'b', '--role', 'hypervisor')
   await until('the report of b', async () => /^b +ready /m.test(await onVoter('vm', 'nodes')))
-  t.match(await fleet.run('a', ['vm', 'migrate', 'writer', '--to', 'b']), {
+  t.match(await site.a.try('vm migrate writer --to b'), {
     code: 0,
     stderr: /^warning: this interrupts the guest writer while it moves$/m
   })
@@ -165,8 +170,8 @@ t.test('a volume that gets a backup schedule is converted when its container reb
 })
 
 t.test('root on a node that drains itself reaches no file of the voter through a volume', async t => {
-  const secrets = join(fleet.agent('a').dataDir, 'of-the-voter')
-  const point = join(fleet.directory, 'forged')
+  const secrets = join(site.a.dataDir, 'of-the-voter')
+  const point = site.path('forged')
   for (const path of [secrets, point]) mkdirSync(path)
   writeFileSync(join(secrets, 'marker'), 'untouched')
   await onVoter('node', 'tag', 'b', 'first=yes')
@@ -176,15 +181,15 @@ t.test('root on a node that drains itself reaches no file of the voter through a
   await onVoter('vm', 'start', 'db')
   await onVoter('node', 'tag', 'a', 'first=yes')
 
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   const { id } = await client.vms.get('volume.rows')
-  runSystem('mount', '-o', 'loop', join(fleet.agent('b').dataDir, 'roles/hypervisor/disks', id, 'volume.ext4'), point)
+  runSystem('mount', '-o', 'loop', join(site.b.dataDir, 'roles/hypervisor/disks', id, 'volume.ext4'), point)
   renameSync(join(point, 'data'), join(point, 'before'))
   symlinkSync(secrets, join(point, 'data'))
   runSystem('umount', point)
   t.match(await onVoter('node', 'drain', 'a', '--dry-run'), /^the role placement stays, because no other node/m)
   for (const option of ['--dry-run', '--detach']) {
-    t.match(await fleet.run('b', ['node', 'drain', 'b', option]), {
+    t.match(await site.b.try('node drain b', option), {
       code: 0,
       stderr: /^warning: this interrupts the guest db while it moves$/m
     })
@@ -202,7 +207,7 @@ t.test('root on a node that drains itself reaches no file of the voter through a
   await onVoter('node', 'drain', 'b', '--undo')
   await until('the end of all moves', async () => {
     const { items } = await client.call('resource-list', { query: { kind: 'vm' } })
-    const isCopied = existsSync(join(fleet.agent('a').dataDir, 'roles/hypervisor/guests', id))
+    const isCopied = existsSync(join(site.a.dataDir, 'roles/hypervisor/guests', id))
     return !isCopied && items.every(({ definition }) => !definition['moveTo'])
   })
 })

@@ -7,13 +7,11 @@
  * Roles: hypervisor.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { run as runProgram } from '@hivemind/system'
 import t, { type Test } from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
+import { Cleanup, expectOk, type Site as Fleet, run, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
-import { guestsUnavailable, VmHosts } from '../rig/steps/guests.ts'
+import { guestSite, guestsUnavailable } from '../rig/steps/guests.ts'
 import { debianDisk } from './debian-guest.ts'
 
 const skip = guestsUnavailable()
@@ -21,28 +19,28 @@ const BOOT_MS = 900_000
 
 /** One hypervisor with the network `lan`. */
 class Site {
-  readonly #cluster: VmHosts
+  readonly #cluster: Fleet
   /** The command `hivemind`; by default that of this checkout. */
   #program: string | undefined
 
   constructor(t: Test, program?: string) {
     const cleanup = new Cleanup()
     this.#program = program
-    this.#cluster = new VmHosts(cleanup, { placeOf: () => (program === undefined ? {} : { hivemind: program }) })
+    this.#cluster = guestSite({ cleanup, each: () => (program === undefined ? {} : { hivemind: program }) })
     t.teardown(async () => {
-      await this.#cluster.fleet.stop()
+      await this.#cluster.stop()
       cleanup.run()
     })
   }
 
   async start(): Promise<void> {
-    await this.#cluster.fleet.init('a')
+    await this.#cluster.init('a')
     await this.hivemind('role', 'enable', 'hypervisor', '--config', '{"reservedMiB":0,"shutdownSeconds":300}')
     await this.hivemind('network', 'add', 'lan', '10.20.0.0/24', '--dns', '198.18.0.53')
   }
 
   path(name: string): string {
-    return join(this.#cluster.fleet.directory, name)
+    return this.#cluster.path(name)
   }
 
   async hivemind(...words: readonly string[]): Promise<string> {
@@ -52,14 +50,14 @@ class Site {
   async upgrade(): Promise<void> {
     await this.hivemind('agent', 'stop')
     this.#program = undefined
-    await this.#cluster.fleet.start('a')
+    await this.#cluster.a.start()
     await until('the end of the upgrade', async () => await this.hivemind('upgrade', 'finish'))
   }
 
   /** Start a guest, and read its instance from the disk for cloud-init. */
   async instanceOf(name: string): Promise<string | undefined> {
     await this.hivemind('vm', 'start', name)
-    const { items } = await this.#cluster.fleet.agent('a').client.call('resource-list', { query: { kind: 'vm' } })
+    const { items } = await this.#cluster.a.client.call('resource-list', { query: { kind: 'vm' } })
     const id = items.find(row => row.name === name)?.id
     const seed = readFileSync(this.path(`a/roles/hypervisor/guests/${id}/seed.iso`), 'latin1')
     await this.hivemind('vm', 'stop', name)

@@ -6,13 +6,10 @@
  * Roles: deployer, hypervisor.
  */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
 import { canGrowMounted } from '../../packages/roles/hypervisor/src/hypervisor/volumes/formats/ext4.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, expectOk, run, unavailable, until } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { freeMiBOf, importTools, initOnDisk } from '../rig/steps/own-disk.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
@@ -37,51 +34,49 @@ volumes:
   data: { x-hivemind: { backup: daily } }
 `
 
-const cleanup = new Cleanup()
-t.teardown(() => cleanup.run())
-const cluster = new AppHosts(cleanup)
-const file = join(cluster.fleet.directory, 'compose.yaml')
+const site = appSite({ t })
+const file = site.path('compose.yaml')
 
 async function inside(app: string, service: string, line: string): Promise<string> {
-  const words = ['app', 'exec', app, service, '--data-dir', cluster.living.dataDir, '--timeout', '60s']
+  const words = ['app', 'exec', app, service, '--data-dir', site.living.dataDir, '--timeout', '60s']
   return expectOk(await run([...words, '--', 'sh', '-c', `exec 2>&1; ${line}`])).stdout.trim()
 }
 
 t.before(async () => {
-  await initOnDisk(cluster, '38G', 5)
-  for (const role of ['hypervisor', 'hivemind-deployer']) await cluster.hivemind('role', 'enable', role)
-  await importTools(cluster)
+  await initOnDisk(site, '38G', 5)
+  for (const role of ['hypervisor', 'hivemind-deployer']) await site.run('role enable', role)
+  await importTools(site)
   writeFileSync(file, SITE)
 })
 
 t.test('the plan shows the disk that a site takes', async t => {
-  t.match(await cluster.hivemind('plan', '-f', file, '-p', 'site-1'), `disk: reserves at least ${SITE_SIZE} more`)
+  t.match(await site.run('plan -f', file, '-p', 'site-1'), `disk: reserves at least ${SITE_SIZE} more`)
 })
 
 t.test(`${SITES.length} sites serve, and leave the floor free`, async t => {
-  for (const app of SITES) expectOk(await cluster.apply(file, ['-p', app]))
+  for (const app of SITES) expectOk(await applyFile(site, file, ['-p', app]))
   for (const app of SITES) t.equal(await inside(app, 'web', 'wget -qO- http://store/starts'), 'started')
-  t.ok(freeMiBOf(cluster) >= FLOOR_MIB, `${freeMiBOf(cluster)} MiB are free`)
+  t.ok(freeMiBOf(site) >= FLOOR_MIB, `${freeMiBOf(site)} MiB are free`)
 })
 
 t.test('a writer without end gets the space above the floor, and harms neither a neighbour nor the log', async t => {
   await until('the end of its growth', async () => {
     await inside('site-1', 'store', 'cat /dev/zero >> /data/endless; sync -f /data')
-    const { items } = await cluster.living.client.call('problem-list', {})
+    const { items } = await site.living.client.call('problem-list', {})
     return items.some(({ object, cause }) => object === 'vm/volume.site-1_data' && /cannot grow/.test(cause))
   })
-  const freeMiB = freeMiBOf(cluster)
+  const freeMiB = freeMiBOf(site)
   t.ok(freeMiB >= FLOOR_MIB && freeMiB < FLOOR_MIB + 384, `${freeMiB} MiB are the floor, within one step`)
   const write = 'dd if=/dev/zero of=/data/rows bs=1M count=150 conv=fsync 2> /dev/null && cat /starts'
   t.equal(await inside('site-2', 'store', write), 'started')
-  t.match(await cluster.hivemind('volume', 'define', 'later'), /defined/)
+  t.match(await site.run('volume define later'), /defined/)
 })
 
 t.test('one more site is refused with the numbers, and nothing of it is created', async t => {
-  const { code, stderr } = await cluster.run(['apply', '-f', file, '-p', 'extra'])
+  const { code, stderr } = await site.try('apply -f', file, '-p', 'extra')
   t.equal(code, 6)
   t.match(stderr, new RegExp(`needs ${SITE_SIZE} of disk for store, web, but a has \\S+ GiB free and keeps 3.7 GiB`))
-  t.notMatch((await cluster.hivemind('app', 'list')) + (await cluster.hivemind('volume', 'list')), 'extra')
+  t.notMatch((await site.run('app list')) + (await site.run('volume list')), 'extra')
 })
 
 t.test('a command, an entry point and a health check of over 4,096 characters run', async t => {
@@ -92,14 +87,14 @@ t.test('a command, an entry point and a health check of over 4,096 characters ru
     command: [long('trap exit TERM; echo started >> /steps; sleep 3600 & wait')],
     healthcheck: { test: long('grep started /steps'), interval: '1s' }
   }
-  const other = join(cluster.fleet.directory, 'long.yaml')
+  const other = site.path('long.yaml')
   writeFileSync(other, JSON.stringify({ services: { web } }))
-  expectOk(await cluster.apply(other, ['-p', 'site-3', '--yes']))
+  expectOk(await applyFile(site, other, ['-p', 'site-3', '--yes']))
   t.equal(await inside('site-3', 'web', 'cat /steps'), 'entered\nstarted')
 })
 
 t.test('an update may use the floor', async t => {
   writeFileSync(file, SITE.replace('started', 'updated'))
-  expectOk(await cluster.apply(file, ['-p', 'site-2', '--yes']))
+  expectOk(await applyFile(site, file, ['-p', 'site-2', '--yes']))
   t.equal(await inside('site-2', 'web', 'wget -qO- http://store/starts'), 'updated')
 })

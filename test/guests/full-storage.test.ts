@@ -8,8 +8,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { lacksForGuests } from '../../packages/roles/hypervisor/test/support/guest-image.ts'
-import { runSystem, unavailable } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, Fleet, until } from '../rig/fleet.ts'
+import { type CommandResult, expectOk, runSystem, Site, unavailable, until } from '../rig/index.ts'
 
 const skip = unavailable('mount', 'fallocate') || lacksForGuests()
 if (skip !== false) {
@@ -17,20 +16,19 @@ if (skip !== false) {
   process.exit()
 }
 
-const fleet = new Fleet()
-const storage = join(fleet.directory, 'small')
+const site = new Site()
+const storage = site.path('small')
 mkdirSync(storage)
 runSystem('mount', '-t', 'tmpfs', '-o', 'size=1G', 'none', storage)
 t.teardown(async () => {
   runSystem('umount', '--lazy', storage)
-  await fleet.stop()
+  await site.stop()
 })
 
-const run = async (line: string): Promise<CommandResult> =>
-  await fleet.run('a', [...line.split(' '), '--timeout', '60s'])
+const run = async (line: string): Promise<CommandResult> => await site.a.try(line, '--timeout', '60s')
 
 t.before(async () => {
-  await fleet.init('a')
+  await site.init('a')
   const config = { reservedMiB: 0, storages: { small: { path: storage } } }
   expectOk(await run(`role enable hypervisor --config ${JSON.stringify(config)}`))
   expectOk(await run('image import demo --demo'))

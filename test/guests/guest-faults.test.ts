@@ -8,14 +8,14 @@
  * Roles: hypervisor.
  */
 import t from 'tap'
-import { expectOk, isAlive, until } from '../rig/fleet.ts'
+import { expectOk, isAlive, until } from '../rig/index.ts'
 import { GuestCluster, killsOf, VERBS } from './guests.ts'
 
 const ROUNDS = Number(process.env['GUEST_ROUNDS'] ?? 1)
 const FIRST = Number(process.env['GUEST_FIRST'] ?? 0)
 
 const cluster = new GuestCluster()
-t.teardown(() => cluster.fleet.stop())
+t.teardown(() => cluster.site.stop())
 
 t.test('a guest survives the end of any process', async t => {
   await cluster.start()
@@ -35,61 +35,59 @@ t.test('a guest survives the end of any process', async t => {
 })
 
 t.test('a node with a guest is not removed before a drain has moved it', async t => {
-  const { fleet } = cluster
-  const hivemind = async (line: string, node = 'a') => await fleet.run(node, line.split(' '))
+  const { site } = cluster
   await cluster.restart()
-  await fleet.join('d', 'a')
-  expectOk(await hivemind('node tag d disks=big'))
-  expectOk(await hivemind('vm define db --driver sleeper --memory 8M --node-tags disks=big'))
-  await until('the report of d', async () => /^d +ready /m.test((await hivemind('vm nodes')).stdout))
-  expectOk(await hivemind('vm provision db --name db'))
+  await site.join('d', 'a')
+  expectOk(await site.a.try('node tag d disks=big'))
+  expectOk(await site.a.try('vm define db --driver sleeper --memory 8M --node-tags disks=big'))
+  await until('the report of d', async () => /^d +ready /m.test((await site.a.try('vm nodes')).stdout))
+  expectOk(await site.a.try('vm provision db --name db'))
   const refusal = { code: 6, stderr: /"d" has the data of vm\/db/ }
-  t.match(await hivemind('node remove d --yes'), refusal)
-  t.match(await hivemind('leave --yes', 'd'), refusal)
-  await t.rejects(fleet.agent('a').client.call('member-remove', { params: { name: 'd' } }), {
+  t.match(await site.a.try('node remove d --yes'), refusal)
+  t.match(await site.d.try('leave --yes'), refusal)
+  await t.rejects(site.a.client.call('member-remove', { params: { name: 'd' } }), {
     code: 'HIVE_MEMBER_DATA'
   })
-  t.match(await hivemind('node drain d --wait-guests 1s'), { code: 10, stderr: /vm\/db is still on d/ })
-  t.match(await hivemind('agent reset --yes', 'd'), { code: 6, stderr: /an agent is running/ })
+  t.match(await site.a.try('node drain d --wait-guests 1s'), { code: 10, stderr: /vm\/db is still on d/ })
+  t.match(await site.d.try('agent reset --yes'), { code: 6, stderr: /an agent is running/ })
 
-  expectOk(await hivemind('node remove d --yes --force --reason burnt'))
-  await until('the end of d', async () => !isAlive(fleet.agent('d').pid))
-  expectOk(await hivemind('agent reset --yes', 'd'))
-  await fleet.join('d', 'a')
-  await until('db to be found', async () => /stopped +d /.test((await hivemind('vm list --name db')).stdout))
+  expectOk(await site.a.try('node remove d --yes --force --reason burnt'))
+  await until('the end of d', async () => !isAlive(site.d.pid))
+  expectOk(await site.d.try('agent reset --yes'))
+  await site.join('d', 'a')
+  await until('db to be found', async () => /stopped +d /.test((await site.a.try('vm list --name db')).stdout))
 
-  expectOk(await hivemind('node tag b disks=big'))
-  expectOk(await hivemind('node drain d'))
-  t.match((await hivemind('vm list --name db')).stdout, / b /)
-  t.match(await hivemind('node remove d --yes'), { code: 0 })
+  expectOk(await site.a.try('node tag b disks=big'))
+  expectOk(await site.a.try('node drain d'))
+  t.match((await site.a.try('vm list --name db')).stdout, / b /)
+  t.match(await site.a.try('node remove d --yes'), { code: 0 })
 })
 
 t.test('a guest without volumes is reinstalled elsewhere once its dead node is fenced', async t => {
-  const { fleet } = cluster
-  const hivemind = async (line: string) => await fleet.run('a', line.split(' '))
-  const listed = async (): Promise<string> => (await hivemind('vm list --name box')).stdout
-  await fleet.join('e', 'a')
-  expectOk(await hivemind('node tag e place=box'))
-  expectOk(await hivemind('vm define box --driver sleeper --memory 8M --node-tags place=box'))
-  await until('the report of e', async () => /^e +ready /m.test((await hivemind('vm nodes')).stdout))
-  expectOk(await hivemind('vm provision box --name box'))
-  expectOk(await hivemind('node tag b place=box'))
-  await fleet.kill('e')
+  const { site } = cluster
+  const listed = async (): Promise<string> => (await site.a.try('vm list --name box')).stdout
+  await site.join('e', 'a')
+  expectOk(await site.a.try('node tag e place=box'))
+  expectOk(await site.a.try('vm define box --driver sleeper --memory 8M --node-tags place=box'))
+  await until('the report of e', async () => /^e +ready /m.test((await site.a.try('vm nodes')).stdout))
+  expectOk(await site.a.try('vm provision box --name box'))
+  expectOk(await site.a.try('node tag b place=box'))
+  await site.node('e').kill()
   await until('the loss of e', async () => /unknown/.test(await listed()))
-  t.match(await hivemind('vm provision box --name box --wait 1s'), { code: 1 }, 'e may still run it')
+  t.match(await site.a.try('vm provision box --name box --wait 1s'), { code: 1 }, 'e may still run it')
   t.match(await listed(), / e /)
 
   const { remedy } = await until('its problem', async () =>
-    (await fleet.agent('a').client.call('problem-list', {})).items.find(({ object }) => object === 'vm/box')
+    (await site.a.client.call('problem-list', {})).items.find(({ object }) => object === 'vm/box')
   )
   t.match(remedy, /hivemind vm fence e .*hivemind vm provision box --name box/)
-  expectOk(await hivemind('vm fence e --reason unplugged'))
-  expectOk(await hivemind('vm provision box --name box'))
-  expectOk(await hivemind('vm start box'))
+  expectOk(await site.a.try('vm fence e --reason unplugged'))
+  expectOk(await site.a.try('vm provision box --name box'))
+  expectOk(await site.a.try('vm start box'))
   t.match(await listed(), /running +b /)
 
-  await fleet.start('e')
-  await until('the return of e', async () => /^e +ready /m.test((await hivemind('vm nodes')).stdout))
+  await site.node('e').start()
+  await until('the return of e', async () => /^e +ready /m.test((await site.a.try('vm nodes')).stdout))
   t.match(await listed(), /running +b /)
-  expectOk(await hivemind('vm stop box'))
+  expectOk(await site.a.try('vm stop box'))
 })

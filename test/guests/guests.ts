@@ -7,7 +7,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type Agent, expectOk, Fleet, until } from '../rig/fleet.ts'
+import { expectOk, type Node, Site, until } from '../rig/index.ts'
 
 const DRIVER = fileURLToPath(import.meta.resolve('../../packages/roles/hypervisor/test/support/killing-driver.ts'))
 const NAME = 'web'
@@ -66,25 +66,25 @@ export const killsOf = ({ steps }: Verb): readonly Kill[] => [
 ]
 
 export class GuestCluster {
-  readonly fleet = new Fleet()
+  readonly site = new Site()
   #id = ''
 
   async start(): Promise<void> {
-    await this.fleet.voters(3)
+    await this.site.voters(3)
     const settings = { drivers: { sleeper: DRIVER }, port: 0, shutdownSeconds: 10 }
-    expectOk(await this.fleet.run('a', ['role', 'enable', 'hypervisor', '--config', JSON.stringify(settings)]))
+    await this.site.a.run('role enable hypervisor --config', JSON.stringify(settings))
   }
 
   /** Define a guest, or a new one after the last was removed. */
   async define(): Promise<void> {
     const words = ['resource', 'create', 'vm', NAME, '-d', JSON.stringify({ driver: 'sleeper' }), '-o', 'json']
-    const { stdout } = expectOk(await this.fleet.run('a', words))
+    const { stdout } = expectOk(await this.site.a.try(words))
     this.#id = (JSON.parse(stdout) as { item: { resource: { id: string } } }).item.resource.id
   }
 
   /** Order something, kill a process meanwhile, and wait until everything is as ordered. @returns what is wrong */
   async carryOut({ name, order }: Verb, kill: Kill | null): Promise<readonly string[]> {
-    const agents = [...this.fleet.agents.values()]
+    const agents = [...this.site.nodes.values()]
     const {
       definition: before,
       parent,
@@ -101,8 +101,7 @@ export class GuestCluster {
     const holder = kill?.victim === 'placement' ? await this.#holder() : null
     await this.#order(change)
     if (holder !== null) {
-      await this.fleet.kill(holder)
-      await this.fleet.start(holder)
+      await this.site.node(holder).restart()
     }
     try {
       return await until(
@@ -120,15 +119,15 @@ export class GuestCluster {
   }
 
   async remove(): Promise<void> {
-    expectOk(await this.fleet.run('a', ['resource', 'remove', `vm/${NAME}`, '--yes']))
+    await this.site.a.run('resource remove', `vm/${NAME}`, '--yes')
   }
 
   async restart(): Promise<void> {
-    for (const { name, pid } of this.fleet.agents.values()) if (!isRunning(pid)) await this.fleet.start(name)
+    for (const { name, pid } of this.site.nodes.values()) if (!isRunning(pid)) await this.site.node(name).start()
   }
 
-  #living(): Agent {
-    const found = [...this.fleet.agents.values()].find(({ pid }) => isRunning(pid))
+  #living(): Node {
+    const found = [...this.site.nodes.values()].find(({ pid }) => isRunning(pid))
     if (found === undefined) throw new Error('no agent is running')
     return found
   }
@@ -146,7 +145,7 @@ export class GuestCluster {
       const { definition, version } = await this.#read()
       const words = ['resource', 'change', `vm/${NAME}`, '--from', String(version), '-d']
       return expectOk(
-        await this.fleet.run(this.#living().name, [...words, JSON.stringify({ ...definition, ...change })])
+        await this.site.node(this.#living().name).try(words, JSON.stringify({ ...definition, ...change }))
       )
     })
   }
@@ -156,7 +155,7 @@ export class GuestCluster {
     return items.find(({ name }) => name === 'placement')?.holding[0]?.name ?? null
   }
 
-  #arm({ dataDir }: Agent, text: string): void {
+  #arm({ dataDir }: Node, text: string): void {
     const directory = join(dataDir, 'roles/hypervisor/disks')
     if (existsSync(directory)) writeFileSync(join(directory, 'kill'), text)
   }
@@ -172,7 +171,7 @@ export class GuestCluster {
       ...(moveTo === '' ? [] : ['it still moves']),
       ...(installed && parent === '' ? ['it has no node'] : [])
     ]
-    for (const { name, dataDir } of this.fleet.agents.values()) {
+    for (const { name, dataDir } of this.site.nodes.values()) {
       const isThere = members.find(({ id }) => id === parent)?.name === name
       const runs = runsOf(join(dataDir, 'roles/hypervisor/guests', this.#id), this.#id)
       const expected = isThere && wanted === 'running' ? String(run) : ''

@@ -18,8 +18,7 @@ import {
   startRegistry
 } from '../../packages/roles/hypervisor/test/support/registry.ts'
 import { tarArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { type CommandResult, expectOk, Fleet, run, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { type CommandResult, expectOk, freePort, run, Site, until } from '../rig/index.ts'
 import { guestsUnavailable } from '../rig/steps/guests.ts'
 
 const skip = lacksForRegistry() || guestsUnavailable()
@@ -28,26 +27,25 @@ if (skip !== false) {
   process.exit()
 }
 
-const fleet = new Fleet()
-const { directory } = fleet
+const site = new Site()
+const { directory } = site
 const port = await freePort()
 const proxy = await new CountingProxy(() => port).listen()
 const layout = new OciLayout(join(directory, 'layout'))
 t.teardown(async () => {
-  await fleet.run('a', ['vm', 'stop', 'box'])
-  await fleet.stop()
+  await site.a.try('vm stop box')
+  await site.stop()
 })
 
-const onVoter = async (...words: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', [...words, '--timeout', '60s'])).stdout
+const onVoter = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
 const as = async (person: string, ...words: readonly string[]): Promise<CommandResult> =>
   await run([...words, '--timeout', '60s'], undefined, { env: { HOME: join(directory, person) } })
 const hashOf = async (name: string): Promise<string> =>
   JSON.parse(await onVoter('image', 'show', name, '-o', 'json')).item.sha256
 
 t.test('a cluster, and the laptops of an operator and an admin', async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   await onVoter('agent', 'https', 'on', '--listen', `127.0.0.1:${port}`)
   await onVoter('role', 'enable', 'hypervisor', '--on', 'b', '--config', '{"reservedMiB":0,"port":0}')
   for (const person of ['operator', 'admin']) {
@@ -114,7 +112,7 @@ t.test('an operator pulls with the password of the cluster, and starts the image
   await onVoter('role', 'update', 'hypervisor', '--set', `registries={"${host}":{"plainHttp":true}}`)
   t.match(await pull(), { stderr: /needs an account/ })
   const input = JSON.stringify({ auths: { [host]: { username: 'ann', password: 'secret' } } })
-  expectOk(await fleet.run('a', ['secret', 'set', 'registry-credentials', '--roles', 'hypervisor'], { input }))
+  await site.a.run('secret set registry-credentials --roles hypervisor', { input })
   expectOk(await pull())
   for (const [grant, result] of [
     ['images', { stderr: /--grant registries/ }],

@@ -7,13 +7,10 @@
  */
 import { statSync, truncateSync, writeFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
-import { join } from 'node:path'
 import t from 'tap'
 import { description } from '../../packages/roles/hypervisor/src/shared/archive.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk, run, runSystem, until } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { freeMiBOf, importTools, initOnDisk } from '../rig/steps/own-disk.ts'
 
 const skip = appsUnavailable()
@@ -43,8 +40,8 @@ volumes:
 `
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const pathOf = (name: string): string => join(cluster.fleet.directory, name)
+const site = appSite({ cleanup })
+const pathOf = (name: string): string => site.path(name)
 t.teardown(() => cleanup.run())
 
 async function inside(service: string, line: string): Promise<string> {
@@ -53,21 +50,21 @@ async function inside(service: string, line: string): Promise<string> {
 }
 
 const findProblem = async (cause: RegExp) =>
-  (await cluster.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause))
+  (await site.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause))
 
 const problemWith = async (cause: RegExp) =>
   await until(`a problem with ${cause}`, async () => await findProblem(cause))
 
 t.before(async () => {
-  await initOnDisk(cluster, '8G')
+  await initOnDisk(site, '8G')
   runSystem('fallocate', '--length', '2900M', pathOf('a/ballast'))
   const reservedMiB = Math.floor(totalmem() / MIB) - GUESTS_MIB
-  await cluster.hivemind('role', 'enable', 'hypervisor', '--config', JSON.stringify({ reservedMiB }))
+  await site.run('role enable hypervisor --config', JSON.stringify({ reservedMiB }))
   // These sizes are the same on every kernel. `full-server.test.ts` has those of a new cluster.
-  await cluster.hivemind('role', 'enable', 'hivemind-deployer', '--set', 'smallDisks=false')
-  await importTools(cluster)
+  await site.run('role enable hivemind-deployer --set smallDisks=false')
+  await importTools(site)
   writeFileSync(pathOf('compose.yaml'), COMPOSE)
-  const { code, stderr } = await cluster.apply(pathOf('compose.yaml'), ['--yes'])
+  const { code, stderr } = await applyFile(site, pathOf('compose.yaml'), ['--yes'])
   if (code !== 0) throw new Error(stderr)
   await inside('db', 'echo first > /data/rows')
 })
@@ -89,24 +86,24 @@ t.test('a volume grows until the node has only its floor left, which is a proble
   const fill = 'i=0; while fallocate -l 32M /data/$((i += 1)); do :; done; rm /data/1; cat /dev/zero > /data/rest'
   t.match(await inside('filler', `${fill}; cat /data/first`), /write error: No space left on device\nmine$/)
   t.match(await problemWith(/cannot grow/), { object: 'vm/volume.shop_files', cause: /its node keeps 2.0 GiB free/ })
-  t.ok(Math.abs(freeMiBOf(cluster) - FLOOR_MIB) <= 128, 'the floor is free, within one step')
-  t.match(await cluster.hivemind('volume', 'list'), /shop_files .* 2\.\d+ GiB/)
+  t.ok(Math.abs(freeMiBOf(site) - FLOOR_MIB) <= 128, 'the floor is free, within one step')
+  t.match(await site.run('volume list'), /shop_files .* 2\.\d+ GiB/)
 })
 
 t.test('the neighbour has kept running with its data and its space, and the log takes entries', async t => {
   const write = 'dd if=/dev/zero of=/data/more bs=1M count=40 conv=fsync 2> /dev/null'
   t.equal(await inside('db', `${write} && cat /starts /data/rows`), 'started\nfirst')
-  t.match(await cluster.hivemind('volume', 'define', 'later'), /defined/)
+  t.match(await site.run('volume define later'), /defined/)
   const {
     item: { here }
-  } = await cluster.living.client.call('role-show', { params: { name: 'hypervisor' } })
+  } = await site.living.client.call('role-show', { params: { name: 'hypervisor' } })
   t.equal(here?.crashes, 0)
 })
 
 t.test('the space that the problem names ends it, also after the volume has taken all that it may', async t => {
   const addedGiB = Number(/free or add (\d+) GiB/.exec((await problemWith(/cannot grow/)).cause)?.[1])
   truncateSync(pathOf('a/ballast'), statSync(pathOf('a/ballast')).size - addedGiB * 1_024 * MIB)
-  await until('its growth', async () => freeMiBOf(cluster) < FLOOR_MIB + 128)
+  await until('its growth', async () => freeMiBOf(site) < FLOOR_MIB + 128)
   await until('the end of the problem', async () => (await findProblem(/cannot grow/)) === undefined)
   t.ok(Number(/(\d+)%/.exec(await inside('filler', 'df /data | tail -1'))?.[1]) < 80)
 })
@@ -114,7 +111,7 @@ t.test('the space that the problem names ends it, also after the volume has take
 t.test('an archive has the real size of the volume, and does not take the estimate for a limit', async t => {
   await inside('filler', 'rm /data/[0-9]* /data/large /data/rest')
   const archive = pathOf('filler.tar.gz')
-  await cluster.hivemind('vm', 'export', 'shop.filler.1.1', archive)
+  await site.run('vm export shop.filler.1.1', archive)
   const { volumes, definition } = description.parse(JSON.parse(runSystem('tar', '-xOf', archive, 'guest.json')))
   t.ok(Number(volumes[0]?.sizeMiB) > 2_048)
   t.equal(definition['memoryMiB'], 512)

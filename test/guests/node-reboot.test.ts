@@ -12,7 +12,7 @@ import t from 'tap'
 import { lacksForGuests } from '../../packages/roles/hypervisor/test/support/guest-image.ts'
 import { assemble, ROOT } from '../../packaging/assemble.ts'
 import { Container, prepareContainers } from '../rig/hosts/container.ts'
-import { until } from '../rig/fleet.ts'
+import { until } from '../rig/until.ts'
 
 const HOME = '/var/lib/hivemind/roles/hypervisor'
 const PROGRAMS = [

@@ -7,12 +7,10 @@
 import { statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { SmallServer, shellService } from '../rig/steps/small-server.ts'
-import { appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, expectOk, runSystem, unavailable, until } from '../rig/index.ts'
+import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { freeMiBOf, importTools, initOnDisk } from '../rig/steps/own-disk.ts'
+import { deployProject, enableBackups, execInside, shellService } from '../rig/steps/small-server.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
 if (skip !== false) {
@@ -21,15 +19,13 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const server = new SmallServer(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const GIB = 1_024
 const RESTORE = 'app restore photos --yes --wait 10m'
-const ballast = join(server.fleet.directory, 'a', 'ballast')
+const ballast = join(site.directory, 'a', 'ballast')
 
-const inside = async (script: string): Promise<string> => await server.inside('photos', 'web', `cd /data; ${script}`)
+const inside = async (script: string): Promise<string> => await execInside(site, 'photos', 'web', `cd /data; ${script}`)
 
 /** Each photo has 32 MiB. They are all alike, which keeps the repository small. */
 const copyPhotos = async (from: number, to: number): Promise<string> =>
@@ -42,63 +38,63 @@ const wholePhotos = async (): Promise<number> => Number(await inside(`md5sum * |
 async function deploy(diskSize: string): Promise<void> {
   const web = shellService('sleep 3600', { volumes: ['data:/data'], storage_opt: { size: diskSize } })
   expectOk(
-    await server.deploy('photos', { services: { web }, volumes: { data: { 'x-hivemind': { backup: 'daily' } } } })
+    await deployProject(site, 'photos', { services: { web }, volumes: { data: { 'x-hivemind': { backup: 'daily' } } } })
   )
 }
 
 t.before(async () => {
-  await initOnDisk(server, '64G')
-  runSystem('fallocate', '--length', `${freeMiBOf(server) - 38 * GIB}M`, ballast)
-  await server.type('role enable hypervisor')
-  await importTools(server)
+  await initOnDisk(site, '64G')
+  runSystem('fallocate', '--length', `${freeMiBOf(site) - 38 * GIB}M`, ballast)
+  await site.run('role enable hypervisor')
+  await importTools(site)
   await deploy('128M')
-  await server.enableBackups()
+  await enableBackups(site)
 })
 
 t.test('a fast copy of 3.2 GiB reserves at most 12 GiB, and is restored beside itself', async t => {
   digest = (await inside('head -c 33554432 /dev/urandom > /photo; md5sum /photo')).slice(0, 32)
   await copyPhotos(1, 103)
-  await server.type('app backup photos')
-  const reservedMiB = 38 * GIB - freeMiBOf(server)
+  await site.run('app backup photos')
+  const reservedMiB = 38 * GIB - freeMiBOf(site)
   t.ok(reservedMiB <= 12 * GIB, `${reservedMiB} MiB are reserved`)
-  t.match(await server.type('backup list photos -o json'), /"neededMiB": ?329\d/)
-  t.strictSame(await server.problemsOf('restore-lacks-space'), [])
-  await server.type(RESTORE)
+  t.match(await site.run('backup list photos -o json'), /"neededMiB": ?329\d/)
+  t.strictSame(await site.living.problems('restore-lacks-space'), [])
+  await site.run(RESTORE)
   t.equal(await wholePhotos(), 103)
-  t.match(await server.type('volume list'), /photos_data .* 4\.\d GiB/)
+  t.match(await site.run('volume list'), /photos_data .* 4\.\d GiB/)
 })
 
 t.test('with 10 GiB, a warning says how much space to add, and then the restore works', async t => {
-  await server.type('volume discard photos_data --yes')
+  await site.run('volume discard photos_data --yes')
   await deploy('2G') // The restore has to count the new disk of the replica, which is more than any rounding.
   await inside('cp 1 /photo')
   await copyPhotos(104, 320)
-  await server.type('app backup photos')
+  await site.run('app backup photos')
   const { cause, remedy } = await until(
     'the warning',
-    async () => (await server.problemsOf('restore-lacks-space')).find(({ cause }) => /needs 25.\d GiB/.test(cause)),
+    async () => (await site.living.problems('restore-lacks-space')).find(({ cause }) => /needs 25.\d GiB/.test(cause)),
     120_000
   )
   t.comment(`${cause}. ${remedy}`)
   for (const line of [RESTORE, 'app restore photos --as copy'])
-    t.match(await server.run(line.split(' ')), { code: 6, stderr: String(/needs \S+ GiB/.exec(cause)) })
+    t.match(await site.try(line), { code: 6, stderr: String(/needs \S+ GiB/.exec(cause)) })
 
   truncateSync(ballast, statSync(ballast).size - Number(/add (\d+) GiB/.exec(remedy)?.[1]) * 2 ** 30)
   await until(
     'the end of the warning',
-    async () => (await server.problemsOf('restore-lacks-space')).length === 0,
+    async () => (await site.living.problems('restore-lacks-space')).length === 0,
     120_000
   )
-  await server.type(RESTORE)
+  await site.run(RESTORE)
   t.equal(await wholePhotos(), 320)
 })
 
 t.test('the kept volume brings the warning back, and its own remedy ends both problems', async t => {
-  const isWarned = async () => (await server.problemsOf('restore-lacks-space')).length > 0
+  const isWarned = async () => (await site.living.problems('restore-lacks-space')).length > 0
   await until('the warning', isWarned, 120_000)
-  const [kept] = await server.problemsOf('kept-disks')
+  const [kept] = await site.living.problems('kept-disks')
   const [command = ''] = /volume discard \S+ --node a/.exec(kept?.remedy ?? '') ?? []
-  await server.type(`${command} --yes`)
+  await site.run(`${command} --yes`)
   await until('the end of the warning', async () => !(await isWarned()), 120_000)
-  t.strictSame(await server.problemsOf('kept-disks'), [])
+  t.strictSame(await site.living.problems('kept-disks'), [])
 })

@@ -10,10 +10,8 @@ import { join } from 'node:path'
 import { commandLineOf, run as runProgram } from '@hivemind/system'
 import t from 'tap'
 import { ARCHIVE_FILES } from '../../packages/roles/hypervisor/src/shared/archive.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk, run, runSystem, until } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 import { freeMiBOf, importTools, initOnDisk } from '../rig/steps/own-disk.ts'
 
 const skip = appsUnavailable()
@@ -48,11 +46,11 @@ volumes:
 const PAIR = `${BASE}services: { web: *base, worker: *base }\n`
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const pathOf = (name: string): string => join(cluster.fleet.directory, name)
+const site = appSite({ cleanup })
+const pathOf = (name: string): string => site.path(name)
 t.teardown(() => cleanup.run())
 
-const freeMiB = (): number => freeMiBOf(cluster)
+const freeMiB = (): number => freeMiBOf(site)
 
 const leaveOnlyFloor = (): unknown => runSystem('fallocate', '-l', `${freeMiB() - FLOOR_MIB}M`, pathOf('a/ballast'))
 
@@ -68,18 +66,18 @@ const awaitDisks = async (sizes: readonly number[]): Promise<unknown> =>
 
 async function apply(app: string, file: string, ...words: readonly string[]): Promise<void> {
   writeFileSync(pathOf('compose.yaml'), `name: ${app}\n${file}`)
-  expectOk(await cluster.apply(pathOf('compose.yaml'), ['--yes', ...words]))
+  expectOk(await applyFile(site, pathOf('compose.yaml'), ['--yes', ...words]))
 }
 
 /** The node notices by itself that the ballast is gone. */
 async function awaitRoom(): Promise<void> {
   writeFileSync(pathOf('next.yaml'), `name: next\n${PAIR}`)
-  await until('room for one more', async () => (await cluster.run(['plan', '-f', pathOf('next.yaml')])).code === 0)
+  await until('room for one more', async () => (await site.try('plan -f', pathOf('next.yaml'))).code === 0)
 }
 
 /** Run a line in each replica whose name has a prefix. This uses runc, so that it also works without the agent. */
 async function inside(prefix: string, line: string, count = Infinity): Promise<readonly string[]> {
-  const bundles = cluster.containers().filter(bundle =>
+  const bundles = containersOf(site).filter(bundle =>
     commandLineOf(Number(readFileSync(join(bundle, 'conmon.pid'), 'utf8')))
       .join(' ')
       .includes(`--name=${prefix}`)
@@ -95,18 +93,18 @@ async function inside(prefix: string, line: string, count = Infinity): Promise<r
 /** Wait for a problem, and type the restart that it advises. */
 async function followAdvice(cause: RegExp): Promise<void> {
   const problem = await until(`a problem with ${cause}`, async () =>
-    (await cluster.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause))
+    (await site.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause))
   )
   const [command = ''] = /app restart \S+ \S+/.exec(`${problem.cause} ${problem.remedy}`) ?? []
-  await cluster.hivemind(...command.split(' '))
+  await site.run(command)
 }
 
 t.before(async () => {
-  await initOnDisk(cluster, '8G')
-  await cluster.hivemind('role', 'enable', 'hypervisor')
+  await initOnDisk(site, '8G')
+  await site.run('role enable hypervisor')
   // These sizes are the same on every kernel. `full-server.test.ts` has those of a new cluster.
-  await cluster.hivemind('role', 'enable', 'hivemind-deployer', '--set', 'smallDisks=false')
-  await importTools(cluster)
+  await site.run('role enable hivemind-deployer --set smallDisks=false')
+  await importTools(site)
 })
 
 t.test('idle replicas take one disk for 16 of them, and each has its own files', async t => {
@@ -118,7 +116,7 @@ t.test('idle replicas take one disk for 16 of them, and each has its own files',
 })
 
 t.test('without the agent, a replica writes 900 MB, and endless writers get ENOSPC while a volume works', async t => {
-  await cluster.fleet.kill('a')
+  await site.a.kill()
   leaveOnlyFloor()
   t.strictSame(await inside('shop.web', `${TAKE_900_MB} 2> /dev/null && rm /large && echo ok`, 1), ['ok'])
   t.strictSame(await inside('shop.web', FILL), Array(REPLICAS).fill('cat: write error: No space left on device'))
@@ -128,16 +126,16 @@ t.test('without the agent, a replica writes 900 MB, and endless writers get ENOS
 })
 
 t.test('a full disk is a problem, and new replicas get another disk on a node that has only its floor', async t => {
-  await cluster.fleet.start('a')
+  await site.a.start()
   await followAdvice(/its shared disk is running out of space.* shop web$/)
   t.strictSame(await inside('shop.web.2.', 'echo new >> /mine; cat /mine'), ['new', 'new'])
-  await cluster.hivemind('app', 'scale', 'shop', 'webhooks=0')
+  await site.run('app scale shop webhooks=0')
   await awaitDisks([1_024])
   rmSync(pathOf('a/ballast'))
 })
 
 t.test('an archive has the files of its replica', async t => {
-  await cluster.hivemind('vm', 'export', 'shop.web.2.1', pathOf('web.tar.gz'))
+  await site.run('vm export shop.web.2.1', pathOf('web.tar.gz'))
   const read = `tar -xOf "$0" ${ARCHIVE_FILES.root} | tar -xO ./mine`
   t.equal(runSystem('sh', '-c', read, pathOf('web.tar.gz')).trim(), 'new')
 })
@@ -157,7 +155,7 @@ t.test('a disk grows with its files, and restarts no other application', async t
 
 t.test('a grown disk that a neighbour keeps is a problem, whose remedy frees it', async () => {
   leaveOnlyFloor()
-  await cluster.hivemind('app', 'restart', 'blog', 'web')
+  await site.run('app restart blog web')
   runSystem('fallocate', '-l', `${freeMiB() - 768}M`, pathOf('a/more')) // Only the open disk can take a replica now.
   await followAdvice(/worker.* keeps a shared disk that has grown to 2.0 GiB/)
   await awaitDisks([1_024, 1_024])
@@ -166,12 +164,12 @@ t.test('a grown disk that a neighbour keeps is a problem, whose remedy frees it'
 
 t.test('the previews of a deployer share one disk, which does not grow and is not that of production', async t => {
   await awaitRoom()
-  const body = { on: true, listen: `${cluster.network.ip('a')}:7443` }
+  const body = { on: true, listen: `${site.network.ip('a')}:7443` }
   const {
     item: { url, pin }
-  } = await cluster.living.client.call('https-set', { body })
+  } = await site.living.client.call('https-set', { body })
   const scope = ['--permission', 'deployer', '--apps', 'pr-*', '--grant', 'images']
-  const token = await cluster.hivemind('access-token', 'create', 'ci', ...scope)
+  const token = await site.run('access-token create ci', ...scope)
   const env = { HOME: pathOf('runner'), HIVEMIND_TOKEN: token.trim() }
   const ci = async (...words: readonly string[]): Promise<unknown> => expectOk(await run(words, undefined, { env }))
   await ci('context', 'add', 'ci', `${url}/#${pin}`)
@@ -186,6 +184,6 @@ t.test('the previews of a deployer share one disk, which does not grow and is no
 })
 
 t.test('a disk is deleted with its last replica', async () => {
-  for (const app of ['shop', 'blog', 'pr-1', 'pr-2']) await cluster.hivemind('app', 'remove', app, '--yes')
+  for (const app of ['shop', 'blog', 'pr-1', 'pr-2']) await site.run('app remove', app, '--yes')
   await awaitDisks([])
 })

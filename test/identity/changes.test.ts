@@ -5,9 +5,8 @@
  * Roles: backup, deployer, hypervisor, nginx.
  */
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, unavailable } from '../rig/index.ts'
+import { appSite, appStatus, appsUnavailable } from '../rig/steps/applications.ts'
 import { fetchServers } from './servers-image.ts'
 import { type Page, Site, WAIT } from './site.ts'
 
@@ -19,18 +18,16 @@ if (skip !== false) {
 fetchServers()
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-t.teardown(() => cleanup.run())
-const cluster = new AppHosts(cleanup)
+const cluster = appSite({ t })
 const site = new Site(cluster)
 let expected: readonly Page[] = []
 
 const nodes = async (): Promise<readonly string[]> => [
-  ...new Set((await cluster.status('site')).replicas.map(({ node }) => node))
+  ...new Set((await appStatus(cluster, 'site')).replicas.map(({ node }) => node))
 ]
 
 t.before(async () => {
-  await cluster.fleet.init('a')
+  await cluster.init('a')
   await site.deploy()
   await site.publish('update', 'restart', 'pause', 'drain', 'restore')
   expected = (await site.pages()).map(page => ({ ...page, version: '2' }))
@@ -52,7 +49,7 @@ t.test('both work after scaling to 0 and back', async t => {
 })
 
 t.test('both work after a drain', async t => {
-  await cluster.fleet.join('b', 'a', ['--voter'])
+  await cluster.join('b', 'a', ['--voter'])
   await site.type(['node', 'drain', 'a'])
   t.same([await nodes(), await site.pages('b'), await site.receive('drain')], [['b'], expected, 'drain'])
 })

@@ -3,8 +3,8 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { get } from '../rig/clients/load.ts'
 import { buildImage } from '../rig/fixtures/images/debian-images.ts'
-import type { AppHosts } from '../rig/steps/applications.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
+import { expectOk, type Site as Fleet, run, until } from '../rig/index.ts'
+import { appStatus } from '../rig/steps/applications.ts'
 import { writeServersImage } from './servers-image.ts'
 
 export const WAIT = ['--wait', '8m']
@@ -14,16 +14,16 @@ const WAIT_MS = 480_000
 export type Page = Readonly<Record<'version' | 'hostname' | 'address' | 'mac', string>>
 
 export class Site {
-  readonly #cluster: AppHosts
+  readonly #cluster: Fleet
   /** The command line to use; by default today's. */
   program: string | undefined
 
-  constructor(cluster: AppHosts) {
-    this.#cluster = cluster
+  constructor(site: Fleet) {
+    this.#cluster = site
   }
 
   #pathOf(name: string): string {
-    return join(this.#cluster.fleet.directory, name)
+    return this.#cluster.path(name)
   }
 
   async type(words: readonly string[], last: readonly string[] = []): Promise<string> {
@@ -58,7 +58,7 @@ export class Site {
     await until(
       'the end of the servers',
       async () => {
-        const { replicas } = await this.#cluster.status('site')
+        const { replicas } = await appStatus(this.#cluster, 'site')
         return replicas.every(({ service }) => service !== 'php' && service !== 'queue')
       },
       WAIT_MS

@@ -5,10 +5,9 @@
  * Roles: backup, deployer, hypervisor, nginx.
  */
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, unavailable } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
+import { appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 import { fetchServers } from './servers-image.ts'
 import { type Page, Site, WAIT } from './site.ts'
 
@@ -24,9 +23,7 @@ if (skip !== false) {
 fetchServers()
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-t.teardown(() => cleanup.run())
-const cluster = new AppHosts(cleanup, undefined, old?.hivemind)
+const cluster = appSite({ t, hivemind: old?.hivemind })
 const site = new Site(cluster)
 let first: readonly Page[] = []
 const updated = (): readonly Page[] => first.map(page => ({ ...page, version: '2' }))
@@ -38,7 +35,7 @@ async function backUp(): Promise<string> {
 
 t.before(async () => {
   site.program = old?.hivemind
-  await cluster.fleet.init('a')
+  await cluster.init('a')
   await site.deploy()
   await site.enableBackups()
   await site.publish('upgrade', 'update', 'restore')
@@ -46,12 +43,11 @@ t.before(async () => {
 })
 
 t.test('the upgrade replaces no replica', async t => {
-  const containers = cluster.containers()
-  await cluster.fleet.kill('a')
-  await cluster.fleet.start('a')
+  const containers = containersOf(cluster)
+  await cluster.a.restart()
   site.program = undefined
   t.match(await site.apply('1'), /nothing changes/)
-  t.same([await site.pages(), await site.receive('upgrade'), cluster.containers()], [first, 'upgrade', containers])
+  t.same([await site.pages(), await site.receive('upgrade'), containersOf(cluster)], [first, 'upgrade', containers])
 })
 
 t.test('both work after an update, even before the upgrade is finished', async t => {

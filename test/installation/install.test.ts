@@ -8,8 +8,8 @@ import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findProgram } from '@hivemind/system'
 import t from 'tap'
-import { expectOk } from '../rig/fleet.ts'
 import { findOldNode, installedIn, Machine, ROOT } from '../rig/hosts/installation.ts'
+import { expectOk } from '../rig/index.ts'
 
 const { version: VERSION } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string }
 const machine = new Machine()

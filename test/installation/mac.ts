@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { findProgram } from '@hivemind/system'
 import { quoted } from '../../packages/sdk/installer/src/machine/ssh.ts'
+import type { CommandResult } from '../rig/index.ts'
 import { Site } from '../torture/setup/site.ts'
-import type { CommandResult } from '../rig/fleet.ts'
 
 /** Root would otherwise look for an agent in /var/lib/hivemind of this machine. */
 const HIDE_LINUX = 'mount -t tmpfs none /var/lib && mount -t tmpfs none /proc && exec env -i "$@"'

@@ -7,8 +7,8 @@ import t from 'tap'
 import type { Machine } from '../../packages/sdk/installer/src/machine/machine.ts'
 import { probeLinks } from '../../packages/sdk/installer/src/machine/reachability.ts'
 import { empty } from '../../packages/sdk/installer/test/machines.ts'
-import { Cleanup, runSystem } from '../rig/cleanup.ts'
-import { Network, networkUnavailable } from '../rig/hosts/network.ts'
+import { Network } from '../rig/hosts/network.ts'
+import { Cleanup, networkUnavailable, runSystem } from '../rig/index.ts'
 
 t.test('the ports of hypervisors are tested in each direction', { skip: networkUnavailable() }, async t => {
   const cleanup = new Cleanup()

@@ -9,35 +9,34 @@ import { API_LIMITS, type AppendResult, type Client, connect, type NewEvent } fr
 import { LIMITS } from '@hivemind/base'
 import { createIdentity } from '@hivemind/net'
 import t from 'tap'
-import { codeOf } from '../security/permission-cluster.ts'
-import { type Agent, expectOk, Fleet, startCommand, until } from '../rig/fleet.ts'
+import { codeOf } from '../rig/clients/calls.ts'
 import { readLog } from '../rig/clients/logs.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, type Node, Site, startCommand, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const remotes: Client[] = []
 t.teardown(async () => {
   for (const client of remotes) client.close()
-  await fleet.stop()
+  await site.stop()
 })
 
-const voters = await fleet.voters(3)
-const d = await fleet.join('d', 'a')
-const asAdmin = async ({ name }: Agent, line: string) => expectOk(await fleet.run(name, line.split(' '))).stdout.trim()
-const follower = async (): Promise<Agent> => {
-  const { name } = await fleet.leader()
-  return fleet.agent(name === 'a' ? 'b' : 'a')
+const voters = await site.voters(3)
+const d = await site.join('d', 'a')
+const asAdmin = async ({ name }: Node, line: string) => (await site.node(name).run(line)).trim()
+const follower = async (): Promise<Node> => {
+  const { name } = await site.leader()
+  return site.node(name === 'a' ? 'b' : 'a')
 }
 
-const ports = new Map<Agent, { readonly addr: string; readonly certificate: string }>()
+const ports = new Map<Node, { readonly addr: string; readonly certificate: string }>()
 for (const agent of [...voters, d]) {
   const { item } = await agent.client.call('https-set', { body: { on: true, listen: `127.0.0.1:${await freePort()}` } })
   ports.set(agent, { addr: item.url, certificate: item.certificate })
 }
-const operator = await asAdmin(fleet.agent('a'), 'access-token create o --permission operator')
-const deployer = await asAdmin(fleet.agent('a'), 'access-token create ci --permission deployer --apps own-*')
+const operator = await asAdmin(site.a, 'access-token create o --permission operator')
+const deployer = await asAdmin(site.a, 'access-token create ci --permission deployer --apps own-*')
 
-async function remote(agent: Agent, token: string): Promise<Client> {
+async function remote(agent: Node, token: string): Promise<Client> {
   const client = connect({ ...ports.get(agent), token })
   remotes.push(client)
   await until('the token', async () => await client.call('access-show'))
@@ -63,10 +62,10 @@ const outcomes = (items: readonly AppendResult[]): string[] => [
 const append = (client: Client, session: string, sequence: number, given: NewEvent[]) =>
   client.call('log-append', { body: { session, sequence, events: given } })
 const payloadsOf = async (type: string): Promise<unknown[]> =>
-  (await readLog(fleet.agent('a'))).filter(row => row.type === type).map(({ payload }) => payload)
+  (await readLog(site.a)).filter(row => row.type === type).map(({ payload }) => payload)
 
 t.test("nobody can append in an agent's session, so the commands of an admin take effect", async t => {
-  for (const agent of [await fleet.leader(), await follower()]) {
+  for (const agent of [await site.leader(), await follower()]) {
     const victim = await remote(agent, await asAdmin(agent, `access-token create at-${agent.name} --permission viewer`))
     const session = await lastInLogFiles(new RegExp(`${(await agent.client.status()).id}\\.[0-9a-f]{11}`, 'g'))
     const callers = [await remote(agent, operator), await remote(d, operator), d.client, await remote(agent, deployer)]
@@ -108,7 +107,7 @@ async function useUp(type: string, code: string): Promise<void> {
 for (const code of ['HIVE_SESSION_REUSED', 'HIVE_SESSION_FORGOTTEN']) {
   t.test(`after ${code}, a client goes on in a new session`, async t => {
     const type = `client.${code.slice(13).toLowerCase()}`
-    const client = connect({ dataDirectory: fleet.agent('a').dataDir })
+    const client = connect({ dataDirectory: site.a.dataDir })
     remotes.push(client)
     await client.log.append({ type, payload: 1 })
     await useUp(type, code)
@@ -119,7 +118,7 @@ for (const code of ['HIVE_SESSION_REUSED', 'HIVE_SESSION_FORGOTTEN']) {
 
   t.test(`after ${code}, log append goes on in a new session, and does not exit with 0`, async t => {
     const type = `command.${code.slice(13).toLowerCase()}`
-    const command = startCommand(['log', 'append', '--type', type, '-', '--data-dir', fleet.agent('a').dataDir])
+    const command = startCommand(['log', 'append', '--type', type, '-', '--data-dir', site.a.dataDir])
     t.teardown(() => command.child.kill())
     const exit = new Promise(resolve => command.child.once('close', resolve))
     command.child.stdin?.write('1\n')
@@ -168,7 +167,7 @@ t.test('a request that no frame can carry is refused, and does not wait for its 
 })
 
 t.test('wrong events and resources get short errors', async t => {
-  const source = join(fleet.directory, 'parcels.ts')
+  const source = site.path('parcels.ts')
   writeFileSync(
     source,
     `import { defineEvent, defineRole } from '@hivemind/role'
@@ -177,7 +176,7 @@ t.test('wrong events and resources get short errors', async t => {
     const HELD = defineEvent('held', { note: z.string() }, { needs: 'operator' })
     export const role = defineRole({ name: 'parcels', version: '1.0.0', holders: 'one', events: [SENT, HELD] })`
   )
-  const leader = await fleet.leader()
+  const leader = await site.leader()
   await asAdmin(leader, `role enable ${source}`)
   const to = { type: 'integer', enum: Array.from({ length: 2_000 }, (_, at) => at) }
   await asAdmin(leader, `kind define parcel ${JSON.stringify({ type: 'object', properties: { to } })}`)

@@ -7,9 +7,8 @@ import { connect as dial, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { LIMITS } from '@hivemind/base'
 import t from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
 import { Heaps } from '../rig/hosts/heaps.ts'
+import { Cleanup, Site, until } from '../rig/index.ts'
 
 const EVENTS = 500
 const STREAMS = 100
@@ -20,36 +19,36 @@ const payload = 'x'.repeat(LIMITS.eventBytesMax - TYPE.length - '""'.length)
 
 const cleanup = new Cleanup()
 const heaps = new Heaps(cleanup)
-const fleet = new Fleet()
+const site = new Site()
 const sockets: Socket[] = []
 t.teardown(async () => {
   for (const socket of sockets) socket.destroy()
-  await fleet.stop()
+  await site.stop()
   cleanup.run()
 })
 
 async function retainedMb(name: string): Promise<number> {
-  const { retainedBytes, bufferBytes } = await until(`the probe of ${name}`, () => heaps.of(fleet.agent(name).pid))
+  const { retainedBytes, bufferBytes } = await until(`the probe of ${name}`, () => heaps.of(site.node(name).pid))
   return (retainedBytes + bufferBytes) / 1e6
 }
 
 /** Each begins at another entry, so that they share no page. */
 function openStalledStream(from: number): void {
-  const socket = dial(join(fleet.agent('a').dataDir, 'agent.sock')).on('error', () => {})
+  const socket = dial(join(site.a.dataDir, 'agent.sock')).on('error', () => {})
   socket.write(`GET /v1/log/follow?from=${from} HTTP/1.1\r\nhost: agent\r\n\r\n`)
   sockets.push(socket)
 }
 
 async function eventCountOf(name: string): Promise<number> {
-  return Number((await fleet.agent(name).client.call('state-export')).item.state['eventCount'])
+  return Number((await site.node(name).client.call('state-export')).item.state['eventCount'])
 }
 
 t.test('agents stay small during and after 500 events of 1 MiB, and a new voter joins', async t => {
   await heaps.probing(async () => {
-    await fleet.voters(3)
-    await fleet.join('d', 'a')
+    await site.voters(3)
+    await site.join('d', 'a')
   })
-  const names = [...fleet.agents.keys()]
+  const names = [...site.nodes.keys()]
   const before = new Map<string, number>()
   for (const name of names) before.set(name, await eventCountOf(name).then(() => retainedMb(name)))
   const expectSmall = async (when: string, nodes = names): Promise<void> => {
@@ -58,7 +57,7 @@ t.test('agents stay small during and after 500 events of 1 MiB, and a new voter 
     t.ok(Math.max(...grown) <= GROWTH_MB_MAX, `${when}, ${nodes.join()} have grown by ${grown.join()} MB`)
   }
 
-  const { client } = fleet.agent('d')
+  const { client } = site.d
   let sent = 0
   const appending = Promise.all(
     Array.from({ length: IN_FLIGHT }, async () => {
@@ -77,20 +76,18 @@ t.test('agents stay small during and after 500 events of 1 MiB, and a new voter 
   }
   await appending
   await expectSmall('at the end')
-  const tail = expectOk(await fleet.run('d', ['log', 'tail', '-n', '12', '-o', 'ndjson']))
-    .stdout.trim()
-    .split('\n')
+  const tail = (await site.d.run('log tail -n 12 -o ndjson')).trim().split('\n')
   t.equal(tail.length, 12, 'log tail reads as many pages as it needs')
 
   for (const name of names) {
-    await fleet.kill(name)
-    await heaps.probing(() => fleet.start(name))
+    await site.node(name).kill()
+    await heaps.probing(() => site.node(name).start())
     await until(`all events on ${name}`, async () => (await eventCountOf(name)) === EVENTS)
   }
   await expectSmall('after a restart')
 
-  await heaps.probing(() => fleet.join('e', 'a', ['--voter', '--timeout', '10m']))
-  await until('the new voter', async () => (await fleet.agent('e').client.status()).quorum.voters === 4)
+  await heaps.probing(() => site.join('e', 'a', ['--voter', '--timeout', '10m']))
+  await until('the new voter', async () => (await site.node('e').client.status()).quorum.voters === 4)
   t.equal(await eventCountOf('e'), EVENTS)
   await expectSmall('after the join', [...names, 'e'])
 })

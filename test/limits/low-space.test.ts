@@ -11,9 +11,7 @@ import { connect } from '@hivemind/api'
 import type { HivemindError } from '@hivemind/base'
 import t, { type Test } from 'tap'
 import { Image, imagesUnavailable } from '../rig/hosts/disk-image.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { type Agent, expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { Cleanup, expectOk, freePort, type Node, Site, until } from '../rig/index.ts'
 
 const MIB = 1024 * 1024
 const skip = imagesUnavailable('ext4')
@@ -23,17 +21,17 @@ async function startCluster(t: Test, voters: number) {
   const cleanup = new Cleanup()
   const disks = new Map([...'abc'.slice(0, voters)].map(name => [name, new Image(cleanup, 'ext4', 160)]))
   const deletions = [...disks.values()].map(disk => disk.fill(70 * MIB))
-  const fleet = new Fleet({}, name => (disks.has(name) ? { dataDir: join(disks.get(name)!.path, name) } : {}))
+  const site = new Site({ each: name => (disks.has(name) ? { dataDir: join(disks.get(name)!.path, name) } : {}) })
   t.teardown(async () => {
-    await fleet.stop()
+    await site.stop()
     cleanup.run()
   })
-  await fleet.voters(voters)
-  return { fleet, plain: await fleet.join('p', 'a'), disks: [...disks.values()], deletions }
+  await site.voters(voters)
+  return { site, plain: await site.join('p', 'a'), disks: [...disks.values()], deletions }
 }
 
 /** @returns how many events were acknowledged, and the errors of the producers */
-async function flood({ client }: Agent): Promise<{ count: number; codes: string[] }> {
+async function flood({ client }: Node): Promise<{ count: number; codes: string[] }> {
   let count = 0
   const codes = await Promise.all(
     Array.from({ length: 8 }, async () => {
@@ -50,8 +48,8 @@ async function flood({ client }: Agent): Promise<{ count: number; codes: string[
 
 for (const voters of [1, 3]) {
   t.test(`with ${voters} full voters, events are refused and admins still write`, { skip }, async t => {
-    const { fleet, plain, disks, deletions } = await startCluster(t, voters)
-    const type = (node: string, line: string) => fleet.run(node, [...line.split(' '), '--timeout', '60s'])
+    const { site, plain, disks, deletions } = await startCluster(t, voters)
+    const type = (node: string, line: string) => site.node(node).try(line, '--timeout', '60s')
     expectOk(await type('a', 'access-token create producer --permission operator'))
     const { count, codes } = await flood(plain)
     t.strictSame(codes, ['HIVE_LOW_SPACE'])
@@ -67,11 +65,10 @@ for (const voters of [1, 3]) {
 
     // A start gives some space back, which must not be enough by chance.
     for (const disk of disks) disk.fill(25 * MIB)
-    await fleet.kill('a')
-    await fleet.start('a')
-    await fleet.leader()
+    await site.a.restart()
+    await site.leader()
     t.match((await type('a', 'log append --type flood 1')).stderr, /HIVE_LOW_SPACE/, 'also after a restart')
-    t.equal((await fleet.agent('a').client.call('state-export')).item.state['eventCount'], count)
+    t.equal((await site.a.client.call('state-export')).item.state['eventCount'], count)
 
     for (const deleteFile of deletions.slice(0, 2)) deleteFile()
     await until('the end of the problem', async () => !/refuses events/.test((await type('p', 'problems')).stdout))
@@ -83,10 +80,10 @@ const ROLE = `import { defineRole } from '@hivemind/role'
 export const role = defineRole({ name: 'large', version: '1.0.0', holders: 'every', reconcile () {} })`
 
 t.test('archives and the records of refused calls leave the last space to the log', { skip }, async t => {
-  const { fleet, disks } = await startCluster(t, 1)
-  const type = (line: string) => fleet.run('a', [...line.split(' '), '--timeout', '60s'])
-  const { dataDir } = fleet.agent('a')
-  const folder = join(fleet.directory, 'large')
+  const { site, disks } = await startCluster(t, 1)
+  const type = (line: string) => site.a.try(line, '--timeout', '60s')
+  const { dataDir } = site.a
+  const folder = site.path('large')
   mkdirSync(folder)
   writeFileSync(join(folder, 'index.ts'), ROLE)
   const enableWith = async (bytes: number) => {

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import fc from 'fast-check'
 import t from 'tap'
-import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { expectOk, run, Site, until } from '../rig/index.ts'
 import { awkwardObject, nested, storedForm } from './awkward-json.ts'
 
 const EXAMPLES = [
@@ -45,14 +45,13 @@ export const role = defineRole({
   }
 })`
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 type Answer = ReturnType<typeof JSON.parse>
 
 /** Bodies are sent as text, so that no client refuses or changes them first. */
 function call(node: string, method: string, path: string, body?: string) {
-  const socketPath = join(fleet.agent(node).dataDir, 'agent.sock')
+  const socketPath = join(site.node(node).dataDir, 'agent.sock')
   const headers = body === undefined ? {} : { 'content-type': 'application/json' }
   return new Promise<{ status: number; answer: Answer }>((resolve, reject) => {
     request({ socketPath, method, path, headers, agent: false }, response => {
@@ -67,7 +66,7 @@ const read = async (node: string, path: string) => (await call(node, 'GET', path
 const payloadAt = async (node: string, index: number) => (await read(node, `/v1/log/${index}`)).item.payload
 
 function roleAt(name: string): string {
-  const source = join(fleet.directory, name)
+  const source = site.path(name)
   mkdirSync(source)
   writeFileSync(join(source, 'index.ts'), roleText(name))
   return source
@@ -88,7 +87,7 @@ const rowOf = async (node: string, task: string) => (await read(node, `/v1/tasks
 
 /** @returns the row of the ledger once the task has ended */
 async function act(id: string, action: string, text: string) {
-  await fleet.agent('a').client.call('task-add', { body: { id, role: 'echo', action, input: { text } } })
+  await site.a.client.call('task-add', { body: { id, role: 'echo', action, input: { text } } })
   return await until(`task ${id} to end`, async () => {
     const row = await rowOf('a', id)
     return ['done', 'failed'].includes(row?.state) ? row : null
@@ -180,8 +179,8 @@ async function changedValues(node: string): Promise<string[]> {
 }
 
 t.test('each value is refused, or stored unchanged', async t => {
-  await fleet.init('a')
-  expectOk(await fleet.run('a', ['role', 'enable', roleAt('echo')]))
+  await site.init('a')
+  await site.a.run('role enable', roleAt('echo'))
   for (const [nth, [place, [levels, write]]] of Object.entries(PLACES).entries()) {
     const refused: string[] = []
     for (const [at, text] of (place === 'setting' ? EXAMPLES.slice(0, 6) : VALUES).entries()) {
@@ -209,23 +208,22 @@ t.test("a role's event that fits into no entry is refused, and the leader goes o
 })
 
 t.test('the values come back from a snapshot', async t => {
-  const { client, dataDir } = fleet.agent('a')
+  const { client, dataDir } = site.a
   const { appliedIndex } = await client.status()
   await Promise.all(Array.from({ length: 2_000 }, () => client.log.append({ type: 'filler', payload: 1 })))
   await until('a snapshot', async () => (await client.status()).snapshotIndex > appliedIndex)
-  await fleet.kill('a')
-  await fleet.start('a')
+  await site.a.restart()
   t.strictSame(await changedValues('a'), [])
   t.notMatch(readFileSync(join(dataDir, 'agent.log'), 'utf8'), /state is rebuilt|cannot be saved/)
 })
 
 t.test('the values come back from a backup', async t => {
-  const file = join(fleet.directory, 'cluster.hivebak')
-  expectOk(await fleet.run('a', ['backup', 'save', file]))
-  await fleet.kill('a')
-  const { dataDir, address } = await fleet.addAgent('n')
+  const file = site.path('cluster.hivebak')
+  await site.a.run('backup save', file)
+  await site.a.kill()
+  const { dataDir, address } = await site.add('n')
   const target = ['--data-dir', dataDir, '--name', 'n', '--listen', address]
   expectOk(await run(['backup', 'restore', file, ...target, '--reason', 'drill']))
-  await fleet.start('n')
+  await site.node('n').start()
   t.strictSame(await changedValues('n'), [])
 })

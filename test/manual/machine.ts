@@ -6,9 +6,8 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { runSystem } from '../rig/cleanup.ts'
-import { until } from '../rig/fleet.ts'
 import { BRIDGE, GATEWAY } from '../rig/hosts/network.ts'
+import { runSystem, until } from '../rig/index.ts'
 import { Shell } from './shell.ts'
 
 const PROGRAM = join(import.meta.dirname, '../../packages/node/cli/bin/hivemind.js')

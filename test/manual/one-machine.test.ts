@@ -9,8 +9,8 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } fro
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import t, { type Test } from 'tap'
-import { until } from '../rig/until.ts'
 import { patternOf, sectionOf, stepsOf } from '../rig/fixtures/manual-page.ts'
+import { until } from '../rig/until.ts'
 import { Shell } from './shell.ts'
 
 const ROOT = join(import.meta.dirname, '../..')

@@ -8,13 +8,12 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { lacksForRegistry } from '../../packages/roles/hypervisor/test/support/registry.ts'
 import { TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
-import { appsUnavailable } from '../rig/steps/applications.ts'
-import { unavailable } from '../rig/cleanup.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { prepareExample } from './examples/preparation.ts'
-import { Internet } from '../rig/programs/internet.ts'
-import { Machine, reachedBySsh, type Surroundings } from './machine.ts'
 import { patternOf, sectionOf, stepsOf } from '../rig/fixtures/manual-page.ts'
+import { enterOwnNetwork, unavailable } from '../rig/index.ts'
+import { Internet } from '../rig/programs/internet.ts'
+import { appsUnavailable } from '../rig/steps/applications.ts'
+import { prepareExample } from './examples/preparation.ts'
+import { Machine, reachedBySsh, type Surroundings } from './machine.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 /** What the pages ask the reader to bring. */

@@ -5,30 +5,29 @@
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
+import { isAlive, Site, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.3'])
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 const ROLE = `import { writeFileSync } from 'node:fs'
 import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
 export const role = defineRole({
   name: 'store', version: '1.0.0', holders: 'every', config: z.object({}), protects: { data: ['shelf'] },
-  select: () => 0, reconcile () { writeFileSync('${fleet.directory}/ran-' + process.ppid, '') }
+  select: () => 0, reconcile () { writeFileSync('${site.directory}/ran-' + process.ppid, '') }
 })
 `
-const hasRunRole = (name: string): boolean => existsSync(join(fleet.directory, `ran-${fleet.agent(name).pid}`))
-const fileOf = (name: string, file: string): string => join(fleet.agent(name).dataDir, file)
+const hasRunRole = (name: string): boolean => existsSync(site.path(`ran-${site.node(name).pid}`))
+const fileOf = (name: string, file: string): string => join(site.node(name).dataDir, file)
 const stampOf = (name: string): string => readFileSync(fileOf(name, 'disk-stamp'), 'utf8')
-const memberOf = async (name: string) => (await fleet.agent('a').client.members()).find(one => one.name === name)
+const memberOf = async (name: string) => (await site.a.client.members()).find(one => one.name === name)
 
 /** Take a snapshot of a running node, for a machine with another address. */
 async function snapshot(name: string, copy: string): Promise<void> {
-  const { dataDir, address } = await fleet.addAgent(copy)
-  const { dataDir: from, pid } = fleet.agent(name)
+  const { dataDir, address } = await site.add(copy)
+  const { dataDir: from, pid } = site.node(name)
   process.kill(pid, 'SIGSTOP')
   cpSync(from, dataDir, { recursive: true, filter: path => !/\.(sock|pid)$/.test(path) })
   process.kill(pid, 'SIGCONT')
@@ -38,24 +37,24 @@ async function snapshot(name: string, copy: string): Promise<void> {
 
 /** Start a copy, and wait until it or its original has ended. @returns the copy's error */
 async function boot(copy: string, original: string, options = {}): Promise<string> {
-  const { pid } = await fleet.launch(copy, options)
-  const rival = fleet.agent(original).pid
+  const { pid } = site.node(copy).launch(options)
+  const rival = site.node(original).pid
   await until('one of them to end', async () => !isAlive(pid) || (rival !== 0 && !isAlive(rival)))
   if (isAlive(pid)) throw new Error(`${copy} has stopped its original`)
   return JSON.parse(readFileSync(fileOf(copy, 'last-error.json'), 'utf8')).code
 }
 
 async function causeOf(type: string, name: string): Promise<string | undefined> {
-  const { items } = JSON.parse((await fleet.run('a', ['problems', '-o', 'json'])).stdout) as {
+  const { items } = JSON.parse((await site.a.try('problems -o json')).stdout) as {
     items: Array<Record<'type' | 'object' | 'cause', string>>
   }
   return items.find(one => one.type === type && one.object === `node/${name}`)?.cause
 }
 
 async function expectOriginal(name: string, copy: string): Promise<void> {
-  const { address, client } = fleet.agent(name)
+  const { address, client } = site.node(name)
   const cause =
-    `a copy of ${name} started at ${fleet.agent(copy).address}, and was refused because ${name} still ` +
+    `a copy of ${name} started at ${site.node(copy).address}, and was refused because ${name} still ` +
     `answers at ${address}`
   await until(cause, async () => (await causeOf('node-copied', name)) === cause)
   await until(
@@ -66,20 +65,20 @@ async function expectOriginal(name: string, copy: string): Promise<void> {
 }
 
 t.test('the copy of the only voter is refused', async t => {
-  await fleet.init('a')
+  await site.init('a')
   await snapshot('a', 'twin')
   t.equal(await boot('twin', 'a'), 'HIVE_AGENT_CLONED')
   await expectOriginal('a', 'twin')
 })
 
 t.test('copies of the leader, a voter and a plain node stop before they run a role', async t => {
-  await fleet.join('b', 'a', ['--voter'])
-  await fleet.join('d', 'a')
-  const role = join(fleet.directory, 'store.ts')
+  await site.join('b', 'a', ['--voter'])
+  await site.join('d', 'a')
+  const role = site.path('store.ts')
   const names = ['a', 'b', 'd']
   writeFileSync(role, ROLE)
-  expectOk(await fleet.run('a', ['role', 'enable', role, '--on', names.join()]))
-  expectOk(await fleet.run('a', ['resource', 'create', 'shelf', 'orders', '--parent', 'd']))
+  await site.a.run('role enable', role, '--on', names.join())
+  await site.a.run('resource create shelf orders --parent d')
   await until('the role to run', async () => names.every(hasRunRole))
   for (const name of names) {
     await snapshot(name, `${name}2`)
@@ -100,11 +99,11 @@ t.test('a copy that does not ask, as one of 0.1.3, is stopped too', { skip: old 
 
 t.test('a node that was killed returns at another address, and has lost nothing', async t => {
   await until('a stamp', async () => stampOf('d'))
-  await fleet.kill('d')
+  await site.d.kill()
   t.equal(await boot('d2', 'd'), 'HIVE_AGENT_CLONED', 'a refused copy does not use the gap')
-  const { address } = fleet.agent('twin')
-  expectOk(await fleet.run('d', ['agent', 'start', '--listen', address]))
-  fleet.started('d')
+  const { address } = site.node('twin')
+  await site.d.run('agent start --listen', address)
+  site.d.adoptAgent()
   await until('d to work there', async () => hasRunRole('d') && (await memberOf('d'))?.addresses.join() === address)
   t.equal(existsSync(fileOf('d', 'rolled-back')), false)
 })
@@ -112,7 +111,7 @@ t.test('a node that was killed returns at another address, and has lost nothing'
 t.test('the voters find an original that has moved since the snapshot', async t => {
   rmSync(fileOf('d2', 'refused-copy'))
   t.equal(await boot('d2', 'd'), 'HIVE_AGENT_CLONED')
-  const why = `this is a copy of node "d", whose agent answered at ${fleet.agent('twin').address}\n`
+  const why = `this is a copy of node "d", whose agent answered at ${site.node('twin').address}\n`
   t.equal(readFileSync(fileOf('d2', 'refused-copy'), 'utf8'), why)
 })
 
@@ -120,12 +119,12 @@ t.test('a snapshot replaces a silent original, and a problem names the data that
   await snapshot('d', 'd4')
   await until('a later stamp', async () => stampOf('d') !== stampOf('d4'))
   await until('the voters to have it', async () => {
-    const { item } = await fleet.agent('a').client.call('member-show', { params: { name: 'd' } })
+    const { item } = await site.a.client.call('member-show', { params: { name: 'd' } })
     return Date.parse(item.facts?.at ?? '') >= Number(stampOf('d')) - 1_000
   })
-  const { pid } = fleet.agent('d')
+  const { pid } = site.d
   process.kill(pid, 'SIGSTOP')
-  await fleet.start('d4')
+  await site.node('d4').start()
   const cause = await until('the problem', () => causeOf('disk-rolled-back', 'd'))
   t.equal(
     cause.replace(/\S+Z/g, 'TIME'),
@@ -134,5 +133,5 @@ t.test('a snapshot replaces a silent original, and a problem names the data that
   await until('the snapshot to work', async () => hasRunRole('d4'))
   process.kill(pid, 'SIGCONT')
   await until('the replaced original to stop', async () => !isAlive(pid))
-  t.equal((await fleet.agent('d4').client.status()).phase, 'member')
+  t.equal((await site.node('d4').client.status()).phase, 'member')
 })

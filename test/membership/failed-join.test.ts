@@ -3,13 +3,11 @@
  * itself as soon as it reports its approval, so before it is ready.
  */
 import { rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
 import { ran } from '../../packages/node/cli/test/running.ts'
-import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { expectOk, run, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 /** The line is written before anything can arrive that follows the approval. */
 const KILL_ON_APPROVAL = `import fs from 'node:fs'
@@ -21,11 +19,10 @@ fs.write = Object.assign((fd, data, ...more) => {
 }, write)
 for (const key of Object.getOwnPropertySymbols(write)) fs.write[key] = write[key]
 syncBuiltinESMExports()`
-const hook = join(fleet.directory, 'kill-on-approval.mjs')
+const hook = site.path('kill-on-approval.mjs')
 
-const members = async () =>
-  (await fleet.agent('a').client.members()).map(({ name, condition }) => `${name} ${condition}`)
-const token = async (): Promise<string> => fleet.token(['--uses', '1'])
+const members = async () => (await site.a.client.members()).map(({ name, condition }) => `${name} ${condition}`)
+const token = async (): Promise<string> => site.token(['--uses', '1'])
 
 /**
  * Join with a node that dies between its approval and its readiness.
@@ -33,10 +30,10 @@ const token = async (): Promise<string> => fleet.token(['--uses', '1'])
  * @returns the command that was used
  */
 async function dieWhileJoining(name: string, secret: string): Promise<readonly string[]> {
-  const { dataDir, address } = await fleet.addAgent(name)
+  const { dataDir, address } = await site.add(name)
   const command = [
     'join',
-    fleet.agent('a').address,
+    site.a.address,
     '--name',
     name,
     '--data-dir',
@@ -51,59 +48,59 @@ async function dieWhileJoining(name: string, secret: string): Promise<readonly s
   // The list of members says so as soon as this agent has lost it, and a replacement needs the decision in the log.
   await until(
     `${name} to be declared unreachable`,
-    async () => (await fleet.agent('a').client.call('member-why', { params: { name } })).item.failure?.returned === null
+    async () => (await site.a.client.call('member-why', { params: { name } })).item.failure?.returned === null
   )
   return command
 }
 
 t.before(async () => {
   writeFileSync(hook, KILL_ON_APPROVAL)
-  await fleet.init('a')
+  await site.init('a')
 })
 
 t.test('a node that joins again continues with the same use', async t => {
   const secret = await token()
   expectOk(await run(await dieWhileJoining('b', secret)))
-  fleet.started('b')
-  t.match((await fleet.tryJoin('c', 'a', ['--token', secret])).result, { stderr: /HIVE_TOKEN_USED/ })
+  site.b.adoptAgent()
+  t.match((await site.tryJoin('c', 'a', ['--token', secret])).result, { stderr: /HIVE_TOKEN_USED/ })
 })
 
 t.test('a machine that lost its disk joins again with the same token', async t => {
   const secret = await token()
   const command = await dieWhileJoining('d', secret)
-  rmSync(fleet.agent('d').dataDir, { recursive: true })
+  rmSync(site.d.dataDir, { recursive: true })
   expectOk(await run([...command, '--replace', 'd']))
-  fleet.started('d')
-  t.match((await fleet.tryJoin('e', 'a', ['--token', secret])).result, { stderr: /HIVE_TOKEN_USED/ })
+  site.d.adoptAgent()
+  t.match((await site.tryJoin('e', 'a', ['--token', secret])).result, { stderr: /HIVE_TOKEN_USED/ })
 })
 
 t.test('the approver of a replacement is told that it ends the old node', async t => {
-  const { id: old } = await fleet.agent('d').client.status()
-  await fleet.kill('d')
-  rmSync(fleet.agent('d').dataDir, { recursive: true })
-  const { client, dataDir } = fleet.agent('a')
+  const { id: old } = await site.d.client.status()
+  await site.d.kill()
+  rmSync(site.d.dataDir, { recursive: true })
+  const { client, dataDir } = site.a
   await until(
     'its failure',
     async () => (await client.call('member-why', { params: { name: 'd' } })).item.failure?.returned === null
   )
-  const joined = fleet.tryJoin('d', 'a', ['--replace', 'd'])
+  const joined = site.tryJoin('d', 'a', ['--replace', 'd'])
   const { id } = await until(
     'the request',
     async () => (await client.call('join-request-list', { query: { status: 'waiting' } })).items[0]
   )
   const told = `remove the present d (${old}) for good`
-  t.match((await fleet.run('a', ['join-request', 'list'])).stdout, 'd (replaces the present one)')
-  t.match((await fleet.run('a', ['join-request', 'show', id])).stdout, told)
+  t.match((await site.a.try('join-request list')).stdout, 'd (replaces the present one)')
+  t.match((await site.a.try('join-request show', id)).stdout, told)
   t.match(await ran(['join-request', 'approve', id, '--data-dir', dataDir], { typed: 'no\n' }), { exit: 6, err: told })
-  t.match(await fleet.run('a', ['join-request', 'approve', id]), { code: 0, stderr: told })
+  t.match(await site.a.try('join-request approve', id), { code: 0, stderr: told })
   expectOk((await joined).result)
 })
 
 t.test('the next machine joins with the token when the failed one is removed', async t => {
   const secret = await token()
   await dieWhileJoining('f', secret)
-  expectOk(await fleet.run('a', ['config', 'set', 'members.failed', 'remove-after=1s']))
+  await site.a.run('config set members.failed remove-after=1s')
   await until('f to be removed', async () => !(await members()).some(one => one.startsWith('f ')))
-  await fleet.join('g', 'a', ['--token', secret])
-  t.match((await fleet.tryJoin('h', 'a', ['--token', secret])).result, { stderr: /HIVE_TOKEN_USED/ })
+  await site.join('g', 'a', ['--token', secret])
+  t.match((await site.tryJoin('h', 'a', ['--token', secret])).result, { stderr: /HIVE_TOKEN_USED/ })
 })

@@ -7,17 +7,17 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeJoinToken, encodeJoinToken } from '@hivemind/api'
 import t from 'tap'
-import { type Agent, type CommandResult, Fleet, isAlive, run, until } from '../rig/fleet.ts'
+import { type CommandResult, isAlive, type Node, run, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-const foreign = new Fleet()
+const site = new Site()
+const foreign = new Site()
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
   await foreign.stop()
 })
 
 const memberNames = async (): Promise<readonly string[]> =>
-  (await fleet.agent('a').client.members()).map(member => member.name).sort()
+  (await site.a.client.members()).map(member => member.name).sort()
 
 function refusedWith(
   t: Pick<typeof import('tap').default, 'not' | 'match'>,
@@ -29,39 +29,39 @@ function refusedWith(
 }
 
 t.before(async () => {
-  await fleet.init('a')
+  await site.init('a')
   await foreign.init('x')
 })
 
 t.test('a used token is refused', async t => {
-  const token = await fleet.token()
-  await fleet.join('b', 'a', ['--token', token])
-  refusedWith(t, (await fleet.tryJoin('c', 'a', ['--token', token])).result, 'HIVE_TOKEN_USED')
+  const token = await site.token()
+  await site.join('b', 'a', ['--token', token])
+  refusedWith(t, (await site.tryJoin('c', 'a', ['--token', token])).result, 'HIVE_TOKEN_USED')
 })
 
 t.test('an expired token is refused', async t => {
-  const token = await fleet.token(['--ttl', '1s'])
+  const token = await site.token(['--ttl', '1s'])
   // The token has to expire by its own clock.
   await new Promise(resolve => setTimeout(resolve, 1_200))
-  refusedWith(t, (await fleet.tryJoin('c', 'a', ['--token', token])).result, 'HIVE_TOKEN_EXPIRED')
+  refusedWith(t, (await site.tryJoin('c', 'a', ['--token', token])).result, 'HIVE_TOKEN_EXPIRED')
 })
 
 t.test('a forged token is refused', async t => {
-  const token = decodeJoinToken(await fleet.token())
+  const token = decodeJoinToken(await site.token())
   const forged = encodeJoinToken({ ...token, secret: 'ab'.repeat(32) })
-  refusedWith(t, (await fleet.tryJoin('c', 'a', ['--token', forged])).result, 'HIVE_TOKEN_FORGED')
+  refusedWith(t, (await site.tryJoin('c', 'a', ['--token', forged])).result, 'HIVE_TOKEN_FORGED')
   const unknown = encodeJoinToken({ ...token, id: 'nosuchtoken' })
-  refusedWith(t, (await fleet.tryJoin('c', 'a', ['--token', unknown])).result, 'HIVE_TOKEN_UNKNOWN')
+  refusedWith(t, (await site.tryJoin('c', 'a', ['--token', unknown])).result, 'HIVE_TOKEN_UNKNOWN')
 })
 
 t.test('a token of another cluster is refused', async t => {
-  refusedWith(t, (await fleet.tryJoin('c', 'a', ['--token', await foreign.token()])).result, 'HIVE_JOIN_WRONG_CLUSTER')
+  refusedWith(t, (await site.tryJoin('c', 'a', ['--token', await foreign.token()])).result, 'HIVE_JOIN_WRONG_CLUSTER')
 })
 
 t.test('a token for members cannot add a voter', async t => {
   refusedWith(
     t,
-    (await fleet.tryJoin('c', 'a', ['--voter', '--token', await fleet.token()])).result,
+    (await site.tryJoin('c', 'a', ['--voter', '--token', await site.token()])).result,
     'HIVE_TOKEN_NOT_FOR_VOTER'
   )
 })
@@ -69,14 +69,14 @@ t.test('a token for members cannot add a voter', async t => {
 t.test('a taken name is refused, and the error names its holder', async t => {
   refusedWith(
     t,
-    (await fleet.tryJoin('b2', 'a', ['--token', await fleet.token(), '--name', 'b'])).result,
+    (await site.tryJoin('b2', 'a', ['--token', await site.token(), '--name', 'b'])).result,
     'HIVE_NAME_TAKEN'
   )
 })
 
 t.test('a join without a token waits until an operator denies it, with a reason', async t => {
-  const joining = fleet.tryJoin('c', 'a', [])
-  const { client } = fleet.agent('a')
+  const joining = site.tryJoin('c', 'a', [])
+  const { client } = site.a
   const request = await until('the request to be listed', async () =>
     (await client.call('join-request-list')).items.find(one => one.status === 'waiting')
   )
@@ -87,7 +87,7 @@ t.test('a join without a token waits until an operator denies it, with a reason'
     '--reason',
     'unknown serial number',
     '--data-dir',
-    fleet.agent('a').dataDir
+    site.a.dataDir
   ])
   t.equal(denied.code, 0)
   const { result } = await joining
@@ -98,43 +98,34 @@ t.test('a join without a token waits until an operator denies it, with a reason'
 t.test('no refused join changes the members', async t => t.same(await memberNames(), ['a', 'b']))
 
 t.test('a removed member is disconnected at once and cannot return', async t => {
-  const b = fleet.agent('b')
-  const removed = await run([
-    'node',
-    'remove',
-    'b',
-    '--yes',
-    '--reason',
-    'sold',
-    '--data-dir',
-    fleet.agent('a').dataDir
-  ])
+  const b = site.b
+  const removed = await run(['node', 'remove', 'b', '--yes', '--reason', 'sold', '--data-dir', site.a.dataDir])
   t.equal(removed.code, 0, removed.stderr)
   await until('b to stop', async () => !isAlive(b.pid))
   b.pid = 0
-  const again = await fleet.runToEnd('b')
+  const again = await site.b.runToEnd()
   t.equal(again.code, 79, 'fenced')
   t.match(again.stderr, /HIVE_MEMBER_CUT/)
   t.same(await memberNames(), ['a'])
 })
 
 /** Keep a member offline while the epoch rises. */
-async function missesEpoch(t: Pick<typeof import('tap').default, 'equal'>, name: string): Promise<Agent> {
-  const agent = await fleet.join(name, 'a')
+async function missesEpoch(t: Pick<typeof import('tap').default, 'equal'>, name: string): Promise<Node> {
+  const agent = await site.join(name, 'a')
   process.kill(agent.pid, 'SIGTERM')
   await until(`${name} to stop`, async () => !isAlive(agent.pid))
-  const bumped = await run(['epoch', 'bump', '--yes', '--reason', 'test', '--data-dir', fleet.agent('a').dataDir])
+  const bumped = await run(['epoch', 'bump', '--yes', '--reason', 'test', '--data-dir', site.a.dataDir])
   t.equal(bumped.code, 0, bumped.stderr)
   return agent
 }
 
 t.test('a member that returns with an old epoch saves its state and joins again with its identity', async t => {
   const e = await missesEpoch(t, 'e')
-  const { id } = (await fleet.agent('a').client.members()).find(({ name }) => name === 'e') ?? {}
-  await fleet.start('e')
+  const { id } = (await site.a.client.members()).find(({ name }) => name === 'e') ?? {}
+  await site.node('e').start()
   const { status, epoch } = await until('e to be a member of the new epoch', async () => {
     const status = await e.client.status({ deadlineMs: 1_000 })
-    const { epoch } = await fleet.agent('a').client.status()
+    const { epoch } = await site.a.client.status()
     return status.phase === 'member' && status.epoch === epoch && { status, epoch }
   })
   t.equal(status.id, id)
@@ -145,16 +136,16 @@ t.test('a member that returns with an old epoch saves its state and joins again 
 })
 
 t.test('a member with an old epoch is refused and stops if the cluster is configured so', async t => {
-  const set = await fleet.run('a', ['config', 'set', 'members.stale', 'stop'])
+  const set = await site.a.try('config set members.stale stop')
   t.equal(set.code, 0, set.stderr)
   await missesEpoch(t, 'd')
-  const back = await fleet.runToEnd('d')
+  const back = await site.d.runToEnd()
   t.equal(back.code, 79, 'fenced')
   t.match(back.stderr, /HIVE_EPOCH_STALE/)
 
-  const again = await fleet.run('d', ['agent', 'start', '--peer', fleet.agent('a').address])
+  const again = await site.d.try('agent start --peer', site.a.address)
   t.match(again.stderr, /moves it to .*archive/, 'the command of the hint lets it join again')
-  const { client } = fleet.started('d')
-  const { epoch } = await fleet.agent('a').client.status()
+  const { client } = site.d.adoptAgent()
+  const { epoch } = await site.a.client.status()
   await until('d to be in the new epoch', async () => (await client.status()).epoch === epoch)
 })

@@ -4,12 +4,11 @@
  */
 import { createServer } from 'node:net'
 import t from 'tap'
-import { type CommandResult, Fleet, run } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { type CommandResult, freePort, run, Site } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
 })
 
 interface Item {
@@ -31,12 +30,12 @@ async function explain(peer: string, words: readonly string[] = [], name = 'newc
 }
 
 t.before(async () => {
-  await fleet.init('a')
+  await site.init('a')
 })
 
 t.test('a reachable peer passes every check, and the token is not used', async t => {
-  const address = fleet.agent('a').address
-  const token = await fleet.token()
+  const address = site.a.address
+  const token = await site.token()
   for (const time of ['first', 'second']) {
     const result = await explain(address, ['--token', token])
     t.equal(result.code, 0, `${time}: ${result.stderr}`)
@@ -55,12 +54,12 @@ t.test('a reachable peer passes every check, and the token is not used', async t
       ]
     )
   }
-  const { items } = await fleet.agent('a').client.call('join-request-list', {})
+  const { items } = await site.a.client.call('join-request-list', {})
   t.same(items, [], 'no join request was created')
 })
 
 t.test('an address at which the peer finds nobody, or another node, is reported', async t => {
-  const { address } = fleet.agent('a')
+  const { address } = site.a
   const adviceOn = async (advertised: string): Promise<string | undefined> =>
     itemsOf(await explain(address, ['--advertise', advertised])).find(({ name }) => name === 'address')?.found
   t.match(await adviceOn(`127.0.0.1:${await freePort()}`), /cannot reach .*: connection refused/)
@@ -68,7 +67,7 @@ t.test('an address at which the peer finds nobody, or another node, is reported'
 })
 
 t.test('a taken name is reported with the exit code of the join', async t => {
-  const result = await explain(fleet.agent('a').address, ['--token', await fleet.token()], 'a')
+  const result = await explain(site.a.address, ['--token', await site.token()], 'a')
   t.equal(result.code, 6)
   t.same(failing(result), ['join HIVE_NAME_TAKEN'])
 })

@@ -6,30 +6,29 @@
  */
 import { Resolver } from 'node:dns/promises'
 import t from 'tap'
-import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, run, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
 })
 
 /** Restart b with other addresses. */
 async function restart(words: readonly string[]): Promise<void> {
-  expectOk(await fleet.run('b', ['agent', 'stop']))
-  expectOk(await fleet.run('b', ['agent', 'start', ...words]))
-  fleet.started('b')
+  await site.b.run('agent stop')
+  await site.b.run('agent start', ...words)
+  site.b.adoptAgent()
 }
 
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
 })
 
 t.test('a name server follows a node to its new address', async t => {
   const port = String(await freePort())
   const config = JSON.stringify({ zone: 'hive.internal', listen: `127.0.0.1:${port}` })
-  expectOk(await fleet.run('a', ['role', 'enable', 'dns', '--on', 'a', '--config', config]))
+  await site.a.run('role enable dns --on a --config', config)
   const resolver = new Resolver({ timeout: 500, tries: 1 })
   resolver.setServers([`127.0.0.1:${port}`])
   const resolvesTo = (address: string): Promise<unknown> =>
@@ -41,7 +40,7 @@ t.test('a name server follows a node to its new address', async t => {
 })
 
 t.test('a node reports that others cannot reach it', async t => {
-  const { client, dataDir } = fleet.agent('b')
+  const { client, dataDir } = site.b
   const ownError = async (): Promise<string | undefined> =>
     (await client.status()).addressErrors.find(({ name }) => name === 'b')?.error
   await restart(['--advertise', `127.0.0.3:${await freePort()}`])

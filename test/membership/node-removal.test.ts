@@ -4,17 +4,15 @@
  * with a process that exits at once.
  */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, expectOk as ok, until } from '../rig/fleet.ts'
+import { expectOk as ok, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 t.test('failed processes do not keep their node in the cluster', async t => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
-  const source = join(fleet.directory, 'broken.ts')
+  await site.init('a')
+  await site.join('b', 'a')
+  const source = site.path('broken.ts')
   writeFileSync(
     source,
     `import { defineRole } from '@hivemind/role'
@@ -24,15 +22,14 @@ t.test('failed processes do not keep their node in the cluster', async t => {
     processes: { server: { opens: ['instances'], command: ['/bin/false'], restarts: 0 } }
   })`
   )
-  const command = (words: readonly string[]) => fleet.run('a', words)
-  ok(await command(['role', 'enable', source, '--on', 'b', '--timeout', '60s']))
-  await command(['process', 'add', 'broken', '--on', 'b', '--set', 'instances=2', '--detach'])
+  ok(await site.a.try('role enable', source, '--on', 'b', '--timeout', '60s'))
+  await site.a.try('process add broken --on b --set instances=2 --detach')
   await until('both processes to fail', async () => {
-    const { items } = await fleet.agent('a').client.call('process-list')
+    const { items } = await site.a.client.call('process-list')
     return items.length === 2 && items.every(({ state, settled }) => settled && state === 'FAILED')
   })
-  t.match(ok(await command(['process', 'remove', 'b.server-1', '--dry-run'])).stdout, /b\.server-1 would be removed/)
-  t.match(ok(await command(['process', 'remove', 'b.server-1', '--yes'])).stdout, /removed b\.server-1/)
-  t.match(ok(await command(['node', 'remove', 'b', '--yes'])).stdout, /removed b\nindex/)
-  t.match(await command(['node', 'remove', 'a', '--dry-run']), { code: 6, stderr: /HIVE_MEMBER_IS_VOTER/ })
+  t.match(ok(await site.a.try('process remove b.server-1 --dry-run')).stdout, /b\.server-1 would be removed/)
+  t.match(ok(await site.a.try('process remove b.server-1 --yes')).stdout, /removed b\.server-1/)
+  t.match(ok(await site.a.try('node remove b --yes')).stdout, /removed b\nindex/)
+  t.match(await site.a.try('node remove a --dry-run'), { code: 6, stderr: /HIVE_MEMBER_IS_VOTER/ })
 })

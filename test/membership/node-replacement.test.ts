@@ -3,22 +3,21 @@
  * Method: real agents; one voter is killed for good, then another one.
  */
 import t from 'tap'
-import { Fleet, until } from '../rig/fleet.ts'
+import { Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 const votersSeenBy = async (via: string): Promise<readonly string[]> =>
-  (await fleet.agent(via).client.call('control-plane-list')).items.map(({ name }) => name).sort()
+  (await site.node(via).client.call('control-plane-list')).items.map(({ name }) => name).sort()
 
 t.before(async () => {
-  await fleet.voters(3)
-  await fleet.join('d', 'a')
+  await site.voters(3)
+  await site.join('d', 'a')
 })
 
 t.test('a failed voter is replaced', async t => {
-  await fleet.kill('c')
-  const { code, stdout, stderr } = await fleet.run('b', ['cp', 'replace', 'c', 'd', '--yes', '--reason', 'burnt'])
+  await site.c.kill()
+  const { code, stdout, stderr } = await site.b.try('cp replace c d --yes --reason burnt')
   t.equal(code, 0, stderr)
   t.match(stdout, /^replaced voter c with d\nindex \d+/)
   for (const via of ['a', 'b', 'd'])
@@ -26,7 +25,7 @@ t.test('a failed voter is replaced', async t => {
 })
 
 t.test('it was one change with a joint configuration', async t => {
-  const { stdout } = await fleet.run('b', ['log', 'tail', '-n', '20', '-o', 'json'])
+  const { stdout } = await site.b.try('log tail -n 20 -o json')
   const rows = (JSON.parse(stdout) as { items: ReadonlyArray<{ kind: string; payload: object }> }).items
   const changes = rows
     .filter(({ kind }) => kind === 'configuration')
@@ -38,18 +37,18 @@ t.test('it was one change with a joint configuration', async t => {
 
 t.test('an unreachable node cannot replace a voter', async t => {
   await until('c to be marked as unreachable', async () =>
-    (await fleet.agent('a').client.members()).some(({ condition }) => condition === 'unreachable')
+    (await site.a.client.members()).some(({ condition }) => condition === 'unreachable')
   )
-  const { code, stderr } = await fleet.run('a', ['cp', 'replace', 'b', 'c', '--yes'])
+  const { code, stderr } = await site.a.try('cp replace b c --yes')
   t.equal(code, 6)
   t.match(stderr, /HIVE_VOTER_UNREACHABLE: "c" is unreachable/)
   t.same(await votersSeenBy('a'), ['a', 'b', 'd'])
 })
 
 t.test('the cluster survives the next failure', async t => {
-  const alive = (name: string) => fleet.agent(name).client
-  await fleet.kill('b')
-  await fleet.leader()
+  const alive = (name: string) => site.node(name).client
+  await site.b.kill()
+  await site.leader()
   const { index } = await alive('d').log.append({ type: 'still', payload: 'here' })
   t.ok(index > 0)
 })

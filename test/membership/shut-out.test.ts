@@ -10,25 +10,23 @@ import { identityFromBytes, libp2pNet, type Net } from '@hivemind/net'
 import { NO_CHAIN } from '@hivemind/wal'
 import { decodeJoinReply, decodePullFrame, encodeCall, encodeJoin, encodePull } from '@hivemind/wire'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
 import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.3'])
-const fleet = new Fleet({}, name => (name === 'old' && old !== null ? { hivemind: old.hivemind } : {}))
-t.teardown(() => fleet.stop())
+const site = new Site({ t, each: name => (name === 'old' && old !== null ? { hivemind: old.hivemind } : {}) })
 
 const BUMP = 'epoch bump --require-approval --yes'
 const PRESENT = ['a', 'b', 'd']
 
-const tryOn = (name: string, line: string) => fleet.run(name, line.split(' '))
-const type = async (line: string): Promise<string> => expectOk(await tryOn('a', line)).stdout
-const statusOf = (name: string) => fleet.agent(name).client.status()
+const type = async (line: string): Promise<string> => expectOk(await site.a.try(line)).stdout
+const statusOf = (name: string) => site.node(name).client.status()
 const idOf = async (name: string): Promise<NodeId> => nodeId((await statusOf(name)).id)
-const keysOf = (name: string): string => readFileSync(join(fleet.agent(name).dataDir, 'secrets.key'), 'utf8')
+const keysOf = (name: string): string => readFileSync(join(site.node(name).dataDir, 'secrets.key'), 'utf8')
 
 async function connectAs(name: string): Promise<Net> {
-  const { dataDir, address } = fleet.agent(name)
+  const { dataDir, address } = site.node(name)
   const identity = identityFromBytes(readFileSync(join(dataDir, 'identity.key')))
   const net = libp2pNet({ identity, listen: [address] })({
     onFrame() {},
@@ -45,7 +43,7 @@ async function connectAs(name: string): Promise<Net> {
     await Promise.all(
       PRESENT.map(async peer => ({
         id: await idOf(peer),
-        addresses: [fleet.agent(peer).address],
+        addresses: [site.node(peer).address],
         admitted: true,
         keepConnected: true
       }))
@@ -88,29 +86,29 @@ function indexesIn(bytes: Uint8Array): readonly number[] {
 }
 
 t.before(async () => {
-  await fleet.voters(3)
-  for (const name of ['d', 'e']) await fleet.join(name, 'a')
+  await site.voters(3)
+  for (const name of ['d', 'e']) await site.join(name, 'a')
 })
 
 t.test('the option is refused while a member runs 0.1.3', { skip: old === null }, async t => {
-  await fleet.join('old', 'a')
-  t.match((await tryOn('a', BUMP)).stderr, /HIVE_UPGRADE_PENDING.*runs on old/)
+  await site.join('old', 'a')
+  t.match((await site.a.try(BUMP)).stderr, /HIVE_UPGRADE_PENDING.*runs on old/)
   t.equal((await statusOf('a')).epoch, 1)
-  await fleet.kill('old')
+  await site.node('old').kill()
   await type('node remove old --yes')
 })
 
 t.test('every member ends the open streams of an absent node, and answers no new ones', async t => {
-  await type(`role enable ${writeIdleRole(fleet.directory)} --on e`)
+  await type(`role enable ${writeIdleRole(site.directory)} --on e`)
   await type('config set members.stale stop')
-  expectOk(await fleet.run('a', ['secret', 'set', 'word', '--roles', 'idle'], { input: 'first' }))
-  await fleet.kill('e')
+  await site.a.run('secret set word --roles idle', { input: 'first' })
+  await site.node('e').kill()
   const net = await connectAs('e')
   t.teardown(() => net.stop())
   const before = await askEverybody(net)
   await until('all answers', () => [...before.pulls, ...before.calls].every(({ frames }) => frames.length > 0))
 
-  process.kill(fleet.agent('c').pid, 'SIGSTOP')
+  process.kill(site.c.pid, 'SIGSTOP')
   const printed = await type(BUMP)
   t.match(printed, /^epoch 2\nshut out: c, e\nindex \d+/)
   const bumpIndex = Number(/index (\d+)/.exec(printed)?.[1])
@@ -129,32 +127,35 @@ t.test('every member ends the open streams of an absent node, and answers no new
 
   const claim = { id: net.self, name: 'e', addresses: [], version: (await statusOf('a')).agent.version }
   const request = encodeJoin({ type: 'join', cluster: clusterId(''), claim, voter: false, token: null })
-  const { reply } = await net.requestJoin(fleet.agent('d').address, request, 5_000)
+  const { reply } = await net.requestJoin(site.d.address, request, 5_000)
   t.equal(decodeJoinReply(reply).type, 'pending', 'a join with an empty log waits too')
 })
 
 t.test('two nodes that return together stay out after a plain bump, and both sides say why', async t => {
   t.match(await type('epoch bump --yes'), /^epoch 3\nshut out: c, e\n/)
-  process.kill(fleet.agent('c').pid, 'SIGCONT')
-  await fleet.start('e')
+  process.kill(site.c.pid, 'SIGCONT')
+  await site.node('e').start()
   await type('secret rotate')
-  const { stdout } = await tryOn('a', 'status')
+  const { stdout } = await site.a.try('status')
   t.match(stdout, /shut out c, e .* hivemind join-request approve NAME/)
-  const { stdout: problems } = await tryOn('a', 'problems -o json')
+  const { stdout: problems } = await site.a.try('problems -o json')
   for (const name of ['c', 'e']) {
     await until(`${name} to know`, async () => (await statusOf(name)).degradedReason.startsWith(`${name} is shut out`))
     t.ok((await statusOf(name)).epoch < 3)
-    t.match((await tryOn(name, 'status')).stdout, `hivemind join-request approve ${name}`)
+    t.match((await site.node(name).try('status')).stdout, `hivemind join-request approve ${name}`)
     for (const on of ['a', name])
-      t.match((await tryOn(on, `node show ${name}`)).stdout, /state +shut out; .* hivemind join-request approve/)
-    t.equal((await fleet.agent(name).client.call('member-list')).meta.shutOut, true)
+      t.match(
+        (await site.node(on).try(`node show ${name}`)).stdout,
+        /state +shut out; .* hivemind join-request approve/
+      )
+    t.equal((await site.node(name).client.call('member-list')).meta.shutOut, true)
     t.match(problems, `If you trust it: hivemind join-request approve ${name}`)
   }
   t.match(await type('node show a'), /state +up \(this node\)\n/)
   t.not(keysOf('c'), keysOf('b'), 'the voter has not got the new key')
   t.match(await type('join-request list --status waiting'), 'shut out since epoch 2')
-  t.match((await tryOn('a', 'join-request deny e --reason unknown')).stderr, 'HIVE_MEMBER_SHUT_OUT')
-  t.match((await tryOn('d', 'join-request approve e')).stderr, 'HIVE_WRITE_DENIED')
+  t.match((await site.a.try('join-request deny e --reason unknown')).stderr, 'HIVE_MEMBER_SHUT_OUT')
+  t.match((await site.d.try('join-request approve e')).stderr, 'HIVE_WRITE_DENIED')
 })
 
 t.test('each approved node returns by itself, with its log, vote and roles', async t => {
@@ -165,10 +166,10 @@ t.test('each approved node returns by itself, with its log, vote and roles', asy
       const { epoch, health } = await statusOf(name)
       return epoch === 3 && health === 'healthy'
     })
-    t.notOk(existsSync(join(fleet.agent(name).dataDir, 'archive')))
+    t.notOk(existsSync(join(site.node(name).dataDir, 'archive')))
   }
   await until('c to have the new key', () => keysOf('c') === keysOf('b'))
-  await until('a healthy cluster', async () => (await tryOn('a', 'status')).stdout.includes('HEALTHY'))
+  await until('a healthy cluster', async () => (await site.a.try('status')).stdout.includes('HEALTHY'))
   t.equal((await statusOf('a')).quorum.reachable, 3)
   t.match(await type('role show idle'), /\be\b.*ready/)
 })

@@ -5,16 +5,14 @@
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, lite, type RunningCommand, run, startCommand, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { expectOk, freePort, lite, type RunningCommand, run, Site, startCommand, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
-t.before(() => fleet.init('a'))
+const site = new Site({ t })
+t.before(() => site.init('a'))
 
 /** Start an agent as a service unit does, and wait until it is on standby. */
 async function standby(name: string): Promise<RunningCommand & { readonly dataDir: string }> {
-  const dataDir = join(fleet.directory, name)
+  const dataDir = site.path(name)
   const running = startCommand(['agent', 'run', '--standby', '--data-dir', dataDir])
   await until(`${name} to wait`, async () => running.written().includes('waiting for a cluster'))
   return { ...running, dataDir }
@@ -33,31 +31,31 @@ t.test('an agent on standby becomes a member without a restart', async t => {
     t.match(result.stderr, /HIVE_CLI_WAITING[\s\S]*hivemind join PEER/)
   }
   const pid = pidOf(dataDir)
-  const { pid: joined, client } = await fleet.join('b', 'a')
+  const { pid: joined, client } = await site.join('b', 'a')
   t.equal(String(joined), pid)
   t.equal((await client.status()).phase, 'member')
 })
 
 t.test('a refused agent logs the reason, and is on standby again after its unit restarts it', async t => {
   const { ended, child, dataDir } = await standby('c')
-  const { result } = await fleet.tryJoin('c', 'a', ['--token', await fleet.token(), '--voter'])
+  const { result } = await site.tryJoin('c', 'a', ['--token', await site.token(), '--voter'])
   t.match(result.stderr, /HIVE_TOKEN_NOT_FOR_VOTER/)
   await ended
   t.equal(child.exitCode, 1, 'the unit to restart it')
   const again = await standby('c')
-  await fleet.join('c', 'a')
+  await site.join('c', 'a')
   expectOk(await run(['agent', 'stop', '--data-dir', dataDir]))
   await again.ended
   t.equal(again.child.exitCode, 0)
   const back = startCommand(['agent', 'run', '--standby', '--data-dir', dataDir])
-  await until('the member to return', async () => (await fleet.agent('c').client.status()).phase === 'member')
+  await until('the member to return', async () => (await site.c.client.status()).phase === 'member')
   back.child.kill('SIGTERM')
   await back.ended
 })
 
 t.test('a join that the cluster refuses is forgotten, one that fails locally is kept', async t => {
   const { ended, child, dataDir } = await standby('e')
-  const { address } = fleet.agent('a')
+  const { address } = site.a
   const settle = (listen: string): string => {
     const start = { type: 'join', peers: [address], voter: true, tokenFile: 'join-token' }
     const settings = JSON.stringify({ name: 'e', listen: [listen], start })
@@ -65,7 +63,7 @@ t.test('a join that the cluster refuses is forgotten, one that fails locally is 
     renameSync(join(dataDir, 'agent.json.new'), join(dataDir, 'agent.json'))
     return settings
   }
-  writeFileSync(join(dataDir, 'join-token'), await fleet.token()) // As a provisioning tool does.
+  writeFileSync(join(dataDir, 'join-token'), await site.token()) // As a provisioning tool does.
   settle(`127.0.0.1:${await freePort()}`)
   await ended
   t.equal(child.exitCode, 1)
@@ -84,8 +82,7 @@ t.test('an agent on standby can found a cluster, and stops at once if it is told
   await idle.ended
   t.equal(idle.child.exitCode, 0)
   t.notOk(existsSync(join(idle.dataDir, 'agent.pid')))
-  const other = new Fleet({}, () => ({ dataDir: idle.dataDir }))
-  t.teardown(() => other.stop())
+  const other = new Site({ t, each: () => ({ dataDir: idle.dataDir }) })
   await standby('d')
   await other.init('d')
   t.equal((await other.leader()).name, 'd')

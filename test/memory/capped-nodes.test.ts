@@ -6,13 +6,18 @@
  */
 import { writeFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
-import { join } from 'node:path'
 import t from 'tap'
+import { enterOwnNetwork, expectOk, run, until } from '../rig/index.ts'
+import {
+  applyFile,
+  appSite,
+  appStatus,
+  appsUnavailable,
+  containersOf,
+  HOSTS,
+  loseNode
+} from '../rig/steps/applications.ts'
 import { importTools } from '../rig/steps/own-disk.ts'
-import { AppHosts, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -24,9 +29,7 @@ enterOwnNetwork()
 const GUESTS_MIB = 760
 const PATIENCE_MS = 300_000
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const service = (replicas: number, script: string, more: object = {}): object => ({
   image: 'tools',
@@ -40,23 +43,23 @@ const service = (replicas: number, script: string, more: object = {}): object =>
 const holding = (mib: number): string => `dd if=/dev/zero bs=${mib}M count=1 | sleep 3600`
 
 async function apply(name: string, services: object): Promise<void> {
-  const file = join(cluster.fleet.directory, `${name}.yaml`)
+  const file = site.path(`${name}.yaml`)
   writeFileSync(file, JSON.stringify({ name, services }))
-  expectOk(await cluster.apply(file, ['--yes', '--wait', '10m']))
+  expectOk(await applyFile(site, file, ['--yes', '--wait', '10m']))
 }
 
-const replicasOf = async (app: string) => (await cluster.status(app)).replicas
+const replicasOf = async (app: string) => (await appStatus(site, app)).replicas
 
-const problems = async () => (await cluster.living.client.call('problem-list', {})).items
+const problems = async () => (await site.living.client.call('problem-list', {})).items
 const problemWith = async (cause: RegExp) =>
   await until(`a problem with ${cause}`, async () => (await problems()).find(one => cause.test(one.cause)), PATIENCE_MS)
 
 t.before(async () => {
-  await cluster.fleet.init('a')
-  for (const name of ['b', 'c']) await cluster.fleet.join(name, 'a', ['--voter'])
+  await site.init('a')
+  for (const name of ['b', 'c']) await site.join(name, 'a', ['--voter'])
   const reservedMiB = Math.floor(totalmem() / 2 ** 20) - GUESTS_MIB
-  await cluster.hivemind('role', 'enable', 'hypervisor', '--set', `reservedMiB=${reservedMiB}`)
-  await importTools(cluster)
+  await site.run('role enable hypervisor --set', `reservedMiB=${reservedMiB}`)
+  await importTools(site)
 })
 
 t.test('each node takes a sixth replica, for which neither the estimates nor the page cache leave room', async t => {
@@ -65,21 +68,21 @@ t.test('each node takes a sixth replica, for which neither the estimates nor the
     tiny: service(15, 'dd if=/dev/zero of=/cached bs=64k count=256; sleep 3600', { depends_on: ['large'] })
   })
   t.strictSame(
-    HOSTS.map(host => cluster.containers(host).length),
+    HOSTS.map(host => containersOf(site, host).length),
     [6, 6, 6]
   )
 })
 
 t.test('when a node dies, the others keep what they had, and take only the replicas that fit', async t => {
-  const before = [...cluster.containers('a'), ...cluster.containers('b')]
-  await cluster.lose('c')
-  await until('the five tiny successors', () => cluster.containers().length === before.length + 5, PATIENCE_MS)
+  const before = [...containersOf(site, 'a'), ...containersOf(site, 'b')]
+  await loseNode(site, 'c')
+  await until('the five tiny successors', () => containersOf(site).length === before.length + 5, PATIENCE_MS)
   const { type } = await problemWith(
     /large.* has no node: .* of memory are free, 521.0 MiB needed \(guests count as [\d.]+ MiB, .* reservedMiB keeps/
   )
   t.match(type, /^(no-node|replicas-missing)$/, 'placement or the deployer reports it')
   t.strictSame(
-    before.filter(bundle => !cluster.containers().includes(bundle)),
+    before.filter(bundle => !containersOf(site).includes(bundle)),
     []
   )
   t.strictSame(
@@ -94,7 +97,7 @@ t.test('when a node dies, the others keep what they had, and take only the repli
 
 t.test('a replica that allocates without end is named, and harms neither the log nor one with a limit', async t => {
   await apply('bank', { steady: service(2, holding(24), { mem_limit: '32m' }) })
-  const inReplica = ['app', 'exec', 'shop', 'tiny', '--data-dir', cluster.living.dataDir, '--']
+  const inReplica = ['app', 'exec', 'shop', 'tiny', '--data-dir', site.living.dataDir, '--']
   t.equal((await run([...inReplica, 'sh', '-c', 'tail /dev/zero'])).code, 137)
   // The estimates of seven replicas would raise the cap to 896 MiB. The node has up to two of the limits.
   await problemWith(/service tiny of shop was killed .* share (760|728|696).0 MiB/)
@@ -102,5 +105,5 @@ t.test('a replica that allocates without end is named, and harms neither the log
     (await replicasOf('bank')).map(({ restarts, memoryKills }) => restarts + memoryKills),
     [0, 0]
   )
-  t.match(await cluster.hivemind('volume', 'define', 'later'), /defined/)
+  t.match(await site.run('volume define later'), /defined/)
 })

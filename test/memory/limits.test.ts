@@ -14,12 +14,18 @@ import {
   memoryLimitOf,
   swapLimitOf
 } from '../../packages/roles/hypervisor/src/hypervisor/os/cgroups.ts'
+import { enterOwnNetwork, expectOk, run, unavailable, until } from '../rig/index.ts'
+import { appSite, appStatus, appsUnavailable } from '../rig/steps/applications.ts'
 import { importTools } from '../rig/steps/own-disk.ts'
-import { appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { holding, offering, SmallServer, shellService } from '../rig/steps/small-server.ts'
+import {
+  deployProject,
+  enableBackups,
+  execInside,
+  holding,
+  offering,
+  sharedGroupOf,
+  shellService
+} from '../rig/steps/small-server.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
 if (skip !== false) {
@@ -28,9 +34,7 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const server = new SmallServer(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const MIB = 2 ** 20
 const GUESTS_MIB = 900
@@ -45,18 +49,18 @@ const shop = (web: object = {}): object => ({
 })
 
 const runInWeb = async (script: string) =>
-  await run(['app', 'run', 'shop', 'web', '--data-dir', server.living.dataDir, '--', 'sh', '-c', script])
+  await run(['app', 'run', 'shop', 'web', '--data-dir', site.living.dataDir, '--', 'sh', '-c', script])
 
 t.before(async () => {
-  await server.fleet.init('a')
-  await server.type(`role enable hypervisor --set ${offering(GUESTS_MIB)}`)
-  await importTools(server)
-  expectOk(await server.deploy('shop', shop()))
-  expectOk(await server.deploy('jvm', { services: { web: shellService(holding(200)) } }))
+  await site.init('a')
+  await site.run(`role enable hypervisor --set ${offering(GUESTS_MIB)}`)
+  await importTools(site)
+  expectOk(await deployProject(site, 'shop', shop()))
+  expectOk(await deployProject(site, 'jvm', { services: { web: shellService(holding(200)) } }))
   await until('its use', async () =>
-    /"usedMiB": ?2\d\d,\s*"isSettled": ?true/.test(await server.type('role facts hypervisor -o json'))
+    /"usedMiB": ?2\d\d,\s*"isSettled": ?true/.test(await site.run('role facts hypervisor -o json'))
   )
-  await server.enableBackups()
+  await enableBackups(site)
 })
 
 const countsSwap = existsSync(
@@ -67,15 +71,18 @@ t.test(
   'the shared group may swap as much as its cap',
   { skip: !countsSwap && 'needs a kernel that counts swap' },
   async t => {
-    const group = server.sharedGroup
+    const group = sharedGroupOf(site)
     t.strictSame([memoryLimitOf(group) / MIB, swapLimitOf(group) / MIB], [CAP_MIB, hasZram() ? CAP_MIB / 4 : CAP_MIB])
   }
 )
 
 t.test('an update whose second limit would take memory in use is refused, and passes with stop-first', async t => {
   const environment = { VERSION: 2 }
-  t.match(await server.deploy('shop', shop({ environment })), { code: 1, stdout: /update_config.order: stop-first/ })
-  expectOk(await server.deploy('shop', shop({ environment, deploy: { update_config: { order: 'stop-first' } } })))
+  t.match(await deployProject(site, 'shop', shop({ environment })), {
+    code: 1,
+    stdout: /update_config.order: stop-first/
+  })
+  expectOk(await deployProject(site, 'shop', shop({ environment, deploy: { update_config: { order: 'stop-first' } } })))
 })
 
 t.test('a run keeps the limit of its service, and is killed first', async t => {
@@ -86,18 +93,18 @@ t.test('a run keeps the limit of its service, and is killed first', async t => {
 })
 
 t.test('a backup is verified, and is not called failed if its copy lacks memory', async t => {
-  await server.type('app backup shop')
-  t.match(await server.type('backup verify --app shop'), 'works: a copy has passed its checks')
-  await server.inside('jvm', 'web', `(${holding(140)}) > /dev/null 2>&1 &`)
-  await until('its growth', async () => /"usedMiB": ?3[4-9]\d/.test(await server.type('role facts hypervisor -o json')))
-  const { code, stdout } = await server.run('backup verify --app shop -o json'.split(' '))
+  await site.run('app backup shop')
+  t.match(await site.run('backup verify --app shop'), 'works: a copy has passed its checks')
+  await execInside(site, 'jvm', 'web', `(${holding(140)}) > /dev/null 2>&1 &`)
+  await until('its growth', async () => /"usedMiB": ?3[4-9]\d/.test(await site.run('role facts hypervisor -o json')))
+  const { code, stdout } = await site.try('backup verify --app shop -o json')
   t.strictSame([code, JSON.parse(stdout).item.outcome], [1, 'unverified'])
 })
 
 t.test('a restore keeps the reservation of the database, although the others are nearly full', async t => {
-  await t.resolves(server.type('app restore shop --yes --wait 3m'))
+  await t.resolves(site.run('app restore shop --yes --wait 3m'))
 })
 
 t.test('the bystander has lost no process', async t => {
-  t.hasStrict((await server.status('jvm')).replicas, [{ restarts: 0, memoryKills: 0 }])
+  t.hasStrict((await appStatus(site, 'jvm')).replicas, [{ restarts: 0, memoryKills: 0 }])
 })

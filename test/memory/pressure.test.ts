@@ -8,13 +8,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { get } from '../rig/clients/load.ts'
 import { importImage, queriesOf } from '../rig/fixtures/database/engines.ts'
-import { importTools } from '../rig/steps/own-disk.ts'
-import { appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { holding, offering, SmallServer, shellService } from '../rig/steps/small-server.ts'
 import { IDLE_SESSION, LEAK, RUSH, rowsFor, settledMiBIn, tenants } from '../rig/fixtures/tenants.ts'
+import { enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { appSite, appStatus, appsUnavailable } from '../rig/steps/applications.ts'
+import { importTools } from '../rig/steps/own-disk.ts'
+import { deployProject, execInside, holding, offering, shellService } from '../rig/steps/small-server.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -23,32 +21,33 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const server = new SmallServer(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const CAP_MIB = 560
 const DATABASE_MIB = 310
 const PATIENCE_MS = 180_000
 
 const inBackground = async (app: string, script: string): Promise<string> =>
-  await server.inside(app, 'web', `(${script}) > /dev/null 2>&1 &`)
+  await execInside(site, app, 'web', `(${script}) > /dev/null 2>&1 &`)
 
 async function harmTo(app: string): Promise<number> {
-  return (await server.status(app)).replicas.reduce((sum, { restarts, memoryKills }) => sum + restarts + memoryKills, 0)
+  return (await appStatus(site, app)).replicas.reduce(
+    (sum, { restarts, memoryKills }) => sum + restarts + memoryKills,
+    0
+  )
 }
 
 const settledMiB = async (): Promise<number> =>
   await until(
     'the replicas to settle',
-    async () => settledMiBIn(await server.type('role facts hypervisor -o json')),
+    async () => settledMiBIn(await site.run('role facts hypervisor -o json')),
     PATIENCE_MS
   )
 
 const causeOf = async (type: string, pattern: RegExp): Promise<string> =>
   await until(
     `${type} with ${pattern}`,
-    async () => (await server.problemsOf(type)).find(({ cause }) => pattern.test(cause))?.cause,
+    async () => (await site.living.problems(type)).find(({ cause }) => pattern.test(cause))?.cause,
     PATIENCE_MS
   )
 
@@ -58,7 +57,7 @@ async function outageMsDuring(work: Promise<unknown>): Promise<number> {
   let outageMs = 0
   for (let isOver = false; !isOver; ) {
     const beganMs = performance.now()
-    const answer = await get(server.network.ip('a'), 'site.test', '/cgi-bin/page').catch(() => undefined)
+    const answer = await get(site.network.ip('a'), 'site.test', '/cgi-bin/page').catch(() => undefined)
     isOver = await Promise.race([ended, delay(200, false)])
     const tookMs = performance.now() - beganMs
     if (answer?.status !== 200 || tookMs > 5_000) outageMs += tookMs
@@ -69,26 +68,27 @@ async function outageMsDuring(work: Promise<unknown>): Promise<number> {
 /** The log must take entries all the while. */
 async function awaitRestart(app: string): Promise<void> {
   const endMs = performance.now() + PATIENCE_MS
-  for (let write = 0; (await server.status(app)).replicas[0]?.restarts === 0; write++) {
+  for (let write = 0; (await appStatus(site, app)).replicas[0]?.restarts === 0; write++) {
     if (performance.now() > endMs) throw new Error(`${app} was not killed`)
-    await Promise.all([server.type(`node tag a ${app}=${write}`), delay(2_000)])
+    await Promise.all([site.run(`node tag a ${app}=${write}`), delay(2_000)])
   }
 }
 
 t.before(async () => {
-  await server.fleet.init('a')
-  await server.type(`role enable hypervisor --set ${offering(CAP_MIB)}`)
-  await importTools(server)
-  await importImage(server, 'postgres')
-  for (const [app, project] of Object.entries(tenants(DATABASE_MIB))) expectOk(await server.deploy(app, project))
-  await server.inside('postgres', 'db', IDLE_SESSION)
+  await site.init('a')
+  await site.run(`role enable hypervisor --set ${offering(CAP_MIB)}`)
+  await importTools(site)
+  await importImage(site, 'postgres')
+  for (const [app, project] of Object.entries(tenants(DATABASE_MIB))) expectOk(await deployProject(site, app, project))
+  await execInside(site, 'postgres', 'db', IDLE_SESSION)
 })
 
 t.test('a service that has grown is named, and is not killed while it only reads large files', async t => {
-  await server.inside('leak', 'web', 'dd if=/dev/zero of=/large bs=1M count=90 conv=fsync')
+  await execInside(site, 'leak', 'web', 'dd if=/dev/zero of=/large bs=1M count=90 conv=fsync')
   await inBackground('leak', holding(Math.round(0.94 * CAP_MIB) - (await settledMiB())))
   t.match(await causeOf('memory-pressure', /leak\/web has grown/), /largest: postgres\/db [\d.]+ MiB, leak\/web/)
-  await server.inside(
+  await execInside(
+    site,
     'leak',
     'web',
     'end=$(($(date +%s) + 15)); while [ $(date +%s) -lt $end ]; do cat /large; done ' + '> /dev/null'
@@ -100,7 +100,7 @@ t.test('when it leaks on and the site stalls, its node kills it', async t => {
   await inBackground('leak', LEAK)
   t.ok((await outageMsDuring(awaitRestart('leak'))) <= 20_000)
   t.match(await causeOf('out-of-memory', /likely cause/), /web of leak was killed .* likely cause is leak\/web/)
-  t.match(await server.type('role logs hypervisor'), 'a replica of leak/web was killed')
+  t.match(await site.run('role logs hypervisor'), 'a replica of leak/web was killed')
 })
 
 t.test('many small processes of one service are killed together', async t => {
@@ -118,16 +118,18 @@ t.test('a limit is refused if the others use its memory, and the advised limit f
   await inBackground('leak', holding(Math.round(0.94 * CAP_MIB) - (await settledMiB())))
   await causeOf('memory-pressure', /leak\/web has grown/)
   // This is what the estimates of the four others leave, and more than is really free.
-  t.match(await server.deploy('bank', limited(48)), { code: 1, stdout: /of memory are free, 48.0 MiB needed/ })
+  t.match(await deployProject(site, 'bank', limited(48)), { code: 1, stdout: /of memory are free, 48.0 MiB needed/ })
   t.equal(await harmTo('leak'), before)
 
-  const [{ remedy = '' } = {}] = await server.problemsOf('memory-pressure')
+  const [{ remedy = '' } = {}] = await site.living.problems('memory-pressure')
   const [, mib] = /at most (\d+)m and deploy.update_config.order: stop-first/.exec(remedy) ?? []
-  expectOk(await server.deploy('leak', limited(Number(mib), { deploy: { update_config: { order: 'stop-first' } } })))
-  await until('the end of the pressure', async () => (await server.problemsOf('memory-pressure')).length === 0)
+  expectOk(
+    await deployProject(site, 'leak', limited(Number(mib), { deploy: { update_config: { order: 'stop-first' } } }))
+  )
+  await until('the end of the pressure', async () => (await site.living.problems('memory-pressure')).length === 0)
 })
 
 t.test('PostgreSQL and the site have lost no process', async t => {
   t.strictSame(await Promise.all(['site', 'postgres'].map(harmTo)), [0, 0])
-  t.equal(await queriesOf(server)('postgres', 'SELECT count(*) FROM pages'), String(rowsFor(DATABASE_MIB)))
+  t.equal(await queriesOf(site)('postgres', 'SELECT count(*) FROM pages'), String(rowsFor(DATABASE_MIB)))
 })

@@ -6,13 +6,10 @@
  */
 import { writeFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
-import { join } from 'node:path'
 import t from 'tap'
+import { enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { applyFile, appSite, appStatus, appsUnavailable } from '../rig/steps/applications.ts'
 import { importTools } from '../rig/steps/own-disk.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -21,9 +18,7 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const IDLE = {
   image: 'tools',
@@ -39,18 +34,18 @@ const database = (version: number): object => ({
 })
 
 function save(name: string, project: object): string {
-  const file = join(cluster.fleet.directory, `${name}.yaml`)
+  const file = site.path(`${name}.yaml`)
   writeFileSync(file, JSON.stringify({ name, ...project }))
   return file
 }
 
-const apply = async (name: string, project: object) => await cluster.apply(save(name, project), ['--yes'])
+const apply = async (name: string, project: object) => await applyFile(site, save(name, project), ['--yes'])
 
 t.before(async () => {
-  await cluster.fleet.init('a')
+  await site.init('a')
   const reservedMiB = Math.floor(totalmem() / 2 ** 20) - 350
-  await cluster.hivemind('role', 'enable', 'hypervisor', '--set', `reservedMiB=${reservedMiB}`)
-  await importTools(cluster)
+  await site.run('role enable hypervisor --set', `reservedMiB=${reservedMiB}`)
+  await importTools(site)
   expectOk(await apply('shop', database(1)))
   expectOk(await apply('blog', { services: { web: IDLE } }))
   expectOk(await apply('bank', { services: { large: { ...IDLE, mem_limit: '260m' } } }))
@@ -61,38 +56,38 @@ t.test('a service with a volume is updated', async t => {
 })
 
 t.test('a stopped service starts again', async t => {
-  await cluster.hivemind('app', 'stop', 'blog', '--yes')
-  await t.resolves(cluster.hivemind('app', 'start', 'blog', '--wait', '2m'))
+  await site.run('app stop blog --yes')
+  await t.resolves(site.run('app start blog --wait 2m'))
 })
 
 t.test('a new service with a volume still needs 128 MiB', async t => {
-  await cluster.hivemind('apply', '-f', save('wiki', database(1)), '--yes', '--detach')
+  await site.run('apply -f', save('wiki', database(1)), '--yes', '--detach')
   const note = await until(
     'its refusal',
-    async () => (await cluster.status('wiki')).replicas.find(({ note }) => note.includes('of memory are free'))?.note
+    async () => (await appStatus(site, 'wiki')).replicas.find(({ note }) => note.includes('of memory are free'))?.note
   )
   t.match(note, /128.0 MiB needed/)
 })
 
 t.test('an update that has no room beside its old replica is refused, with advice that works', async t => {
   const large = { ...IDLE, mem_limit: '250m' }
-  t.match(await cluster.run(['apply', '-f', save('bank', { services: { large } }), '--yes']), {
+  t.match(await site.try('apply -f', save('bank', { services: { large } }), '--yes'), {
     code: 6,
     stderr: /old replicas.*update_config.order:\s+stop-first/s
   })
-  await cluster.hivemind('app', 'remove', 'wiki', '--yes')
+  await site.run('app remove wiki --yes')
   const file = save('bank', { services: { large: { ...large, ...STOP_FIRST } } })
-  const { stdout, stderr } = await cluster.run(['plan', '-f', file])
+  const { stdout, stderr } = await site.try('plan -f', file)
   t.match(stdout + stderr, 'interrupts bank/large')
-  expectOk(await cluster.apply(file, ['--yes']))
-  t.hasStrict((await cluster.status('bank')).replicas, [{ memoryLimit: '250.0 MiB' }])
+  expectOk(await applyFile(site, file, ['--yes']))
+  t.hasStrict((await appStatus(site, 'bank')).replicas, [{ memoryLimit: '250.0 MiB' }])
 })
 
 t.test('stop-first replaces no replica by itself, and holds for the next restart', async t => {
-  const names = async () => (await cluster.status('blog')).replicas.map(({ name }) => name)
+  const names = async () => (await appStatus(site, 'blog')).replicas.map(({ name }) => name)
   const before = await names()
   expectOk(await apply('blog', { services: { web: { ...IDLE, ...STOP_FIRST } } }))
   t.strictSame(await names(), before)
-  const { stdout, stderr } = expectOk(await cluster.run(['app', 'restart', 'blog', '--yes']))
+  const { stdout, stderr } = expectOk(await site.try('app restart blog --yes'))
   t.match(stdout + stderr, 'interrupts blog/web')
 })

@@ -5,12 +5,10 @@
  * Roles: backup, deployer, hypervisor.
  */
 import t from 'tap'
+import { enterOwnNetwork, expectOk, run, unavailable, until } from '../rig/index.ts'
+import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { importTools } from '../rig/steps/own-disk.ts'
-import { appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
-import { holding, offering, SmallServer, shellService } from '../rig/steps/small-server.ts'
+import { deployProject, enableBackups, execInside, holding, offering, shellService } from '../rig/steps/small-server.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
 if (skip !== false) {
@@ -19,9 +17,7 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const server = new SmallServer(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const GUESTS_MIB = { oneGigabyte: 328, twoGigabytes: 1_168 } as const
 
@@ -34,62 +30,62 @@ const shop = (version: number, web: object = {}): object => ({
   volumes: { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } }
 })
 
-const facts = async (): Promise<string> => await server.type('role facts hypervisor -o json')
+const facts = async (): Promise<string> => await site.run('role facts hypervisor -o json')
 const largestMiB = async (): Promise<number> =>
   Math.max(...[...(await facts()).matchAll(/"peakMiB": ?(\d+)/g)].map(([, mib]) => Number(mib)))
 
 async function spike(mib: number): Promise<void> {
-  await server.inside('shop', 'web', `(${holding(mib)} & echo $! > /spike) > /dev/null 2>&1`)
+  await execInside(site, 'shop', 'web', `(${holding(mib)} & echo $! > /spike) > /dev/null 2>&1`)
   await until('a report of the spike', async () => (await largestMiB()) > mib, 60_000)
-  await server.inside('shop', 'web', 'kill $(cat /spike)')
+  await execInside(site, 'shop', 'web', 'kill $(cat /spike)')
   await until('a report of its end', async () => (await largestMiB()) < mib, 60_000)
 }
 
 async function runJobs(): Promise<string> {
-  await server.type('app trigger shop report')
-  const words = ['app', 'run', 'shop', 'web', '--data-dir', server.living.dataDir, '--', 'sh', '-c', 'echo ran']
+  await site.run('app trigger shop report')
+  const words = ['app', 'run', 'shop', 'web', '--data-dir', site.living.dataDir, '--', 'sh', '-c', 'echo ran']
   return expectOk(await run(words)).stdout.trim()
 }
 
 t.before(async () => {
-  await server.fleet.init('a')
-  await server.type(`role enable hypervisor --set ${offering(GUESTS_MIB.oneGigabyte)}`)
-  await importTools(server)
-  expectOk(await server.deploy('shop', shop(1)))
+  await site.init('a')
+  await site.run(`role enable hypervisor --set ${offering(GUESTS_MIB.oneGigabyte)}`)
+  await importTools(site)
+  expectOk(await deployProject(site, 'shop', shop(1)))
 })
 
 t.test('after a spike on 1 GB, jobs run, and the site is updated with stop-first', async t => {
   await spike(150)
   t.equal(await runJobs(), 'ran')
-  await server.inside('shop', 'web', `(${holding(64)}) > /dev/null 2>&1 &`)
+  await execInside(site, 'shop', 'web', `(${holding(64)}) > /dev/null 2>&1 &`)
   await until('a report of its growth', async () => (await largestMiB()) > 164, 60_000)
   t.equal(await runJobs(), 'ran')
-  const refused = await server.deploy('shop', shop(2))
+  const refused = await deployProject(site, 'shop', shop(2))
   t.match(refused.stdout, /update_config.order: stop-first.*largest: shop\/web 2\d\d.0 MiB, shop\/db/)
-  const { rollout } = await server.deploy('shop', shop(2, { deploy: { update_config: { order: 'stop-first' } } }))
+  const { rollout } = await deployProject(site, 'shop', shop(2, { deploy: { update_config: { order: 'stop-first' } } }))
   t.equal(rollout.outcome, 'serving')
 })
 
 t.test('after a spike among nine containers on 2 GB, an update, jobs and a refresh work', async t => {
-  await server.type(`role update hypervisor --set ${offering(GUESTS_MIB.twoGigabytes)}`)
-  expectOk(await server.deploy('shop', shop(2)))
-  expectOk(await server.deploy('others', { services: { web: shellService(holding(64), { scale: 5 }) } }))
-  await server.enableBackups()
-  await server.type('app backup shop')
-  await server.type('app restore shop --as staging --wait 3m')
+  await site.run(`role update hypervisor --set ${offering(GUESTS_MIB.twoGigabytes)}`)
+  expectOk(await deployProject(site, 'shop', shop(2)))
+  expectOk(await deployProject(site, 'others', { services: { web: shellService(holding(64), { scale: 5 }) } }))
+  await enableBackups(site)
+  await site.run('app backup shop')
+  await site.run('app restore shop --as staging --wait 3m')
   await spike(250)
-  t.equal((await server.deploy('shop', shop(3))).rollout.outcome, 'serving')
+  t.equal((await deployProject(site, 'shop', shop(3))).rollout.outcome, 'serving')
   t.equal(await runJobs(), 'ran')
-  await t.resolves(server.type('app restore shop --as staging --replace --yes --wait 3m'))
+  await t.resolves(site.run('app restore shop --as staging --replace --yes --wait 3m'))
 })
 
 t.test('they also work when the services have used up their margins, as long as the memory is there', async t => {
-  await server.inside('others', 'web', `(${holding(320)}) > /dev/null 2>&1 &`)
+  await execInside(site, 'others', 'web', `(${holding(320)}) > /dev/null 2>&1 &`)
   await until('a report of its growth', async () => (await largestMiB()) > 320, 60_000)
-  const added = await server.deploy('another', { services: { web: shellService(holding(1)) } })
+  const added = await deployProject(site, 'another', { services: { web: shellService(holding(1)) } })
   t.match(added.stdout, ' 0 B of memory are free')
-  t.equal((await server.deploy('shop', shop(4))).rollout.outcome, 'serving')
+  t.equal((await deployProject(site, 'shop', shop(4))).rollout.outcome, 'serving')
   t.equal(await runJobs(), 'ran')
-  await t.resolves(server.type('app restore shop --as staging --replace --yes --wait 3m'))
-  await t.resolves(server.type('app restore shop --yes --wait 3m'))
+  await t.resolves(site.run('app restore shop --as staging --replace --yes --wait 3m'))
+  await t.resolves(site.run('app restore shop --yes --wait 3m'))
 })

@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.4'])
@@ -13,18 +13,17 @@ const skip = old === null && 'the history does not have release 0.1.4'
 
 t.test('both releases list, label and mute the plain problems of a role alike', { skip }, async t => {
   if (old === null) return
-  const fleet = new Fleet({}, name => (name.startsWith('old') ? { hivemind: old.hivemind } : {}))
-  t.teardown(async () => await fleet.stop())
-  const type = async (node: string, line: string) => expectOk(await fleet.run(node, line.split(' ')))
-  await fleet.init('old')
-  await fleet.join('new', 'old', ['--voter'])
-  for (const name of ['old-member', 'new-member']) await fleet.join(name, 'old')
+  const site = new Site({ t, each: name => (name.startsWith('old') ? { hivemind: old.hivemind } : {}) })
+  const type = async (node: string, line: string) => expectOk(await site.node(node).try(line))
+  await site.init('old')
+  await site.join('new', 'old', ['--voter'])
+  for (const name of ['old-member', 'new-member']) await site.join(name, 'old')
   const role = join(old.root, 'packages/sdk/role/test/fixtures/reporting-role.ts')
   await type('old', `role enable ${role} --on old-member,new-member --timeout 60s`)
   await type('old', 'resource create fault pump1')
 
   async function expectEverywhere(severity: string, reason?: string): Promise<void> {
-    for (const { name, client } of fleet.agents.values()) {
+    for (const { name, client } of site.nodes.values()) {
       const { remedy, muted } = await until(
         `the problem as ${severity} on ${name}`,
         async () =>
@@ -36,7 +35,7 @@ t.test('both releases list, label and mute the plain problems of a role alike', 
       t.strictSame([remedy, muted?.reason], ['Close the valve.', reason], name)
     }
     for (const voter of ['old', 'new']) {
-      const socket = join(fleet.agent(voter).dataDir, 'agent.sock')
+      const socket = join(site.node(voter).dataDir, 'agent.sock')
       t.match(
         String(execFileSync('curl', ['-s', '--unix-socket', socket, 'http://localhost/metrics'])),
         `hivemind_problem{role="fault-finder",type="leak",object="fault/pump1",severity="${severity}"} 1\n`,

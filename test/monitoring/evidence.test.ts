@@ -10,27 +10,23 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { verdictOf } from '@hivemind/api/health'
 import t from 'tap'
+import { freePort, Site, unavailable, until } from '../rig/index.ts'
 import { askStatus, endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
-import { unavailable } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const application = createServer((_, answer) => answer.end('shop'))
-const hivemind = async (line: string, node = 'a'): Promise<string> =>
-  expectOk(await fleet.run(node, line.split(' '))).stdout
 const problems = async (): Promise<readonly string[]> =>
-  (await fleet.agent('a').client.call('problem-list')).items.map(({ type, object }) => `${type} ${object}`)
+  (await site.a.client.call('problem-list')).items.map(({ type, object }) => `${type} ${object}`)
 
 async function isHealthy(): Promise<boolean> {
-  const { item, meta } = await fleet.agent('a').client.call('status')
+  const { item, meta } = await site.a.client.call('status')
   return verdictOf(item, meta).level === 'ok'
 }
 
-process.on('exit', () => endPrograms(fleet))
+site.cleanup.add(() => endPrograms(site))
 t.teardown(async () => {
   application.close().closeAllConnections()
-  await stopBalancers(fleet)
+  await stopBalancers(site)
 })
 
 await t.test('evidence', { skip: unavailable('nginx', 'sshd') }, async t => {
@@ -39,11 +35,11 @@ await t.test('evidence', { skip: unavailable('nginx', 'sshd') }, async t => {
   const servicePort = await freePort()
   const sshPort = await freePort()
   await once(application.listen(servicePort, host), 'listening')
-  await fleet.init('a')
+  await site.init('a')
 
   await t.test('joining and enabling roles raise no problem', async t => {
-    await hivemind('role enable host')
-    await fleet.join('b', 'a')
+    await site.a.run('role enable host')
+    await site.join('b', 'a')
     t.strictSame(await problems(), [])
     for (const line of [
       `role enable nginx --on b --set port=${port} --set address=${host}`,
@@ -51,32 +47,32 @@ await t.test('evidence', { skip: unavailable('nginx', 'sshd') }, async t => {
       `service register shop --port ${servicePort}`,
       'route add shop.test --to service:shop'
     ]) {
-      await hivemind(line)
+      await site.a.run(line)
       t.strictSame(await problems(), [], line)
     }
   })
 
   await t.test('after a start of all nodes, the first HEALTHY comes when the route serves', async t => {
-    for (const node of ['b', 'a']) await hivemind('agent stop --processes', node)
-    await fleet.start('a')
-    await fleet.start('b')
+    for (const node of ['b', 'a']) await site.node(node).run('agent stop --processes')
+    await site.a.start()
+    await site.b.start()
     await until('the verdict', isHealthy)
     t.equal(await askStatus({ host, port }, 'shop.test'), 200)
   })
 
   await t.test('after a node was replaced, the first HEALTHY comes when its successor serves', async t => {
-    await hivemind('agent stop --processes', 'b')
+    await site.b.run('agent stop --processes')
     await until('b to be missed', async () => (await problems()).includes('unreachable node/b'))
-    rmSync(fleet.agent('b').dataDir, { recursive: true })
-    await fleet.join('b', 'a', ['--replace', 'b', '--token', await fleet.token(['--replace', 'b'])])
+    rmSync(site.b.dataDir, { recursive: true })
+    await site.join('b', 'a', ['--replace', 'b', '--token', await site.token(['--replace', 'b'])])
     await until('the verdict', isHealthy)
     t.equal(await askStatus({ host, port }, 'shop.test'), 200)
   })
 
   await t.test('if the application has not come back, no HEALTHY comes before its problem', async t => {
-    for (const node of ['a', 'b']) await fleet.kill(node)
+    for (const node of ['a', 'b']) await site.node(node).kill()
     application.close().closeAllConnections()
-    for (const node of ['a', 'b']) await fleet.start(node)
+    for (const node of ['a', 'b']) await site.node(node).start()
     const verdicts = new Set<boolean>()
     await until('only the real problems', async () => {
       verdicts.add(await isHealthy())
@@ -89,7 +85,7 @@ await t.test('evidence', { skip: unavailable('nginx', 'sshd') }, async t => {
   await t.test('a frozen listener of the ssh proxy is a problem', async t => {
     const problem = 'not-answering role/ssh-proxy'
     t.notOk((await problems()).includes(problem))
-    const { pid } = JSON.parse(readFileSync(join(fleet.agent('b').dataDir, 'roles/ssh-proxy/connections.json'), 'utf8'))
+    const { pid } = JSON.parse(readFileSync(join(site.b.dataDir, 'roles/ssh-proxy/connections.json'), 'utf8'))
     process.kill(pid, 'SIGSTOP')
     t.teardown(() => {
       process.kill(pid, 'SIGCONT')

@@ -10,7 +10,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, until } from '../rig/fleet.ts'
+import { type CommandResult, expectOk, startSite, until } from '../rig/index.ts'
 
 /** Longer than the period of the heartbeat and the timer of the role together. */
 const SILENCE_MS = 55_000
@@ -23,16 +23,14 @@ const server = createServer(({ method, url }, response) => {
 t.teardown(() => server.close())
 await once(server, 'listening')
 
-const fleet = new Fleet()
-t.teardown(async () => await fleet.stop())
-await fleet.voters(3)
+const site = await startSite({ t, nodes: 'abc' })
 const PUSH = '/api/push/KEY?status=up&msg=OK&ping=' // As Uptime Kuma shows it.
 const page = readFileSync(new URL('../../docs/how-to/monitoring.md', import.meta.url), 'utf8')
 const [line = ''] = /^echo .* hivemind-heartbeat .*$/m.exec(page) ?? []
 const { port } = server.address() as AddressInfo
 const typed = line.replace('https://hc-ping.com/KEY', `http://127.0.0.1:${port}${PUSH}`)
 const inShell = async (script: string): Promise<CommandResult> =>
-  await fleet.run('a', [], {
+  await site.a.try([], {
     prefix: [
       'sh',
       '-c',
@@ -41,10 +39,10 @@ const inShell = async (script: string): Promise<CommandResult> =>
     ]
   })
 expectOk(await inShell(typed))
-expectOk(await fleet.run('a', ['role', 'enable', 'hivemind-notifier', '--on', 'a']))
+await site.a.run('role enable hivemind-notifier --on a')
 
 async function failure(): Promise<string | undefined> {
-  const { items } = await fleet.agent('a').client.call('problem-list')
+  const { items } = await site.a.client.call('problem-list')
   return items.find(({ type }) => type === 'heartbeat-fails')?.cause
 }
 
@@ -59,10 +57,10 @@ t.test('a refused heartbeat is a problem until the monitor accepts one', async t
 })
 
 t.test('the heartbeat stops without a quorum, and returns with it', async t => {
-  for (const node of ['b', 'c']) await fleet.kill(node)
+  for (const node of ['b', 'c']) await site.node(node).kill()
   monitor.calls = []
   await delay(SILENCE_MS)
   t.strictSame(monitor.calls, [])
-  await fleet.start('b')
+  await site.b.start()
   t.equal(await until('a heartbeat', () => monitor.calls[0]), `GET ${PUSH}`)
 })

@@ -8,11 +8,10 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import t from 'tap'
-import { clocksUnavailable, SystemClocks } from '../rig/hosts/clock.ts'
-import { commandsOf } from '../remedies/case.ts'
-import { runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { BRIDGE, createLan, enterOwnNetwork, networkUnavailable } from '../rig/hosts/network.ts'
+import { commandsOf } from '../rig/clients/remedies.ts'
+import { Clock, clocksUnavailable } from '../rig/hosts/clock.ts'
+import { BRIDGE, createLan } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, expectOk, networkUnavailable, runSystem, Site, unavailable, until } from '../rig/index.ts'
 
 const skip = unavailable('unshare', 'openssl', 'prlimit') || clocksUnavailable() || networkUnavailable()
 if (skip === false) {
@@ -22,13 +21,12 @@ if (skip === false) {
 t.jobs = 3
 
 t.test('the faults of hosts are listed with their causes, and end with their repair', { skip }, async t => {
-  const fleet = new Fleet()
-  t.teardown(() => fleet.stop())
-  const type = async (line: string) => expectOk(await fleet.run('a', line.split(' ')))
-  const node = join(fleet.directory, 'node')
-  const pem = join(fleet.directory, 'https.pem')
-  const { client } = await fleet.init('a')
-  const b = await fleet.join('b', 'a')
+  const site = new Site({ t })
+  const type = async (line: string) => expectOk(await site.a.try(line))
+  const node = site.path('node')
+  const pem = site.path('https.pem')
+  const { client } = await site.init('a')
+  const b = await site.join('b', 'a')
   const problems = async () => (await client.call('problem-list')).items
   const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -days 90 -subj /CN=a'
   writeFileSync(pem, runSystem('openssl', ...request.split(' ')))
@@ -37,11 +35,11 @@ t.test('the faults of hosts are listed with their causes, and end with their rep
   await type('access-token create ci')
   const { item: joinToken } = JSON.parse((await type('join-token create --ttl 90d -o json')).stdout)
 
-  await Promise.all([fleet.kill('a'), fleet.kill('b')])
+  await Promise.all([site.a.kill(), site.b.kill()])
   copyFileSync(process.execPath, node)
   const isolate = 'mount -t tmpfs -o size=1m run /run && mount -t tmpfs dpkg /var/lib/dpkg && shift && exec "$0" "$@"'
-  await fleet.start('a', { prefix: new SystemClocks(fleet.directory).prefix('a', '+80d') })
-  await fleet.start('b', { prefix: ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', isolate, node] })
+  await site.a.start({ prefix: new Clock(site.path('a.clock'), '+80d').prefix })
+  await site.b.start({ prefix: ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', isolate, node] })
   const onB = (path: string): string => `/proc/${b.pid}/root${path}`
   rmSync(node)
   writeFileSync(node, 'the next release')
@@ -80,10 +78,9 @@ t.test('the faults of hosts are listed with their causes, and end with their rep
 })
 
 t.test('an agent that can open no more files goes on, and a voter lists that', { skip }, async t => {
-  const fleet = new Fleet()
-  t.teardown(() => fleet.stop())
-  const { client } = await fleet.init('a')
-  const { pid } = await fleet.join('b', 'a')
+  const site = new Site({ t })
+  const { client } = await site.init('a')
+  const { pid } = await site.join('b', 'a')
   runSystem('prlimit', '-p', String(pid), '--nofile=20:')
   await until('the problem', async () =>
     (await client.call('problem-list')).items.some(({ cause }) =>
@@ -91,19 +88,19 @@ t.test('an agent that can open no more files goes on, and a voter lists that', {
     )
   )
   runSystem('prlimit', '-p', String(pid), '--nofile=1024:')
-  t.equal((await fleet.run('b', ['node', 'list'])).code, 0)
+  t.equal((await site.b.try('node list')).code, 0)
 })
 
 t.test('deleted sockets return, and a lost address is listed with a remedy that works', { skip }, async t => {
   const env: NodeJS.ProcessEnv = {}
-  const fleet = new Fleet(env, () => ({ address: '10.0.0.2:7400' }))
-  t.teardown(() => fleet.killAll())
-  const lite = join(fleet.directory, 'lite.sock')
+  const site = new Site({ env, each: () => ({ address: '10.0.0.2:7400' }) })
+  t.teardown(() => site.cleanup.run())
+  const lite = site.path('lite.sock')
   env['HIVEMIND_LITE_SOCKET'] = lite
   runSystem('ip', 'address', 'add', '10.0.0.2/24', 'dev', BRIDGE)
-  const { client, dataDir } = await fleet.init('a')
+  const { client, dataDir } = await site.init('a')
   t.teardown(() => client.close())
-  runSystem('find', fleet.directory, '-type', 's', '-delete')
+  runSystem('find', site.directory, '-type', 's', '-delete')
   runSystem('ip', 'address', 'del', '10.0.0.2/24', 'dev', BRIDGE)
   runSystem('ip', 'address', 'add', '10.0.0.12/24', 'dev', BRIDGE)
 
@@ -119,8 +116,7 @@ t.test('deleted sockets return, and a lost address is listed with a remedy that 
   await until('the problem', async () => (await lost()) !== undefined)
   const { cause = '', remedy = '' } = (await lost()) ?? {}
   t.match(cause, /^a listens on 10\.0\.0\.2:7400, /)
-  for (const line of commandsOf(remedy, { from: 'agent', raises: [], values: { ADDRESS: '10.0.0.12' } }))
-    expectOk(await fleet.run('a', line.split(' ')))
+  for (const line of commandsOf(remedy, { values: { ADDRESS: '10.0.0.12' } })) await site.a.run(line)
   await until('the new address', async () => (await client.members())[0]?.addresses.join() === '10.0.0.12:7400')
   await until('the end of the problem', async () => (await lost()) === undefined)
 })

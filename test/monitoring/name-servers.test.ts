@@ -7,15 +7,12 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, enterOwnNetwork, runSystem, until } from '../rig/index.ts'
+import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { askStatus } from '../rig/steps/balancers.ts'
-import { Cleanup, runSystem } from '../rig/cleanup.ts'
-import { until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip === false) enterOwnNetwork({ hidesMounts: true })
@@ -37,8 +34,8 @@ function answerTo(query: Buffer): Buffer {
 
 t.test('a dead name server comes before the errors of the application that needs it', { skip }, async t => {
   const cleanup = new Cleanup()
-  const hosts = new AppHosts(cleanup)
-  const { fleet, network } = hosts
+  const site = appSite({ cleanup })
+  const { network } = site
   const state = { isDead: false, isOver: false }
   const server = createSocket('udp4')
     .bind(53, network.ip('client'))
@@ -51,9 +48,7 @@ t.test('a dead name server comes before the errors of the application that needs
     await cleanup.run()
   })
   await once(server, 'listening')
-  const [image = '', file = '', resolver = ''] = ['box.tar', 'compose.yaml', 'resolv.conf'].map(name =>
-    join(fleet.directory, name)
-  )
+  const [image = '', file = '', resolver = ''] = ['box.tar', 'compose.yaml', 'resolv.conf'].map(name => site.path(name))
   writeFileSync(resolver, `nameserver ${network.ip('client')}\n`)
   runSystem('mount', '--bind', resolver, '/etc/resolv.conf')
   writeFileSync(
@@ -70,17 +65,17 @@ t.test('a dead name server comes before the errors of the application that needs
     'name: shop\nservices:\n' +
       '  web: { image: box, storage_opt: { size: 64M }, x-hivemind: { route: shop.test, port: 8000 } }\n'
   )
-  await fleet.init('a')
+  await site.init('a')
   for (const line of [
     'role enable hypervisor',
     'role enable nginx',
     `image import box ${image}`,
     `apply -f ${file} --yes`
   ])
-    await hosts.hivemind(...line.split(' '))
+    await site.run(line)
   const visit = async (): Promise<number> => await askStatus({ host: network.ip('a'), port: 80 }, 'shop.test')
   const types = async (): Promise<readonly string[]> =>
-    (await fleet.agent('a').client.call('problem-list')).items.map(({ type }) => type)
+    (await site.a.client.call('problem-list')).items.map(({ type }) => type)
   t.equal(await visit(), 200)
 
   state.isDead = true
@@ -90,10 +85,10 @@ t.test('a dead name server comes before the errors of the application that needs
   for (const type of ['name-servers-silent', 'server-errors'])
     await until(type, async () => (await types()).includes(type))
   const cause = `no name server in /etc/resolv.conf of a answers \\(${network.ip('client')}\\)`
-  const listed = await hosts.hivemind('problems')
+  const listed = await site.run('problems')
   t.comment(listed)
   t.match(listed, new RegExp(`^\\w+ +node/a .*\\n? *${cause}`))
-  const why = await hosts.hivemind('why', 'shop.test')
+  const why = await site.run('why shop.test')
   t.match(why, new RegExp(`^route/\\S+\\n +\\w+ +node/a: ${cause}`))
   t.notMatch(why, 'an old one')
 

@@ -9,16 +9,13 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import type { ClusterProblem } from '@hivemind/api'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
+import { enterOwnNetwork, expectOk, runSystem, until } from '../rig/index.ts'
+import { appSite, appStatus, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
 import { askStatus } from '../rig/steps/balancers.ts'
-import { Cleanup, runSystem } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable()
 if (skip === false) {
@@ -56,17 +53,13 @@ volumes:
 type Notice = Pick<ClusterProblem, 'type' | 'object' | 'severity' | 'cause'> & { readonly state: string }
 
 await t.test('planned work', { skip }, async t => {
-  const cleanup = new Cleanup()
-  const hosts = new AppHosts(cleanup)
-  const { fleet, network } = hosts
-  t.teardown(() => cleanup.run())
-  const run = async (line: string, on?: string) => await hosts.run(line.split(' '), on)
-  const type = async (line: string, on?: string) => expectOk(await run(line, on))
-  const inDatabase = async (line: string) =>
-    expectOk(await fleet.run('a', ['app', 'exec', 'shop', 'db', '--', '/bin/sh', '-c', line]))
-  const problems = async () => (await hosts.living.client.call('problem-list')).items
+  const site = appSite({ t })
+  const { network } = site
+  const type = async (line: string, on = site.living.name) => expectOk(await site.node(on).try(line))
+  const inDatabase = async (line: string) => expectOk(await site.a.try('app exec shop db -- /bin/sh -c', line))
+  const problems = async () => (await site.living.client.call('problem-list')).items
   const replicaOf = async (service: string) =>
-    await until(service, async () => (await hosts.status('shop')).replicas.find(one => one.service === service))
+    await until(service, async () => (await appStatus(site, 'shop')).replicas.find(one => one.service === service))
   const visit = async (node: string): Promise<number> =>
     await askStatus({ host: network.ip(node), port: 80 }, 'shop.test', '/cgi-bin/page')
   const isHealthy = async (): Promise<boolean> => /HEALTHY/.test((await type('status')).stdout)
@@ -85,10 +78,10 @@ await t.test('planned work', { skip }, async t => {
       120_000
     )
 
-  await fleet.init('a')
-  for (const node of ['b', 'c']) await fleet.join(node, 'a', ['--voter'])
-  const image = join(fleet.directory, 'box.tar')
-  const file = join(fleet.directory, 'compose.yaml')
+  await site.init('a')
+  for (const node of ['b', 'c']) await site.join(node, 'a', ['--voter'])
+  const image = site.path('box.tar')
+  const file = site.path('compose.yaml')
   writeFileSync(
     image,
     dockerArchive({ Cmd: ['/bin/sh', '-c', 'sleep 2; exit 3'] }, [
@@ -110,7 +103,7 @@ await t.test('planned work', { skip }, async t => {
   await until('a healthy cluster', isHealthy, 90_000)
   t.equal(await visit('a'), 200, 'the shop reaches its database')
   const url = `http://${network.ip('client')}:${(hook.address() as AddressInfo).port}/`
-  expectOk(await hosts.run(['secret', 'set', 'hivemind-webhook', '--roles', 'hivemind-notifier'], 'a', url))
+  await site.a.run('secret set hivemind-webhook --roles hivemind-notifier', { input: url })
   await type('role enable hivemind-notifier --set afterSeconds=0')
 
   const { node: first } = await replicaOf('db')
@@ -131,7 +124,7 @@ await t.test('planned work', { skip }, async t => {
   await t.test('a node without data is patched without an alert', async t => {
     await type(`node drain ${patched}`)
     t.notMatch((await type('agent stop', patched)).stderr, /guests/)
-    await fleet.start(patched)
+    await site.node(patched).start()
     await type(`node drain ${patched} --undo`)
     await until('a healthy cluster', isHealthy, 90_000)
     t.strictSame(notices, [])
@@ -139,7 +132,7 @@ await t.test('planned work', { skip }, async t => {
 
   await t.test('an agent with guests says that its restart ends their sessions', async t => {
     t.match((await type('agent stop', first)).stderr, `sessions with the guests of ${first}`)
-    await fleet.start(first)
+    await site.node(first).start()
     await until('a healthy cluster', isHealthy, 90_000)
   })
 
@@ -171,13 +164,13 @@ await t.test('planned work', { skip }, async t => {
     t.comment(stdout)
     t.match(stdout, new RegExp(`^critical .*\\n +${cause}`))
     for (const { command } of errors.steps ?? [])
-      if (command !== undefined) t.equal((await hosts.run(command.slice(1))).code, 0, command.join(' '))
+      if (command !== undefined) t.equal((await site.try(command.slice(1))).code, 0, command.join(' '))
     t.equal((await replicaOf('db')).node, patched)
   })
 
   await t.test('an unrelated crash during the drain alerts, and names no drain', async t => {
     await type('vm define worker --driver container --image box --disk 64M --restart always')
-    await run('vm start worker --detach')
+    await site.node(site.living.name).try('vm start worker --detach')
     const { severity, cause } = await alertOf('guest-fails', 'vm/worker')
     t.equal(severity, 'critical')
     t.notMatch(cause, /drain/)
@@ -185,7 +178,7 @@ await t.test('planned work', { skip }, async t => {
   })
 
   await t.test('a move that is stuck alerts', async t => {
-    for (const node of [preferred, patched]) await run(`node drain ${node} --detach`)
+    for (const node of [preferred, patched]) await site.node(site.living.name).try(`node drain ${node} --detach`)
     const { name } = await replicaOf('db')
     t.match((await alertOf('not-as-ordered', `vm/${name}`)).cause, `it cannot leave ${patched}`)
     for (const node of HOSTS) await type(`node drain ${node} --undo --detach`)
@@ -193,7 +186,7 @@ await t.test('planned work', { skip }, async t => {
 
   await t.test('a node that does not return from the restart of an upgrade alerts', async t => {
     await type('agent stop', preferred)
-    fleet.agent(preferred).pid = 0
+    site.node(preferred).pid = 0
     t.equal((await alertOf('unreachable', `node/${preferred}`)).severity, 'critical')
   })
 

@@ -9,17 +9,15 @@
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
-import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { FakeAccount, RESERVED } from '../../packages/sdk/clouds/test/fake-account.ts'
 import { FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
-import { askStatus, endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
-import { runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { Pebble } from '../rig/programs/pebble.ts'
 import { topOf } from '../rig/clients/why.ts'
+import { expectOk, runSystem, Site, unavailable, until } from '../rig/index.ts'
+import { Pebble } from '../rig/programs/pebble.ts'
+import { askStatus, endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
 import { dashboardQueries, startPrometheus } from './prometheus.ts'
 
 const skip = unavailable(
@@ -52,8 +50,8 @@ const HEALTHY_MS = 1_000 * Number(process.env['HIVEMIND_TEST_HEALTHY_SECONDS'] ?
 const ADDRESSES: Readonly<Record<string, string>> = { a: '127.0.0.2', b: '127.0.0.3' }
 const PORTS = { nginx: 8_080, shop: 9_001, inner: 9_002, broken: 9_003, late: 9_004, hook: 9_005 } as const
 
-const fleet = new Fleet({}, name => ({ address: `${ADDRESSES[name]}:7946` }))
-const pebble = new Pebble(fleet.directory)
+const site = new Site({ each: name => ({ address: `${ADDRESSES[name]}:7946` }) })
+const pebble = new Pebble(site.directory)
 const provider = await new FakeProvider('hetzner').listen()
 const account = await new FakeAccount('hetzner').listen()
 const servers = new Map<number, Server>()
@@ -61,7 +59,7 @@ const traffic = new Set(['shop.test'])
 const clients = setInterval(() => {
   for (const host of traffic) void askStatus({ host: '127.0.0.1', port: PORTS.nginx }, host).catch(() => {})
 }, 200)
-const path = (name: string): string => join(fleet.directory, name)
+const path = (name: string): string => site.path(name)
 
 async function serve(port: number, host: string, status = 200): Promise<void> {
   servers.get(port)?.close().closeAllConnections()
@@ -71,10 +69,9 @@ async function serve(port: number, host: string, status = 200): Promise<void> {
 }
 
 /** Run a command on a voter, with words that have no spaces and others. */
-const hivemind = async (line: string, ...more: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', [...line.split(' '), ...more])).stdout
+const hivemind = async (line: string, ...more: readonly string[]): Promise<string> => await site.a.run(line, ...more)
 const setToken = async (input: string): Promise<unknown> =>
-  expectOk(await fleet.run('a', ['secret', 'set', 'hetzner-token', '--roles', 'fleet,floating-ip'], { input }))
+  expectOk(await site.a.try('secret set hetzner-token --roles fleet,floating-ip', { input }))
 
 interface Problem {
   readonly type: string
@@ -83,7 +80,7 @@ interface Problem {
 }
 /** From the node that runs none of the roles that have them. */
 const problems = async (): Promise<readonly Problem[]> =>
-  JSON.parse((await fleet.run('b', ['problems', '-o', 'json'])).stdout).items
+  JSON.parse((await site.b.try('problems -o json')).stdout).items
 const keyOf = ({ type, object }: Partial<Problem>): string => `${type} ${object}`
 
 function versioned(version: string, reconcile: string): string {
@@ -327,28 +324,28 @@ async function timed(
   return [...seconds].map(([key, count]) => `${count} s ${key}`).join('\n')
 }
 
-process.on('exit', () => endPrograms(fleet))
+site.cleanup.add(() => endPrograms(site))
 t.teardown(async () => {
   clearInterval(clients)
-  await fleet.run('a', ['vm', 'stop', '*'])
+  await site.a.try('vm stop *')
   // The files of a container that has crashed stay mounted.
   for (const mount of readFileSync('/proc/mounts', 'utf8').split(' '))
-    if (mount.startsWith(`${fleet.directory}/`)) runSystem('umount', mount)
+    if (mount.startsWith(`${site.directory}/`)) runSystem('umount', mount)
   for (const server of servers.values()) server.close().closeAllConnections()
   await Promise.all([pebble.stop(), provider[Symbol.asyncDispose](), account[Symbol.asyncDispose]()])
-  await stopBalancers(fleet)
+  await stopBalancers(site)
 })
 
 t.setTimeout(HEALTHY_MS + 600_000)
 await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   await pebble.start(PORTS.nginx)
   await setToken(TOKEN)
   await serve(PORTS.hook, '127.0.0.1')
   const hook = { input: `http://127.0.0.1:${PORTS.hook}/` }
-  expectOk(await fleet.run('a', ['secret', 'set', 'hivemind-webhook', '--roles', 'hivemind-notifier'], hook))
-  const prometheus = await startPrometheus(fleet, ['a'])
+  await site.a.run('secret set hivemind-webhook --roles hivemind-notifier', hook)
+  const prometheus = await startPrometheus(site, ['a'])
   t.teardown(prometheus.stop)
   await enableRoles()
   await giveWork()
@@ -366,7 +363,7 @@ await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => 
     t.match(await hivemind('status'), /CRITICAL/)
     for (const { lists, causes } of FAULTS) {
       for (const line of lists)
-        t.match((await fleet.run('b', line.split(' '))).stdout, Object.values(causes)[0] ?? '', `so does ${line} on b`)
+        t.match((await site.b.try(line)).stdout, Object.values(causes)[0] ?? '', `so does ${line} on b`)
     }
     t.match(await hivemind('role logs nginx'), /a: nginx: .*Connection refused/)
   })
@@ -380,7 +377,7 @@ await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => 
       'role/pages': /exited 3 times/
     }
     for (const [missed, cause] of Object.entries(causes))
-      t.match(topOf((await fleet.run('b', ['why', missed])).stdout), cause, missed)
+      t.match(topOf((await site.b.try('why', missed)).stdout), cause, missed)
   })
 
   await t.test('Prometheus has an alert for each, and data for the dashboard', async t => {

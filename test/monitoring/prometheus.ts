@@ -8,8 +8,7 @@ import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expectOk, type Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, type Site, until } from '../rig/index.ts'
 
 type Labels = Readonly<Record<string, string>>
 export interface Sample {
@@ -38,16 +37,16 @@ export const dashboardQueries = (): readonly string[] =>
     .map(({ expr }) => expr.replaceAll('$job', 'hivemind').replaceAll('$__rate_interval', '1m'))
 
 /** @returns the configuration. The first voter is asked for the targets */
-async function configure(fleet: Fleet, voters: readonly string[], directory: string): Promise<string> {
+async function configure(site: Site, voters: readonly string[], directory: string): Promise<string> {
   const write = (name: string, text: string): void => writeFileSync(join(directory, name), text, { mode: 0o600 })
   const [addresses, certificates]: [string[], string[]] = [[], []]
   for (const name of voters) {
     addresses.push(`127.0.0.1:${await freePort()}`)
-    expectOk(await fleet.run(name, ['agent', 'https', 'on', '--listen', addresses.at(-1) ?? '']))
-    certificates.push(expectOk(await fleet.run(name, ['agent', 'https', '--pem'])).stdout)
+    await site.node(name).run('agent https on --listen', addresses.at(-1) ?? '')
+    certificates.push(await site.node(name).run('agent https --pem'))
   }
   write('hivemind.pem', certificates.join(''))
-  write('hivemind.token', expectOk(await fleet.run(voters[0] ?? '', ['access-token', 'create', 'prometheus'])).stdout)
+  write('hivemind.token', await site.node(voters[0] ?? '').run('access-token create prometheus'))
   write('hivemind.rules.yml', read('packaging/monitoring/hivemind.rules.yml').replace(/for: 1m/g, 'for: 1s'))
   const [, configuration = ''] = /^```yaml\n([\s\S]*?)^```/m.exec(read('docs/how-to/monitoring.md')) ?? []
   write(
@@ -61,9 +60,9 @@ async function configure(fleet: Fleet, voters: readonly string[], directory: str
 }
 
 /** Opens the HTTPS ports of the voters on 127.0.0.1, and resolves when Prometheus answers. */
-export async function startPrometheus(fleet: Fleet, voters: readonly string[]): Promise<Prometheus> {
+export async function startPrometheus(site: Site, voters: readonly string[]): Promise<Prometheus> {
   const directory = mkdtempSync(join(tmpdir(), 'hm-prometheus-'))
-  const file = await configure(fleet, voters, directory)
+  const file = await configure(site, voters, directory)
   execFileSync('promtool', ['check', 'config', file])
   const address = `127.0.0.1:${await freePort()}`
   const child = spawn(

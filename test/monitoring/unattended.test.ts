@@ -3,20 +3,18 @@
  * problems, and their remedies end them. Method: one real agent, and a role that works unless a file exists.
  */
 import { rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  await fleet.run('a', ['process', 'stop', '--all', '--yes'])
-  await fleet.stop()
+  await site.a.try('process stop --all --yes')
+  await site.stop()
 })
-await fleet.init()
+await site.init()
 
-const source = join(fleet.directory, 'shop.ts')
-const broken = join(fleet.directory, 'broken')
+const source = site.path('shop.ts')
+const broken = site.path('broken')
 const server =
   'const server = net.createServer(socket => socket.destroy()).listen(process.env.PORT_MAIN, "127.0.0.1");' +
   'process.on("SIGHUP", () => server.close()); setInterval(() => {}, 1e6)'
@@ -41,29 +39,25 @@ export const role = defineRole({
 })`
 )
 
-const type = async (line: string, ...more: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', [...line.split(' '), ...more])).stdout
 const find = async (wanted: string) =>
-  (await fleet.agent('a').client.call('problem-list', {})).items.find(one => one.type === wanted)
+  (await site.a.client.call('problem-list', {})).items.find(one => one.type === wanted)
 const problem = async (wanted: string) => await until(wanted, async () => await find(wanted))
-const shownProcess = async () =>
-  (await fleet.agent('a').client.call('process-show', { params: { name: 'a.server-1' } })).item
+const shownProcess = async () => (await site.a.client.call('process-show', { params: { name: 'a.server-1' } })).item
 
 async function followRemedy(wanted: string): Promise<void> {
-  for (const { command = [] } of (await problem(wanted)).steps ?? []) await type(command.slice(1).join(' '))
+  for (const { command = [] } of (await problem(wanted)).steps ?? []) await site.a.run(command.slice(1).join(' '))
 }
 
-await type('role enable', source)
+await site.a.run('role enable', source)
 
 t.test('a process that stops listening is reported, and keeps running until it is retried', async t => {
-  await type('process add shop --on a')
+  await site.a.run('process add shop --on a')
   process.kill((await shownProcess()).pid ?? NaN, 'SIGKILL')
-  await until('a restart', async () => /ONLINE .* main:\d+ +1 +-/.test(await type('process list')))
+  await until('a restart', async () => /ONLINE .* main:\d+ +1 +-/.test(await site.a.run('process list')))
   const { pid } = await shownProcess()
   process.kill(pid ?? NaN, 'SIGHUP')
   t.match((await problem('process-failed')).cause, /it runs, but its check fails: port \d+: ECONNREFUSED/)
-  await fleet.kill('a')
-  await fleet.start('a')
+  await site.a.restart()
   await until('its adoption', async () => (await shownProcess()).settled)
   t.has(await shownProcess(), { state: 'FAILED', pid, restarts: 1 })
   await followRemedy('process-failed')
@@ -72,29 +66,29 @@ t.test('a process that stops listening is reported, and keeps running until it i
 
 t.test('a failing job shows in problems, in its lists and in why', async t => {
   writeFileSync(broken, '')
-  await type('cron add sums', '*/3 * * * * *', 'shop', 'count')
+  await site.a.run('cron add sums', '*/3 * * * * *', 'shop', 'count')
   t.has(await problem('cron-failed'), { object: 'cron/sums', severity: 'warning' })
-  t.match(await type('cron list'), /sums .* failed /)
-  t.match(await type('cron history sums'), /failed +.*no space \(on a\)/)
-  t.match(await type('why sums'), /no space.*added the cron job sums/s)
+  t.match(await site.a.run('cron list'), /sums .* failed /)
+  t.match(await site.a.run('cron history sums'), /failed +.*no space \(on a\)/)
+  t.match(await site.a.run('why sums'), /no space.*added the cron job sums/s)
   rmSync(broken)
-  await type('cron run sums')
+  await site.a.run('cron run sums')
   await until('the end of the problem', async () => (await find('cron-failed')) === undefined)
 })
 
 t.test('a run that hangs is reported, and the remedy lets the next one start', async t => {
-  await type('cron add stuck', '* * * * * *', 'shop', 'hang')
+  await site.a.run('cron add stuck', '* * * * * *', 'shop', 'hang')
   await followRemedy('cron-blocked')
-  await until('the next run', async () => /runs +2/.test(await type('cron show stuck')))
-  t.match(await type('cron show stuck'), /last result +-/, 'the cancelled run has no result')
-  await type('cron remove stuck')
+  await until('the next run', async () => /runs +2/.test(await site.a.run('cron show stuck')))
+  t.match(await site.a.run('cron show stuck'), /last result +-/, 'the cancelled run has no result')
+  await site.a.run('cron remove stuck')
 })
 
 t.test('the jobs, tasks and resources of a disabled role are problems', async t => {
-  await type('process stop a.server-1')
-  await type('process remove a.server-1 --yes')
-  await type('resource create till front')
-  await type('role disable shop --yes')
+  await site.a.run('process stop a.server-1')
+  await site.a.run('process remove a.server-1 --yes')
+  await site.a.run('resource create till front')
+  await site.a.run('role disable shop --yes')
   t.equal((await problem('unattended')).cause, 'role shop is disabled, so nobody manages 1 till resource')
   t.equal((await problem('cron-missed')).cause, 'cron job sums cannot run: role shop is disabled')
   t.match((await problem('task-stalls')).cause, /cannot run: role shop is disabled/)

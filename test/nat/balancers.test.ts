@@ -5,14 +5,10 @@
  * Roles: dns, host, nginx.
  */
 import { Resolver } from 'node:dns/promises'
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem } from '../rig/cleanup.ts'
 import { get } from '../rig/clients/steady-clients.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk, runSystem, until } from '../rig/index.ts'
+import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -22,22 +18,22 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = AppHosts.behind(cleanup, [{ hosts: ['a'], kind: 'one-to-one' }, { hosts: ['b', 'c'] }])
-const { fleet, network } = cluster
+const site = appSite({ cleanup, routers: [{ hosts: ['a'], kind: 'one-to-one' }, { hosts: ['b', 'c'] }] })
+const { network } = site
 const entrance = network.publicIp('a')
 t.teardown(() => cleanup.run())
 
 /** @returns all that the command prints */
 async function type(node: string, line: string): Promise<string> {
   const words = `${line} --timeout 60s`.split(' ')
-  const { stdout, stderr } = expectOk(await fleet.run(node, words, { prefix: network.prefix(node) }))
+  const { stdout, stderr } = expectOk(await site.node(node).try(words, { prefix: network.prefix(node) }))
   return stdout + stderr
 }
 
 async function enrol(node: string, line: string): Promise<void> {
-  await fleet.addAgent(node)
+  await site.add(node)
   await type(node, `${line} --name ${node}`)
-  fleet.started(node)
+  site.node(node).adoptAgent()
 }
 
 const visit = async (host: string, port = 80): Promise<string> =>
@@ -45,10 +41,10 @@ const visit = async (host: string, port = 80): Promise<string> =>
 
 t.before(async () => {
   await enrol('a', `init --cluster test --listen ${network.address('a')} --advertise ${entrance}`)
-  for (const node of ['b', 'c']) await enrol(node, `join ${entrance} --token ${await fleet.token()}`)
+  for (const node of ['b', 'c']) await enrol(node, `join ${entrance} --token ${await site.token()}`)
   for (const role of ['host', 'nginx', 'dns --set clients=0.0.0.0/0']) await type('a', `role enable ${role}`)
-  writeFileSync(join(fleet.directory, 'index.html'), 'hello')
-  for (const node of ['a', 'b']) runSystem(...network.prefix(node), 'busybox', 'httpd', '-p8000', '-h', fleet.directory)
+  site.write('index.html', 'hello')
+  for (const node of ['a', 'b']) runSystem(...network.prefix(node), 'busybox', 'httpd', '-p8000', '-h', site.directory)
 })
 
 t.test('behind 1:1 NAT, a balancer serves the service of its own node over HTTP and TCP', async t => {
@@ -67,7 +63,7 @@ t.test('a service behind NAT is served in its own network, and NAT is named for 
     severity,
     nodes
   } = await until('a problem of the route', async () =>
-    (await cluster.living.client.call('problem-list')).items.find(({ object }) => object === 'route/wiki.test')
+    (await site.living.client.call('problem-list')).items.find(({ object }) => object === 'route/wiki.test')
   )
   t.strictSame([name, severity, nodes], ['instance-behind-nat', 'critical', ['a']])
 })

@@ -7,9 +7,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
-import { Network, networkUnavailable } from '../rig/hosts/network.ts'
+import { Network } from '../rig/hosts/network.ts'
+import { Cleanup, expectOk, networkUnavailable, run, Site, until } from '../rig/index.ts'
 
 const NODES = ['a', 'b', 'c', 'd']
 const cleanup = new Cleanup()
@@ -21,13 +20,15 @@ t.test('members behind NAT', { skip: networkUnavailable() }, async t => {
     { hosts: ['c', 'd'], subnet: '192.168.1' }
   ]
   const network = new Network(cleanup, [...NODES, 'six'], undefined, routers)
-  const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
-  cleanup.add(() => fleet.killAll())
-  t.teardown(() => fleet.stop())
+  const site = new Site({
+    t,
+    cleanup,
+    each: name => ({ address: network.address(name), prefix: network.prefix(name) })
+  })
 
   const type = async (name: string, line: string): Promise<string> =>
-    expectOk(await fleet.run(name, line.split(' '), { prefix: network.prefix(name) })).stdout
-  const membersOn = async (name: string) => (await fleet.agent(name).client.call('member-list')).items
+    await site.node(name).run(line, { prefix: network.prefix(name) })
+  const membersOn = async (name: string) => (await site.node(name).client.call('member-list')).items
   const settled = (): Promise<unknown> =>
     until('all nodes to see each other, and their routers', async () =>
       (await Promise.all(NODES.map(membersOn))).every(
@@ -41,20 +42,20 @@ t.test('members behind NAT', { skip: networkUnavailable() }, async t => {
       )
     )
 
-  await fleet.init('a')
+  await site.init('a')
 
   await t.test('join, node show and doctor name NAT, and ask for no open port', async t => {
     for (const name of ['b', 'c', 'd']) {
-      const { result } = await fleet.tryJoin(name, 'a', ['--token', await fleet.token()])
+      const { result } = await site.tryJoin(name, 'a', ['--token', await site.token()])
       t.match(expectOk(result).stderr, `behind NAT, seen as ${network.publicIp(name)}`)
     }
     await settled()
     t.match(await type('c', 'node show b'), `192.168.1.1:7400 (behind NAT, seen as ${network.publicIp('b')})`)
     t.match(
-      (await fleet.run('b', ['doctor'], { prefix: network.prefix('b') })).stdout,
+      (await site.b.try('doctor', { prefix: network.prefix('b') })).stdout,
       /behind NAT, .* it needs no open port/
     )
-    for (const name of NODES) t.strictSame((await fleet.agent(name).client.status()).addressErrors, [])
+    for (const name of NODES) t.strictSame((await site.node(name).client.status()).addressErrors, [])
   })
 
   await t.test('neighbours connect directly, and the others ask each other through the voter', async t => {
@@ -72,15 +73,12 @@ t.test('members behind NAT', { skip: networkUnavailable() }, async t => {
   await t.test('a restart of a member or of the voter is no failure', async t => {
     for (const name of ['b', 'a']) {
       await type(name, 'agent stop')
-      await fleet.start(name)
+      await site.node(name).start()
       await settled()
     }
     for (const name of NODES)
-      t.equal((await fleet.agent('a').client.call('member-why', { params: { name } })).item.failure, null, name)
-    t.notMatch(
-      readFileSync(join(fleet.agent('c').dataDir, 'agent.log'), 'utf8'),
-      /^(?=.*"name":"b").*peer is unreachable/m
-    )
+      t.equal((await site.a.client.call('member-why', { params: { name } })).item.failure, null, name)
+    t.notMatch(readFileSync(join(site.c.dataDir, 'agent.log'), 'utf8'), /^(?=.*"name":"b").*peer is unreachable/m)
   })
 
   await t.test('all nodes follow the new address of a router', async t => {
@@ -90,8 +88,8 @@ t.test('members behind NAT', { skip: networkUnavailable() }, async t => {
   })
 
   await t.test('a member that is killed is declared failed', async t => {
-    await fleet.kill('b')
-    const why = async () => (await fleet.agent('a').client.call('member-why', { params: { name: 'b' } })).item
+    await site.b.kill()
+    const why = async () => (await site.a.client.call('member-why', { params: { name: 'b' } })).item
     await until('the failure of b', async () => (await why()).failure?.returned === null)
     t.equal((await why()).failure?.stopped, false)
   })
@@ -100,13 +98,13 @@ t.test('members behind NAT', { skip: networkUnavailable() }, async t => {
     network.configure('six', 'address flush dev eth0 scope global')
     network.configure('six', 'address add 2001:db8::6/64 dev eth0 nodad')
     network.configure('a', 'address add 2001:db8::1/64 dev eth0 nodad')
-    const { dataDir, prefix } = await fleet.addAgent('six')
-    const words = ['join', '[2001:db8::1]', '--name', 'six', '--data-dir', dataDir, '--token', await fleet.token()]
+    const { dataDir, prefix } = await site.add('six')
+    const words = ['join', '[2001:db8::1]', '--name', 'six', '--data-dir', dataDir, '--token', await site.token()]
     t.match((await run(words, undefined, { prefix })).stderr, 'has only IPv6, and an agent listens only on IPv4')
     await type('a', 'agent stop')
     await type('a', `agent start --listen [::]:7400 --advertise ${network.ip('a')},[2001:db8::1]`)
-    fleet.started('a')
+    site.a.adoptAgent()
     expectOk(await run(words, undefined, { prefix }))
-    fleet.started('six')
+    site.node('six').adoptAgent()
   })
 })

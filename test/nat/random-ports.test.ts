@@ -5,8 +5,8 @@
  * Roles: deployer, hypervisor, nginx.
  */
 import t from 'tap'
+import { enterOwnNetwork } from '../rig/index.ts'
 import { runStages } from '../torture/nat/run.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 import { siteUnavailable } from '../torture/nat/site.ts'
 import { FORGETTING_MS } from '../torture/nat/stages.ts'
 

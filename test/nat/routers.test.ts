@@ -4,9 +4,9 @@ import { createServer, type Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { run } from '@hivemind/system'
 import t from 'tap'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { enterOwnNetwork, Network, networkUnavailable } from '../rig/hosts/network.ts'
 import { IDLE_FLOW_SECONDS } from '../rig/hosts/nat-router.ts'
+import { Network } from '../rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, networkUnavailable, unavailable } from '../rig/index.ts'
 
 const skip = networkUnavailable() || unavailable('curl')
 if (skip !== false) {

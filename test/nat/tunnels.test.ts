@@ -5,11 +5,9 @@
  * Roles: hypervisor.
  */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { Network, networkUnavailable } from '../rig/hosts/network.ts'
+import { Network } from '../rig/hosts/network.ts'
+import { Cleanup, expectOk, networkUnavailable, runSystem, Site, unavailable, until } from '../rig/index.ts'
 
 const NODES = ['a', 'b', 'c', 'd']
 const skip = networkUnavailable() || unavailable('wg', 'wireguard-go', 'ping')
@@ -22,20 +20,22 @@ t.test('tunnels through NAT', { skip }, async t => {
     { hosts: ['d'], subnet: '192.168.1' }
   ]
   const network = new Network(cleanup, NODES, undefined, routers)
-  const fleet: Fleet = new Fleet({}, name => {
-    const hostsFile = join(fleet.directory, `hosts-${name}`)
-    writeFileSync(hostsFile, `${name === 'a' ? '127.0.1.1' : network.ip('a')} cloud.test\n`)
-    const mount = ['sh', '-c', 'mount --no-mtab --bind "$0" /etc/hosts && exec "$@"', hostsFile]
-    const prefix = [...network.prefix(name), 'unshare', '--mount', '--propagation', 'slave', ...mount]
-    return { address: network.address(name), prefix }
+  const site: Site = new Site({
+    each: name => {
+      const hostsFile = site.path(`hosts-${name}`)
+      writeFileSync(hostsFile, `${name === 'a' ? '127.0.1.1' : network.ip('a')} cloud.test\n`)
+      const mount = ['sh', '-c', 'mount --no-mtab --bind "$0" /etc/hosts && exec "$@"', hostsFile]
+      const prefix = [...network.prefix(name), 'unshare', '--mount', '--propagation', 'slave', ...mount]
+      return { address: network.address(name), prefix }
+    }
   })
   cleanup.add(() => {
-    for (const { client } of fleet.agents.values()) client.close()
+    for (const { client } of site.nodes.values()) client.close()
     network.killProcesses()
-    fleet.killAll()
+    site.cleanup.run()
   })
-  const { address, prefix, client } = await fleet.addAgent('a')
-  const type = async (line: string) => expectOk(await fleet.run('a', line.split(' '), { prefix }))
+  const { address, prefix, client } = await site.add('a')
+  const type = async (line: string) => expectOk(await site.a.try(line, { prefix }))
   const on = (name: string, line: string): string => runSystem(...network.prefix(name), ...line.split(' '))
   // With wireguard-go, `wg show all` would list the devices of every namespace.
   const peersOf = (name: string, field: string): string =>
@@ -47,8 +47,8 @@ t.test('tunnels through NAT', { skip }, async t => {
   }
 
   await type(`init --name a --listen ${address} --advertise cloud.test:7400`)
-  fleet.started('a')
-  for (const name of NODES.slice(1)) await fleet.join(name, 'a')
+  site.a.adoptAgent()
+  for (const name of NODES.slice(1)) await site.join(name, 'a')
   await type('role enable hypervisor')
 
   await t.test('every pair has a tunnel before there is a network', async t => {

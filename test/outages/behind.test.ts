@@ -14,11 +14,9 @@ import { type HivemindError, nodeId } from '@hivemind/base'
 import { upstreamOf } from '@hivemind/kernel'
 import { createIdentity } from '@hivemind/net'
 import t, { type Test } from 'tap'
-import { HANGS, spoilSyncs } from '../rig/hosts/spoiled-syncs.ts'
 import { Client, serveEcho } from '../rig/clients/ssh-clients.ts'
-import { runSystem } from '../rig/cleanup.ts'
-import { lite, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { HANGS, spoilSyncs } from '../rig/hosts/spoiled-syncs.ts'
+import { enterOwnNetwork, lite, runSystem, until } from '../rig/index.ts'
 import { resultsDuring, Site, siteUnavailable } from './site.ts'
 
 const skip = siteUnavailable('ssh', 'sshd', 'strace', 'fsfreeze')
@@ -28,7 +26,7 @@ let site: Site
 let target = ''
 let https = { addr: '', certificate: '' }
 
-const clientOf = (node: string): ApiClient => site.fleet.agent(node).client
+const clientOf = (node: string): ApiClient => site.site.node(node).client
 const codeOf = (error: unknown): string => String((error as HivemindError).code)
 
 async function appendEach(count: number, payload: unknown): Promise<void> {
@@ -55,12 +53,12 @@ const SITUATIONS: readonly Situation[] = [
     answers: true,
     writes: true,
     async begin(t) {
-      const end = await spoilSyncs(t, site.fleet.agent('b').pid, HANGS)
+      const end = await spoilSyncs(t, site.site.b.pid, HANGS)
       await appendEach(300, 'more than may be in flight')
       return end
     },
     async check(t) {
-      const { stdout } = await site.fleet.run('b', ['doctor'])
+      const { stdout } = await site.site.b.try('doctor')
       t.match(stdout, /this node is behind the leader/)
       t.match(stdout, /\b[1-9]\d+ entries behind/)
       t.match(await clientOf('b').call('readyz', {}).then(JSON.stringify, String), /failing|503/)
@@ -87,12 +85,12 @@ const SITUATIONS: readonly Situation[] = [
     answers: false,
     writes: true,
     async begin() {
-      const { pid } = site.fleet.agent('b')
+      const { pid } = site.site.b
       process.kill(pid, 'SIGSTOP')
       return () => process.kill(pid, 'SIGCONT')
     },
     async check(t) {
-      const { stderr } = await lite(['status', '--data-dir', site.fleet.agent('b').dataDir, '--timeout', '2s'])
+      const { stderr } = await lite(['status', '--data-dir', site.site.b.dataDir, '--timeout', '2s'])
       t.match(stderr, 'no response to status within 2000 ms')
     }
   },
@@ -113,10 +111,7 @@ const SITUATIONS: readonly Situation[] = [
       return thaw
     },
     async check(t) {
-      t.match(
-        (await site.fleet.run('b', ['doctor', '--timeout', '2s'])).stdout,
-        /disk +the disk of .* has not finished/
-      )
+      t.match((await site.site.b.try('doctor --timeout 2s')).stdout, /disk +the disk of .* has not finished/)
     }
   }
 ]
@@ -130,7 +125,7 @@ async function joinFollowerOfB(): Promise<void> {
   })
   mkdirSync(site.file('f'), { mode: 0o700 })
   writeFileSync(join(site.file('f'), 'identity.key'), privateKeyBytes, { mode: 0o600 })
-  await site.fleet.join('f', 'a')
+  await site.site.join('f', 'a')
 }
 
 async function addUser(user: string): Promise<void> {
@@ -143,8 +138,8 @@ async function createToken(name: string): Promise<string> {
 }
 
 async function setUp(): Promise<void> {
-  await site.fleet.voters(3)
-  for (const node of 'de') await site.fleet.join(node, 'a')
+  await site.site.voters(3)
+  for (const node of 'de') await site.site.join(node, 'a')
   await joinFollowerOfB()
   target = `${site.network.ip('client')}:${(await serveEcho(site.network.ip('client'))).port}`
   await site.type('a', 'role enable dns --on b,d')
@@ -213,7 +208,7 @@ async function prepare(name: string): Promise<Doomed> {
 /** Resolves ten seconds after the last change. @returns its index */
 async function takeAway({ name }: Doomed): Promise<number> {
   const { commitIndex: before } = await clientOf('a').status()
-  await site.fleet.kill('e')
+  await site.site.node('e').kill()
   const lines = [`access-token revoke ${name}`, `user disable ${name}`, `dns delete ${name}.hive.internal A --yes`]
   const typed = Promise.all(lines.map(async line => await site.type('a', line)))
   const last = await until('all changes', async () => {
@@ -287,7 +282,7 @@ async function runThrough(t: Test, situation: Situation, name: string, validToke
     if (writes) await session.echo('meanwhile')
 
     await site.network.resetHost('d')
-    site.fleet.agent('d').pid = 0
+    site.site.d.pid = 0
     await until('the name server to serve again', async () => (await addressOf('kept')) === '192.0.2.1')
     if (writes) await until('the proxy to serve again', async () => await logsIn('ada'))
     await end()
@@ -295,7 +290,7 @@ async function runThrough(t: Test, situation: Situation, name: string, validToke
   })
   t.strictSame(results, ['honest'])
   session.child.kill()
-  for (const node of 'de') await site.fleet.start(node)
+  for (const node of 'de') await site.site.node(node).start()
   await until('the changes on b', async () => (await addressOf(name)) === 'ENOTFOUND' && !(await logsIn(name)))
 }
 
@@ -308,13 +303,13 @@ t.test('a node that is behind says so', { skip }, async t => {
 
   await t.test('it boots with a backlog', async t => {
     const doomed = await prepare('late')
-    await site.fleet.kill('b')
+    await site.site.b.kill()
     const events = Array.from({ length: 500 }, () => ({ type: 'test.filler', payload: 'x'.repeat(500) }))
     for (let done = 0; done < 13_000; done += events.length)
       await Promise.all(events.map(async event => await clientOf('a').log.append(event)))
     const index = await takeAway(doomed)
     const results = await resultsDuring(readers(index, doomed), 5, async () => {
-      await site.fleet.launch('b', {})
+      site.site.b.launch()
       await untilCaughtUp()
       await until('the name to be gone', async () => (await addressOf(doomed.name)) === 'ENOTFOUND')
     })

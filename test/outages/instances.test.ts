@@ -7,8 +7,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { lite, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, lite, until } from '../rig/index.ts'
 import { request, resultsDuring, Site, siteUnavailable } from './site.ts'
 
 const skip = siteUnavailable()
@@ -32,7 +31,7 @@ async function answersOfMany(): Promise<readonly string[]> {
 t.before(async () => {
   if (skip) return
   site = new Site(t)
-  await site.fleet.voters(3)
+  await site.site.voters(3)
   for (const role of ['host', 'dns', 'nginx']) await site.type('a', `role enable ${role} --on a,b`)
 })
 
@@ -45,7 +44,7 @@ t.test('two instances on one node are both in DNS, and both get requests', { ski
   t.notMatch(await site.type('a', 'route add shop.test --to service:shop'), /no node offers/)
   t.strictSame(await answersOfMany(), ['200 8001', '200 8002'])
   t.strictSame((await site.type('b', 'service list')).match(/shop\S*/g), ['shop/one', 'shop/two'])
-  t.match(await site.fleet.agent('b').client.call('metrics', {}), /service_passing\{.*service="shop",id="two".*\} 1/)
+  t.match(await site.site.b.client.call('metrics', {}), /service_passing\{.*service="shop",id="two".*\} 1/)
 })
 
 t.test('weights select an instance by its ID', { skip }, async t => {
@@ -86,7 +85,7 @@ t.test('a flapping check is reported, and hivemind-lite shows its state but not 
   for (let round = 0; round < 2; round++) {
     writeFileSync(site.file('sick-8001'), '')
     await untilInDns('two.b:8002')
-    const { stdout } = await lite(['services', '--json', '--data-dir', site.fleet.agent('a').dataDir])
+    const { stdout } = await lite(['services', '--json', '--data-dir', site.site.a.dataDir])
     t.strictSame(JSON.parse(stdout).items[0], {
       service: 'shop',
       instance: 'one',
@@ -103,7 +102,7 @@ t.test('a flapping check is reported, and hivemind-lite shows its state but not 
 })
 
 t.test('an account without rights sees the instances, also on a node that stores none', { skip }, async t => {
-  await site.fleet.join('d', 'a')
+  await site.site.join('d', 'a')
   const env = { HIVEMIND_LITE_SOCKET: site.file('d.sock'), HIVEMIND_DATA_DIR: site.file('none') }
   await until('a complete list', async () => (await lite(['services'], { env })).code === 0)
   t.match(await lite(['services'], { env }), { code: 0, stdout: /^shop\/two +b +\S+:8002\/tcp +passing$/m })
@@ -113,9 +112,9 @@ t.test('the services of a dead node are listed, and are a problem until it is dr
   site.disk.sync()
   await site.cutPowerOfB()
   await untilProblem('service-down service/wiki')
-  t.match((await site.fleet.run('a', ['service', 'list', '--on', 'all'])).stdout, /b +wiki .*its node is unreachable/)
+  t.match((await site.site.a.try('service list --on all')).stdout, /b +wiki .*its node is unreachable/)
   const drain = async (draining: boolean): Promise<unknown> =>
-    await site.fleet.agent('a').client.call('member-drain', { params: { name: 'b' }, body: { draining } })
+    await site.site.a.client.call('member-drain', { params: { name: 'b' }, body: { draining } })
   await drain(true)
   t.notMatch((await site.problems()).join(), /service-down/)
   await drain(false)
@@ -159,7 +158,7 @@ t.test('a file without "clients" opens nothing, and a typo in it is announced an
 t.test('the problem of a lost service ends when its node is removed', { skip }, async t => {
   await site.type('a', 'role update host --on a,b,d')
   await site.type('d', 'service register queue --port 5672')
-  await site.fleet.kill('d')
+  await site.site.d.kill()
   await untilProblem('service-down service/queue')
   await site.type('a', 'node remove d --yes')
   t.notOk((await site.problems()).includes('service-down service/queue'))

@@ -10,9 +10,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { commandLineOf } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import { Client, serveEcho } from '../rig/clients/ssh-clients.ts'
-import { runSystem } from '../rig/cleanup.ts'
-import { until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, runSystem, until } from '../rig/index.ts'
 import { request, resultsDuring, Site, siteUnavailable } from './site.ts'
 
 const skip = siteUnavailable('ssh', 'sshd')
@@ -55,7 +53,7 @@ async function isRefusedBeforeLogin(): Promise<boolean> {
 }
 
 function usersWithKeysOnB(): string {
-  const [file = ''] = globSync(`${site.fleet.agent('b').dataDir}/roles/ssh-proxy/**/authorized_keys`)
+  const [file = ''] = globSync(`${site.site.b.dataDir}/roles/ssh-proxy/**/authorized_keys`)
   return readFileSync(file, 'utf8')
     .split('\n')
     .flatMap(line => line.split(' ')[3] ?? [])
@@ -108,7 +106,7 @@ interface Situation {
 const NO_QUORUM = { problem: 'no-quorum cluster', firstLine: /no-quorum|no leader/ }
 const FULL_DISK = { problem: 'disk-full node/b', firstLine: /node\/b +disk-full/ }
 const firstProblemLine = async (): Promise<string | undefined> =>
-  (await site.fleet.run('b', ['problems'])).stdout.split('\n')[0]
+  (await site.site.b.try('problems')).stdout.split('\n')[0]
 
 const SITUATIONS: readonly Situation[] = [
   {
@@ -116,14 +114,14 @@ const SITUATIONS: readonly Situation[] = [
     withdrawn: ['floating-ip'],
     cause: NO_QUORUM,
     async begin(t) {
-      const ageMs = async (): Promise<number> => (await site.fleet.agent('b').client.call('status')).meta.ageMs
-      await Promise.all(['a', 'c'].map(async node => await site.fleet.kill(node)))
+      const ageMs = async (): Promise<number> => (await site.site.b.client.call('status')).meta.ageMs
+      await Promise.all(['a', 'c'].map(async node => await site.site.node(node).kill()))
       await until('the loss of the quorum', async () => (await site.problems('b')).includes(NO_QUORUM.problem))
       const ageBeforeMs = await ageMs()
       await site.restartAgentOfB()
       t.match(await firstProblemLine(), NO_QUORUM.firstLine)
       t.ok((await ageMs()) >= ageBeforeMs, 'the restart does not count as a contact with a leader')
-      return async () => await Promise.all(['a', 'c'].map(async node => await site.fleet.start(node)))
+      return async () => await Promise.all(['a', 'c'].map(async node => await site.site.node(node).start()))
     }
   },
   {
@@ -148,7 +146,7 @@ const SITUATIONS: readonly Situation[] = [
       await until('the new instance', async () => (await request(site.network.ip('b'))) === '200 8002')
       await site.type('c', 'service deregister shop')
       t.equal(await site.instances('b', 'shop'), 'next.c:8002')
-      t.match((await site.fleet.run('b', ['service', 'deregister', 'wiki'])).stderr, /is full, so the services/)
+      t.match((await site.site.b.try('service deregister wiki')).stderr, /is full, so the services/)
       return free
     }
   },
@@ -169,7 +167,7 @@ const SITUATIONS: readonly Situation[] = [
         `package add ${site.file('second.deb')}`
       ]
       // Some of them report that b lags, so their exit codes differ.
-      const typed = await Promise.all(changes.map(async line => await site.fleet.run('a', line.split(' '))))
+      const typed = await Promise.all(changes.map(async line => await site.site.a.try(line)))
       t.strictSame(
         typed.filter(({ stdout }) => stdout === ''),
         [],
@@ -189,7 +187,7 @@ const SITUATIONS: readonly Situation[] = [
 ]
 
 async function setUp(): Promise<void> {
-  await site.fleet.voters(3)
+  await site.site.voters(3)
   target = `${site.network.ip('client')}:${(await serveEcho(site.network.ip('client'))).port}`
   await site.type('a', 'role enable host')
   for (const role of ['dns', 'nginx', 'floating-ip', 'package-server'])
@@ -254,7 +252,7 @@ t.test('roles serve correctly or are withdrawn', { skip }, async t => {
         await untilServing()
       })
       t.strictSame(results, ['acceptable'])
-      const { items } = await site.fleet.agent('b').client.call('role-list')
+      const { items } = await site.site.b.client.call('role-list')
       t.strictSame(
         items.filter(({ here }) => here?.crashes).map(({ name, here }) => `${name}: ${here?.lastEnd}`),
         []

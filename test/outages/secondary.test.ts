@@ -10,8 +10,8 @@ import { availableParallelism } from 'node:os'
 import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
 import { Knot } from '../../packages/roles/dns/test/knot.ts'
-import { until } from '../rig/fleet.ts'
-import { type Cut, enterOwnNetwork } from '../rig/hosts/network.ts'
+import type { Cut } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, until } from '../rig/index.ts'
 import { DNS_PORT, resultsDuring, Site, siteUnavailable } from './site.ts'
 
 const skip = siteUnavailable('knotd', 'dig')
@@ -66,7 +66,7 @@ async function restart(t: Test, hasPeers: boolean): Promise<void> {
 t.test('Knot keeps every running service while its primary restarts', { skip }, async t => {
   site = new Site(t)
   const hosts = { own: site.network.ip('client'), primary: site.network.ip('b') }
-  await site.fleet.voters(3)
+  await site.site.voters(3)
   await site.type('a', 'role enable host')
   // The balancer's instance is ready before those of `host`, and must not displace them.
   await site.type('a', 'role enable nginx --on b')

@@ -14,9 +14,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { isOutOfSpace } from '@hivemind/system'
 import type { Test } from 'tap'
 import { Image, imagesUnavailable } from '../rig/hosts/disk-image.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { Network, networkUnavailable } from '../rig/hosts/network.ts'
+import { Network } from '../rig/hosts/network.ts'
+import { Cleanup, expectOk, Site as Fleet, networkUnavailable, unavailable, until } from '../rig/index.ts'
 
 export const siteUnavailable = (...programs: readonly string[]): string | false =>
   networkUnavailable() || imagesUnavailable('ext4') || unavailable('gunicorn', 'nginx', ...programs)
@@ -34,7 +33,7 @@ def application(request, respond):
 
 export class Site {
   readonly network: Network
-  readonly fleet: Fleet
+  readonly site: Fleet
   readonly disk: Image
   readonly #cleanup = new Cleanup()
   /** Runs a program with the boot ID that `b` has now. */
@@ -46,38 +45,40 @@ export class Site {
     t.teardown(() => cleanup.run())
     this.disk = new Image(cleanup, 'ext4', 400)
     this.network = new Network(cleanup, [...nodes, 'client'], 'client')
-    this.fleet = new Fleet({}, name => ({
-      address: this.network.address(name),
-      prefix: [...this.network.prefix(name), 'env', `HIVEMIND_LITE_SOCKET=${this.file(`${name}.sock`)}`],
-      ...(name === 'b' && { dataDir: join(this.disk.path, 'b') })
-    }))
+    this.site = new Fleet({
+      each: name => ({
+        address: this.network.address(name),
+        prefix: [...this.network.prefix(name), 'env', `HIVEMIND_LITE_SOCKET=${this.file(`${name}.sock`)}`],
+        ...(name === 'b' && { dataDir: join(this.disk.path, 'b') })
+      })
+    })
     cleanup.add(() => {
       this.network.killProcesses()
-      for (const { client } of this.fleet.agents.values()) client.close()
-      this.fleet.killAll()
+      for (const { client } of this.site.nodes.values()) client.close()
+      this.site.cleanup.run()
     })
     writeFileSync(this.file('shop.py'), APPLICATION)
   }
 
   file(name: string): string {
-    return join(this.fleet.directory, name)
+    return this.site.path(name)
   }
 
   /** Type a command that must succeed. @returns all that it prints */
   async type(node: string, line: string, ...more: readonly string[]): Promise<string> {
-    const { stdout, stderr } = expectOk(await this.fleet.run(node, [...line.split(' '), ...more, '--timeout', '90s']))
+    const { stdout, stderr } = expectOk(await this.site.node(node).try(line, ...more, '--timeout', '90s'))
     return stdout + stderr
   }
 
   /** The problems that a node lists, as `TYPE OBJECT`. */
   async problems(node = 'a'): Promise<readonly string[]> {
-    const { items } = await this.fleet.agent(node).client.call('problem-list')
+    const { items } = await this.site.node(node).client.call('problem-list')
     return items.map(({ type, object }) => `${type} ${object}`)
   }
 
   async startGunicorn(node: string, port: number): Promise<ChildProcess> {
     const [program = '', ...words] = [...this.network.prefix(node), 'gunicorn', '--bind', `0.0.0.0:${port}`, 'shop']
-    const child = spawn(program, words, { cwd: this.fleet.directory, stdio: 'ignore' })
+    const child = spawn(program, words, { cwd: this.site.directory, stdio: 'ignore' })
     child.unref()
     await until('gunicorn', async () => (await request(`${this.network.ip(node)}:${port}`)) === `200 ${port}`)
     return child
@@ -129,15 +130,14 @@ export class Site {
   }
 
   async restartAgentOfB(): Promise<void> {
-    await this.fleet.kill('b')
-    await this.fleet.start('b', { prefix: this.#bootPrefix })
+    await this.site.b.restart({ prefix: this.#bootPrefix })
   }
 
   /** Resolves when the log calls `b` unreachable. */
   async cutPowerOfB(): Promise<void> {
     this.disk.cutPower()
     await this.network.resetHost('b')
-    this.fleet.agent('b').pid = 0
+    this.site.b.pid = 0
     this.disk.restore()
     await until('the failure of b', async () => (await this.problems()).includes('unreachable node/b'))
   }
@@ -147,7 +147,7 @@ export class Site {
     writeFileSync(file, `${randomUUID()}\n`)
     const script = `mount --bind ${file} /proc/sys/kernel/random/boot_id && exec "$@"`
     this.#bootPrefix = ['unshare', '--mount', 'sh', '-c', script, 'sh']
-    await this.fleet.start('b', { prefix: this.#bootPrefix })
+    await this.site.b.start({ prefix: this.#bootPrefix })
   }
 }
 

@@ -19,12 +19,19 @@ import { OciLayout, randomLayer } from '../../packages/roles/hypervisor/test/sup
 import { lacksForRegistry, push, startRegistry } from '../../packages/roles/hypervisor/test/support/registry.ts'
 import { tarArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
 import { get } from '../rig/clients/steady-clients.ts'
-import { type CommandResult, expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import {
+  Cleanup,
+  type CommandResult,
+  enterOwnNetwork,
+  expectOk,
+  run,
+  runSystem,
+  unavailable,
+  until
+} from '../rig/index.ts'
 import { Pebble } from '../rig/programs/pebble.ts'
+import { applyFile, appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 import { Front } from './front.ts'
 
 const skip = appsUnavailable() || lacksForRegistry() || unavailable('pebble', 'tinyproxy')
@@ -35,13 +42,9 @@ if (skip !== false) {
 enterOwnNetwork({ hidesMounts: true })
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
+const cluster = appSite({ cleanup })
 t.teardown(() => cleanup.run())
-const {
-  network,
-  fleet,
-  fleet: { directory }
-} = cluster
+const { network, directory } = cluster
 
 /** Two addresses of this process. No node has a route to the second. */
 const NEAR = network.ip('client')
@@ -96,7 +99,7 @@ async function openFront(target: string, address: string, fails: boolean): Promi
 }
 
 const hivemind = async (node: string, line: string, input = ''): Promise<string> =>
-  expectOk(await cluster.run(line.split(' '), node, input)).stdout
+  await cluster.node(node).run(line, { input })
 
 const SITES = [
   { node: 'a', how: 'although every third request fails', address: NEAR, fails: true, env: { HTTPS_PROXY: DEAD } },
@@ -105,10 +108,10 @@ const SITES = [
 
 t.before(async () => {
   for (const { node, env } of SITES) {
-    const { address, prefix } = await fleet.addAgent(node)
+    const { address, prefix } = await cluster.add(node)
     const words = ['init', '--name', node, '--listen', address]
-    expectOk(await fleet.run(node, words, { prefix, env: { ...env, NODE_EXTRA_CA_CERTS: caFile } }))
-    fleet.started(node)
+    await cluster.node(node).run(words, { prefix, env: { ...env, NODE_EXTRA_CA_CERTS: caFile } })
+    cluster.node(node).adoptAgent()
     for (const role of ['hypervisor', 'nginx', 'hivemind-notifier --set afterSeconds=0'])
       await hivemind(node, `role enable ${role}`)
   }
@@ -119,8 +122,8 @@ for (const { node, how, address, fails } of SITES) {
     const front = await openFront(`http://127.0.0.1:${registry.port}`, address, fails)
     const web = { image: `${front.host}/web:1`, mem_limit: '32M', stop_signal: 'SIGKILL' }
     writeFileSync(`${directory}/compose.yaml`, JSON.stringify({ name: 'shop', services: { web } }))
-    expectOk(await cluster.apply(`${directory}/compose.yaml`, ['--yes'], node))
-    t.equal(cluster.containers(node).length, 1)
+    expectOk(await applyFile(cluster, `${directory}/compose.yaml`, ['--yes'], node))
+    t.equal(containersOf(cluster, node).length, 1)
     t.strictSame(front.faults, fails ? [429, 503, 'cut'] : [])
   })
 
@@ -192,12 +195,12 @@ t.test('a role reaches a server with several addresses whose handshake takes a s
     ].join('; ')
   )
   await hivemind('a', 'secret set hivemind-webhook --roles hivemind-notifier', `https://far.test:${front.port}/`)
-  t.match(await cluster.run(['notice', 'test'], 'a'), { code: 0 })
+  t.match(await cluster.a.try('notice test'), { code: 0 })
 })
 
 /** Type a command on host c, which has no agent. */
 const onLaptop = async (line: string, env: NodeJS.ProcessEnv = {}): Promise<CommandResult> =>
-  await run(line.split(' '), fleet.agent('b').hivemind, {
+  await run(line.split(' '), cluster.b.hivemind, {
     prefix: network.prefix('c'),
     env: { HOME: directory, XDG_CONFIG_HOME: directory, NO_PROXY: 'none', ...env }
   })

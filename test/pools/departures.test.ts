@@ -7,11 +7,9 @@
  */
 import { join } from 'node:path'
 import t from 'tap'
-import { copyExample } from '../../scripts/testing/example-projects.ts'
-import { runSystem } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork, networkUnavailable } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, expectOk, networkUnavailable, runSystem, until } from '../rig/index.ts'
 import { Postgres, postgresUnavailable, query } from '../rig/programs/postgres.ts'
+import { copyExample } from '../rig/repository.ts'
 import { MachineCluster } from './machine-cluster.ts'
 
 const skip = networkUnavailable() || postgresUnavailable()
@@ -33,7 +31,7 @@ const SHRINKS = 4
 async function failOver(cluster: MachineCluster, steps: readonly string[], begin: () => Promise<unknown>) {
   const holder = await until('a holder', async () => await cluster.holder())
   const killed = Promise.withResolvers<void>()
-  const kill = async (): Promise<void> => await cluster.fleet.kill(holder).then(killed.resolve, killed.reject)
+  const kill = async (): Promise<void> => await cluster.site.node(holder).kill().then(killed.resolve, killed.reject)
   const left = [...steps]
   cluster.provider.interrupt = async step => {
     if (step !== left[0]) return
@@ -44,7 +42,7 @@ async function failOver(cluster: MachineCluster, steps: readonly string[], begin
   if (steps.length === 0) await kill()
   await killed.promise
   await until('another holder', async () => ![null, holder].includes(await cluster.holder()), 180_000)
-  await cluster.fleet.start(holder)
+  await cluster.site.node(holder).start()
 }
 
 t.test('20 shrinks with five failovers are recorded as 20 departures and no failure', { skip }, async t => {
@@ -53,9 +51,9 @@ t.test('20 shrinks with five failovers are recorded as 20 departures and no fail
   t.teardown(async () => await cluster.stop().finally(() => postgres.stop()))
   runSystem('ip', 'link', 'set', 'lo', 'up')
   await Promise.all([postgres.start([HOST]), cluster.start(3, { minimum: SHRINKS + 1, maximum: SHRINKS + 1 })])
-  const type = async (line: string, input = '') => expectOk(await cluster.fleet.run('a', line.split(' '), { input }))
+  const type = async (line: string, input = '') => expectOk(await cluster.site.a.try(line, { input }))
   const resize = async (size: number) => await type(`pool change px --minimum ${size} --maximum ${size}`)
-  const inventory = join(copyExample('provisioning', cluster.fleet.directory), 'inventory')
+  const inventory = join(copyExample('provisioning', cluster.site.directory), 'inventory')
   await type('secret set inventory-password --roles inventory', 'unused')
   await type(`role enable ${inventory} --on a,b,c --set host=${HOST} --set user=postgres --set database=postgres`)
 
@@ -85,7 +83,7 @@ t.test('20 shrinks with five failovers are recorded as 20 departures and no fail
   t.strictSame(await namesWith('node:left'), gone)
   t.strictSame(await namesWith('node:failed'), [])
   t.strictSame([...cluster.provider.machines.keys()], [last?.instance], 'no machine is left over')
-  const { items } = await cluster.fleet.agent('a').client.call('process-list')
+  const { items } = await cluster.site.a.client.call('process-list')
   t.strictSame(
     items.map(({ name }) => name),
     [`${last?.name}.helper-1`],

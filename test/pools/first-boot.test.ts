@@ -6,10 +6,8 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, until } from '../rig/index.ts'
 import { MachineCluster } from './machine-cluster.ts'
 
 const SHOP = `import { defineRole } from '@hivemind/role'
@@ -26,9 +24,9 @@ exec hivemind join {{peers}} --name {{name}} --token {{token}} --listen "127.0.0
 
 const cluster = new MachineCluster()
 t.teardown(() => cluster.stop())
-const path = (name: string): string => join(cluster.fleet.directory, name)
+const path = (name: string): string => cluster.site.path(name)
 const run = async (words: string, input?: string): Promise<string> =>
-  expectOk(await cluster.fleet.run('a', words.split(' '), input === undefined ? {} : { input })).stdout
+  await cluster.site.a.run(words, input === undefined ? {} : { input })
 const shown = async (reason: RegExp) =>
   await until(
     String(reason),

@@ -10,8 +10,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { FakeProvider, type Machine, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { expectOk, freePort, Site, until } from '../rig/index.ts'
 
 const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 
@@ -34,7 +33,7 @@ export const role = defineRole({
 export type MachineRow = Readonly<Record<'name' | 'state' | 'instance' | 'reason', string>>
 
 export class MachineCluster {
-  readonly fleet = new Fleet()
+  readonly site = new Site()
   readonly provider = new FakeProvider('hetzner')
   /** Names of machines that were created, and of those that were deleted while somebody was connected. */
   readonly created: string[] = []
@@ -44,7 +43,7 @@ export class MachineCluster {
   readonly #machines = new Map<string, string>()
 
   constructor() {
-    this.#loads = join(this.fleet.directory, 'loads')
+    this.#loads = this.site.path('loads')
     this.provider.changed = (machine, exists) => {
       void (exists ? this.#boot(machine) : this.#end(machine))
     }
@@ -53,14 +52,14 @@ export class MachineCluster {
   /** @param pool - fields that differ from a pool that grows and shrinks at once */
   async start(voters: number, pool: object = {}): Promise<void> {
     mkdirSync(this.#loads)
-    const bin = join(this.fleet.directory, 'bin')
+    const bin = this.site.path('bin')
     mkdirSync(bin)
     writeFileSync(join(bin, 'hivemind'), `#!/bin/sh\nexec "${process.execPath}" "${HIVEMIND}" "$@"\n`)
     chmodSync(join(bin, 'hivemind'), 0o755)
     writeFileSync(join(bin, 'carrier.ts'), CARRIER)
-    const [, { url }] = await Promise.all([this.fleet.voters(voters), this.provider.listen()])
+    const [, { url }] = await Promise.all([this.site.voters(voters), this.provider.listen()])
     const command = async (words: readonly string[], input?: string): Promise<unknown> =>
-      expectOk(await this.fleet.run('a', words, input === undefined ? {} : { input }))
+      expectOk(await this.site.a.try(words, input === undefined ? {} : { input }))
     const settings = { providers: { hetzner: { url } }, reportSeconds: 1 }
     await command(['secret', 'set', 'hetzner-token', '--roles', 'fleet'], TOKEN)
     await command(['secret', 'set', 'fleet-user-data', '--roles', 'fleet'], USER_DATA)
@@ -114,7 +113,7 @@ export class MachineCluster {
   }
 
   #living() {
-    const [first] = [...this.fleet.agents.values()].filter(({ pid }) => pid !== 0)
+    const [first] = [...this.site.nodes.values()].filter(({ pid }) => pid !== 0)
     if (first === undefined) throw new Error('no agent is running')
     return first
   }
@@ -137,7 +136,7 @@ export class MachineCluster {
           machines.length === count &&
           machines.every(({ state }) => state === 'ready') &&
           [...this.provider.machines.keys()].sort().join() === ids &&
-          nodes.length === count + this.fleet.agents.size &&
+          nodes.length === count + this.site.nodes.size &&
           machines
         )
       },
@@ -147,8 +146,7 @@ export class MachineCluster {
 
   /** Kill the agent of a voter, and start it again. */
   async restart(name: string): Promise<void> {
-    await this.fleet.kill(name)
-    await this.fleet.start(name)
+    await this.site.node(name).restart()
   }
 
   /** The voter that holds the role; null while there is none. */
@@ -159,9 +157,9 @@ export class MachineCluster {
 
   async #boot({ body: { name, user_data: script } }: Machine): Promise<void> {
     this.created.push(String(name))
-    const directory = join(this.fleet.directory, String(name))
+    const directory = this.site.path(String(name))
     this.#machines.set(String(name), directory)
-    const PATH = `${join(this.fleet.directory, 'bin')}:${process.env['PATH']}`
+    const PATH = `${this.site.path('bin')}:${process.env['PATH']}`
     const env = { ...process.env, PATH, PORT: String(await freePort()), DIRECTORY: directory }
     const { stderr } = spawn('sh', ['-c', String(script)], { stdio: ['ignore', 'ignore', 'pipe'], env })
     // Otherwise a join that fails shows only as a timeout.
@@ -194,6 +192,6 @@ export class MachineCluster {
   async stop(): Promise<void> {
     await this.provider[Symbol.asyncDispose]()
     for (const name of this.#machines.keys()) this.#kill(name)
-    await this.fleet.stop()
+    await this.site.stop()
   }
 }

@@ -8,7 +8,7 @@
  * Roles: fleet.
  */
 import t from 'tap'
-import { expectOk, until } from '../rig/fleet.ts'
+import { expectOk, until } from '../rig/index.ts'
 import { MachineCluster } from './machine-cluster.ts'
 
 const ROUNDS = Number(process.env['FLEET_ROUNDS'] ?? 2)
@@ -40,7 +40,7 @@ function killAt(step: string, victim: 'holder' | 'leader'): () => Promise<void> 
   const strike = async (): Promise<void> => {
     if (!armed) return
     armed = false
-    const name = victim === 'leader' ? (await cluster.fleet.leader()).name : await cluster.holder()
+    const name = victim === 'leader' ? (await cluster.site.leader()).name : await cluster.holder()
     if (name === null) armed = true
     else await cluster.restart(name).then(done.resolve, done.reject)
   }
@@ -90,7 +90,7 @@ t.test('a killed holder or leader leaves no orphan, no duplicate and no dead nod
 t.test('a pool with machines cannot be renamed, at any node', async t => {
   await cluster.settled(1)
   for (const node of ['a', 'b', 'c']) {
-    const { code, stderr } = await cluster.fleet.run(node, ['resource', 'change', 'pool/px', '--name', 'other'])
+    const { code, stderr } = await cluster.site.node(node).try('resource change pool/px --name other')
     t.not(code, 0)
     t.match(stderr, /renaming pool px would delete its machines/)
   }
@@ -99,7 +99,7 @@ t.test('a pool with machines cannot be renamed, at any node', async t => {
 t.test('a pool that must shrink cancels a refused order, and keeps the machine that works', async t => {
   const [working] = await cluster.settled(1)
   const resize = async (size: string): Promise<unknown> =>
-    expectOk(await cluster.fleet.run('a', ['pool', 'change', 'px', '--minimum', size, '--maximum', size]))
+    expectOk(await cluster.site.a.try('pool change px --minimum', size, '--maximum', size))
   const staying = async (): Promise<readonly string[]> =>
     (await cluster.machines()).filter(({ state }) => /wanted|requested|ready/.test(state)).map(({ name }) => name)
   cluster.provider.soldOut.add('cx22 in fsn1')

@@ -13,8 +13,7 @@ import { underCauses } from '@hivemind/api/health'
 import t, { type Test } from 'tap'
 import { local, MachineDirectory } from '../../packages/roles/fleet/src/local/local.ts'
 import { skip } from '../../packages/roles/nginx/test/nginx.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 
 const HIVEMIND = join(import.meta.dirname, '../../packages/node/cli/bin/hivemind.js')
 const CAPACITY = 12
@@ -50,21 +49,21 @@ export const role = defineRole({
 })`
 
 async function startShop(t: Test) {
-  const fleet = new Fleet()
-  const directory = join(fleet.directory, 'machines')
+  const site = new Site()
+  const directory = site.path('machines')
   const machines = new MachineDirectory(directory)
   const stopped = new AbortController()
   t.teardown(async () => {
     stopped.abort()
-    for (const role of ['fleet', 'nginx']) await fleet.run('a', ['role', 'disable', role, '--yes'])
+    for (const role of ['fleet', 'nginx']) await site.a.try('role disable', role, '--yes')
     for (const { machine } of machines.read()) await local({ directory, command: [] }).delete(machine)
-    await fleet.stop()
+    await site.stop()
   })
-  const { client } = await fleet.init()
+  const { client } = await site.init()
   const command = async (line: string, ...more: readonly string[]): Promise<string> =>
-    expectOk(await fleet.run('a', [...line.split(' '), ...more, '--timeout', '120s'])).stdout
+    await site.a.run(line, ...more, '--timeout', '120s')
   const port = await freePort()
-  const shop = join(fleet.directory, 'shop.ts')
+  const shop = site.path('shop.ts')
   writeFileSync(shop, SHOP)
   const provider = { directory, command: [process.execPath, HIVEMIND], isolation: 'processes' }
   await command('role enable nginx --on a --config', JSON.stringify({ port, address: { a: '127.0.0.1' } }))

@@ -7,20 +7,19 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { expectOk, freePort, run, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-const pathOf = (name: string): string => join(fleet.directory, name)
+const site = new Site()
+const pathOf = (name: string): string => site.path(name)
 const own = pathOf('own-project')
 const other = pathOf('other-project')
 const copy = pathOf('copy')
 t.teardown(async () => {
   await run(['agent', 'stop', '--data-dir', copy])
-  await fleet.stop()
+  await site.stop()
 })
 
-const { dataDir } = await fleet.init('a')
+const { dataDir } = await site.init('a')
 const type = async (line: string, on = dataDir) => expectOk(await run([...line.split(' '), '--data-dir', on]))
 
 async function setSecret(name: string, value: string, on = dataDir): Promise<void> {

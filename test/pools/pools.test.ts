@@ -8,22 +8,21 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { killProcesses } from '../../packages/roles/fleet/src/local/machine-processes.ts'
-import { type CommandResult, expectOk, Fleet, until } from '../rig/fleet.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-const machines = join(fleet.directory, 'machines')
+const site = new Site()
+const machines = site.path('machines')
 t.teardown(async () => {
   const homes = existsSync(machines) ? readdirSync(machines, { withFileTypes: true }) : []
   for (const home of homes.filter(entry => entry.isDirectory())) await killProcesses(join(machines, home.name))
-  await fleet.stop()
+  await site.stop()
 })
 
-const hivemind = async (line: string): Promise<CommandResult> => await fleet.run('a', line.split(' '))
-const text = async (line: string): Promise<string> => expectOk(await hivemind(line)).stdout
+const text = async (line: string): Promise<string> => expectOk(await site.a.try(line)).stdout
 const items = async (line: string): Promise<ReadonlyArray<Readonly<Record<string, unknown>>>> =>
   JSON.parse(await text(`${line} -o json`)).items
 
-await fleet.voters(3)
+await site.voters(3)
 await text(`role enable fleet --on c --set providers.local.directory=${machines}`)
 
 t.test('a dry run adds no pool', async t => {
@@ -63,26 +62,26 @@ t.test('raw JSON and old options still work', async t => {
 })
 
 t.test('a load that is too long for a URL reaches the simulation', async t => {
-  t.match(await hivemind(`scale simulate px ${Array(12_096).fill(100).join()}`), { stderr: /numbers need --every/ })
+  t.match(await site.a.try(`scale simulate px ${Array(12_096).fill(100).join()}`), { stderr: /numbers need --every/ })
 })
 
 t.test('an unknown pool ends a command with 5', async t => {
-  t.match(await hivemind('pool show none'), { code: 5, stderr: /there is no pool "none"/ })
+  t.match(await site.a.try('pool show none'), { code: 5, stderr: /there is no pool "none"/ })
 })
 
 t.test('lists come from the log while the holder is down', async t => {
-  await fleet.kill('c')
+  await site.c.kill()
   t.same(
     (await items('pool list')).map(({ name }) => name),
     ['px', 'raw']
   )
   t.match(await items('fleet list'), [{ pool: 'px', state: 'joined' }])
   t.match(await items('scale history px'), [{ change: 'create 1' }])
-  await fleet.start('c')
+  await site.c.start()
 })
 
 t.test('a removal names the machines that it drains', async t => {
-  await until('the holder', async () => (await hivemind('scale status')).code === 0)
+  await until('the holder', async () => (await site.a.try('scale status')).code === 0)
   t.match(await text('pool remove px'), /these machines are drained, .*: px-/)
   await until('the drain', async () => (await items('fleet list')).every(({ state }) => state !== 'joined'))
 })

@@ -4,16 +4,13 @@
  */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
-import { Fleet, run, startCommand } from '../rig/fleet.ts'
 import { exportLog } from '../rig/clients/logs.ts'
-import { freePort } from '../rig/ports.ts'
 import { appendNumbers, newLedger } from '../rig/clients/writers.ts'
+import { freePort, run, Site, startCommand } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 interface Saved {
   readonly meta: { readonly index: number; readonly chain: string; readonly members: number }
@@ -21,11 +18,11 @@ interface Saved {
 }
 
 t.test('a backup taken under load can be verified and restored elsewhere', async t => {
-  const a = await fleet.init('a')
-  await fleet.join('b', 'a')
-  const token = await fleet.token()
+  const a = await site.init('a')
+  await site.join('b', 'a')
+  const token = await site.token()
   const ledger = newLedger()
-  const file = join(fleet.directory, 'x.hivebak')
+  const file = site.path('x.hivebak')
   const writing = appendNumbers([a.client], ledger, {
     first: 0,
     count: 5_000,
@@ -33,12 +30,12 @@ t.test('a backup taken under load can be verified and restored elsewhere', async
     deadlineMs: 60_000,
     pad: 'x'.repeat(500)
   })
-  const saved = await fleet.run('a', ['backup', 'save', file, '-o', 'json'])
+  const saved = await site.a.try('backup save', file, '-o', 'json')
   await writing
   t.equal(saved.code, 0, saved.stderr)
   const { meta, replayed } = (JSON.parse(saved.stdout) as { readonly item: Saved }).item
   t.ok(replayed, 'the state follows from the history in the backup')
-  t.equal((await fleet.run('a', ['backup', 'save', file])).code, 6, 'an existing file is not overwritten')
+  t.equal((await site.a.try('backup save', file)).code, 6, 'an existing file is not overwritten')
 
   const before = readdirSync(tmpdir()).filter(name => name.startsWith('hivemind-verify-')).length
   const verified = await run(['backup', 'verify', file])
@@ -49,11 +46,11 @@ t.test('a backup taken under load can be verified and restored elsewhere', async
     'no temporary files remain'
   )
   const elsewhere = await run(['backup', 'verify', file], undefined, {
-    env: { TMPDIR: join(fleet.directory, 'missing') }
+    env: { TMPDIR: site.path('missing') }
   })
   t.equal(elsewhere.code, 0, `a backup is verified without a writable /tmp: ${elsewhere.stderr}`)
 
-  const dataDir = join(fleet.directory, 'n')
+  const dataDir = site.path('n')
   const listen = `127.0.0.1:${await freePort()}`
   const restored = await run([
     'backup',
@@ -85,7 +82,7 @@ t.test('a backup taken under load can be verified and restored elsewhere', async
     '--name',
     'z',
     '--data-dir',
-    join(fleet.directory, 'z'),
+    site.path('z'),
     '--listen',
     `127.0.0.1:${await freePort()}`,
     '--token',
@@ -95,10 +92,10 @@ t.test('a backup taken under load can be verified and restored elsewhere', async
 })
 
 t.test('a modified backup is refused, and the target stays empty', async t => {
-  const file = join(fleet.directory, 'x.hivebak')
+  const file = site.path('x.hivebak')
   const bytes = readFileSync(file)
-  const bad = join(fleet.directory, 'bad.hivebak')
-  const target = join(fleet.directory, 'never')
+  const bad = site.path('bad.hivebak')
+  const target = site.path('never')
   for (const [what, changed] of [
     ['one bit', Buffer.from(bytes.map((byte, at) => (at === bytes.length >> 1 ? byte ^ 1 : byte)))],
     ['a truncated file', bytes.subarray(0, -1)],
@@ -115,15 +112,15 @@ t.test('a modified backup is refused, and the target stays empty', async t => {
 })
 
 t.test('an exported state becomes a cluster without history', async t => {
-  const file = join(fleet.directory, 'state.json')
-  const result = await fleet.run('a', ['state', 'export'])
+  const file = site.path('state.json')
+  const result = await site.a.try('state export')
   t.equal(result.code, 0, result.stderr)
   writeFileSync(file, result.stdout)
   const { item } = JSON.parse(result.stdout) as {
     readonly item: { readonly state: { readonly appliedIndex: number; readonly members: readonly unknown[] } }
   }
   t.equal(item.state.members.length, 2)
-  const dataDir = join(fleet.directory, 'i')
+  const dataDir = site.path('i')
   const made = await run([
     'state',
     'import',
@@ -145,16 +142,16 @@ t.test('an exported state becomes a cluster without history', async t => {
 })
 
 t.test('- is stdout, which gets the content and nothing else', async t => {
-  const { dataDir } = await fleet.init('piped')
+  const { dataDir } = await site.init('piped')
   const inShell = async (words: string, rest: string) =>
-    await fleet.run('piped', words.split(' '), {
-      prefix: ['bash', '-c', `cd ${fleet.directory}; set -o pipefail; "$@" ${rest}`, 'bash']
+    await site.node('piped').try(words, {
+      prefix: ['bash', '-c', `cd ${site.directory}; set -o pipefail; "$@" ${rest}`, 'bash']
     })
   t.match(await inShell('backup save -', '| cat > piped.hivebak'), { code: 0, stderr: /^cluster +test/m })
-  t.match(await run(['backup', 'inspect', join(fleet.directory, 'piped.hivebak')]), { code: 0 })
+  t.match(await run(['backup', 'inspect', site.path('piped.hivebak')]), { code: 0 })
   t.match(await inShell('debug bundle - -o json', '> piped.tar.gz'), { stderr: /"kind": "DebugBundle"/ })
-  t.match(String(gunzipSync(readFileSync(join(fleet.directory, 'piped.tar.gz')))), 'manifest.json')
-  t.notOk(existsSync(join(fleet.directory, '-')))
+  t.match(String(gunzipSync(readFileSync(site.path('piped.tar.gz')))), 'manifest.json')
+  t.notOk(existsSync(site.path('-')))
   t.match(await inShell('backup save -', '> /dev/full'), { code: 1, stderr: /HIVE_CLI_OUTPUT/ })
   const typed = startCommand(['backup', 'save', '-', '--data-dir', dataDir], 'terminal')
   await typed.ended

@@ -1,12 +1,6 @@
-/**
- * Goal: after `backup restore` and after `recover`, a consumer with a store waits for an admin. A position that
- * survived then continues without a gap, although the store has a higher fence, and a lost one stops, although the new
- * log has outgrown it. Method: real agents, at which the test types the remedies of the problems.
- */
-import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { Ledger, order, stopAgent, typeAt } from '../rig/fixtures/roles/ledger.ts'
-import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { expectOk, run, type Site, startSite, until } from '../rig/index.ts'
 
 interface Loss {
   /** Keep the history up to here. */
@@ -15,93 +9,89 @@ interface Loss {
   readonly goBack: () => Promise<void>
 }
 
-async function remedyOf(fleet: Fleet, type: string, { name }: Ledger): Promise<string> {
+async function remedyOf(site: Site, type: string, { name }: Ledger): Promise<string> {
   return await until(`${type} of ${name}`, async () => {
-    const { items } = await fleet.agent('n').client.call('problem-list')
+    const { items } = await site.node('n').client.call('problem-list')
     const problem = items.find(one => one.type === type && one.object.startsWith(`role/${name}`))
     return /hivemind (role seek [\w -]+)/.exec(problem?.remedy ?? '')?.[1]
   })
 }
 
-async function problemTypesOf(fleet: Fleet, { name }: Ledger): Promise<readonly string[]> {
-  const { items } = await fleet.agent('n').client.call('problem-list')
+async function problemTypesOf(site: Site, { name }: Ledger): Promise<readonly string[]> {
+  const { items } = await site.node('n').client.call('problem-list')
   return items.filter(({ object }) => object === `role/${name}/orders`).map(({ type }) => type)
 }
 
-async function loseHistory(t: Test, fleet: Fleet, { keep, goBack }: Loss): Promise<void> {
-  const type = async (node: string, line: string) => expectOk(await typeAt(fleet, node, line))
-  const kept = new Ledger(fleet.directory, 'kept')
-  const lost = new Ledger(fleet.directory, 'lost')
+async function loseHistory(t: Test, site: Site, { keep, goBack }: Loss): Promise<void> {
+  const type = async (node: string, line: string) => expectOk(await typeAt(site, node, line))
+  const kept = new Ledger(site.directory, 'kept')
+  const lost = new Ledger(site.directory, 'lost')
   for (const { source } of [kept, lost]) await type('a', `role enable ${source} --on a`)
-  await order(fleet, 'a', 1, 2)
+  await order(site, 'a', 1, 2)
   for (const ledger of [kept, lost]) await ledger.through(2)
   await keep()
 
-  const fill = async (node: string) => (await fleet.agent(node).client.log.append({ type: 'fill', payload: 0 })).index
+  const fill = async (node: string) => (await site.node(node).client.log.append({ type: 'fill', payload: 0 })).index
   for (let count = 0; count < 50; count++) await fill('a')
   const firstFence = kept.store().fence
   await type('a', 'role disable kept --yes')
   await type('a', `role enable ${kept.source} --on a`)
   await until('a higher fence', () => kept.store().fence > firstFence)
   await type('a', 'role disable kept --yes')
-  const lostIndex = await order(fleet, 'a', 3)
+  const lostIndex = await order(site, 'a', 3)
   await lost.through(3)
   const before = kept.store()
   await goBack()
 
-  await until('a leader', async () => (await fleet.agent('n').client.status()).leader)
+  await until('a leader', async () => (await site.node('n').client.status()).leader)
   for (const { name } of [kept, lost]) await type('n', `node add n --role ${name}`)
-  await order(fleet, 'n', 4)
+  await order(site, 'n', 4)
   while ((await fill('n')) <= lostIndex);
-  await order(fleet, 'n', 5)
+  await order(site, 'n', 5)
   t.same([...new Set(await kept.through(5, 'copies'))], [1, 2, 4, 5], 'a consumer without a store does not wait')
-  const confirmation = await remedyOf(fleet, 'consumer-unconfirmed', kept)
+  const confirmation = await remedyOf(site, 'consumer-unconfirmed', kept)
   t.same(kept.store(), before, 'a drill leaves the store alone')
   await type('n', confirmation)
   t.same(await kept.through(5), [1, 2, 4, 5])
   t.ok(kept.store().fence < before.fence, 'the fence has gone back')
 
-  const confirmed = await typeAt(fleet, 'n', await remedyOf(fleet, 'consumer-unconfirmed', lost))
+  const confirmed = await typeAt(site, 'n', await remedyOf(site, 'consumer-unconfirmed', lost))
   t.match(confirmed, { code: 10, stdout: 'another history' })
-  t.notOk((await problemTypesOf(fleet, lost)).includes('consumer-unconfirmed'), 'it waits for no admin any more')
-  const skip = await remedyOf(fleet, 'consumer-stopped', lost)
+  t.notOk((await problemTypesOf(site, lost)).includes('consumer-unconfirmed'), 'it waits for no admin any more')
+  const skip = await remedyOf(site, 'consumer-stopped', lost)
   t.match(confirmed.stdout, `hivemind ${skip}`, 'the failed seek has named the remedy')
-  t.strictSame(await problemTypesOf(fleet, lost), ['consumer-stopped'])
+  t.strictSame(await problemTypesOf(site, lost), ['consumer-stopped'])
   t.same(lost.store().numbers, [1, 2, 3])
   await type('n', skip)
-  t.strictSame(await problemTypesOf(fleet, lost), [])
+  t.strictSame(await problemTypesOf(site, lost), [])
   t.same(await lost.through(5), [1, 2, 3, 4, 5])
 }
 
 t.test('consumers miss no event of a restored cluster', async t => {
-  const fleet = new Fleet()
-  t.teardown(() => fleet.stop())
-  await fleet.init('a')
-  const file = join(fleet.directory, 'cluster.hivebak')
-  await loseHistory(t, fleet, {
-    keep: async () => expectOk(await fleet.run('a', ['backup', 'save', file])),
+  const site = await startSite({ t })
+  const file = site.path('cluster.hivebak')
+  await loseHistory(t, site, {
+    keep: async () => expectOk(await site.a.try('backup save', file)),
     async goBack() {
-      await fleet.kill('a')
-      const { address } = await fleet.addAgent('n')
-      expectOk(await fleet.run('n', ['backup', 'restore', file, '--name', 'n', '--listen', address]))
-      await fleet.start('n')
+      await site.a.kill()
+      const { address } = await site.add('n')
+      await site.node('n').run('backup restore', file, '--name', 'n', '--listen', address)
+      await site.node('n').start()
     }
   })
 })
 
 t.test('consumers miss no event of a cluster that was recovered from a node that lagged', async t => {
-  const fleet = new Fleet()
-  t.teardown(() => fleet.stop())
-  await fleet.voters(2)
-  const { dataDir } = await fleet.join('n', 'a', ['--voter'])
-  await loseHistory(t, fleet, {
-    keep: async () => await stopAgent(fleet, 'n'),
+  const site = await startSite({ t, nodes: 'ab' })
+  const { dataDir } = await site.join('n', 'a', ['--voter'])
+  await loseHistory(t, site, {
+    keep: async () => await stopAgent(site, 'n'),
     async goBack() {
-      for (const name of ['a', 'b']) await fleet.kill(name)
+      for (const name of ['a', 'b']) await site.node(name).kill()
       const planned = expectOk(await run(['recover', 'plan', dataDir, '-o', 'json']))
       const { hash } = (JSON.parse(planned.stdout) as { item: { hash: string } }).item
       expectOk(await run(['recover', 'apply', dataDir, '--plan', hash, '--reason', 'a and b burnt', '--yes']))
-      await fleet.start('n')
+      await site.node('n').start()
     }
   })
 })

@@ -6,16 +6,16 @@
 import { closeSync, openSync, readdirSync, readFileSync, rmSync, truncateSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { type Agent, Fleet, run, until } from '../rig/fleet.ts'
 import { convergedLogs } from '../rig/clients/logs.ts'
 import { appendNumbers, logErrors, newLedger } from '../rig/clients/writers.ts'
+import { type Node, run, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const ledger = newLedger()
-t.teardown(() => fleet.stop())
+t.teardown(() => site.stop())
 
 t.before(async () => {
-  const agents = await fleet.voters(3)
+  const agents = await site.voters(3)
   await appendNumbers(
     agents.map(agent => agent.client),
     ledger,
@@ -24,7 +24,7 @@ t.before(async () => {
 })
 
 /** The newest segment. Older ones may contain replaced entries, whose damage is harmless. */
-const segmentOf = (agent: Agent): string => {
+const segmentOf = (agent: Node): string => {
   const folder = join(agent.dataDir, 'wal')
   return join(
     folder,
@@ -45,9 +45,9 @@ function middleOf(segment: string): number {
   return middle
 }
 
-async function follower(): Promise<Agent> {
-  const leader = await fleet.leader()
-  const found = [...fleet.agents.values()].find(agent => agent !== leader)
+async function follower(): Promise<Node> {
+  const leader = await site.leader()
+  const found = [...site.nodes.values()].find(agent => agent !== leader)
   if (found === undefined) throw new Error('there is no follower')
   return found
 }
@@ -55,26 +55,26 @@ async function follower(): Promise<Agent> {
 async function repairedAfter(
   t: Pick<typeof import('tap').default, 'match' | 'same'>,
   damage: (segment: string) => void,
-  which: Agent | null = null
+  which: Node | null = null
 ): Promise<void> {
   const agent = which ?? (await follower())
-  await fleet.kill(agent.name)
+  await site.node(agent.name).kill()
   damage(segmentOf(agent))
-  await appendNumbers([(await fleet.leader()).client], ledger, {
+  await appendNumbers([(await site.leader()).client], ledger, {
     first: ledger.acknowledged.size,
     count: 50,
     inFlight: 8,
     deadlineMs: 30_000,
     whileDegraded: 'wait'
   })
-  await fleet.start(agent.name)
+  await site.node(agent.name).start()
   const status = await until('the damage to be repaired', async () => {
     const seen = await agent.client.status()
     return seen.repair === null && seen.leader !== null && seen
   })
   t.match(status.agent.diskNotes.join('\n'), /damaged|lost/, 'status shows the damage')
   t.match(readFileSync(join(agent.dataDir, 'agent.log'), 'utf8'), /whole again|damaged|lost/)
-  for (const rows of await convergedLogs([...fleet.agents.values()])) t.same(logErrors(ledger, rows), [])
+  for (const rows of await convergedLogs([...site.nodes.values()])) t.same(logErrors(ledger, rows), [])
 }
 
 function flip(segment: string, at: number): void {
@@ -92,7 +92,7 @@ t.test('a founder whose log is damaged near its beginning is repaired by its kno
       if (first === -1) throw new Error(`${segment} contains no token`)
       flip(segment, first)
     },
-    fleet.agent('a')
+    site.a
   )
 })
 
@@ -106,14 +106,14 @@ t.test('a truncated segment in the middle of the log is detected and repaired', 
 
 t.test('a node without its log is refused under its old identity, and joins with a new one', async t => {
   const agent = await follower()
-  await fleet.kill(agent.name)
+  await site.node(agent.name).kill()
   rmSync(join(agent.dataDir, 'wal'), { recursive: true })
   rmSync(join(agent.dataDir, 'db'), { recursive: true })
-  const result = await fleet.runToEnd(agent.name)
+  const result = await site.node(agent.name).runToEnd()
   t.equal(result.code, 79)
   t.match(result.stderr, /HIVE_AGENT_AMNESIA/)
 
-  const { dataDir } = await fleet.leader()
+  const { dataDir } = await site.leader()
   for (const words of [
     ['cp', 'remove', agent.name],
     ['node', 'remove', agent.name]
@@ -122,13 +122,13 @@ t.test('a node without its log is refused under its old identity, and joins with
     t.equal(removed.code, 0, removed.stderr)
   }
   agent.client.close()
-  fleet.agents.delete(agent.name)
-  const back = await fleet.join(`${agent.name}2`, (await fleet.leader()).name, ['--voter'])
+  site.nodes.delete(agent.name)
+  const back = await site.join(`${agent.name}2`, (await site.leader()).name, ['--voter'])
   await until(
     'the new identity to vote',
     async () =>
       (await back.client.status()).source.standing !== 'none' &&
       (await back.client.controlPlane()).filter(peer => peer.standing !== 'learner').length === 3
   )
-  for (const rows of await convergedLogs([...fleet.agents.values()])) t.same(logErrors(ledger, rows), [])
+  for (const rows of await convergedLogs([...site.nodes.values()])) t.same(logErrors(ledger, rows), [])
 })

@@ -6,15 +6,14 @@
 import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { type Agent, Fleet, until } from '../rig/fleet.ts'
 import { convergedLogs } from '../rig/clients/logs.ts'
 import { appendNumbers, firstDifference, newLedger } from '../rig/clients/writers.ts'
+import { type Node, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 const append = async (first: number, count: number): Promise<void> =>
-  appendNumbers([(await fleet.leader()).client], newLedger(), {
+  appendNumbers([(await site.leader()).client], newLedger(), {
     first,
     count,
     inFlight: 8,
@@ -25,41 +24,41 @@ const append = async (first: number, count: number): Promise<void> =>
 /** Transfer leadership, which begins a term, until the cluster has reached this one. */
 async function reachTerm(term: number): Promise<void> {
   await until(`term ${term}`, async () => {
-    const { name, client } = await fleet.leader()
+    const { name, client } = await site.leader()
     const status = await client.status()
     if (status.term >= term) return true
-    await fleet.run(name, ['cp', 'transfer'])
+    await site.node(name).try('cp transfer')
     return false
   })
 }
 
-const termOf = async ({ client }: Agent): Promise<number> => (await client.status()).term
+const termOf = async ({ client }: Node): Promise<number> => (await client.status()).term
 
 t.test('a voter that has another history than the leader stops, archives it, and returns as a voter', async t => {
-  const [a, b] = (await fleet.voters(3)) as [Agent, Agent]
+  const [a, b] = (await site.voters(3)) as [Node, Node]
   await append(0, 10)
-  const copy = join(fleet.directory, 'copy of b')
-  await fleet.kill('c')
-  await fleet.kill('b')
+  const copy = site.path('copy of b')
+  await site.c.kill()
+  await site.b.kill()
   cpSync(b.dataDir, copy, { recursive: true })
 
   // Only a remembers what follows.
-  await fleet.start('b')
-  await reachTerm((await termOf(await fleet.leader())) + 3)
+  await site.b.start()
+  await reachTerm((await termOf(await site.leader())) + 3)
   await append(100, 40)
   const term = await termOf(a)
-  await fleet.kill('a')
-  await fleet.kill('b')
+  await site.a.kill()
+  await site.b.kill()
   rmSync(b.dataDir, { recursive: true })
   renameSync(copy, b.dataDir)
 
-  await fleet.start('b')
-  await fleet.start('c')
+  await site.b.start()
+  await site.c.start()
   await reachTerm(term)
   t.equal(await termOf(b), term, 'both histories have entries of the same term')
   await append(200, 20)
 
-  await fleet.start('a')
+  await site.a.start()
   const archive = join(a.dataDir, 'archive')
   await until('a to archive its history', async () => existsSync(archive))
   await until('a to be a voter again', async () => {
@@ -68,7 +67,7 @@ t.test('a voter that has another history than the leader stops, archives it, and
   })
   t.match(readFileSync(join(a.dataDir, 'agent.log'), 'utf8'), /HIVE_LOG_DIVERGED/)
   t.equal(readdirSync(archive).length, 1, 'the other history is kept')
-  const [one, ...others] = await convergedLogs([...fleet.agents.values()])
+  const [one, ...others] = await convergedLogs([...site.nodes.values()])
   for (const rows of others) t.equal(firstDifference(one ?? [], rows), null)
   const reasons = one?.filter(({ type }) => type === 'voter-unwanted')
   t.equal(reasons?.length, 1, 'the log of the others says why')

@@ -11,14 +11,13 @@ import { createIdentity } from '@hivemind/net'
 import { openWal, type StoredEntry } from '@hivemind/wal'
 import { decodeEnvelope, encodeEnvelope, entryOf } from '@hivemind/wire'
 import t from 'tap'
-import { type Agent, expectOk, Fleet, until } from '../rig/fleet.ts'
+import { expectOk, type Node, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
-const idOf = async ({ client }: Agent): Promise<string> => (await client.status()).id
-const stateOf = async ({ client }: Agent) => (await client.call('debug-state')).item
-const logOf = ({ dataDir }: Agent): string => readFileSync(join(dataDir, 'agent.log'), 'utf8')
+const idOf = async ({ client }: Node): Promise<string> => (await client.status()).id
+const stateOf = async ({ client }: Node) => (await client.call('debug-state')).item
+const logOf = ({ dataDir }: Node): string => readFileSync(join(dataDir, 'agent.log'), 'utf8')
 
 /** Changes the join time of the first member to 1970; everything else stays consistent. */
 function changed({ index: at, term, kind, payload }: StoredEntry, isFirst: boolean) {
@@ -28,7 +27,7 @@ function changed({ index: at, term, kind, payload }: StoredEntry, isFirst: boole
 }
 
 /** Rewrite the log of a stopped agent with a changed entry. */
-async function falsify({ dataDir }: Agent, identity: string): Promise<void> {
+async function falsify({ dataDir }: Node, identity: string): Promise<void> {
   const directory = join(dataDir, 'wal')
   const before = await openWal({ directory, identity })
   const rows = await before.read(before.first(), before.last().index, Number.MAX_SAFE_INTEGER)
@@ -45,20 +44,20 @@ async function falsify({ dataDir }: Agent, identity: string): Promise<void> {
 }
 
 t.test('a voter with a changed log stops, and a joining node gets the right state', async t => {
-  await fleet.voters(3)
-  const leader = await fleet.leader()
-  const liar = ['a', 'b', 'c'].map(name => fleet.agent(name)).find(agent => agent !== leader)
+  await site.voters(3)
+  const leader = await site.leader()
+  const liar = ['a', 'b', 'c'].map(name => site.node(name)).find(agent => agent !== leader)
   if (liar === undefined) throw new Error('all of them lead')
-  const voters = await Promise.all(['a', 'b', 'c'].map(async name => nodeId(await idOf(fleet.agent(name)))))
+  const voters = await Promise.all(['a', 'b', 'c'].map(async name => nodeId(await idOf(site.node(name)))))
   const liarId = nodeId(await idOf(liar))
-  await fleet.kill(liar.name)
+  await site.node(liar.name).kill()
   await falsify(liar, liarId)
-  await fleet.start(liar.name)
+  await site.node(liar.name).start()
   await until('it to be detected', async () => logOf(liar).includes('HIVE_LOG_DIVERGED'))
   await until('it to archive the wrong data', async () => existsSync(join(liar.dataDir, 'archive')))
   const newcomer = await newcomerOf('n1', leader, liarId, voters)
   await until('all to have the state of the leader', async () => {
-    const [theirs, ...others] = await Promise.all([await fleet.leader(), liar, newcomer].map(stateOf))
+    const [theirs, ...others] = await Promise.all([await site.leader(), liar, newcomer].map(stateOf))
     return others.every(
       own =>
         own.appliedIndex === theirs?.appliedIndex &&
@@ -70,13 +69,13 @@ t.test('a voter with a changed log stops, and a joining node gets the right stat
 })
 
 /** Join a node whose identity selects the faulty voter as its source. */
-async function newcomerOf(name: string, via: Agent, liarId: string, voters: readonly ReturnType<typeof nodeId>[]) {
-  const dataDir = join(fleet.directory, name)
+async function newcomerOf(name: string, via: Node, liarId: string, voters: readonly ReturnType<typeof nodeId>[]) {
+  const dataDir = site.path(name)
   let identity = await createIdentity()
   while (upstreamOf(identity.id, voters) !== liarId) identity = await createIdentity()
   mkdirSync(dataDir, { mode: 0o700 })
   writeFileSync(join(dataDir, 'identity.key'), identity.privateKeyBytes, { mode: 0o600 })
-  const { agent, result } = await fleet.tryJoin(name, via.name, ['--token', await fleet.token()])
+  const { node: agent, result } = await site.tryJoin(name, via.name, ['--token', await site.token()])
   expectOk(result)
   return agent
 }

@@ -5,17 +5,16 @@
 import { join } from 'node:path'
 import type { Client, LogRow } from '@hivemind/api'
 import t from 'tap'
-import { type Agent, expectOk, Fleet, run, startCommand, until } from '../rig/fleet.ts'
+import { type Node, run, Site, startCommand, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.5'])
 const withOld = { skip: old === null && 'the history does not contain the commit' }
-const fleet = new Fleet({}, name => (name === 'old' && old !== null ? { hivemind: old.hivemind } : {}))
-t.teardown(() => fleet.stop())
+const site = new Site({ t, each: name => (name === 'old' && old !== null ? { hivemind: old.hivemind } : {}) })
 
 const LOST = { code: 'HIVE_LOG_HISTORY_LOST' }
-const file = join(fleet.directory, 'x.hivebak')
-const a = await fleet.init('a')
+const file = site.path('x.hivebak')
+const a = await site.init('a')
 let refused = 0
 
 async function firstOf(rows: AsyncIterable<LogRow>): Promise<LogRow> {
@@ -24,16 +23,16 @@ async function firstOf(rows: AsyncIterable<LogRow>): Promise<LogRow> {
 }
 
 /** @returns the last of the events, as a follower gets it */
-async function appendEvents({ client: { log } }: Agent, type: string, count: number): Promise<LogRow> {
+async function appendEvents({ client: { log } }: Node, type: string, count: number): Promise<LogRow> {
   const results = await Promise.all(Array.from({ length: count }, (_, payload) => log.append({ type, payload })))
   return await firstOf(log.follow({ from: Math.max(...results.map(({ index }) => index)) }))
 }
 
-async function marksOn({ client }: Agent): Promise<unknown[]> {
+async function marksOn({ client }: Node): Promise<unknown[]> {
   return [(await client.log.show(1)).outcome, (await client.log.show(refused)).outcome]
 }
 
-async function oldClient({ dataDir }: Agent): Promise<Client> {
+async function oldClient({ dataDir }: Node): Promise<Client> {
   const { connect } = await import(join(old?.root ?? '', 'node_modules/@hivemind/api/dist/index.js'))
   const client: Client = connect({ dataDirectory: dataDir })
   t.teardown(() => client.close())
@@ -49,19 +48,18 @@ t.test('the mark of a refused entry outlasts a snapshot, and reaches a node that
   })
   await appendEvents(a, 'early', 1_500)
   await until('a snapshot', async () => (await a.client.status()).snapshotIndex >= 1_000)
-  await fleet.kill('a')
-  await fleet.start('a')
+  await site.a.restart()
   t.strictSame(await marksOn(a), [undefined, 'refused'])
-  const b = await fleet.join('b', 'a')
+  const b = await site.join('b', 'a')
   await until('b to have the record', async () => !(await marksOn(b)).includes('unknown'))
   t.strictSame(await marksOn(b), [undefined, 'refused'])
-  t.match((await fleet.run('b', ['log', 'tail', '--from', String(refused), '-n', '1'])).stdout, 'key-claimed (refused)')
+  t.match((await site.b.try('log tail --from', String(refused), '-n', '1')).stdout, 'key-claimed (refused)')
 })
 
 t.test('a sequence number takes one event, also if two arrive at once', async t => {
   async function send(sequence: number, payload: object): Promise<string | undefined> {
     const body = { session: 'shop', sequence, events: [{ type: 'ordered', payload }] }
-    const [result] = (await fleet.agent('b').client.call('log-append', { body })).items
+    const [result] = (await site.b.client.call('log-append', { body })).items
     return result?.type === 'refused' ? result.problem.code : result?.type
   }
   t.equal(await send(1, { id: 1, cents: 5 }), 'appended')
@@ -72,12 +70,12 @@ t.test('a sequence number takes one event, also if two arrive at once', async t 
 })
 
 t.test('log tail -f says when its node is cut off, and when it is back', async t => {
-  const tail = startCommand(['log', 'tail', '-f', '--type', 'ordered', '--data-dir', fleet.agent('b').dataDir])
+  const tail = startCommand(['log', 'tail', '-f', '--type', 'ordered', '--data-dir', site.b.dataDir])
   t.teardown(() => tail.child.kill())
   await until('the first lines', async () => tail.written().includes('ordered'))
-  await fleet.kill('a')
+  await site.a.kill()
   await until('the warning', async () => tail.written().includes('new entries may be missing'))
-  await fleet.start('a')
+  await site.a.start()
   await a.client.log.append({ type: 'ordered', payload: 'later' }, { whileDegraded: 'wait' })
   await until('the contact', async () => ['leader again', '"later"'].every(text => tail.written().includes(text)))
   t.notMatch(tail.written(), 'leader-elected')
@@ -85,12 +83,12 @@ t.test('log tail -f says when its node is cut off, and when it is back', async t
 
 t.test('after a restore, a position continues exactly if its entry has survived', async t => {
   const { position: survived = '' } = await appendEvents(a, 'kept', 1)
-  expectOk(await fleet.run('a', ['backup', 'save', file]))
+  await site.a.run('backup save', file)
   const { position: lost = '', index } = await appendEvents(a, 'dropped', 30)
-  await Promise.all([fleet.kill('a'), fleet.kill('b')])
-  const n = await fleet.addAgent('n')
-  expectOk(await fleet.run('n', ['backup', 'restore', file, '--name', 'n', '--listen', n.address, '--reason', 'drill']))
-  await fleet.start('n')
+  await Promise.all([site.a.kill(), site.b.kill()])
+  const n = await site.add('n')
+  await site.node('n').run('backup restore', file, '--name', 'n', '--listen', n.address, '--reason', 'drill')
+  await site.node('n').start()
   await t.rejects(firstOf(n.client.log.follow({ after: lost })), LOST)
   await t.test('release 0.1.5 follows the log, gets the error, and reads the backup', withOld, async t => {
     const { log } = await oldClient(n)
@@ -105,7 +103,7 @@ t.test('after a restore, a position continues exactly if its entry has survived'
 })
 
 t.test('an agent of 0.1.5 is followed by index, and its snapshot leaves a gap after the upgrade', withOld, async t => {
-  const agent = await fleet.init('old')
+  const agent = await site.init('old')
   const { log } = agent.client
   await appendEvents(agent, 'early', 1_500)
   await until('a snapshot', async () => (await agent.client.status()).snapshotIndex >= 1_000)
@@ -113,8 +111,8 @@ t.test('an agent of 0.1.5 is followed by index, and its snapshot leaves a gap af
   const rows = log.follow({ from: 1, types: ['late'] })
   t.equal((await rows.next()).value.index, index)
   await t.rejects(firstOf(log.follow({ after: '0-000000000000' })), /older than 0.1.6/)
-  await fleet.kill('old')
-  await fleet.start('old')
+  await site.node('old').kill()
+  await site.node('old').start()
   const next = await appendEvents(agent, 'late', 1)
   t.strictSame(await firstOf(rows), next)
   t.strictSame([(await log.show(100)).outcome, (await log.show(index)).outcome], ['unknown', undefined])

@@ -1,27 +1,18 @@
-/**
- * Goal: a cluster that is restored with --paused does no work beside the real one until an operator starts it, and one
- * without that option says what it starts. Method: a real agent with a role and a job, and its backup.
- *
- * Roles: certificates, host.
- */
-import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, expectOk as ok, run, until } from '../rig/fleet.ts'
 import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, expectOk as ok, run, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 t.test('a paused restore runs no roles and jobs until they are started', async t => {
-  await fleet.init('a')
-  const source = writeIdleRole(fleet.directory)
-  ok(await fleet.run('a', ['role', 'enable', source, '--config', '{"level":"debug"}', '--timeout', '60s']))
-  ok(await fleet.run('a', ['cron', 'add', 'beat', '* * * * * *', 'idle', 'rest']))
-  ok(await fleet.run('a', ['role', 'enable', 'host', '--on', 'a', '--detach']))
-  ok(await fleet.run('a', ['role', 'enable', 'certificates', '-l', 'zone!=ams', '--detach']))
-  const file = join(fleet.directory, 'x.hivebak')
-  ok(await fleet.run('a', ['backup', 'save', file]))
+  await site.init('a')
+  const source = writeIdleRole(site.directory)
+  ok(await site.a.try('role enable', source, '--config', '{"level":"debug"}', '--timeout', '60s'))
+  ok(await site.a.try('cron add beat', '* * * * * *', 'idle', 'rest'))
+  ok(await site.a.try('role enable host --on a --detach'))
+  ok(await site.a.try('role enable certificates -l zone!=ams --detach'))
+  const file = site.path('x.hivebak')
+  ok(await site.a.try('backup save', file))
 
   const restore = async (name: string, words: readonly string[]) =>
     ok(
@@ -30,7 +21,7 @@ t.test('a paused restore runs no roles and jobs until they are started', async t
         'restore',
         file,
         '--data-dir',
-        join(fleet.directory, name),
+        site.path(name),
         '--name',
         name,
         '--listen',
@@ -44,7 +35,7 @@ t.test('a paused restore runs no roles and jobs until they are started', async t
   t.match(plain.stderr, /restore with --paused/)
   t.match((await restore('n', ['--paused'])).stdout, /paused +roles (idle, certificates|certificates, idle); jobs beat/)
 
-  const dataDir = join(fleet.directory, 'n')
+  const dataDir = site.path('n')
   const command = (words: readonly string[]) => run([...words, '--data-dir', dataDir])
   ok(await command(['agent', 'start']))
   t.teardown(() => command(['agent', 'stop']))

@@ -5,21 +5,20 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
 import { convergedLogs } from '../rig/clients/logs.ts'
+import { expectOk, run, Site, until } from '../rig/index.ts'
 
 const WRITES = 40
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
 async function stop(name: string): Promise<void> {
-  expectOk(await fleet.run(name, ['agent', 'stop']))
-  fleet.agent(name).pid = 0
+  await site.node(name).run('agent stop')
+  site.node(name).pid = 0
 }
 
 async function vouch(name: string): Promise<void> {
-  expectOk(await fleet.run(name, ['agent', 'start', '--peer', fleet.agent('old').address]))
-  fleet.started(name)
+  await site.node(name).run('agent start --peer', site.node('old').address)
+  site.node(name).adoptAgent()
 }
 
 /** Wait until `hivemind status` on a node prints something. @returns the problems with their remedies */
@@ -27,26 +26,26 @@ const statusWith = (name: string, text: RegExp): Promise<string> =>
   until(
     `${text} in the status of ${name}`,
     async () => {
-      const { stdout } = await fleet.run(name, ['status'])
+      const { stdout } = await site.node(name).try('status')
       return text.test(stdout)
-        ? (await fleet.run(name, ['problems'])).stdout
+        ? (await site.node(name).try('problems')).stdout
         : await new Promise<null>(resolve => setTimeout(resolve, 500, null))
     },
     60_000
   )
 
 // `old` and `level` miss the last writes. `ahead` and `away` have them, and `late` has joined among them.
-const a = await fleet.init('a')
-const old = await fleet.join('old', 'a')
-const others = [await fleet.join('level', 'a'), await fleet.join('ahead', 'a'), await fleet.join('away', 'a')]
+const a = await site.init('a')
+const old = await site.join('old', 'a')
+const others = [await site.join('level', 'a'), await site.join('ahead', 'a'), await site.join('away', 'a')]
 await convergedLogs([a, old, ...others])
 for (const name of ['level', 'old']) await stop(name)
 for (let payload = 0; payload < WRITES; payload++) await a.client.log.append({ type: 'test.lost', payload })
-const late = await fleet.join('late', 'a')
-await convergedLogs([a, fleet.agent('ahead'), fleet.agent('away'), late])
-await fleet.kill('a')
+const late = await site.join('late', 'a')
+await convergedLogs([a, site.node('ahead'), site.node('away'), late])
+await site.a.kill()
 await stop('away')
-writeFileSync(join(fleet.agent('ahead').dataDir, 'disk-of-a-guest'), 'data')
+writeFileSync(join(site.node('ahead').dataDir, 'disk-of-a-guest'), 'data')
 
 t.test('the plan names a running member that has more entries, and those that it could not ask', async t => {
   const { stdout, stderr } = expectOk(await run(['recover', 'plan', old.dataDir]))
@@ -56,7 +55,7 @@ t.test('the plan names a running member that has more entries, and those that it
   t.match(stderr, /next: stop the agent of ahead/)
   const hash = /^plan (\w+)$/m.exec(stdout)?.[1] ?? ''
   expectOk(await run(['recover', 'apply', old.dataDir, '--plan', hash, '--reason', 'a burnt', '--yes']))
-  await fleet.start('old')
+  await site.node('old').start()
 })
 
 t.test('a member that does not follow yet shows in the status on both sides, with the command', async t => {
@@ -74,7 +73,7 @@ t.test('one command lets each member follow, whether it runs or was off', async 
   await old.client.log.append({ type: 'test.after', payload: 1 })
   const logs = await convergedLogs([old, ...others])
   t.equal(new Set(logs.map(log => log.at(-1)?.hash)).size, 1)
-  t.equal(readFileSync(join(fleet.agent('ahead').dataDir, 'disk-of-a-guest'), 'utf8'), 'data')
+  t.equal(readFileSync(join(site.node('ahead').dataDir, 'disk-of-a-guest'), 'utf8'), 'data')
 })
 
 t.test('a member that the recovered log does not know asks to join', async t => {
@@ -83,18 +82,18 @@ t.test('a member that the recovered log does not know asks to join', async t => 
     'its request',
     async () =>
       /J-\w+/.exec(
-        (await fleet.run('old', ['join-request', 'list'])).stdout.split('\n').find(line => line.includes('late')) ?? ''
+        (await site.node('old').try('join-request list')).stdout.split('\n').find(line => line.includes('late')) ?? ''
       )?.[0],
     60_000
   )
-  expectOk(await fleet.run('old', ['join-request', 'approve', request]))
+  await site.node('old').run('join-request approve', request)
   t.ok(await until('late to follow', async () => (await late.client.status()).leader?.name === 'old', 60_000))
 })
 
 t.test('entries that a member gave up are in a file, which the status names until it is removed', async t => {
   for (const name of ['ahead', 'away']) {
     const status = await statusWith(name, new RegExp(`${name} gave up \\d+ entries`))
-    const file = new RegExp(`${fleet.agent(name).dataDir}/archive/\\w+/dropped.ndjson`).exec(status)?.[0] ?? ''
+    const file = new RegExp(`${site.node(name).dataDir}/archive/\\w+/dropped.ndjson`).exec(status)?.[0] ?? ''
     const rows = readFileSync(file, 'utf8')
       .trim()
       .split('\n')

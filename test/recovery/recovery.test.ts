@@ -3,8 +3,8 @@
  * nodes are fenced when they return. Method: real agents and `hivemind recover`.
  */
 import t from 'tap'
-import { Fleet, run, until } from '../rig/fleet.ts'
 import { convergedLogs, type Row } from '../rig/clients/logs.ts'
+import { run, Site, startSite, until } from '../rig/index.ts'
 
 interface Planned {
   readonly hash: string
@@ -12,17 +12,17 @@ interface Planned {
 }
 
 /** The recovery plan for these nodes. */
-async function planned(fleet: Fleet, names: readonly string[]): Promise<Planned> {
-  const result = await run(['recover', 'plan', ...names.map(name => fleet.agent(name).dataDir), '-o', 'json'])
+async function planned(site: Site, names: readonly string[]): Promise<Planned> {
+  const result = await run(['recover', 'plan', ...names.map(name => site.node(name).dataDir), '-o', 'json'])
   if (result.code !== 0) throw new Error(`exit ${result.code}\n${result.stderr}`)
   return (JSON.parse(result.stdout) as { readonly item: Planned }).item
 }
 
-const apply = (fleet: Fleet, names: readonly string[], plan: string) =>
+const apply = (site: Site, names: readonly string[], plan: string) =>
   run([
     'recover',
     'apply',
-    ...names.map(name => fleet.agent(name).dataDir),
+    ...names.map(name => site.node(name).dataDir),
     '--plan',
     plan,
     '--reason',
@@ -31,20 +31,18 @@ const apply = (fleet: Fleet, names: readonly string[], plan: string) =>
   ])
 
 /** Stop an agent as an operator does. */
-async function stop(fleet: Fleet, name: string): Promise<void> {
-  const { code, stderr } = await fleet.run(name, ['agent', 'stop'])
+async function stop(site: Site, name: string): Promise<void> {
+  const { code, stderr } = await site.node(name).try('agent stop')
   if (code !== 0) throw new Error(stderr)
-  fleet.agent(name).pid = 0
+  site.node(name).pid = 0
 }
 
 const typesOf = (rows: readonly Row[] | undefined): readonly string[] => rows?.map(({ type }) => type) ?? []
 
 t.test('after the loss of two of three voters the survivors continue, and the lost nodes are fenced', async t => {
-  const fleet = new Fleet()
-  t.teardown(() => fleet.stop())
-  await fleet.voters(3)
-  const d = await fleet.join('d', 'a')
-  const a = fleet.agent('a')
+  const site = await startSite({ t, nodes: 'abc' })
+  const d = await site.join('d', 'a')
+  const a = site.a
   for (let number = 0; number < 20; number++) await a.client.log.append({ type: 'test.before', payload: number })
   await convergedLogs([a, d])
 
@@ -52,32 +50,32 @@ t.test('after the loss of two of three voters the survivors continue, and the lo
   t.equal(running.code, 6, 'a plan needs stopped agents')
   t.match(running.stderr, /HIVE_AGENT_RUNNING/)
 
-  for (const name of ['b', 'c']) await fleet.kill(name)
-  for (const name of ['a', 'd']) await stop(fleet, name)
-  const quorum = await run(['recover', 'plan', a.dataDir, fleet.agent('b').dataDir])
+  for (const name of ['b', 'c']) await site.node(name).kill()
+  for (const name of ['a', 'd']) await stop(site, name)
+  const quorum = await run(['recover', 'plan', a.dataDir, site.b.dataDir])
   t.equal(quorum.code, 6, 'recovery is refused while a majority of disks exists')
   t.match(quorum.stderr, /HIVE_RECOVER_QUORUM/)
 
-  const before = await planned(fleet, ['a', 'd'])
+  const before = await planned(site, ['a', 'd'])
   t.ok(before.plan.maybeLost.possible, 'the plan warns that lost nodes may have acknowledged more')
-  const wrong = await apply(fleet, ['a', 'd'], 'f'.repeat(64))
+  const wrong = await apply(site, ['a', 'd'], 'f'.repeat(64))
   t.equal(wrong.code, 6, 'a different hash is refused')
   t.match(wrong.stderr, /HIVE_RECOVER_MOVED/)
 
-  const alone = await planned(fleet, ['a'])
+  const alone = await planned(site, ['a'])
   t.not(alone.hash, before.hash)
-  t.equal((await apply(fleet, ['a', 'd'], alone.hash)).code, 6, 'a plan for other survivors is refused')
+  t.equal((await apply(site, ['a', 'd'], alone.hash)).code, 6, 'a plan for other survivors is refused')
   const after = before
 
-  const applied = await apply(fleet, ['a', 'd'], after.hash.slice(0, 16))
+  const applied = await apply(site, ['a', 'd'], after.hash.slice(0, 16))
   t.equal(applied.code, 0, applied.stderr)
   t.match(
-    (await apply(fleet, ['a', 'd'], after.hash)).stdout,
+    (await apply(site, ['a', 'd'], after.hash)).stdout,
     /already been applied/,
     'applying the plan twice changes nothing'
   )
 
-  for (const name of ['a', 'd']) await fleet.start(name)
+  for (const name of ['a', 'd']) await site.node(name).start()
   await until('a leader', async () => (await a.client.status()).leader)
   const placed = await a.client.log.append({ type: 'test.after', payload: 1 })
   t.equal(placed.epoch, 2, 'the epoch rose')
@@ -94,7 +92,7 @@ t.test('after the loss of two of three voters the survivors continue, and the lo
 
   // Two of the three old voters are a majority of the old configuration: they must not be able to use it.
   const chain = (await a.client.call('debug-state')).item.chain
-  const ends = await Promise.all(['b', 'c'].map(name => fleet.runToEnd(name)))
+  const ends = await Promise.all(['b', 'c'].map(name => site.node(name).runToEnd()))
   for (const end of ends) {
     t.equal(end.code, 79, 'an abandoned voter is fenced')
     t.match(end.stderr, /HIVE_MEMBER_CUT/)
@@ -105,20 +103,19 @@ t.test('after the loss of two of three voters the survivors continue, and the lo
 t.test(
   'when two of four voters survive, the longer log wins, and the other voter adopts it and votes again',
   async t => {
-    const fleet = new Fleet()
-    t.teardown(() => fleet.stop())
-    const [a, b] = await fleet.voters(4)
+    const site = new Site({ t })
+    const [a, b] = await site.voters(4)
     if (a === undefined || b === undefined) throw new Error('the fleet has no voters')
-    const member = await fleet.join('m', 'a')
+    const member = await site.join('m', 'a')
     await until('four voters', async () => (await a.client.status()).quorum.voters === 4)
     await a.client.log.append({ type: 'test.before', payload: 1 })
-    for (const name of ['c', 'd']) await fleet.kill(name)
-    for (const name of ['a', 'b']) await stop(fleet, name)
+    for (const name of ['c', 'd']) await site.node(name).kill()
+    for (const name of ['a', 'b']) await stop(site, name)
 
-    const { hash, plan } = await planned(fleet, ['a', 'b'])
+    const { hash, plan } = await planned(site, ['a', 'b'])
     t.notOk(plan.maybeLost.possible, 'two of four voters cannot have committed alone')
-    t.equal((await apply(fleet, ['a', 'b'], hash)).code, 0)
-    for (const name of ['a', 'b']) await fleet.start(name)
+    t.equal((await apply(site, ['a', 'b'], hash)).code, 0)
+    for (const name of ['a', 'b']) await site.node(name).start()
     await until('both to vote', async () => {
       const status = await a.client.status()
       return status.quorum.voters === 2 && !status.degraded

@@ -5,11 +5,9 @@
  * Roles: floating-ip.
  */
 import { execFileSync } from 'node:child_process'
-import { join } from 'node:path'
 import t from 'tap'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
-import { Network, networkUnavailable } from '../rig/hosts/network.ts'
+import { Network } from '../rig/hosts/network.ts'
+import { Cleanup, expectOk, networkUnavailable, run, Site, unavailable, until } from '../rig/index.ts'
 
 const ADDRESS = '198.18.0.100'
 const skip = networkUnavailable() || unavailable('perl')
@@ -18,12 +16,11 @@ t.test('a restored cluster takes a floating address only when it is moved there'
   const cleanup = new Cleanup()
   t.teardown(() => cleanup.run())
   const network = new Network(cleanup, ['a', 'copy'])
-  const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
-  cleanup.add(() => fleet.killAll())
-  const onOriginal = async (line: string) => expectOk(await fleet.run('a', line.split(' ')))
+  const site = new Site({ cleanup, each: name => ({ address: network.address(name), prefix: network.prefix(name) }) })
+  const onOriginal = async (line: string) => expectOk(await site.a.try(line))
   const onCopy = async (line: string) =>
     expectOk(
-      await run([...line.split(' '), '--data-dir', join(fleet.directory, 'copy')], undefined, {
+      await run([...line.split(' '), '--data-dir', site.path('copy')], undefined, {
         prefix: network.prefix('copy')
       })
     )
@@ -32,11 +29,11 @@ t.test('a restored cluster takes a floating address only when it is moved there'
     return execFileSync(command, words).includes(`${ADDRESS}/`)
   }
 
-  await fleet.init('a')
+  await site.init('a')
   await onOriginal('role enable floating-ip')
   await onOriginal(`address add ${ADDRESS}/24`)
   await until('the address on the original', async () => hasAddress('a'))
-  const file = join(fleet.directory, 'backup')
+  const file = site.path('backup')
   await onOriginal(`backup save ${file}`)
   await onCopy(`backup restore ${file} --name copy --listen ${network.address('copy')}`)
   await onCopy('agent start')

@@ -9,10 +9,8 @@ import { join } from 'node:path'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { get } from '../rig/clients/load.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, expectOk, run, until } from '../rig/index.ts'
+import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -21,9 +19,7 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const FILES = {
   'api.sh': 'echo -n "$VERSION" > /run/index.html; exec httpd -f -p 8000 -h /run',
@@ -50,7 +46,7 @@ services:
 
 /** @returns the Compose file */
 function write(version: string, { api = '', parent = 'one' } = {}): string {
-  const directory = join(cluster.fleet.directory, parent, 'shop')
+  const directory = join(site.directory, parent, 'shop')
   mkdirSync(join(directory, 'site/cgi-bin'), { recursive: true })
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(directory, 'site', name), text, { mode: 0o755 })
   writeFileSync(join(directory, 'compose.yaml'), composeOf(version, api))
@@ -58,20 +54,20 @@ function write(version: string, { api = '', parent = 'one' } = {}): string {
 }
 
 const type = async (line: string, ...last: readonly string[]) =>
-  await run([...line.split(' '), '--data-dir', cluster.living.dataDir, '--timeout', '60s', ...last])
+  await run([...line.split(' '), '--data-dir', site.living.dataDir, '--timeout', '60s', ...last])
 const inside = async (service: string, script: string) =>
   await type(`app exec shop ${service}`, '--', '/bin/sh', '-c', script)
 const answers = async () => [
-  (await get(cluster.network.ip('a'), 'shop.test')).body,
+  (await get(site.network.ip('a'), 'shop.test')).body,
   (await inside('probe', 'sh /site/call.sh')).stdout
 ]
 
 t.before(async () => {
-  await cluster.fleet.init('a')
-  const archive = join(cluster.fleet.directory, 'box.tar')
+  await site.init('a')
+  const archive = site.path('box.tar')
   writeFileSync(archive, dockerArchive({}, [[{ type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') }]]))
-  await cluster.hivemind('role', 'enable', 'hypervisor')
-  await cluster.hivemind('image', 'import', 'box', archive)
+  await site.run('role enable hypervisor')
+  await site.run('image import box', archive)
   expectOk(await type('apply --yes --wait 3m', '-f', write('1')))
 })
 

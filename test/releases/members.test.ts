@@ -8,13 +8,11 @@ import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LogLine } from '@hivemind/contracts'
 import t from 'tap'
-import { unpackPackages } from '../rig/programs/debian-packages.ts'
-import { writeImage } from '../rig/fixtures/images/image-archive.ts'
-import { AppHosts, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
 import { copyPackages } from '../rig/fixtures/images/debian-root.ts'
-import { expectOk } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { writeImage } from '../rig/fixtures/images/image-archive.ts'
+import { enterOwnNetwork, expectOk } from '../rig/index.ts'
+import { unpackPackages } from '../rig/programs/debian-packages.ts'
+import { applyFile, appSite, appStatus, appsUnavailable, HOSTS, loseNode } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -24,15 +22,13 @@ if (skip !== false) {
 const etcd = join(unpackPackages('bookworm', ['etcd-server']), 'usr/bin/etcd')
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const MEMBERS = ['m1', 'm2', 'm3']
 const API = 'http://127.0.0.1:2379'
 
 function write(project: { readonly name: string } & Record<string, unknown>): string {
-  const file = join(cluster.fleet.directory, `${project.name}.yaml`)
+  const file = site.path(`${project.name}.yaml`)
   writeFileSync(file, JSON.stringify(project))
   return file
 }
@@ -66,28 +62,26 @@ const store = (version: number, more: object = {}): string =>
 
 async function call(service: string, verb: string, body: object): Promise<string> {
   const wget = ['wget', '-qO-', `--post-data=${JSON.stringify(body)}`, `${API}/v3/kv/${verb}`]
-  return expectOk(await cluster.fleet.run('a', ['app', 'exec', 'store', service, '--', ...wget])).stdout
+  return await site.a.run('app exec store', service, '--', ...wget)
 }
 
 t.test('members that become healthy only together start on different nodes', async t => {
-  await cluster.fleet.init('a')
-  for (const name of HOSTS.slice(1)) await cluster.fleet.join(name, 'a')
-  await cluster.hivemind('role', 'enable', 'hypervisor')
-  const root = join(cluster.fleet.directory, 'image')
+  await site.init('a')
+  for (const name of HOSTS.slice(1)) await site.join(name, 'a')
+  await site.run('role enable hypervisor')
+  const root = site.path('image')
   copyPackages(root, ['hostname']) // It brings the C library.
   copyFileSync(etcd, join(root, 'bin/etcd'))
   writeImage(`${root}.tar`, root, {})
-  await cluster.hivemind('image', 'import', 'etcd', `${root}.tar`)
-  expectOk(await cluster.apply(store(1), ['--yes']))
-  t.same((await cluster.status('store')).replicas.map(({ node }) => node).sort(), HOSTS)
+  await site.run('image import etcd', `${root}.tar`)
+  expectOk(await applyFile(site, store(1), ['--yes']))
+  t.same((await appStatus(site, 'store')).replicas.map(({ node }) => node).sort(), HOSTS)
 })
 
 t.test('each member has rejoined before the next one stops', async t => {
   await call('m1', 'put', { key: btoa('key'), value: btoa('kept') })
-  expectOk(await cluster.apply(store(2), ['--yes']))
-  const lines: LogLine[] = JSON.parse(
-    await cluster.hivemind('app', 'logs', 'store', '--since', '1h', '-o', 'json')
-  ).items
+  expectOk(await applyFile(site, store(2), ['--yes']))
+  const lines: LogLine[] = (await site.json('app logs store --since 1h')).items
   const events = lines.flatMap(
     ({ replica, text }) => text.match(/received terminated|ready to serve/)?.map(event => `${replica} ${event}`) ?? []
   )
@@ -99,24 +93,24 @@ t.test('each member has rejoined before the next one stops', async t => {
 })
 
 t.test('a plan shows a new tag as a change', async t => {
-  t.match(await cluster.hivemind('plan', '-f', store(2, { image: '127.0.0.1:1/etcd:2' })), /m1 +change +1 +image/)
+  t.match(await site.run('plan -f', store(2, { image: '127.0.0.1:1/etcd:2' })), /m1 +change +1 +image/)
 })
 
 t.test('a token that a shared network locks out is named, whichever comes first', async t => {
   const create = async (name: string) =>
-    await cluster.run(['access-token', 'create', name, '--permission', 'deployer', '--apps', 'store'])
+    await site.try('access-token create', name, '--permission', 'deployer', '--apps', 'store')
   expectOk(await create('early'))
   const services = { web: { image: 'etcd', command: ['sleep', '1000'], networks: ['store'] } }
-  const { stderr } = await cluster.apply(write({ name: 'shop', services, networks: { store: { external: true } } }))
+  const { stderr } = await applyFile(site, write({ name: 'shop', services, networks: { store: { external: true } } }))
   t.match(stderr, /closes store to the deployer tokens .*: early/)
   t.match(await create('late'), { code: 0, stderr: /share a network with one outside --apps: store/ })
 })
 
 t.test('a node shows the logs of its own member while the voter is off', async t => {
-  const { service = '' } = (await cluster.status('store')).replicas.find(({ node }) => node === 'b') ?? {}
-  await cluster.lose('a')
-  t.match(await cluster.fleet.run('b', ['app', 'logs', 'store', service]), { code: 0, stdout: /ready to serve/ })
-  t.match(await cluster.fleet.run('b', ['app', 'logs', 'store']), {
+  const { service = '' } = (await appStatus(site, 'store')).replicas.find(({ node }) => node === 'b') ?? {}
+  await loseNode(site, 'a')
+  t.match(await site.b.try('app logs store', service), { code: 0, stdout: /ready to serve/ })
+  t.match(await site.b.try('app logs store'), {
     code: 10,
     stdout: /ready to serve/,
     stderr: /lines may be missing from node a/

@@ -1,10 +1,11 @@
 /** A case raises problems, and says what an operator adds to the commands of their remedies. */
 import type { Problem } from '@hivemind/role'
+import type { Additions } from '../rig/clients/remedies.ts'
 import type { Site } from './site.ts'
 
 export type Raised = Pick<Problem, 'type' | 'object' | 'cause' | 'remedy'>
 
-export interface Case {
+export interface Case extends Additions {
   /** The package that raises them, without `role-`. */
   readonly from: string
   /** Each is a type, with the beginning of its object where the cluster has several of that type. */
@@ -15,10 +16,6 @@ export interface Case {
   readonly compute?: (site: Site) => readonly Raised[] | Promise<readonly Raised[]>
   /** Commands that come right before those of the remedy. */
   readonly before?: readonly string[]
-  /** What stands for each placeholder. */
-  readonly values?: Readonly<Record<string, string>>
-  /** Options for the commands that contain a text: mostly `--dry-run`, where later cases need what it would remove. */
-  readonly options?: Readonly<Record<string, string>>
   /** The file that the commands get on stdin. */
   readonly input?: string
   /** The node on which they are typed; `a` by default. */
@@ -32,15 +29,3 @@ export const dryRun = (...commands: readonly string[]): Record<string, string> =
 
 export const casesOf = (from: string, cases: ReadonlyArray<Omit<Case, 'from'>>): readonly Case[] =>
   cases.map(one => ({ from, ...one }))
-
-/** A command ends at punctuation outside quotes, or where the next one begins. */
-const COMMAND = /\bhivemind ((?: '[^']*'|.)+?)(?=\)|[,;.](?: |$)| and hivemind |$)/g
-
-/** The commands of a remedy as they are typed, without the name of the program. */
-export const commandsOf = (remedy: string, { values = {}, options = {} }: Case): readonly string[] =>
-  [...remedy.matchAll(COMMAND)].map(([, command = '']) =>
-    [
-      command.replace(/\b[A-Z][A-Z_:=]*[A-Z]\b/g, placeholder => values[placeholder] ?? placeholder),
-      ...Object.entries(options).flatMap(([text, option]) => (command.includes(text) ? [option] : []))
-    ].join(' ')
-  )

@@ -1,9 +1,9 @@
 /** Follows the links of problems in the console of a real agent, with Chromium. */
 import type { Browser, Page } from 'playwright-core'
 import { hrefOfProblem } from '../../packages/node/ui/src/model/address.ts'
-import { openBrowser } from '../rig/programs/browser.ts'
 import { button, heading, text, Visitor } from '../rig/clients/visitor.ts'
-import { startCommand, until } from '../rig/fleet.ts'
+import { startCommand, until } from '../rig/index.ts'
+import { openBrowser } from '../rig/programs/browser.ts'
 import type { Raised } from './case.ts'
 import type { Site } from './site.ts'
 
@@ -17,8 +17,8 @@ export class Links {
   }
 
   /** `hivemind ui` ends with the network of the site. */
-  static async open({ hosts: { fleet } }: Site): Promise<Links> {
-    const { written } = startCommand(['ui', '--data-dir', fleet.agent('a').dataDir])
+  static async open({ hosts: site }: Site): Promise<Links> {
+    const { written } = startCommand(['ui', '--data-dir', site.a.dataDir])
     const address = await until('the link of hivemind ui', async () => /^http:\S+(?=\n)/m.exec(written())?.[0])
     return new Links(await openBrowser(), address)
   }

@@ -15,7 +15,7 @@ import {
 } from '../../packages/roles/fleet/src/problems.ts'
 import { channelProblems } from '../../packages/roles/notifier/src/problems.ts'
 import { packageProblems } from '../../packages/roles/package-server/src/problems.ts'
-import { until } from '../rig/fleet.ts'
+import { until } from '../rig/until.ts'
 import { casesOf, dryRun } from './case.ts'
 
 const NOTHING = { pools: [], invalid: [], budgets: [], now: 3_600_000 }

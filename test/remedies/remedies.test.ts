@@ -9,14 +9,13 @@ import { existsSync } from 'node:fs'
 import { underCauses } from '@hivemind/api/health'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import t, { type Test } from 'tap'
-import { readProblemTypes } from '../../scripts/docs/code/problem-table.ts'
+import { commandsOf } from '../rig/clients/remedies.ts'
+import { Cleanup, enterOwnNetwork, unavailable, until } from '../rig/index.ts'
 import { NO_BROWSER } from '../rig/programs/browser.ts'
-import { appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../rig/cleanup.ts'
-import { until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { readProblemTypes } from '../rig/repository.ts'
+import { appsUnavailable, loseNode } from '../rig/steps/applications.ts'
 import { AGENT, LOST_VOTER, SPLIT_CLUSTER } from './agent-cases.ts'
-import { type Case, commandsOf, type Raised } from './case.ts'
+import type { Case, Raised } from './case.ts'
 import { GUESTS } from './guest-cases.ts'
 import { HOST } from './host-cases.ts'
 import { Links } from './links.ts'
@@ -112,7 +111,7 @@ await t.test('remedies and links work', { skip }, async t => {
   await t.test('while all nodes run', async t => await tryRemedies(t, site, links, RUNNING))
 
   await t.test('after the death of a node, under which its effects are listed', async t => {
-    await site.hosts.lose('b')
+    await loseNode(site.hosts, 'b')
     const effects = [
       'not-as-ordered',
       'volume-lost',

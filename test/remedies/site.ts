@@ -10,9 +10,8 @@ import { type Ran, ran } from '../../packages/node/cli/test/running.ts'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { FakeAccount } from '../../packages/sdk/clouds/test/fake-account.ts'
 import { FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
-import { AppHosts } from '../rig/steps/applications.ts'
-import { type Cleanup, runSystem } from '../rig/cleanup.ts'
-import { until } from '../rig/fleet.ts'
+import { type Cleanup, type Site as Fleet, runSystem, until } from '../rig/index.ts'
+import { appSite } from '../rig/steps/applications.ts'
 
 /** At this port of 127.0.0.1, a server answers every request. */
 export const SERVER_PORT = 9_001
@@ -87,19 +86,20 @@ function writeFiles(): void {
 }
 
 export class Site {
-  readonly hosts: AppHosts
+  readonly hosts: Fleet
   readonly #servers = new AsyncDisposableStack()
 
   constructor(cleanup: Cleanup) {
-    this.hosts = new AppHosts(cleanup, 'a')
+    this.hosts = appSite({ cleanup, own: 'a' })
   }
 
   /** Type a command, and confirm it if it asks. `$PWD` is expanded, and so is `$a` to the address of that node. */
   async type(line: string, on = 'a', input = '/dev/null'): Promise<Ran> {
-    const { fleet, network } = this.hosts
-    const expanded = line.replaceAll('$PWD', fleet.directory).replaceAll(/'\$a'|\$a/g, network.address('a'))
+    const site = this.hosts
+    const { network } = site
+    const expanded = line.replaceAll('$PWD', site.directory).replaceAll(/'\$a'|\$a/g, network.address('a'))
     const words = (expanded.match(WORD) ?? []).map(word => word.replace(/^'([^']*)'$/, '$1'))
-    const env = { PATH: process.env['PATH'] ?? '', HOME: fleet.directory, HIVEMIND_DATA_DIR: fleet.agent(on).dataDir }
+    const env = { PATH: process.env['PATH'] ?? '', HOME: site.directory, HIVEMIND_DATA_DIR: site.node(on).dataDir }
     const result = await ran([...words, '--timeout', '2m'], { env, stdin: readFileSync(input, 'utf8') })
     const [key] = /hmr_[\w-]+/.exec(result.out + result.err) ?? []
     if (key !== undefined) writeFileSync('recovery.key', key)
@@ -119,18 +119,18 @@ export class Site {
   }
 
   async problems(): Promise<readonly ClusterProblem[]> {
-    return (await this.hosts.fleet.agent('a').client.call('problem-list')).items
+    return (await this.hosts.a.client.call('problem-list')).items
   }
 
   async start(): Promise<void> {
-    const { fleet } = this.hosts
-    process.chdir(fleet.directory)
+    const site = this.hosts
+    process.chdir(site.directory)
     writeFiles()
     const server = createServer((_, answer) => answer.setHeader('connection', 'close').end())
     await once(this.#servers.use(server).listen(SERVER_PORT, '127.0.0.1'), 'listening')
-    await fleet.init('a')
-    writeFileSync('recovery.key', fleet.recoveryKey)
-    for (const name of ['b', 'c']) await fleet.join(name, 'a')
+    await site.init('a')
+    writeFileSync('recovery.key', site.recoveryKey)
+    for (const name of ['b', 'c']) await site.join(name, 'a')
     await this.run('secret set hetzner-token --file revoked.token --roles fleet,floating-ip')
     await this.#enableRoles()
     await this.run(

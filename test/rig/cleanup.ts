@@ -56,7 +56,12 @@ export class Cleanup {
     process.exit(signal === 'SIGINT' ? 130 : 143)
   }
 
-  constructor() {
+  /** @param outer - runs these steps as one of its own */
+  constructor(outer?: Cleanup) {
+    if (outer !== undefined) {
+      outer.add(() => this.run())
+      return
+    }
     process.on('exit', this.#atExit)
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, this.#atSignal)
   }

@@ -5,8 +5,8 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t, { type Test } from 'tap'
-import { isAlive, until } from '../rig/fleet.ts'
 import { Desk, type DevSession } from '../rig/clients/role-dev.ts'
+import { isAlive, until } from '../rig/index.ts'
 
 const desk = new Desk()
 t.teardown(async () => {

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildSync } from 'esbuild'
 import t from 'tap'
-import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { expectOk, run, Site, until } from '../rig/index.ts'
 import { BUGS, type Bug, plant } from './planted-bugs.ts'
 
 /** Stands in for `npm install` in the role's directory. */
@@ -17,14 +17,14 @@ const SDK = fileURLToPath(new URL('../../packages/sdk/role/dist/provide-sdk.js',
 /** It only limits a test that hangs. */
 const HANG_MS = 50_000
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
 })
 t.before(async () => {
-  await fleet.init()
+  await site.init()
 })
-const type = async (line: string) => expectOk(await fleet.run('a', line.split(' ')))
+const type = async (line: string) => expectOk(await site.a.try(line))
 
 async function logsWith(role: string, text: RegExp): Promise<string> {
   return await until(
@@ -38,7 +38,7 @@ async function logsWith(role: string, text: RegExp): Promise<string> {
 }
 
 for (const bug of BUGS) {
-  const { directory, line } = await plant(bug, fleet.directory)
+  const { directory, line } = await plant(bug, site.directory)
 
   t.test(`a unit test locates the bug of a role that ${bug.name}`, async t => {
     const options = { cwd: directory, env: {}, encoding: 'utf8', timeout: HANG_MS, killSignal: 'SIGKILL' } as const
@@ -56,7 +56,7 @@ for (const bug of BUGS) {
 
   t.test(`role logs locates the bug of a role that ${bug.name}`, async t => {
     await type(`role enable ${directory} ${bug.part === 'reconcile' ? '--detach' : '--wait 2m'}`)
-    if (bug.part === 'action') await fleet.run('a', ['task', 'run', bug.name, 'work'])
+    if (bug.part === 'action') await site.a.try('task run', bug.name, 'work')
     if (bug.part === 'consumer') await type(`log append --type ${bug.name}.ordered {}`)
     t.match(await logsWith(bug.name, bug.says), line)
     await type(`role disable ${bug.name} --yes`)
@@ -65,15 +65,15 @@ for (const bug of BUGS) {
 
 t.test('the stack of a compiled role names its source', async t => {
   const [bug] = BUGS as readonly [Bug]
-  const { directory, line } = await plant(bug, join(fleet.directory, 'sources'))
-  const outdir = join(fleet.directory, 'compiled')
+  const { directory, line } = await plant(bug, site.path('sources'))
+  const outdir = site.path('compiled')
   const entryPoints = [join(directory, 'index.ts')]
   buildSync({ entryPoints, outdir, outExtension: { '.js': '.mjs' }, sourcemap: true, minify: true })
   t.match((await run(['role', 'test', outdir])).stdout, line)
 })
 
 t.test('role logs locates a logged error, an interval, a refused write and an ask', async t => {
-  const path = join(fleet.directory, 'others.ts')
+  const path = site.path('others.ts')
   writeFileSync(
     path,
     `import { defineRole } from '@hivemind/role'
@@ -87,7 +87,7 @@ t.test('role logs locates a logged error, an interval, a refused write and an as
   )
   await type(`role enable ${path} --detach`)
   await logsWith('others', /every\.write failed/)
-  await fleet.run('a', ['role', 'ask', 'others', 'crash'])
+  await site.a.try('role ask others crash')
   const logs = await logsWith('others', /ask crash failed/)
   t.match(logs, /^a: error: x \{"error":\{"message":"logged"\},"id":7\}\na: {3}Error: logged\na: +at .*others\.ts:5:/m)
   t.match(logs, /every\.write failed: .*others\.ts:6\)\na: {3}\w*Error: /)

@@ -2,9 +2,8 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, run } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
 import { Desk } from '../rig/clients/role-dev.ts'
+import { expectOk, freePort, run } from '../rig/index.ts'
 
 const desk = new Desk()
 const store = join(desk.home, 'bills.db')

@@ -11,8 +11,8 @@ import { fileURLToPath } from 'node:url'
 import type { RoleHere } from '@hivemind/api'
 import { readListeners } from '@hivemind/system/sockets'
 import t from 'tap'
-import { Fleet, isAlive, until } from '../rig/fleet.ts'
 import { Desk, DevSession } from '../rig/clients/role-dev.ts'
+import { isAlive, Site, until } from '../rig/index.ts'
 
 const REST_MS = Number(process.env['REST_SECONDS'] ?? 16) * 1_000
 const AGENT = fileURLToPath(new URL('../../packages/node/agent/bundle/main.js', import.meta.url))
@@ -134,12 +134,12 @@ t.test('SIGUSR1 opens no inspector in a role', async t => {
 })
 
 t.test('the agent of a real node refuses the options of role dev', async t => {
-  const fleet = new Fleet()
+  const site = new Site()
   t.teardown(async () => {
-    await fleet.stop()
+    await site.stop()
   })
-  const { dataDir } = await fleet.init()
-  await fleet.kill('a')
+  const { dataDir } = await site.init()
+  await site.a.kill()
   const exitOf = async (directory: string, channel: 'ipc' | 'ignore'): Promise<unknown> => {
     const words = [AGENT, 'run', '--data-dir', directory, '--standby', '--role-dev', desk.home]
     const child = spawn(process.execPath, words, { stdio: ['ignore', 'ignore', 'ignore', channel], timeout: 30_000 })

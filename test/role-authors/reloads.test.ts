@@ -5,8 +5,8 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { run } from '../rig/fleet.ts'
 import { Desk } from '../rig/clients/role-dev.ts'
+import { run } from '../rig/index.ts'
 
 const code = ({
   mark = '',

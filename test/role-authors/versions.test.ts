@@ -6,10 +6,9 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { order, typeAt } from '../rig/fixtures/roles/ledger.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(async () => await fleet.stop())
+const site = new Site({ t })
 const NODES = ['a', 'b']
 
 interface Parts {
@@ -21,7 +20,7 @@ interface Parts {
 
 /** Each node writes the definitions that it sees, and keeps the numbers of the events with its position. */
 function version(number: string, { fields, settings, change = 'null', more = '' }: Parts): string {
-  const folder = join(fleet.directory, `sites-${number}`)
+  const folder = site.path(`sites-${number}`)
   mkdirSync(folder)
   writeFileSync(
     join(folder, 'index.ts'),
@@ -77,13 +76,13 @@ const third = version('3.0.0', {
   change: `definition.owner === undefined ? { definition: { ...definition, owner: 'ann' } } : null`
 })
 
-const hivemind = async (line: string) => await typeAt(fleet, 'a', line)
+const hivemind = async (line: string) => await typeAt(site, 'a', line)
 const must = async (line: string): Promise<string> => expectOk(await hivemind(line)).stderr
 const definitionOf = async (name: string): Promise<unknown> =>
-  (await fleet.agent('a').client.call('resource-show', { params: { name } })).item.definition
+  (await site.a.client.call('resource-show', { params: { name } })).item.definition
 
 function fileOf(node: string, name: string) {
-  const path = join(fleet.agent(node).dataDir, 'roles', 'sites', name)
+  const path = join(site.node(node).dataDir, 'roles', 'sites', name)
   return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : {}
 }
 const views = (): unknown[] => NODES.map(node => fileOf(node, 'view'))
@@ -97,14 +96,14 @@ async function amidEvents(line: string): Promise<string> {
     isRunning = false
   })
   const appending = async (): Promise<void> => {
-    while (isRunning) await order(fleet, 'b', numbers.push(numbers.length + 1))
+    while (isRunning) await order(site, 'b', numbers.push(numbers.length + 1))
   }
   return (await Promise.all([typed, appending()]))[0]
 }
 
 t.test('version 1 gets the resources that fit its kinds', async t => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   await must('resource create owner bob -d {"mail":7}')
   t.match(await hivemind(`role enable ${first} --set level=5`), {
     code: 10,
@@ -112,7 +111,7 @@ t.test('version 1 gets the resources that fit its kinds', async t => {
   })
   await must('resource change owner/bob -d {"mail":"bob@shop.test"}')
   await until('the role to recover', async () =>
-    (await fleet.agent('a').client.call('role-nodes', { params: { name: 'sites' } })).items.every(
+    (await site.a.client.call('role-nodes', { params: { name: 'sites' } })).items.every(
       ({ here }) => here?.state === 'ready'
     )
   )
@@ -156,7 +155,7 @@ t.test('version 3 retires the field, and its writes keep the values', async t =>
     NODES.map(() => ({ shop, idle: { verifyTls: true, owner: 'ann' } }))
   )
   t.strictSame(await definitionOf('shop'), { ...shop, port: '8081' })
-  const { item } = await fleet.agent('a').client.call('role-describe', { params: { name: 'sites' }, body: {} })
+  const { item } = await site.a.client.call('role-describe', { params: { name: 'sites' }, body: {} })
   t.strictSame(item.differs, [], 'the kept field does not make the code look changed')
 })
 
@@ -168,7 +167,7 @@ t.test('the rollback finds its field and its setting, and keeps the field of ver
     NODES.map(() => ({ shop, idle: { port: '0', verifyTls: true } }))
   )
   t.strictSame(await definitionOf('shop'), { ...shop, owner: 'ann' })
-  const { item } = await fleet.agent('a').client.call('role-show', { params: { name: 'sites' } })
+  const { item } = await site.a.client.call('role-show', { params: { name: 'sites' } })
   t.strictSame(item.config, { depth: 5 })
 })
 

@@ -4,18 +4,16 @@
  * their starts and ends in one file.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
-import { Fleet, expectOk as ok, startCommand, until } from '../rig/fleet.ts'
+import { expectOk as ok, Site, startCommand, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  await site.stopProcesses()
+  await site.stop()
 })
 
-const pathOf = (name: string): string => join(fleet.directory, name)
-const onA = async (line: string) => await fleet.run('a', line.split(' '))
+const pathOf = (name: string): string => site.path(name)
 
 /** A process of the role fails at once while the file `ROLE.broken` exists. */
 function role(name: string, capabilities: string, more = ''): string {
@@ -44,20 +42,21 @@ function takeNotes(): readonly string[] {
 
 /** The exit code, and the result for each process. */
 async function results(line: string): Promise<Record<string, unknown>> {
-  const { code, stdout, stderr } = await onA(`${line} -o json`)
+  const { code, stdout, stderr } = await site.a.try(`${line} -o json`)
   const { items, complete } = JSON.parse(stdout || '{}') as { items?: Array<Record<string, string>>; complete: boolean }
   if (items === undefined || complete !== (code === 0)) throw new Error(`${line}: exit ${code}\n${stdout}${stderr}`)
   return { code, ...Object.fromEntries(items.map(({ name, result, state }) => [name, `${result} ${state}`])) }
 }
 
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   const watched = `backup: { managed: false, check: { type: 'pid-file', path: '${pathOf('backup.pid')}' } }`
-  ok(await onA(`role enable ${role('store', 'performs: ["store/1"]')} --timeout 60s`))
-  ok(await onA(`role enable ${role('app', 'requires: ["store/1"]', watched)} --timeout 60s`))
+  ok(await site.a.try(`role enable ${role('store', 'performs: ["store/1"]')} --timeout 60s`))
+  ok(await site.a.try(`role enable ${role('app', 'requires: ["store/1"]', watched)} --timeout 60s`))
   writeFileSync(pathOf('backup.pid'), String(process.pid))
-  for (const line of ['store --on a', 'app --on a --template app', 'app --on b']) ok(await onA(`process add ${line}`))
+  for (const line of ['store --on a', 'app --on a --template app', 'app --on b'])
+    ok(await site.a.try(`process add ${line}`))
 })
 
 t.test('a command that is unclear or not confirmed changes nothing', async t => {
@@ -71,10 +70,10 @@ t.test('a command that is unclear or not confirmed changes nothing', async t => 
     ['process remove --all --yes', 2, /requires --on NODE/],
     ['process remove --all --on b --yes', 6, /b\.backup-1 is unmanaged and ONLINE/]
   ] as const
-  const { client } = fleet.agent('a')
-  for (const [line, code, stderr] of refusals) t.match(await onA(line), { code, stderr }, line)
+  const { client } = site.a
+  for (const [line, code, stderr] of refusals) t.match(await site.a.try(line), { code, stderr }, line)
   t.match(
-    ok(await onA('process stop --all --dry-run')).stdout,
+    ok(await site.a.try('process stop --all --dry-run')).stdout,
     /b\.app-1 .* planned.*\na\.store-1 .* planned.*dry run/s
   )
   t.same(
@@ -84,7 +83,7 @@ t.test('a command that is unclear or not confirmed changes nothing', async t => 
 })
 
 t.test('all stop and start in the order of their roles, except one that was stopped before', async t => {
-  ok(await onA('process stop a.app-1'))
+  ok(await site.a.try('process stop a.app-1'))
   takeNotes()
   t.same(await results('process stop --all --yes --reason power'), {
     code: 0,
@@ -94,7 +93,7 @@ t.test('all stop and start in the order of their roles, except one that was stop
     'b.backup-1': 'skipped ONLINE'
   })
   t.same(takeNotes(), ['stop app', 'stop store'])
-  t.match(ok(await onA('process start --all')).stdout, /a\.app-1 +a +OFFLINE +skipped +stopped by .*--stopped/)
+  t.match(ok(await site.a.try('process start --all')).stdout, /a\.app-1 +a +OFFLINE +skipped +stopped by .*--stopped/)
   t.same(takeNotes(), ['start store', 'start app'])
   t.same(await results('process start --all --stopped --on a'), {
     code: 0,
@@ -104,7 +103,7 @@ t.test('all stop and start in the order of their roles, except one that was stop
 })
 
 t.test('a failed process holds back those that need it, and is reset without a start', async t => {
-  ok(await onA('process stop --all --yes --on a'))
+  ok(await site.a.try('process stop --all --yes --on a'))
   writeFileSync(pathOf('store.broken'), '')
   t.same(await results('process start --all --on a'), {
     code: 10,
@@ -113,7 +112,7 @@ t.test('a failed process holds back those that need it, and is reset without a s
   })
   rmSync(pathOf('store.broken'))
   t.same(await results('process reset --all'), { code: 0, 'a.store-1': 'done OFFLINE' })
-  t.match((await fleet.agent('a').client.call('process-show', { params: { name: 'a.store-1' } })).item, {
+  t.match((await site.a.client.call('process-show', { params: { name: 'a.store-1' } })).item, {
     ends: 0,
     problem: /^$/,
     wanted: 'offline'
@@ -122,25 +121,24 @@ t.test('a failed process holds back those that need it, and is reset without a s
 })
 
 t.test('an unreachable node makes the result incomplete, each time, until it is back', async t => {
-  ok(await fleet.run('b', ['agent', 'stop']))
+  ok(await site.b.try('agent stop'))
   await until(
     'b to be unreachable by the log',
-    async () =>
-      (await fleet.agent('a').client.call('member-why', { params: { name: 'b' } })).item.failure?.returned === null
+    async () => (await site.a.client.call('member-why', { params: { name: 'b' } })).item.failure?.returned === null
   )
   for (const time of ['first', 'second'])
     t.match(await results('process stop --all --yes'), { code: 10, 'b.app-1': 'pending UNKNOWN' }, time)
-  t.match(await onA('node stop b --wait 1ms'), { code: 8, stderr: /b\.app-1 is still UNKNOWN/ })
+  t.match(await site.a.try('node stop b --wait 1ms'), { code: 8, stderr: /b\.app-1 is still UNKNOWN/ })
   t.match(await results('process reset --all'), { code: 10, 'b.app-1': 'blocked UNKNOWN' })
-  t.match(await onA('process remove --all --on b --yes'), { code: 6, stderr: /b cannot be reached/ })
-  await fleet.start('b')
-  await until('b to be back', async () => (await fleet.agent('a').client.status()).members.unreachable === 0)
+  t.match(await site.a.try('process remove --all --on b --yes'), { code: 6, stderr: /b cannot be reached/ })
+  await site.b.start()
+  await until('b to be back', async () => (await site.a.client.status()).members.unreachable === 0)
   t.match(await results('process stop --all'), { code: 0, 'b.app-1': /OFFLINE/ })
 })
 
 t.test('all processes of a node are stopped and removed, and the node stays', async t => {
-  const { client } = fleet.agent('a')
-  ok(await onA('process start --all --stopped'))
+  const { client } = site.a
+  ok(await site.a.try('process start --all --stopped'))
   takeNotes()
   t.same(await results('process remove --all --on a --yes'), {
     code: 0,
@@ -185,19 +183,19 @@ function shop(version: number): string {
 const UPDATE = 'process update --all --role shop --steady 0s'
 
 t.test('processes keep their template until they are updated, and a stopped one stays stopped', async t => {
-  ok(await onA(`role enable ${shop(1)} --timeout 60s`))
+  ok(await site.a.try(`role enable ${shop(1)} --timeout 60s`))
   for (const line of ['add shop --on a --set instances=2', 'add shop --on b --template web', 'stop a.web-2'])
-    ok(await onA(`process ${line}`))
+    ok(await site.a.try(`process ${line}`))
   t.match(
-    ok(await onA(`role update shop ${shop(2)} --timeout 60s`)).stderr,
+    ok(await site.a.try(`role update shop ${shop(2)} --timeout 60s`)).stderr,
     /outdated template: a\.web-1, a\.web-2, b\.web-1\. Update .*\n.*shop no longer has: a\.mail-1\./
   )
-  t.match(ok(await onA('process list')).stdout, /a\.mail-1 .* template removed\na\.web-1 .* template outdated\n/)
+  t.match(ok(await site.a.try('process list')).stdout, /a\.mail-1 .* template removed\na\.web-1 .* template outdated\n/)
   takeNotes()
-  ok(await onA('process restart a.web-1'))
-  t.match(ok(await onA(`${UPDATE} --dry-run`)).stdout, /a\.web-1 .* planned +setting release: 1 -> 2\n/)
+  ok(await site.a.try('process restart a.web-1'))
+  t.match(ok(await site.a.try(`${UPDATE} --dry-run`)).stdout, /a\.web-1 .* planned +setting release: 1 -> 2\n/)
   t.same(takeNotes(), ['a.web-1 1'])
-  t.match(await onA('process update a.mail-1'), { code: 5, stderr: /HIVE_PROCESS_TEMPLATE/ })
+  t.match(await site.a.try('process update a.mail-1'), { code: 5, stderr: /HIVE_PROCESS_TEMPLATE/ })
   t.same(await results(UPDATE), {
     code: 0,
     'a.mail-1': 'skipped ONLINE',
@@ -206,27 +204,19 @@ t.test('processes keep their template until they are updated, and a stopped one 
     'b.web-1': 'done ONLINE'
   })
   t.same(takeNotes(), ['a.web-1 2', 'b.web-1 2'])
-  ok(await onA('process start a.web-2'))
+  ok(await site.a.try('process start a.web-2'))
   t.same(takeNotes(), ['a.web-2 2'])
 })
 
 t.test('an update continues after Ctrl-C, skips an unreachable node, and needs a quorum', async t => {
-  ok(await onA(`role update shop ${shop(3)} --timeout 60s`))
-  const { child, ended } = startCommand([
-    'process',
-    'update',
-    '--all',
-    '--steady',
-    '1h',
-    '--data-dir',
-    fleet.agent('a').dataDir
-  ])
+  ok(await site.a.try(`role update shop ${shop(3)} --timeout 60s`))
+  const { child, ended } = startCommand(['process', 'update', '--all', '--steady', '1h', '--data-dir', site.a.dataDir])
   await until('the first process', () => readFileSync(pathOf('notes'), 'utf8') !== '')
   child.kill('SIGINT')
   await ended
   t.equal(child.exitCode, 130)
-  ok(await fleet.run('b', ['agent', 'stop']))
-  await until('b to be unreachable', async () => (await onA('process show b.web-1')).stdout.includes('UNKNOWN'))
+  ok(await site.b.try('agent stop'))
+  await until('b to be unreachable', async () => (await site.a.try('process show b.web-1')).stdout.includes('UNKNOWN'))
   t.match(await results(UPDATE), {
     code: 10,
     'a.web-1': 'unchanged ONLINE',
@@ -234,12 +224,12 @@ t.test('an update continues after Ctrl-C, skips an unreachable node, and needs a
     'b.web-1': 'blocked UNKNOWN'
   })
   t.same(takeNotes(), ['a.web-1 3', 'a.web-2 3'])
-  await fleet.start('b')
-  ok(await fleet.run('a', ['agent', 'stop']))
-  await until('the loss of the quorum', async () => (await fleet.agent('b').client.status()).degraded)
-  t.equal((await fleet.run('b', UPDATE.split(' '))).code, 7)
-  await fleet.start('a')
-  await until('b to be back', async () => /^state +ONLINE/m.test((await onA('process show b.web-1')).stdout))
+  await site.b.start()
+  ok(await site.a.try('agent stop'))
+  await until('the loss of the quorum', async () => (await site.b.client.status()).degraded)
+  t.equal((await site.b.try(UPDATE)).code, 7)
+  await site.a.start()
+  await until('b to be back', async () => /^state +ONLINE/m.test((await site.a.try('process show b.web-1')).stdout))
   t.match(await results(UPDATE), { code: 0, 'b.web-1': 'done ONLINE' })
   t.same(takeNotes(), ['b.web-1 3'])
 })
@@ -247,13 +237,13 @@ t.test('an update continues after Ctrl-C, skips an unreachable node, and needs a
 t.test('an update fails if the role has none of the templates of its processes any more', async t => {
   const renamed = pathOf('shop-renamed.ts')
   writeFileSync(renamed, readFileSync(shop(4), 'utf8').replace('"web":', '"site":'))
-  ok(await onA(`role update shop ${renamed} --timeout 60s`))
-  t.match(await onA(UPDATE), { code: 10, stdout: /shop no longer has its template.*incomplete: 4 blocked/s })
+  ok(await site.a.try(`role update shop ${renamed} --timeout 60s`))
+  t.match(await site.a.try(UPDATE), { code: 10, stdout: /shop no longer has its template.*incomplete: 4 blocked/s })
 })
 
 t.test('role disable names the processes that it leaves running', async t => {
-  const { stderr } = ok(await onA('role disable shop --yes'))
+  const { stderr } = ok(await site.a.try('role disable shop --yes'))
   t.match(stderr, 'leaves these processes running: a.mail-1, a.web-1, a.web-2, b.web-1.')
   const [, command = ''] = /Stop them with: hivemind (.*)/.exec(stderr) ?? []
-  t.match(ok(await onA(`${command} --yes`)).stdout, 'stop: 4 done')
+  t.match(ok(await site.a.try(`${command} --yes`)).stdout, 'stop: 4 done')
 })

@@ -5,7 +5,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, until } from '../rig/fleet.ts'
+import { type CommandResult, expectOk, Site, until } from '../rig/index.ts'
 
 const ROLE = `import { defineAsk, defineRole } from '@hivemind/role'
 import { z } from 'zod'
@@ -36,23 +36,22 @@ export const role = defineRole({
 })
 `
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
 })
-const ask = async (name: string): Promise<CommandResult> =>
-  await fleet.run('a', ['role', 'ask', 'worker', name, '--timeout', '2m'])
+const ask = async (name: string): Promise<CommandResult> => await site.a.try('role ask worker', name, '--timeout', '2m')
 const pid = async (): Promise<string> => expectOk(await ask('pid')).stdout
-const shown = async (): Promise<string> => expectOk(await fleet.run('a', ['role', 'show', 'worker'])).stdout
-const logged = (): string => readFileSync(join(fleet.agent('a').dataDir, 'agent.log'), 'utf8')
+const shown = async (): Promise<string> => await site.a.run('role show worker')
+const logged = (): string => readFileSync(join(site.a.dataDir, 'agent.log'), 'utf8')
 const UNKNOWN = 'state +it is unknown whether anything was changed'
 
 t.before(async () => {
-  await fleet.init('a')
-  const directory = join(fleet.directory, 'role')
+  await site.init('a')
+  const directory = site.path('role')
   mkdirSync(directory)
   writeFileSync(join(directory, 'index.ts'), ROLE)
-  expectOk(await fleet.run('a', ['role', 'enable', directory]))
+  await site.a.run('role enable', directory)
 })
 
 t.test('a role that computes for longer than its lease, or reads very often, goes on', async t => {
@@ -68,7 +67,7 @@ t.test('a request that fails says that nothing was changed only if it has not wr
 
 t.test('a role whose agent stalls loses its lease, and the log and role show say so', async t => {
   const role = Number(/\d+/.exec(await pid()))
-  const { pid: agent } = fleet.agent('a')
+  const { pid: agent } = site.a
   process.kill(agent, 'SIGSTOP')
   await until('the end of the role', async () => /\) Z /.test(readFileSync(`/proc/${role}/stat`, 'utf8'))).finally(() =>
     process.kill(agent, 'SIGCONT')

@@ -5,8 +5,7 @@
 import { join } from 'node:path'
 import t from 'tap'
 import { ran } from '../../packages/node/cli/test/running.ts'
-import { expectOk, Fleet } from '../rig/fleet.ts'
-import { until } from '../rig/until.ts'
+import { Site, until } from '../rig/index.ts'
 
 const ROLE = `import { defineAsk, defineRole } from '@hivemind/role'
 import { z } from 'zod'
@@ -36,28 +35,26 @@ export const role = defineRole({
   commands: { reset: { about: 'Reset a door.' }, clear: { about: 'Clear all doors.' } }
 })`
 
-const fleet = new Fleet()
-t.teardown(async () => await fleet.stop())
+const site = new Site({ t })
 const directory = t.testdir({ 'doors.ts': ROLE, 'hivemind.yaml': 'hivemind: 1\nresources: { door: { front: {} } }\n' })
 const code = join(directory, 'doors.ts')
 const file = join(directory, 'hivemind.yaml')
 
 /** @param typed - the answer of a user at a terminal; without it, the command runs as in a script */
 async function outcome(line: string, typed?: string): Promise<readonly unknown[]> {
-  const words = [...line.split(' '), '--data-dir', fleet.agent('a').dataDir]
+  const words = [...line.split(' '), '--data-dir', site.a.dataDir]
   const { exit, err } = await ran(words, typed === undefined ? {} : { typed })
   return [exit, ...[...err.matchAll(/warning: this (?!will|would)(.*)/g)].map(([, loss]) => loss)]
 }
-const hivemind = async (line: string): Promise<string> => expectOk(await fleet.run('a', line.split(' '))).stdout
 const lock = async (): Promise<unknown> => await outcome('resource change front -d {"lock":true}', 'n\n')
-const isLocked = async (): Promise<boolean> => (await hivemind('resource show front')).includes('"lock"')
+const isLocked = async (): Promise<boolean> => (await site.a.run('resource show front')).includes('"lock"')
 
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
-  await hivemind('node tag b porter')
-  await hivemind(`role enable ${code} -l porter --ignore-permissions`)
-  await hivemind('resource create door front')
+  await site.init('a')
+  await site.join('b', 'a')
+  await site.a.run('node tag b porter')
+  await site.a.run(`role enable ${code} -l porter --ignore-permissions`)
+  await site.a.run('resource create door front')
 })
 
 for (const [line, trial] of [
@@ -108,7 +105,7 @@ t.test('each command that takes a role from its last node says so', async t => {
 
 t.test('renaming a node and removing a secret name the role that suffers', async t => {
   t.match(await outcome('node rename b c', 'n\n'), [6, /^takes the setting bell\.b of doors/])
-  await hivemind(`secret set code --file ${file} --roles doors`)
+  await site.a.run(`secret set code --file ${file} --roles doors`)
   t.match(await outcome('secret remove code'), [0, /^takes the secret code from the role doors/])
 })
 
@@ -116,7 +113,7 @@ t.test('setting a secret asks the roles that get a new value', async t => {
   const set = `secret set pin --file ${file}`
   const loss = 'changes the pin'
   t.strictSame(await outcome(`${set} --roles doors`, 'n\n'), [6, loss])
-  t.notMatch(await hivemind('secret list'), 'pin')
+  t.notMatch(await site.a.run('secret list'), 'pin')
   t.strictSame(await outcome(set, 'n\n'), [0], 'no role reads it')
   t.strictSame(await outcome('secret set pin --keep-value --add-roles doors'), [0, loss])
   t.strictSame(await outcome('secret set pin --keep-value --add-roles other'), [0])
@@ -124,7 +121,7 @@ t.test('setting a secret asks the roles that get a new value', async t => {
 })
 
 t.test('automatic removal names the nodes that are away already', async t => {
-  expectOk(await fleet.run('b', ['agent', 'stop']))
-  await until('b is unreachable', async () => (await hivemind('member list -o json')).includes('"unreachable"'))
+  await site.b.run('agent stop')
+  await until('b is unreachable', async () => (await site.a.run('member list -o json')).includes('"unreachable"'))
   t.match(await outcome('config set members.failed remove-after=1s', 'n\n'), [6, /^removes the unreachable node b/])
 })

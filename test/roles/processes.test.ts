@@ -9,11 +9,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Process } from '@hivemind/api'
 import t from 'tap'
-import { Fleet, isAlive, expectOk as ok, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, isAlive, expectOk as ok, Site, until } from '../rig/index.ts'
 
 const room = mkdtempSync(join(tmpdir(), 'hm-own-processes-'))
-const fleet = new Fleet()
+const site = new Site()
 const begun = new Set<number>()
 t.teardown(async () => {
   for (const pid of begun)
@@ -22,7 +21,7 @@ t.teardown(async () => {
     } catch {
       /* The process is gone. */
     }
-  await fleet.stop()
+  await site.stop()
   rmSync(room, { recursive: true, force: true })
 })
 
@@ -59,7 +58,7 @@ function role(name: string, port: number): string {
 }
 
 const shown = async (name: string, by = 'a'): Promise<Process> => {
-  const { item } = await fleet.agent(by).client.call('process-show', { params: { name } })
+  const { item } = await site.node(by).client.call('process-show', { params: { name } })
   if (item.pid !== null) begun.add(item.pid)
   return item
 }
@@ -72,31 +71,31 @@ const said = async (port: number): Promise<string> => await (await fetch(`http:/
 
 t.before(async () => {
   base = await freePort(11)
-  await fleet.init('a')
-  await fleet.join('b', 'a')
-  await fleet.join('c', 'a')
-  ok(await fleet.run('a', ['role', 'enable', role('site', base), '--on', 'b,c', '--timeout', '60s']))
+  await site.init('a')
+  await site.join('b', 'a')
+  await site.join('c', 'a')
+  ok(await site.a.try('role enable', role('site', base), '--on', 'b,c', '--timeout', '60s'))
 })
 
 t.test('processes get their own ports, survive the end of their agent, and stop on request', async t => {
   const add = ['process', 'add', 'site', '--on', 'b', '--template', 'server', '--set']
-  t.match(await fleet.run('a', [...add, 'colour=red']), {
+  t.match(await site.a.try(add, 'colour=red'), {
     code: 2,
     stderr: /HIVE_PROCESS_SETTING.*"colour" of role site cannot be set: server allows instances, level/s
   })
-  const added = ok(await fleet.run('a', [...add, 'instances=2,level=debug', '-o', 'env']))
+  const added = ok(await site.a.try(add, 'instances=2,level=debug', '-o', 'env'))
   t.match(
     added.stdout,
     new RegExp(`# b.server-2\\n(.+\\n)*HIVEMIND_NODE=b\\n(.+\\n)*PORT_HTTP=${base + 1}\\nLEVEL=debug\\n`)
   )
   t.same([await said(base), await said(base + 1)], ['b.server-1 debug', 'b.server-2 debug'])
-  const full = await fleet.run('b', ['process', 'add', 'site', '--template', 'server', '--set', 'instances=2'])
+  const full = await site.b.try('process add site --template server --set instances=2')
   t.match(full, { code: 6, stderr: /HIVE_PROCESS_PORTS.*by process\/b\.server-1 \(p\d+-1\)/s })
 
   const before = await becomes('b.server-1', 'ONLINE')
-  await fleet.kill('b')
+  await site.b.kill()
   t.ok(isAlive(Number(before.pid)), 'the process runs without its agent')
-  await fleet.start('b')
+  await site.b.start()
   t.equal(
     (
       await until('b to report it again', async () => {
@@ -108,19 +107,19 @@ t.test('processes get their own ports, survive the end of their agent, and stop 
   )
   t.equal(await said(base), 'b.server-1 debug')
 
-  t.match(await fleet.run('a', ['process', 'remove', 'b.server-2', '--yes']), {
+  t.match(await site.a.try('process remove b.server-2 --yes'), {
     code: 6,
     stderr: /HIVE_PROCESS_ONLINE/
   })
   const { pid: first } = await shown('b.server-2')
-  ok(await fleet.run('a', ['process', 'restart', 'b.server-2']))
+  ok(await site.a.try('process restart b.server-2'))
   const { pid } = await shown('b.server-2')
   t.notOk(isAlive(Number(first)), 'the old process of a restart has ended')
   t.equal(await said(base + 1), 'b.server-2 debug', 'the new process is running')
-  ok(await fleet.run('a', ['process', 'stop', 'b.server-2']))
+  ok(await site.a.try('process stop b.server-2'))
   t.notOk(isAlive(Number(pid)))
-  ok(await fleet.run('a', ['process', 'remove', 'b.server-2', '--yes']))
-  const { items } = await fleet.agent('a').client.call('key-list', { query: { family: 'port' } })
+  ok(await site.a.try('process remove b.server-2 --yes'))
+  const { items } = await site.a.client.call('key-list', { query: { family: 'port' } })
   t.same(
     items.map(({ key }) => key.split('/')[1]),
     [String(base)]
@@ -128,77 +127,74 @@ t.test('processes get their own ports, survive the end of their agent, and stop 
 })
 
 t.test('a process that ignores SIGTERM is FAILED and can be released; an unmanaged one is only watched', async t => {
-  ok(await fleet.run('a', ['process', 'add', 'site', '--on', 'b', '--template', 'deaf']))
-  await until(
-    'it ignores the signal',
-    async () => ok(await fleet.run('b', ['process', 'logs', 'b.deaf-1'])).stdout === 'deaf\n'
-  )
-  t.equal(ok(await fleet.run('a', ['process', 'logs', 'b.deaf-1'])).stdout, 'deaf\n', 'a voter asks its node')
-  t.equal((await fleet.run('a', ['process', 'stop', 'b.deaf-1'])).code, 1)
+  ok(await site.a.try('process add site --on b --template deaf'))
+  await until('it ignores the signal', async () => ok(await site.b.try('process logs b.deaf-1')).stdout === 'deaf\n')
+  t.equal(ok(await site.a.try('process logs b.deaf-1')).stdout, 'deaf\n', 'a voter asks its node')
+  t.equal((await site.a.try('process stop b.deaf-1')).code, 1)
   const left = await becomes('b.deaf-1', 'FAILED')
-  ok(await fleet.run('a', ['process', 'remove', 'b.deaf-1', '--yes']))
+  ok(await site.a.try('process remove b.deaf-1 --yes'))
   t.ok(isAlive(Number(left.pid)), 'it may not be killed')
 
-  ok(await fleet.run('a', ['process', 'add', 'site', '--on', 'b', '--template', 'backup']))
+  ok(await site.a.try('process add site --on b --template backup'))
   await becomes('b.backup-1', 'OFFLINE')
   writeFileSync(join(room, 'b.pid'), String(process.pid))
   await becomes('b.backup-1', 'ONLINE')
   for (const word of ['stop', 'restart'])
-    t.match(await fleet.run('a', ['process', word, 'b.backup-1']), { code: 6, stderr: /HIVE_PROCESS_UNMANAGED/ })
-  t.match(await fleet.run('a', ['process', 'remove', 'b.backup-1', '--yes']), {
+    t.match(await site.a.try('process', word, 'b.backup-1'), { code: 6, stderr: /HIVE_PROCESS_UNMANAGED/ })
+  t.match(await site.a.try('process remove b.backup-1 --yes'), {
     code: 6,
     stderr: /process b\.backup-1 is unmanaged and ONLINE since .*stop it on b.*--force --reason/s
   })
-  const listed = ok(await fleet.run('a', ['process', 'list', '-l', 'template=backup'])).stdout
+  const listed = ok(await site.a.try('process list -l template=backup')).stdout
   t.match(listed, /b\.backup-1 +b +site +no +watched +ONLINE/)
 })
 
 t.test('all processes of a node stop and start, by the cluster or with its agent', async t => {
   const { pid } = await shown('b.server-1')
-  t.match(ok(await fleet.run('a', ['node', 'stop', 'b'])), { stdout: 'stopping b.server-1\n', stderr: /is OFFLINE/ })
+  t.match(ok(await site.a.try('node stop b')), { stdout: 'stopping b.server-1\n', stderr: /is OFFLINE/ })
   t.notOk(isAlive(Number(pid)))
-  t.match(ok(await fleet.run('a', ['node', 'stop', 'b'])).stdout, /no process of b needs stopping/)
-  t.match(ok(await fleet.run('a', ['node', 'start', 'b'])), { stdout: 'starting b.server-1\n', stderr: /is ONLINE/ })
+  t.match(ok(await site.a.try('node stop b')).stdout, /no process of b needs stopping/)
+  t.match(ok(await site.a.try('node start b')), { stdout: 'starting b.server-1\n', stderr: /is ONLINE/ })
 
-  const agent = fleet.agent('b')
+  const agent = site.b
   const { pid: second } = await becomes('b.server-1', 'ONLINE')
-  const stopped = ok(await fleet.run('b', ['agent', 'stop', '--processes']))
+  const stopped = ok(await site.b.try('agent stop --processes'))
   t.match(stopped.stdout, /agent stopped, pid .*\nprocesses stopped: 1\n/)
   t.same([agent.pid, Number(second)].filter(isAlive), [])
-  await fleet.start('b')
+  await site.b.start()
   await until('another process', async () => (await becomes('b.server-1', 'ONLINE')).pid !== second)
 })
 
 t.test('a drained node moves its roles and gets no new ones', async t => {
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   const holder = async (): Promise<string> =>
     (await client.call('role-show', { params: { name: 'site' } })).item.holding[0]?.name ?? ''
   const before = await until('a holder', holder)
   const other = before === 'b' ? 'c' : 'b'
-  t.match(ok(await fleet.run('a', ['node', 'drain', before])).stderr, `moved site to ${other}`)
+  t.match(ok(await site.a.try('node drain', before)).stderr, `moved site to ${other}`)
   t.equal(await holder(), other)
-  t.match(ok(await fleet.run('a', ['node', 'list'])).stdout, new RegExp(`${before} +up, draining`))
-  t.match(ok(await fleet.run('a', ['status'])).stdout, /1 draining/)
-  const refused = await fleet.run('a', ['process', 'add', 'site', '--on', before, '--dry-run'])
+  t.match(ok(await site.a.try('node list')).stdout, new RegExp(`${before} +up, draining`))
+  t.match(ok(await site.a.try('status')).stdout, /1 draining/)
+  const refused = await site.a.try('process add site --on', before, '--dry-run')
   t.match(refused, { code: 6, stderr: /HIVE_MEMBER_DRAINING/ })
-  ok(await fleet.run('a', ['node', 'drain', before, '--undo']))
+  ok(await site.a.try('node drain', before, '--undo'))
 })
 
 t.test('node add assigns roles and processes with one entry, or changes nothing', async t => {
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   const { appliedIndex: index } = await client.status()
   const roles = `${role('other', base + 10)},nowhere-to-be-found`
-  const none = await fleet.run('a', ['node', 'add', 'c', '--role', roles, '--timeout', '60s'])
+  const none = await site.a.try('node add c --role', roles, '--timeout', '60s')
   t.match(none, { code: 2, stderr: /HIVE_ROLE_LOAD/ })
   t.equal((await client.status()).appliedIndex, index, 'no entry')
-  const added = ok(await fleet.run('a', ['node', 'add', 'c', '--role', role('other', base + 10), '--timeout', '60s']))
+  const added = ok(await site.a.try('node add c --role', role('other', base + 10), '--timeout', '60s'))
   t.match(added.stdout, /added .* to c; newly enabled: other\n.*c\.server-1 +c +other/s)
   t.equal(await said(base + 10), 'c.server-1 info')
-  ok(await fleet.run('a', ['process', 'stop', 'c.server-1']))
+  ok(await site.a.try('process stop c.server-1'))
 })
 
 t.test('node remove shows its plan, considers unmanaged processes, and continues after an interruption', async t => {
-  const held = await fleet.run('a', ['node', 'remove', 'b', '--yes'])
+  const held = await site.a.try('node remove b --yes')
   t.match(held, {
     code: 6,
     stderr: /HIVE_PROCESS_ONLINE: process b\.backup-1 is unmanaged and ONLINE.*hivemind node remove b --force/s
@@ -206,17 +202,17 @@ t.test('node remove shows its plan, considers unmanaged processes, and continues
   rmSync(join(room, 'b.pid'))
   await becomes('b.backup-1', 'OFFLINE')
   const { pid } = await shown('b.server-1')
-  const plan = ok(await fleet.run('a', ['node', 'remove', 'b', '--dry-run'])).stdout
+  const plan = ok(await site.a.try('node remove b --dry-run')).stdout
   t.match(
     plan,
     /1\. drain b.*2\. stop b\.server-1\n3\. wait until b\.server-1.*remove b\.backup-1\n.*6\. remove b permanently/s
   )
   // Continues where an interrupted one stopped.
-  ok(await fleet.run('a', ['node', 'drain', 'b']))
-  ok(await fleet.run('a', ['process', 'stop', 'b.server-1', '--detach']))
-  const { client } = fleet.agent('a')
+  ok(await site.a.try('node drain b'))
+  ok(await site.a.try('process stop b.server-1 --detach'))
+  const { client } = site.a
   await t.rejects(client.call('member-remove', { params: { name: 'b' } }), { code: 'HIVE_MEMBER_PROCESSES' })
-  const removed = ok(await fleet.run('a', ['node', 'remove', 'b', '--yes', '--reason', 'it is sold']))
+  const removed = ok(await site.a.try('node remove b --yes --reason', 'it is sold'))
   t.match(removed, { stdout: /removed b\n/, stderr: /removed b\.backup-1\n.*removed b\.server-1\n/s })
   t.notOk(isAlive(Number(pid)))
   t.same((await client.members()).map(({ name }) => name).sort(), ['a', 'c'])

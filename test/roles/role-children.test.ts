@@ -5,13 +5,12 @@
  * Roles: host.
  */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
+import { isAlive, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-const SCRIPT = join(fleet.directory, 'script')
-const PIDS = join(fleet.directory, 'pids')
+const site = new Site()
+const SCRIPT = site.path('script')
+const PIDS = site.path('pids')
 const ROLES = {
   leased: "holders: 'one'",
   declared: "holders: 'every', endsChildren: true",
@@ -63,21 +62,21 @@ const SURVIVORS = [
 t.before(async () => {
   mkdirSync(PIDS)
   writeFileSync(SCRIPT, `#!/bin/sh\nsleep 600 &\n: >"${PIDS}/$1.$!"\nwait\n`, { mode: 0o755 })
-  await fleet.init('a')
+  await site.init('a')
   for (const [name, fields] of Object.entries(ROLES)) {
-    const path = join(fleet.directory, `${name}.ts`)
+    const path = site.path(`${name}.ts`)
     writeFileSync(path, source(name, fields))
-    expectOk(await fleet.run('a', ['role', 'enable', path]))
+    await site.a.run('role enable', path)
   }
-  expectOk(await fleet.run('a', ['role', 'enable', 'host']))
+  await site.a.run('role enable host')
   const check = ['--check', JSON.stringify([SCRIPT, 'check']), '--interval', '10m', '--within', '10m']
-  expectOk(await fleet.run('a', ['service', 'register', 'slow', '--port', '80', ...check]))
+  await site.a.run('service register slow --port 80', ...check)
 })
 
 t.teardown(async () => {
-  if (fleet.agent('a').pid !== 0) await fleet.kill('a')
+  if (site.a.pid !== 0) await site.a.kill()
   for (const { pid } of running()) process.kill(pid, 'SIGKILL')
-  await fleet.stop()
+  await site.stop()
 })
 
 t.test('a killed role takes its children with it, if it has a lease or declares that', async t => {
@@ -90,7 +89,7 @@ t.test('a killed role takes its children with it, if it has a lease or declares 
 t.test('a killed agent takes frozen roles, their children and running checks with it', async t => {
   const started = await allStarted()
   for (const { name, pid } of started) if (name === 'leased' || name === 'declared') process.kill(pid, 'SIGSTOP')
-  await fleet.kill('a')
+  await site.a.kill()
   await until('the end of the children', () => namesOf(started).length <= SURVIVORS.length)
   t.same(namesOf(started), SURVIVORS)
 })

@@ -10,15 +10,15 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, wri
 import { join } from 'node:path'
 import type { Role } from '@hivemind/api'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, run, until } from '../rig/fleet.ts'
 import { Machine } from '../rig/hosts/installation.ts'
+import { type CommandResult, expectOk, run, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const machine = new Machine()
 const files = machine.newFolder('files')
 const pages = machine.newFolder('pages')
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
   machine.remove()
 })
 
@@ -56,18 +56,18 @@ const runs = async (version: string, ...names: readonly string[]): Promise<void>
     120_000
   ))
 const shown = async (name: string): Promise<Role> =>
-  (await fleet.agent(name).client.call('role-show', { params: { name: 'pages' } })).item
+  (await site.node(name).client.call('role-show', { params: { name: 'pages' } })).item
 const config = ['--config', JSON.stringify({ directory: files })]
-const stored = (name: string): string => join(fleet.agent(name).dataDir, 'role-code')
+const stored = (name: string): string => join(site.node(name).dataDir, 'role-code')
 const enable = async (on: string, path: string, ...more: readonly string[]): Promise<CommandResult> =>
-  await fleet.run(on, ['role', 'enable', path, ...more])
+  await site.node(on).try('role enable', path, ...more)
 
 t.before(async () => {
   write(pages, '1.0.0')
   await machine.install(pages, [])
-  await fleet.voters(3)
-  await fleet.join('d', 'a')
-  expectOk(await fleet.run('a', ['config', 'set', 'members.write', 'all'])) // Any node may enable a role here.
+  await site.voters(3)
+  await site.join('d', 'a')
+  await site.a.run('config set members.write all') // Any node may enable a role here.
 })
 
 t.test('a role runs on nodes that do not have its directory, also after the node that packed it has gone', async t => {
@@ -77,9 +77,9 @@ t.test('a role runs on nodes that do not have its directory, also after the node
   t.match(stderr, /left out: \.env/)
   renameSync(pages, `${pages}.away`)
   await runs('1.0.0', 'a', 'b', 'c', 'd')
-  await fleet.kill('d')
-  rmSync(fleet.agent('d').dataDir, { recursive: true })
-  await fleet.join('e', 'b')
+  await site.d.kill()
+  rmSync(site.d.dataDir, { recursive: true })
+  await site.join('e', 'b')
   await runs('1.0.0', 'e')
   t.match((await shown('e')).source, { type: 'archive', packedFrom: pages })
   t.notOk(readdirSync(stored('e'), { recursive: true }).some(path => String(path).includes('.env')))
@@ -88,13 +88,13 @@ t.test('a role runs on nodes that do not have its directory, also after the node
 
 t.test('a rollback returns to the old code after its directory was overwritten', async t => {
   write(pages, '1.1.0', 'if (self.name === "c") process.exit(1)')
-  t.equal((await fleet.run('a', ['role', 'update', 'pages', pages])).code, 10)
-  expectOk(await fleet.run('a', ['role', 'update', 'pages', '--abort']))
+  t.equal((await site.a.try('role update pages', pages)).code, 10)
+  await site.a.run('role update pages --abort')
   await runs('1.0.0', 'a', 'b', 'c', 'e')
   write(pages, '1.2.0')
-  expectOk(await fleet.run('a', ['role', 'update', 'pages', pages]))
+  await site.a.run('role update pages', pages)
   await runs('1.2.0', 'a', 'b', 'c', 'e')
-  expectOk(await fleet.run('b', ['role', 'update', 'pages', '--rollback']))
+  await site.b.run('role update pages --rollback')
   await runs('1.0.0', 'a', 'b', 'c', 'e')
 })
 
@@ -102,23 +102,23 @@ t.test('damaged code is fetched again', async t => {
   const {
     source: { at }
   } = await shown('b')
-  await fleet.kill('b')
+  await site.b.kill()
   rmSync(join(files, 'b'))
   writeFileSync(join(stored('b'), at, 'index.ts'), 'damaged')
   writeFileSync(join(stored('b'), `${at}.tgz`), 'damaged')
-  await fleet.start('b')
+  await site.b.start()
   await runs('1.0.0', 'b')
   t.ok(statSync(join(stored('b'), `${at}.tgz`)).size > 100)
 })
 
 t.test('a restored cluster has the code of its roles', async () => {
   const file = join(machine.folder, 'saved.hivebak')
-  expectOk(await fleet.run('a', ['backup', 'save', file]))
-  const { dataDir, address } = await fleet.addAgent('r')
+  await site.a.run('backup save', file)
+  const { dataDir, address } = await site.add('r')
   expectOk(await run(['backup', 'restore', file, '--data-dir', dataDir, '--name', 'r', '--listen', address]))
-  await fleet.start('r')
+  await site.node('r').start()
   await runs('1.0.0', 'r')
-  await fleet.kill('r')
+  await site.node('r').kill()
 })
 
 t.test('an agent that is killed while it receives an archive continues afterwards', async t => {
@@ -134,10 +134,10 @@ t.test('an agent that is killed while it receives an archive continues afterward
       isEnabled = true
     })
     while (part() === undefined && !isEnabled) await new Promise(setImmediate)
-    await fleet.kill('c')
+    await site.c.kill()
     received = part() === undefined ? 0 : 1
     expectOk(await enabled)
-    await fleet.start('c')
+    await site.c.start()
   }
   await runs('1.3.0', 'a', 'b', 'c', 'e')
   t.equal(part(), undefined)

@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { ran } from '../../packages/node/cli/test/running.ts'
-import { type CommandResult, expectOk, Fleet } from '../rig/fleet.ts'
+import { expectOk, Site } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const directory = mkdtempSync(join(tmpdir(), 'hm-role-commands-'))
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
   rmSync(directory, { recursive: true })
 })
 
@@ -59,17 +59,16 @@ const POOL = `
     level: { about: 'Measure the level.' }
   }`
 
-const hivemind = async (...words: readonly string[]): Promise<CommandResult> => await fleet.run('a', words)
-const out = async (...words: readonly string[]): Promise<string> => expectOk(await hivemind(...words)).stdout
+const out = async (...words: readonly string[]): Promise<string> => expectOk(await site.a.try(words)).stdout
 const json = async (...words: readonly string[]) => JSON.parse(await out(...words, '-o', 'json'))
 
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
 })
 
 t.test('role enable returns when the role is ready', async t => {
-  t.match(await hivemind('role', 'enable', write('pool', POOL), '--on', 'b', '--set', 'depth=2'), {
+  t.match(await site.a.try('role enable', write('pool', POOL), '--on', 'b', '--set', 'depth=2'), {
     code: 0,
     stderr: /pool is ready on b/
   })
@@ -87,7 +86,7 @@ t.test('a write prints its position, and the log has its reason', async t => {
 })
 
 t.test('a value that the role refuses is named by its option', async t => {
-  t.match(await hivemind('pool', 'add', 'east', '--fill', '1.5s'), {
+  t.match(await site.a.try('pool add east --fill 1.5s'), {
     code: 2,
     stderr: /--fill: .*expected int.* \(in s\)/
   })
@@ -95,9 +94,9 @@ t.test('a value that the role refuses is named by its option', async t => {
 
 t.test('a dry run checks and writes nothing, and only where the ask declares it', async t => {
   t.match(await out('pool', 'add', 'west', '--dry-run'), /west +1\nvalid \(dry run: nothing was changed\)/)
-  t.match(await hivemind('pool', 'add', 'north', '--dry-run'), { stderr: /HIVE_KEY_TAKEN/ })
-  t.match(await hivemind('pool', 'drain', '--dry-run'), { code: 2, stderr: /cannot be tried with --dry-run/ })
-  t.match(await hivemind('role', 'ask', 'pool', 'drain', '--dry-run'), {
+  t.match(await site.a.try('pool add north --dry-run'), { stderr: /HIVE_KEY_TAKEN/ })
+  t.match(await site.a.try('pool drain --dry-run'), { code: 2, stderr: /cannot be tried with --dry-run/ })
+  t.match(await site.a.try('role ask pool drain --dry-run'), {
     code: 2,
     stderr: /cannot be tried with --dry-run/
   })
@@ -119,13 +118,13 @@ t.test('lists have items, show prints text, and what is not found exits with 5',
     items
   )
   t.equal(await out('pool', 'show', 'north'), 'name  north\n\ndefinition\n  fillSeconds  120\n')
-  t.match(await hivemind('pool', 'show', 'east'), { code: 5, stderr: /HIVE_ROLE_DECLINED: there is no basin east/ })
+  t.match(await site.a.try('pool show east'), { code: 5, stderr: /HIVE_ROLE_DECLINED: there is no basin east/ })
   t.match(await out('pool', 'drain'), /^drained\nindex \d+/)
 })
 
 t.test('the team keeps its word, and ours has a second spelling', async t => {
   t.match(await out('pool', 'add', '--help'), /Add a basin/)
-  t.match(await hivemind('hive:pool', 'list'), { code: 2, stderr: /needs the role fleet/ })
+  t.match(await site.a.try('hive:pool list'), { code: 2, stderr: /needs the role fleet/ })
   t.match(await out('help', 'pool'), /\n {2}list +List basins.*\n {2}hive:pool list /s)
 })
 
@@ -133,19 +132,19 @@ t.test('role update changes one setting, and says which others a new --config re
   const settings = async (): Promise<unknown> => (await json('role', 'show', 'pool')).item.config
   await out('role', 'update', 'pool', '--set', 'title=007,x', '--set', 'idleSeconds=5m')
   t.same(await settings(), { depth: 2, title: '007,x', idleSeconds: 300 })
-  t.match(await hivemind('role', 'update', 'pool', '--set', 'dept=3'), {
+  t.match(await site.a.try('role update pool --set dept=3'), {
     code: 2,
     stderr: /no setting dept; did you mean "depth"/
   })
   await out('role', 'update', 'pool', '--set', 'depth=3', '--dry-run')
-  t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--dry-run'), {
+  t.match(await site.a.try('role enable', join(directory, 'pool.ts'), '--dry-run'), {
     code: 0,
     stderr: /depth was 2, and would get its default.*would run pool on all nodes and not only on b/s
   })
-  const again = ['role', 'enable', join(directory, 'pool.ts'), '--data-dir', fleet.agent('a').dataDir]
+  const again = ['role', 'enable', join(directory, 'pool.ts'), '--data-dir', site.a.dataDir]
   t.match(await ran(again, { typed: 'no\n' }), { exit: 6, err: /reset these settings of pool.*depth/ })
   await out('role', 'update', 'pool', '--unset', 'title')
-  t.match(await hivemind('role', 'update', 'pool', '--config', '{"depth":4}'), {
+  t.match(await site.a.try('role update pool --config {"depth":4}'), {
     code: 0,
     stderr: /the setting idleSeconds was 300, and gets its default/
   })
@@ -154,22 +153,22 @@ t.test('role update changes one setting, and says which others a new --config re
 
 t.test('role update changes the nodes alone, and undoes a reset by role enable', async t => {
   const shown = async (): Promise<unknown> => (await json('role', 'show', 'pool')).item
-  t.match(await hivemind('role', 'update', 'pool', '--on', 'b,x'), { code: 5 })
-  t.match(await hivemind('role', 'update', 'pool', '-l', 'zone=misspelt'), {
+  t.match(await site.a.try('role update pool --on b,x'), { code: 5 })
+  t.match(await site.a.try('role update pool -l zone=misspelt'), {
     code: 6,
     stderr: /disable role pool on b/
   })
-  t.match(await hivemind('role', 'update', 'pool', '--on', 'a', '--dry-run'), {
+  t.match(await site.a.try('role update pool --on a --dry-run'), {
     stderr: /would disable role pool on b/
   })
-  t.match(await hivemind('role', 'update', 'pool', '--on', 'a', '--set', 'depth=1'), { code: 2 })
+  t.match(await site.a.try('role update pool --on a --set depth=1'), { code: 2 })
   await out('node', 'tag', 'b', 'pool=yes')
   await out('role', 'update', 'pool', '-l', 'pool=yes')
   t.match(await shown(), { selector: 'pool=yes', holding: { length: 1, 0: { name: 'b' } }, config: { depth: 4 } })
   await out('role', 'update', 'pool', '--on', 'a,b')
   t.notMatch(await shown(), { selector: 'pool=yes' })
   t.match(await shown(), { members: ['a', 'b'], config: { depth: 4 } })
-  t.match(await hivemind('role', 'enable', join(directory, 'pool.ts'), '--on', 'a,b'), {
+  t.match(await site.a.try('role enable', join(directory, 'pool.ts'), '--on', 'a,b'), {
     code: 0,
     stderr: /warning: these settings of pool were reset: depth\n.*role update pool --rollback/
   })
@@ -180,7 +179,7 @@ t.test('role update changes the nodes alone, and undoes a reset by role enable',
 
 t.test('on a terminal, commands say what they lose before they do it', async t => {
   const refused = async (...words: readonly string[]): Promise<unknown> =>
-    await ran([...words, '--data-dir', fleet.agent('a').dataDir], { typed: 'no\n' })
+    await ran([...words, '--data-dir', site.a.dataDir], { typed: 'no\n' })
   t.match(await refused('role', 'enable', join(directory, 'pool.ts'), '--set', 'depth=4'), {
     exit: 6,
     err: /This will run pool on all nodes and not only on b/
@@ -191,7 +190,7 @@ t.test('on a terminal, commands say what they lose before they do it', async t =
 
 t.test('a command that replaces a list says what has dropped out', async t => {
   await out('auth', 'provider', 'https://127.0.0.1:1', '--groups', 'admins=admin')
-  t.match(await hivemind('auth', 'provider', 'https://127.0.0.1:1', '--groups', 'ops=operator'), {
+  t.match(await site.a.try('auth provider https://127.0.0.1:1 --groups ops=operator'), {
     code: 0,
     stderr: /cannot sign in any more: admins=admin/
   })
@@ -203,8 +202,8 @@ t.test('role enable says why a role is not ready, and which packages it lacks', 
     `config: z.object({}), select: () => 0, systemPackages: { pumpd: 'no-such-pumpd', dash: 'sh' },
     reconcile () { throw new Error('the pump is missing') }`
   )
-  t.match(await hivemind('role', 'enable', broken, '-l', 'wet'), { code: 0, stderr: /no node can run pump yet/ })
-  t.match(await hivemind('role', 'enable', broken), {
+  t.match(await site.a.try('role enable', broken, '-l', 'wet'), { code: 0, stderr: /no node can run pump yet/ })
+  t.match(await site.a.try('role enable', broken), {
     code: 10,
     stderr: /pump is not ready on a, b: the pump is missing.*missing on a, b; run there: apt-get install pumpd\n/s
   })
@@ -214,18 +213,18 @@ t.test('role enable says why a role is not ready, and which packages it lacks', 
     `config: z.object({}), select: () => 0, ready: () => false,
     reconcile (_view, { report }) { report('it has no basin') }`
   )
-  t.match(await hivemind('role', 'enable', idle, '--on', 'a'), { code: 0, stderr: /not ready on a: it has no basin/ })
+  t.match(await site.a.try('role enable', idle, '--on', 'a'), { code: 0, stderr: /not ready on a: it has no basin/ })
 })
 
 t.test('what only reads the log works while the holder is frozen or gone', async t => {
-  process.kill(fleet.agent('b').pid, 'SIGSTOP')
+  process.kill(site.b.pid, 'SIGSTOP')
   const expected = { code: 0, stdout: /north +-\n/, stderr: /the role pool does not answer; this is what the log says/ }
-  t.match(await hivemind('pool', 'list'), expected)
-  await fleet.kill('b')
-  await fleet.kill('a') // It forgets the commands of the role.
-  await fleet.start('a')
-  t.match(await hivemind('pool', 'list'), expected)
+  t.match(await site.a.try('pool list'), expected)
+  await site.b.kill()
+  await site.a.kill() // It forgets the commands of the role.
+  await site.a.start()
+  t.match(await site.a.try('pool list'), expected)
   t.match(await json('pool', 'list'), { fromLog: true })
-  t.match(await hivemind('pool', 'show', 'east'), { code: 5, stderr: /there is no basin east/ })
-  t.match(await hivemind('pool', 'level', '--timeout', '2s'), { stderr: /HIVE_ROLE_ELSEWHERE/ })
+  t.match(await site.a.try('pool show east'), { code: 5, stderr: /there is no basin east/ })
+  t.match(await site.a.try('pool level --timeout 2s'), { stderr: /HIVE_ROLE_ELSEWHERE/ })
 })

@@ -10,11 +10,9 @@ import { Resolver } from 'node:dns/promises'
 import { cpSync, readFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { connect } from 'node:net'
-import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { expectOk, freePort, isAlive, Site, until } from '../rig/index.ts'
 
 const ROLES = {
   nginx: fileURLToPath(new URL('../../packages/sdk/role/test/fixtures/nginx.ts', import.meta.url)),
@@ -24,16 +22,16 @@ const PROGRAMS = ['/usr/sbin/nginx', '/usr/sbin/sshd', '/usr/bin/ssh']
 const isMissing = process.getuid?.() !== 0 || spawnSync('ls', PROGRAMS).status !== 0
 const skip = isMissing && 'needs root, nginx and sshd'
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  if (fleet.agents.size > 0) await fleet.run('a', ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  if (site.nodes.size > 0) await site.a.try('agent stop --processes')
+  await site.stop()
 })
 
 const enable = async (name: keyof typeof ROLES, config: object, path: string = ROLES[name]) =>
-  expectOk(await fleet.run('a', ['role', 'enable', path, '--config', JSON.stringify(config)]))
+  expectOk(await site.a.try('role enable', path, '--config', JSON.stringify(config)))
 const roleText = async (name: string): Promise<string> =>
-  (await fleet.agent('a').client.call('role-show', { params: { name } })).item.here?.report ?? ''
+  (await site.a.client.call('role-show', { params: { name } })).item.here?.report ?? ''
 /** The pid of the program, once its role reports that many pages. */
 const nginxPid = async (pages: number): Promise<number> =>
   await until(
@@ -58,12 +56,12 @@ const isOpen = (port: number): Promise<boolean> =>
   })
 
 t.test('nginx serves through reloads, an update of its role and the death of its agent', { skip }, async t => {
-  await fleet.init()
-  const { client } = fleet.agent('a')
+  await site.init()
+  const { client } = site.a
   const port = await freePort()
   const dns = await freePort()
   const names = { zone: 'hive.test', listen: `127.0.0.1:${dns}` }
-  expectOk(await fleet.run('a', ['role', 'enable', 'dns', '--config', JSON.stringify(names)]))
+  await site.a.run('role enable dns --config', JSON.stringify(names))
   await client.call('resource-create', { body: { kind: 'page', name: 'p0', definition: { text: 'first' } } })
   await enable('nginx', { port })
   const pid = await nginxPid(1)
@@ -81,33 +79,33 @@ t.test('nginx serves through reloads, an update of its role and the death of its
   for (const at of [1, 2, 3])
     await client.call('resource-create', { body: { kind: 'page', name: `p${at}`, definition: { text: 'more' } } })
   await until('the reloads', async () => (await page(port, 'p3')) === 'more')
-  const next = join(fleet.directory, 'nginx-next.ts')
+  const next = site.path('nginx-next.ts')
   cpSync(ROLES.nginx, next)
   await enable('nginx', { port, accepting: false }, next)
   await until('the update', async () => (await ports()).length === 0)
   t.equal(await nginxPid(4), pid)
-  await fleet.kill('a')
+  await site.a.kill()
   t.equal(await page(port, 'p0'), 'first', 'no agent runs')
-  await fleet.start('a')
+  await site.a.start()
   t.equal(await nginxPid(4), pid)
   isAsking = false
   await asking
   t.same([...new Set(answers)], ['first'], `all of ${answers.length} requests were answered`)
 
-  expectOk(await fleet.run('a', ['role', 'disable', 'nginx', '--yes']))
+  await site.a.run('role disable nginx --yes')
   await until('the closed port', async () => !(await isOpen(port)))
   await until('its end', async () => !isAlive(pid))
 })
 
 t.test('sshd keeps sessions over an update, and lets nobody in after its role was disabled', { skip }, async t => {
   const port = await freePort()
-  const key = join(fleet.directory, 'key')
+  const key = site.path('key')
   t.equal(spawnSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]).status, 0)
   const definition = { key: readFileSync(`${key}.pub`, 'utf8').trim() }
-  await fleet.agent('a').client.call('resource-create', { body: { kind: 'user', name: 'ada', definition } })
+  await site.a.client.call('resource-create', { body: { kind: 'user', name: 'ada', definition } })
   await enable('sshd', { port })
   const ready = async (revision: number): Promise<boolean> => {
-    const { item } = await fleet.agent('a').client.call('role-show', { params: { name: 'sshd' } })
+    const { item } = await site.a.client.call('role-show', { params: { name: 'sshd' } })
     return item.here?.state === 'ready' && item.revision === revision
   }
   await until('sshd', async () => await ready(1))
@@ -125,7 +123,7 @@ t.test('sshd keeps sessions over an update, and lets nobody in after its role wa
   await until('the update', async () => await ready(2))
   session.stdin.write('still here\n')
   await until('an answer in the session', async () => said === 'in\nstill here\n')
-  expectOk(await fleet.run('a', ['role', 'disable', 'sshd', '--yes']))
+  await site.a.run('role disable sshd --yes')
   await until('the closed port', async () => !(await isOpen(port)))
   session.kill()
 })

@@ -5,39 +5,38 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
 })
-const type = async (line: string, on = 'a') => await fleet.run(on, line.split(' '))
 const shown = async (name: string, on = 'a') =>
-  (await fleet.agent(on).client.call('role-show', { params: { name } })).item
+  (await site.node(on).client.call('role-show', { params: { name } })).item
 const holders = async (name: string): Promise<string> => (await shown(name)).holding.map(one => one.name).join()
-const fault = (name: string): string => join(fleet.directory, name)
+const fault = (name: string): string => site.path(name)
 
 async function enable(name: string, options: string, code: string): Promise<void> {
-  const path = join(fleet.directory, `${name}.ts`)
+  const path = site.path(`${name}.ts`)
   writeFileSync(
     path,
     `import { existsSync } from 'node:fs'
     import { setTimeout as pause } from 'node:timers/promises'
     import { defineRole } from '@hivemind/role'
     import { z } from 'zod'
-    const has = fault => existsSync('${fleet.directory}/' + fault)
+    const has = fault => existsSync('${site.directory}/' + fault)
     const never = new Promise(() => {})
     export const role = defineRole({
       name: '${name}', version: '1.0.0', holders: 'every', config: z.object({}), select: state => state.resources,
       ${code}
     })`
   )
-  expectOk(await type(`role enable ${path} ${options}`))
+  expectOk(await site.a.try(`role enable ${path} ${options}`))
 }
 
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   for (const name of ['silence', 'crash-on-a']) writeFileSync(fault(name), '')
   await enable(
     'older',
@@ -72,21 +71,24 @@ t.test('a role with one holder leaves the node on which it crashes', async t => 
     "holders: 'one', reconcile (_, { self }) { if (has('crash-on-' + self.name)) process.exit(3) }"
   )
   await until('its work on b', async () => (await shown('single', 'b')).here?.state === 'ready')
-  t.match((await type('log search --object single --json')).stdout, 'a keeps failing to run the role; b takes over')
+  t.match(
+    (await site.a.try('log search --object single --json')).stdout,
+    'a keeps failing to run the role; b takes over'
+  )
 })
 
 t.test('role move fails if the role does not work on the new node', async t => {
-  t.match(await type('role move single a'), { code: 10, stderr: /single (is not ready|did not stay) on a/ })
+  t.match(await site.a.try('role move single a'), { code: 10, stderr: /single (is not ready|did not stay) on a/ })
   await until('its return', async () => (await holders('single')) === 'b')
 })
 
 t.test('role move returns when the role is ready on the new node, and can be repeated', async t => {
   rmSync(fault('crash-on-a'))
-  expectOk(await type('role move single a --reason repaired'))
+  expectOk(await site.a.try('role move single a --reason repaired'))
   const { here } = await shown('single')
   t.strictSame([here?.state, (await shown('single', 'b')).here], ['ready', null])
-  t.match((await type('log search --object single --actor account --json')).stdout, '"repaired"')
-  expectOk(await type('role move single a'))
+  t.match((await site.a.try('log search --object single --actor account --json')).stdout, '"repaired"')
+  expectOk(await site.a.try('role move single a'))
   t.equal((await shown('single')).here?.fence, here?.fence)
 })
 
@@ -100,13 +102,13 @@ t.test('wrong commands, and those of a node that does not vote, change nothing',
     ['role move single b', 'b', 'HIVE_WRITE_DENIED'],
     ['role restart single', 'b', 'HIVE_WRITE_DENIED']
   ] as const)
-    t.match((await type(line, on)).stderr, error, line)
+    t.match((await site.node(on).try(line)).stderr, error, line)
   t.equal(await holders('single'), 'a')
 })
 
 t.test('role restart returns when a new process is ready', async t => {
   const before = (await shown('single')).here
-  expectOk(await type('role restart single'))
+  expectOk(await site.a.try('role restart single'))
   const { here } = await shown('single')
   t.strictSame([here?.state, here?.crashes, here?.pid === before?.pid], ['ready', 0, false])
 })
@@ -121,16 +123,16 @@ t.test('a hang without a limit and a loop are only reported, and long work is le
     'role older hangs: its reconcile has made no progress',
     'role echo writes to the log without end'
   ])
-    await until(cause, async () => JSON.stringify(await fleet.agent('a').client.call('problem-list')).includes(cause))
+    await until(cause, async () => JSON.stringify(await site.a.client.call('problem-list')).includes(cause))
   t.hasStrict((await shown('older', 'b')).here, { state: 'failing', stalled: true, lastEnd: '' })
   t.hasStrict((await shown('slow')).here, { state: 'working', stalled: false, lastEnd: '' })
-  t.match((await type('log search --actor role:echo@b --json')).stdout, '"note"')
+  t.match((await site.a.try('log search --actor role:echo@b --json')).stdout, '"note"')
 })
 
 t.test('role restart ends a hang on another node, which audits it', async t => {
   rmSync(fault('silence'))
-  expectOk(await type('role restart older --on b --reason stuck'))
+  expectOk(await site.a.try('role restart older --on b --reason stuck'))
   t.hasStrict((await shown('older', 'b')).here, { state: 'ready', problem: '' })
-  const audited = readFileSync(join(fleet.agent('b').dataDir, 'audit.log'), 'utf8')
+  const audited = readFileSync(join(site.b.dataDir, 'audit.log'), 'utf8')
   t.match(audited, /"event":"role-restarted","actor":"account:\w+","from":"a","object":"older","reason":"stuck"/)
 })

@@ -6,14 +6,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, run, startCommand, until } from '../rig/fleet.ts'
+import { expectOk, freePort, run, Site, startCommand, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
-import { freePort } from '../rig/ports.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const directory = mkdtempSync(join(tmpdir(), 'hm-reach-'))
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
   rmSync(directory, { recursive: true, force: true })
 })
 
@@ -64,82 +63,80 @@ const ZONE = `reconcile () {},
   asks: { list: defineAsk(z.object({}), (_input, { self }) => [{ place: 'at ' + self.name }], { reads: true }) },
   commands: { list: { about: 'List places.', columns: ['place'] } }`
 
-const out = async (name: string, words: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run(name, words)).stdout
 const isReady = async (name: string, role: string): Promise<boolean> =>
-  (await fleet.agent(name).client.call('role-show', { params: { name: role } })).item.here?.state === 'ready'
+  (await site.node(name).client.call('role-show', { params: { name: role } })).item.here?.state === 'ready'
 
 t.before(async () => {
-  await fleet.voters(1)
-  await fleet.join('b', 'a')
-  await fleet.join('c', 'a')
-  await out('a', ['role', 'enable', write('gate', ONE, GATE), '--on', 'c'])
+  await site.voters(1)
+  await site.join('b', 'a')
+  await site.join('c', 'a')
+  await site.a.run('role enable', write('gate', ONE, GATE), '--on', 'c')
   await until('the role', async () => await isReady('c', 'gate'))
 })
 
 t.test('a request reaches the holder from any node, with the rights of its caller', async t => {
   for (const name of ['a', 'b', 'c'])
-    t.same(JSON.parse(await out(name, ['role', 'ask', 'gate', 'where'])), [{ node: 'c' }], `from ${name}`)
-  const { client } = fleet.agent('b')
+    t.same(JSON.parse(await site.node(name).run('role ask gate where')), [{ node: 'c' }], `from ${name}`)
+  const { client } = site.b
   await t.rejects(client.askRole({ role: 'gate', ask: 'open', reads: true }), { code: 'HIVE_ROLE_ASK' })
   await t.rejects(client.askRole({ role: 'gate', ask: 'own' }), { code: 'HIVE_ROLE_ELSEWHERE', message: /--on NODE/ })
-  t.equal(JSON.parse(await out('b', ['role', 'ask', 'gate', 'own', '--on', 'c'])), 'c')
-  t.match((await fleet.run('b', ['role', 'ask', 'gate', 'own', '--on', 'a'])).stderr, /gate does not work on a/)
-  t.match((await fleet.run('b', ['role', 'ask', 'gate', 'broken'])).stderr, /reading 'x'\) \(.*gate\.ts:\d+\)/)
+  t.equal(JSON.parse(await site.b.run('role ask gate own --on c')), 'c')
+  t.match((await site.b.try('role ask gate own --on a')).stderr, /gate does not work on a/)
+  t.match((await site.b.try('role ask gate broken')).stderr, /reading 'x'\) \(.*gate\.ts:\d+\)/)
 })
 
 t.test('a streamed answer appears as it comes, and ends with its caller', async t => {
-  const watching = startCommand(['role', 'ask', 'gate', 'watch', '--data-dir', fleet.agent('b').dataDir])
+  const watching = startCommand(['role', 'ask', 'gate', 'watch', '--data-dir', site.b.dataDir])
   await until('the first value', async () => watching.written() === 'closed\n')
-  await out('a', ['role', 'ask', 'gate', 'open'])
+  await site.a.run('role ask gate open')
   await until('the second value', async () => watching.written() === 'closed\nopen\n')
-  t.equal(await out('a', ['role', 'ask', 'gate', 'watchers']), '1\n')
+  t.equal(await site.a.run('role ask gate watchers'), '1\n')
   watching.child.kill('SIGKILL')
-  await until('the end of the generator', async () => (await out('a', ['role', 'ask', 'gate', 'watchers'])) === '0\n')
+  await until('the end of the generator', async () => (await site.a.run('role ask gate watchers')) === '0\n')
 })
 
 t.test('commands, output and facts of a role are available on every node', async t => {
-  t.equal(await out('b', ['gate', 'where']), 'NODE\nc\n')
-  t.match(await out('b', ['gate', 'where', '--help']), /Show where the gate is[\s\S]*--loud/)
-  t.match(await out('b', ['gate']), /Commands:\n {2}where {2}Show where the gate is/)
-  t.match(await out('b', ['--help']), /Commands of your own roles: .*gate/)
-  t.match(await out('b', ['help', '--all']), /Commands of your own roles:\n {2}gate where/)
-  t.match((await fleet.run('b', ['gat', 'where'])).stderr, /there is no command "gat"/)
-  t.match(await out('b', ['role', 'logs', 'gate']), /^c: a gate of c/)
-  t.match(await out('b', ['role', 'facts', 'gates']), /gates +c +[\d.]+ m?s +by +"c"/)
-  t.match(await out('b', ['role', 'show', 'gate']), /c +ready/)
-  const taken = await fleet.run('a', ['role', 'enable', write('node', EVERY, GATE)])
+  t.equal(await site.b.run('gate where'), 'NODE\nc\n')
+  t.match(await site.b.run('gate where --help'), /Show where the gate is[\s\S]*--loud/)
+  t.match(await site.b.run('gate'), /Commands:\n {2}where {2}Show where the gate is/)
+  t.match(await site.b.run('--help'), /Commands of your own roles: .*gate/)
+  t.match(await site.b.run('help --all'), /Commands of your own roles:\n {2}gate where/)
+  t.match((await site.b.try('gat where')).stderr, /there is no command "gat"/)
+  t.match(await site.b.run('role logs gate'), /^c: a gate of c/)
+  t.match(await site.b.run('role facts gates'), /gates +c +[\d.]+ m?s +by +"c"/)
+  t.match(await site.b.run('role show gate'), /c +ready/)
+  const taken = await site.a.try('role enable', write('node', EVERY, GATE))
   t.match(taken.stderr, /HIVE_ROLE_MANIFEST: .*"hivemind node" is built in/)
 })
 
 t.test('a streamed answer fails when its agent stops', async t => {
-  const watching = startCommand(['role', 'ask', 'gate', 'watch', '--data-dir', fleet.agent('b').dataDir])
+  const watching = startCommand(['role', 'ask', 'gate', 'watch', '--data-dir', site.b.dataDir])
   await until('the first value', async () => watching.written().startsWith('closed\n'))
-  await out('b', ['agent', 'stop'])
+  await site.b.run('agent stop')
   await watching.ended
   t.equal(watching.child.exitCode, 3)
   t.match(watching.written(), /the agent closed the connection within the answer/)
-  await fleet.start('b')
+  await site.b.start()
 })
 
 t.test('a role follows the tags of nodes, and a token gives a new node its tags', async t => {
-  await out('a', ['role', 'enable', write('zone', EVERY, ZONE), '-l', 'zone=ams'])
+  await site.a.run('role enable', write('zone', EVERY, ZONE), '-l', 'zone=ams')
   const held = async (): Promise<readonly string[]> =>
-    (await fleet.agent('a').client.call('role-show', { params: { name: 'zone' } })).item.holding.map(({ name }) => name)
+    (await site.a.client.call('role-show', { params: { name: 'zone' } })).item.holding.map(({ name }) => name)
   t.same(await held(), [])
-  await out('a', ['node', 'tag', 'b', 'zone=ams'])
+  await site.a.run('node tag b zone=ams')
   await until('the tagged node', async () => await isReady('b', 'zone'))
-  await fleet.join('d', 'a', ['--token', await fleet.token(['--tags', 'zone=ams,ssd'])])
+  await site.join('d', 'a', ['--token', await site.token(['--tags', 'zone=ams,ssd'])])
   await until('the new node', async () => await isReady('d', 'zone'))
   t.same(await held(), ['b', 'd'])
-  t.equal(await out('a', ['zone', 'list', '--on', 'all']), 'NODE  PLACE\nb     at b\nd     at d\n')
-  await out('a', ['node', 'tag', 'b', 'zone=fra'])
+  t.equal(await site.a.run('zone list --on all'), 'NODE  PLACE\nb     at b\nd     at d\n')
+  await site.a.run('node tag b zone=fra')
   await until('the end on b', async () => (await held()).join() === 'd')
 })
 
 const old = oldRelease(RELEASES['0.1.0'])
 t.test('a node of the first release is answered as before', { skip: old === null }, async t => {
-  const cluster = new Fleet()
+  const cluster = new Site()
   const port = await freePort()
   t.teardown(async () => {
     await run(['agent', 'stop', '--data-dir', join(directory, 'old')], old?.hivemind)
@@ -151,7 +148,7 @@ t.test('a node of the first release is answered as before', { skip: old === null
     await run(
       [
         'join',
-        cluster.agent('a').address,
+        cluster.a.address,
         '--name',
         'old',
         '--data-dir',
@@ -166,14 +163,14 @@ t.test('a node of the first release is answered as before', { skip: old === null
   )
   const answers = 'reconcile () {}, asks: { name: defineAsk(z.object({}), (_, { self }) => self.name) }'
   const plain = write('plain', ONE, answers)
-  expectOk(await cluster.run('a', ['role', 'enable', plain, '--on', 'old']))
+  await cluster.a.run('role enable', plain, '--on', 'old')
   const ask = ['role', 'ask', 'plain', 'name', '--data-dir', join(directory, 'old')]
   await until('the role there', async () => (await run(ask, old?.hivemind)).stdout === '"old"\n')
-  const { code, stderr } = await cluster.run('a', ['role', 'ask', 'plain', 'name'])
+  const { code, stderr } = await cluster.a.try('role ask plain name')
   t.equal(code, 5)
   t.match(stderr, /HIVE_ROLE_ELSEWHERE: old runs release 0\.1\.0[\s\S]*hint +Find its holders: hivemind role list/)
   t.match(stderr, /see why: hivemind problems\n/)
   const later = write('later', EVERY, 'reconcile () {}')
-  const selecting = await cluster.run('a', ['role', 'enable', later, '-l', 'zone=ams'])
+  const selecting = await cluster.a.try('role enable', later, '-l', 'zone=ams')
   t.match(selecting.stderr, /HIVE_NOT_FOUND: no node has the tags/)
 })

@@ -7,22 +7,22 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Role } from '@hivemind/api'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const room = mkdtempSync(join(tmpdir(), 'hm-roles-'))
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
   rmSync(room, { recursive: true, force: true })
 })
 
 t.before(async () => {
-  await fleet.init('a')
-  for (const name of ['c', 'd']) await fleet.join(name, 'a')
+  await site.init('a')
+  for (const name of ['c', 'd']) await site.join(name, 'a')
 })
 
 const shown = async (agent: string, name: string): Promise<Role> =>
-  (await fleet.agent(agent).client.call('role-show', { params: { name } })).item
+  (await site.node(agent).client.call('role-show', { params: { name } })).item
 
 /** A role with two holders and this `reconcile`. */
 function versioned(version: string, reconcile: string, health = 'null'): string {
@@ -42,13 +42,13 @@ function versioned(version: string, reconcile: string, health = 'null'): string 
 t.test(
   'a leaking role is stopped without harm to its agent; new versions are rolled out member by member, or stopped',
   async t => {
-    const { client } = fleet.agent('d')
+    const { client } = site.d
     const { agent: before } = await client.status()
     const leaks = versioned('1.0.0', 'const all = []; for (;;) all.push(new Array(1e6).fill(all.length))')
-    t.match(await fleet.run('a', ['role', 'enable', leaks, '--on', 'c,d']), { code: 10, stderr: /is not ready on/ })
+    t.match(await site.a.try('role enable', leaks, '--on', 'c,d'), { code: 10, stderr: /is not ready on/ })
     await until('its crash loop', async () => ((await shown('d', 'versioned')).here?.crashes ?? 0) >= 3)
-    t.match(expectOk(await fleet.run('d', ['role', 'list'])).stdout, /versioned +1\.0\.0 .*crash loop, \d+ times/)
-    const sick = await fleet.run('d', ['role', 'doctor', 'versioned'])
+    t.match(await site.d.run('role list'), /versioned +1\.0\.0 .*crash loop, \d+ times/)
+    const sick = await site.d.try('role doctor versioned')
     t.equal(sick.code, 1)
     // Between two crashes on this node, the doctor shows the other holder.
     t.match(sick.stdout, /crashes +(on c: )?\d+; the last: it (was ended by SIG|exited|used)/)
@@ -60,24 +60,22 @@ t.test(
     )
     await client.log.append({ type: 'test.written', payload: {} })
 
-    const good = expectOk(await fleet.run('a', ['role', 'update', 'versioned', versioned('1.1.0', '')]))
+    const good = expectOk(await site.a.try('role update versioned', versioned('1.1.0', '')))
     t.match(good.stdout, /updating versioned to 1\.1\.0, revision 2/)
     t.match(good.stderr, /versioned runs version 1\.1\.0 on 2 nodes/)
     // If the crash loop has lasted long enough to be a problem, that ends only some checks later.
-    await until('the doctor to find nothing', async () =>
-      expectOk(await fleet.run('d', ['role', 'doctor', 'versioned']))
-    )
-    const bad = await fleet.run('a', ['role', 'update', 'versioned', versioned('1.2.0', 'process.exit(3)')])
+    await until('the doctor to find nothing', async () => expectOk(await site.d.try('role doctor versioned')))
+    const bad = await site.a.try('role update versioned', versioned('1.2.0', 'process.exit(3)'))
     t.equal(bad.code, 10)
     t.match(bad.stderr, /versioned 1\.2\.0 failed on [cd], which returned to 1\.1\.0: it exited 3 times/)
     const stopped = await shown('a', 'versioned')
     t.match(stopped, { version: '1.1.0', update: { version: '1.2.0', done: 0, left: 2, turn: null } })
-    expectOk(await fleet.run('a', ['role', 'update', 'versioned', '--abort']))
-    const unhealthy = await fleet.run('a', ['role', 'update', 'versioned', versioned('1.3.0', '', '"it is mute"')])
+    await site.a.run('role update versioned --abort')
+    const unhealthy = await site.a.try('role update versioned', versioned('1.3.0', '', '"it is mute"'))
     t.match(unhealthy, { code: 10, stderr: /1\.3\.0 failed on [cd], .*it is mute/ })
-    expectOk(await fleet.run('a', ['role', 'update', 'versioned', '--abort']))
+    await site.a.run('role update versioned --abort')
     for (const name of ['c', 'd'])
       await until(`${name} to be healthy again`, async () => (await shown(name, 'versioned')).here?.state === 'ready')
-    await fleet.agent('a').client.call('role-disable', { params: { name: 'versioned' } })
+    await site.a.client.call('role-disable', { params: { name: 'versioned' } })
   }
 )

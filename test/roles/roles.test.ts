@@ -8,18 +8,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Role } from '@hivemind/api'
 import t from 'tap'
-import { type CommandResult, Fleet, isAlive, run, until } from '../rig/fleet.ts'
+import { type CommandResult, isAlive, run, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const room = mkdtempSync(join(tmpdir(), 'hm-roles-'))
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
   rmSync(room, { recursive: true, force: true })
 })
 
 t.before(async () => {
-  await fleet.init('a')
-  for (const name of ['b', 'c', 'd']) await fleet.join(name, 'a')
+  await site.init('a')
+  for (const name of ['b', 'c', 'd']) await site.join(name, 'a')
 })
 
 const ok = (result: CommandResult): CommandResult => {
@@ -27,7 +27,7 @@ const ok = (result: CommandResult): CommandResult => {
   return result
 }
 const shown = async (agent: string, name: string): Promise<Role> =>
-  (await fleet.agent(agent).client.call('role-show', { params: { name } })).item
+  (await site.node(agent).client.call('role-show', { params: { name } })).item
 const listed = (path: string): string => {
   try {
     return readdirSync(path).sort().join()
@@ -40,12 +40,11 @@ t.test('a scaffolded role reacts to entries without a restart of its member', as
   const path = join(room, 'pages')
   ok(await run(['role', 'scaffold', 'pages', '--dir', path]))
   t.ok(readFileSync(join(path, 'index.ts'), 'utf8').split('\n').length < 50)
-  const { pid } = fleet.agent('d')
+  const { pid } = site.d
   const files = join(room, 'files')
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   t.match(
-    ok(await fleet.run('a', ['role', 'enable', path, '--on', 'd', '--config', JSON.stringify({ directory: files })]))
-      .stdout,
+    ok(await site.a.try('role enable', path, '--on', 'd', '--config', JSON.stringify({ directory: files }))).stdout,
     /enabled pages 1\.0\.0, revision 1/
   )
   await client.call('resource-create', { body: { kind: 'pages', name: 'first', definition: { port: 80 } } })
@@ -54,7 +53,7 @@ t.test('a scaffolded role reacts to entries without a restart of its member', as
   await client.call('resource-change', { params: { name: 'first' }, body: { definition: { port: 81 } } })
   await until('the changed file', async () => readFileSync(join(files, 'first.json'), 'utf8') === '{"port":81}')
   await until('ready', async () => (await shown('d', 'pages')).here?.state === 'ready')
-  t.match(ok(await fleet.run('d', ['role', 'list'])).stdout, /pages +1\.0\.0 +every +1 +d +- +ready +1 files/)
+  t.match(ok(await site.d.try('role list')).stdout, /pages +1\.0\.0 +every +1 +d +- +ready +1 files/)
   t.equal((await shown('a', 'pages')).here, null, 'it does not run on other members')
   t.ok(isAlive(pid), 'the agent was not restarted')
   await client.call('role-disable', { params: { name: 'pages' } })
@@ -76,7 +75,7 @@ t.test('one member holds the role, another one takes over when it fails, and the
     }
   })`
   )
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   const lastRun = { kind: 'role-schedule', name: 'lead.bill', definition: { lastRun: '2019-06-01T00:00:00.000Z' } }
   await client.call('resource-create', { body: lastRun })
   await client.call('role-enable', { body: { source: { type: 'path', at }, members: ['c', 'd'] } })
@@ -89,7 +88,7 @@ t.test('one member holds the role, another one takes over when it fails, and the
     const { item } = await client.call('resource-show', { params: { name: 'role-schedule/lead.bill' } })
     return item.version > 1
   })
-  await fleet.kill(first.by)
+  await site.node(first.by).kill()
   await until('the second holder', async () => (await led()).length === 2)
   const [, second] = await led()
   t.not(second?.by, first.by)
@@ -100,16 +99,13 @@ t.test('one member holds the role, another one takes over when it fails, and the
     time('role-granted') - time('member-failed') < 1_000,
     'the role moved within a second after the failure was known'
   )
-  await fleet.start(first.by)
-  await until(
-    'the old holder to return',
-    async () => (await fleet.agent(first.by).client.status()).health === 'healthy'
-  )
+  await site.node(first.by).start()
+  await until('the old holder to return', async () => (await site.node(first.by).client.status()).health === 'healthy')
   t.match((await shown('a', 'lead')).holding, [{ name: second?.by }], 'the new holder keeps the role')
 })
 
 t.test('the next holder reports the scheduled run that failed on the first, until the remedy is followed', async t => {
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   const holder = (await shown('a', 'lead')).holding[0]?.name
   const problems = async () => (await client.call('problem-list')).items.filter(({ object }) => object === 'role/lead')
   const problem = await until('the problem on the new holder', async () =>
@@ -118,7 +114,7 @@ t.test('the next holder reports the scheduled run that failed on the first, unti
   t.match(problem.cause, /schedules\.bill failed \d+ times from 2020-01-01T00:00:00Z/)
   let output = ''
   for (const { command } of problem.steps ?? [])
-    if (command !== undefined) output += ok(await fleet.run('a', command.slice(1))).stdout
+    if (command !== undefined) output += ok(await site.a.try(command.slice(1))).stdout
   t.match(output, 'no database (scheduled for 2020-01-01T00:00:00.000Z)')
   await until('the end of the problem', async () => (await problems()).length === 0)
 })
@@ -133,22 +129,25 @@ t.test('a new member waits for the capabilities that its roles need, and reports
   writeFileSync(needy, code('needy', `bootstrapRequires: ['records/1']`))
   const giver = join(room, 'giver.ts')
   writeFileSync(giver, code('giver', `performs: ['records/1']`))
-  ok(await fleet.run('a', ['role', 'enable', needy]))
+  ok(await site.a.try('role enable', needy))
   const waits = async (name: string, time: string): Promise<CommandResult> => {
-    const { agent, result } = await fleet.tryJoin(name, 'a', ['--token', await fleet.token(), '--wait', time])
-    fleet.agents.set(name, agent) // The agent is running, even if the command timed out.
+    const { node: agent, result } = await site.tryJoin(name, 'a', ['--token', await site.token(), '--wait', time])
+    site.nodes.set(name, agent) // The agent is running, even if the command timed out.
     return result
   }
   const late = await waits('e', '12s') // Long enough for a busy machine.
   t.equal(late.code, 8)
   t.match(late.stderr, /caught up[\s\S]*HIVE_CLI_LACKS: .*provides records\/1, which role needy needs to start/)
-  const e = fleet.started('e')
+  const e = site.node('e').adoptAgent()
   t.match(await e.client.status(), { phase: 'member', health: 'joining', joining: { step: 'requires' } })
-  t.match((await fleet.run('e', ['status'])).stdout, /joining +waiting for records\/1, which role needy needs to start/)
+  t.match(
+    (await site.node('e').try('status')).stdout,
+    /joining +waiting for records\/1, which role needy needs to start/
+  )
   t.equal((await shown('e', 'needy')).here, null, 'the role has not started')
   const result = waits('f', '2m')
   await until('f to wait', async () => (await shown('a', 'needy')).holdingCount === 6)
-  ok(await fleet.run('a', ['role', 'enable', giver, '--on', 'd']))
+  ok(await site.a.try('role enable', giver, '--on', 'd'))
   t.match(ok(await result).stderr, /records\/1 available[\s\S]*ready in/)
   await until('the role to start', async () => (await shown('e', 'needy')).here?.state === 'ready')
 })

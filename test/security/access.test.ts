@@ -9,27 +9,26 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { newAccessToken } from '@hivemind/api'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, run } from '../rig/fleet.ts'
+import { type CommandResult, expectOk, run, Site } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const homes = mkdtempSync(join(tmpdir(), 'hm-homes-'))
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
   rmSync(homes, { recursive: true })
 })
 
-const admin = async (...words: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', words)).stdout.trim()
+const admin = async (...words: readonly string[]): Promise<string> => (await site.a.run(words)).trim()
 /** A command of a person on `b`. */
 const as = async (person: string, words: readonly string[], input?: string): Promise<CommandResult> =>
-  await run([...words, '--data-dir', fleet.agent('b').dataDir], undefined, {
+  await run([...words, '--data-dir', site.b.dataDir], undefined, {
     env: { HOME: join(homes, person) },
     ...(input === undefined ? {} : { input })
   })
 
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   for (const [person, permission] of [
     ['ann', 'admin'],
     ['otto', 'operator']
@@ -101,7 +100,7 @@ t.test('log search finds what a person did through a role, also a removal', asyn
 t.test('a command says when the socket permits it, and not the token', async t => {
   const withToken = async (permission: string, node: string, ...words: readonly string[]): Promise<CommandResult> => {
     const token = await admin('access-token', 'create', `${permission}-${node}`, '--permission', permission)
-    return expectOk(await fleet.run(node, words, { env: { HIVEMIND_TOKEN: token } }))
+    return expectOk(await site.node(node).try(words, { env: { HIVEMIND_TOKEN: token } }))
   }
   const warning = /the token is not what permits this: account:\S+ may open the socket/
   t.match((await withToken('viewer', 'a', 'node', 'tag', 'a', 'rack=1')).stderr, warning)
@@ -123,7 +122,7 @@ t.test('a command that fails after its first write does not say that nothing was
   await admin('person', 'add', 'uwe', '--admin')
   await admin('access-token', 'create', 'uwe-old', '--person', 'uwe')
   await admin('resource', 'create', 'shelf', 'below', '--parent', 'access-token/uwe-old')
-  t.match(await fleet.run('a', ['access-token', 'revoke', '--person', 'uwe']), {
+  t.match(await site.a.try('access-token revoke --person uwe'), {
     stderr: /HIVE_RESOURCE_PARENT: .*the command had written entry \d+\)\n.*it is unknown/
   })
 })
@@ -149,10 +148,10 @@ t.test('a person removes herself, and a new one of that name gets none of her to
   // As release 0.1.1 left it: a token whose person is gone.
   const { text, hash } = newAccessToken('left')
   const definition = { hash, permission: 'admin', owner: 'ida', expiresAt: Date.now() + 600_000 }
-  await fleet.agent('a').client.call('resource-create', { body: { kind: 'access-token', name: 'left', definition } })
+  await site.a.client.call('resource-create', { body: { kind: 'access-token', name: 'left', definition } })
   await admin('person', 'add', 'ida', '--admin')
   for (const env of [{ HOME: join(homes, 'ida') }, { HIVEMIND_TOKEN: text }])
-    t.match(await fleet.run('b', ['node', 'tag', 'a', 'x=y'], { env }), { code: 4, stderr: /UNAUTHENTICATED/ })
+    t.match(await site.b.try('node tag a x=y', { env }), { code: 4, stderr: /UNAUTHENTICATED/ })
 })
 
 t.test('a token ends when it is revoked, or with its person', async t => {

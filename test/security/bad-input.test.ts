@@ -16,13 +16,13 @@ import {
   type Net
 } from '@hivemind/net'
 import t from 'tap'
-import { type Agent, Fleet, isAlive } from '../rig/fleet.ts'
 import { exportLog } from '../rig/clients/logs.ts'
+import { isAlive, type Node, Site } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const chance = { prng: prng(Number(process.env['SEED'] ?? 1)) }
 const PROTOCOLS: readonly FrameProtocol[] = ['raft', 'ask', 'swim', 'feed']
-t.teardown(() => fleet.stop())
+t.teardown(() => site.stop())
 
 const noise = (bytesMax: number): Uint8Array =>
   Uint8Array.from({ length: 1 + draw(chance, bytesMax) }, () => draw(chance, 256))
@@ -62,15 +62,15 @@ async function pullOnce(net: Net, target: NodeId, frame: Uint8Array): Promise<vo
 }
 
 /** New entries, except those about the failure and return of the killed member, which may come at any time. */
-async function addedAfter(agent: Agent, index: number): Promise<readonly string[]> {
+async function addedAfter(agent: Node, index: number): Promise<readonly string[]> {
   const types = (await exportLog(agent)).filter(entry => entry.index > index).map(({ type }) => type)
   return types.filter(type => !/^member-(failed|returned)$/.test(type))
 }
 
 t.test('10,000 invalid frames for each frame protocol and hundreds for the others change nothing', async t => {
-  const a = await fleet.init('a')
-  const b = await fleet.join('b', 'a')
-  await fleet.kill('b')
+  const a = await site.init('a')
+  const b = await site.join('b', 'a')
+  await site.b.kill()
   const target = nodeId((await a.client.status()).id)
   const before = await a.client.status()
   let warmBytes = 0
@@ -101,7 +101,7 @@ t.test('10,000 invalid frames for each frame protocol and hundreds for the other
 })
 
 t.test('1,000 malformed API requests change nothing', async t => {
-  const a = fleet.agent('a')
+  const a = site.a
   const before = await a.client.status()
   const paths = [
     '/v1/log',

@@ -10,10 +10,8 @@ import { join } from 'node:path'
 import { commandLineOf, processIds, sendSignal, statOf } from '@hivemind/system'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup, runSystem } from '../rig/cleanup.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk, run, runSystem, until } from '../rig/index.ts'
+import { applyFile, appSite, appStatus, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -23,8 +21,8 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const path = (name: string): string => join(cluster.fleet.directory, name)
+const site = appSite({ cleanup })
+const path = (name: string): string => site.path(name)
 t.teardown(() => cleanup.run())
 
 /** Prints the rights of all threads that it sees, each different line once. */
@@ -53,7 +51,7 @@ services:
 const seen = (name: string): string => readFileSync(path(`seen/${name}`), 'utf8')
 
 async function inService(verb: 'exec' | 'run', service: string, ...command: readonly string[]): Promise<string> {
-  const options = ['--data-dir', cluster.living.dataDir, '--timeout', '60s']
+  const options = ['--data-dir', site.living.dataDir, '--timeout', '60s']
   return expectOk(await run(['app', verb, ...options, 'box', service, '--', ...command])).stdout
 }
 
@@ -78,13 +76,13 @@ t.before(async () => {
       ]
     ])
   )
-  await cluster.fleet.init('a')
-  await cluster.hivemind('role', 'enable', 'hypervisor', '--config', '{"reservedMiB":0}')
-  await until('the hypervisor', async () => (await cluster.hivemind('vm', 'nodes')).includes('ready'))
-  await cluster.hivemind('image', 'import', 'tools', path('tools.tar'))
-  const { sha256 } = JSON.parse(await cluster.hivemind('image', 'show', 'tools', '-o', 'json')).item
+  await site.init('a')
+  await site.run('role enable hypervisor --config {"reservedMiB":0}')
+  await until('the hypervisor', async () => (await site.run('vm nodes')).includes('ready'))
+  await site.run('image import tools', path('tools.tar'))
+  const { sha256 } = (await site.json('image show tools')).item
   writeFileSync(path('project/compose.yaml'), COMPOSE.replace('image: tools', `image: "tools@sha256:${sha256}"`))
-  expectOk(await cluster.apply(path('project/compose.yaml'), ['--yes']))
+  expectOk(await applyFile(site, path('project/compose.yaml'), ['--yes']))
 })
 
 t.test('no program sees a thread with more rights than its container', async t => {
@@ -109,7 +107,7 @@ t.test('a limit of memory also limits swap', async t => {
 
 t.test('the resolver reads the names of guests, and other accounts of the node do not', async t => {
   t.match(await inService('exec', 'main', 'busybox', 'ping', '-c', '1', 'checked'), /1 packets received/)
-  const [file = ''] = runSystem(...cluster.network.prefix('a'), 'sh', '-c', 'ip netns pids "$(ip netns identify)"')
+  const [file = ''] = runSystem(...site.network.prefix('a'), 'sh', '-c', 'ip netns pids "$(ip netns identify)"')
     .split('\n')
     .flatMap(pid => commandLineOf(Number(pid)))
     .flatMap(word => /^--addn-hosts=(.*)/.exec(word)?.[1] ?? [])
@@ -130,9 +128,9 @@ services:
   web: { image: tools, command: sleep 1000, network_mode: none, volumes: ["files:/data", "files:${destination}"] }
 volumes: { files: { x-hivemind: { size: 64M } } }\n`
     )
-    await cluster.hivemind('apply', '-f', file, '--yes', '--detach')
+    await site.run('apply -f', file, '--yes', '--detach')
     const [reason] = await until('the failure', async () =>
-      /(nothing can be mounted|runc did not)[^;"]*/.exec(JSON.stringify(await cluster.status(name)))
+      /(nothing can be mounted|runc did not)[^;"]*/.exec(JSON.stringify(await appStatus(site, name)))
     )
     t.equal(reason, `nothing can be mounted at ${destination}, which leads to the root directory`)
     t.strictSame(readdirSync(path('of-the-node')), ['ptmx'])
@@ -143,15 +141,15 @@ volumes: { files: { x-hivemind: { size: 64M } } }\n`
 /** Ends the agent and the container of `main` without a trace of its end, and waits until that has started again. */
 async function cutPower(changeFiles: (record: string, state: string) => void): Promise<void> {
   const starts = seen('starts')
-  const roles = processIds().filter(pid => statOf(pid)?.parent === cluster.living.pid)
-  await cluster.fleet.kill('a')
+  const roles = processIds().filter(pid => statOf(pid)?.parent === site.living.pid)
+  await site.a.kill()
   await until('the end of the roles', async () => roles.every(pid => statOf(pid) === null))
-  const bundle = cluster.containers().find(one => readFileSync(join(one, 'config.json')).includes('/seen/starts')) ?? ''
+  const bundle = containersOf(site).find(one => readFileSync(join(one, 'config.json')).includes('/seen/starts')) ?? ''
   const pids = ['conmon.pid', 'pid'].map(name => Number(readFileSync(join(bundle, name), 'utf8')))
   for (const pid of pids) sendSignal(pid, 'SIGKILL')
   await until('the end of the container', async () => pids.every(pid => statOf(pid) === null))
   changeFiles(join(bundle, 'run.json'), join(bundle, 'runc/guest/state.json'))
-  await cluster.fleet.start('a')
+  await site.a.start()
   await until('the next start', async () => seen('starts') === `${starts}\n`)
 }
 

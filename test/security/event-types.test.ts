@@ -6,16 +6,14 @@ import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
 import { typeAt } from '../rig/fixtures/roles/ledger.ts'
 import { problemOf, Recorder } from '../rig/fixtures/roles/recorder.ts'
-import { expectOk, Fleet, run } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { expectOk, freePort, run, Site } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
-const asAdmin = async (line: string) => expectOk(await typeAt(fleet, 'a', line)).stdout.trim()
+const site = new Site({ t })
+const asAdmin = async (line: string) => expectOk(await typeAt(site, 'a', line)).stdout.trim()
 const want = (client: Client, name: unknown) => client.log.append({ type: 'wanted', payload: { name } as never })
 
-const users = new Recorder(fleet, 'users', { events: '[WANTED]', definition: 'events: [WANTED]' })
-const other = new Recorder(fleet, 'other', {
+const users = new Recorder(site, 'users', { events: '[WANTED]', definition: 'events: [WANTED]' })
+const other = new Recorder(site, 'other', {
   events: '[WANTED]',
   definition: `proposes: { events: [WANTED] }, asks: {
     forge: sdk.defineAsk(z.object({}), (_input, { propose }) => propose({
@@ -24,24 +22,24 @@ const other = new Recorder(fleet, 'other', {
   }`
 })
 
-const { client: voter } = await fleet.init('a')
-const { client: member, dataDir } = await fleet.join('b', 'a')
+const { client: voter } = await site.init('a')
+const { client: member, dataDir } = await site.join('b', 'a')
 const operator = await asAdmin('access-token create o --permission operator')
 const admin = await asAdmin('access-token create d --permission admin')
 
 t.test('a consumer stops at an event that anybody could have appended', async t => {
   await want(member, 'early')
   await asAdmin(`role enable ${other.source} --on a`)
-  t.match((await problemOf(fleet, 'a', 'consumer-stopped', 'other')).cause, /no role declares the type/)
+  t.match((await problemOf(site, 'a', 'consumer-stopped', 'other')).cause, /no role declares the type/)
   await asAdmin(`role enable ${users.source}`)
-  t.match((await problemOf(fleet, 'a', 'consumer-stopped', 'users')).cause, /was declared later/)
+  t.match((await problemOf(site, 'a', 'consumer-stopped', 'users')).cause, /was declared later/)
   await asAdmin('role seek users all --to next')
 })
 
 t.test('a plain node, an operator and another role are refused', async t => {
   const refusal = { code: 'HIVE_EVENT_FORBIDDEN', message: /wanted needs the permission admin/ }
   await t.rejects(want(member, 'member'), refusal)
-  t.match((await typeAt(fleet, 'a', 'role ask other forge')).stderr, refusal.message)
+  t.match((await typeAt(site, 'a', 'role ask other forge')).stderr, refusal.message)
   for (const [name, client] of Object.entries({ voter, member })) {
     const { item } = await client.call('https-set', { body: { on: true, listen: `127.0.0.1:${await freePort()}` } })
     const remote = (token: string): Client => {

@@ -6,13 +6,10 @@
  */
 import { createHash } from 'node:crypto'
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { findProgram } from '@hivemind/system'
 import t from 'tap'
 import { dockerArchive, type TarEntry, tarArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { unavailable } from '../rig/cleanup.ts'
-import { type CommandResult, expectOk, Fleet, run, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { type CommandResult, expectOk, freePort, run, Site, unavailable, until } from '../rig/index.ts'
 
 const skip = unavailable('runc', 'conmon', 'busybox')
 if (skip !== false) {
@@ -20,19 +17,18 @@ if (skip !== false) {
   process.exit()
 }
 
-const fleet = new Fleet()
-const path = (name: string): string => join(fleet.directory, name)
+const site = new Site()
+const path = (name: string): string => site.path(name)
 t.teardown(async () => {
-  await fleet.run('a', ['vm', 'stop', '*'])
-  await fleet.stop()
+  await site.a.try('vm stop *')
+  await site.stop()
 })
 
-const onVoter = async (...words: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', [...words, '--timeout', '60s'])).stdout
+const onVoter = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
 const as = async (person: string, ...words: readonly string[]): Promise<CommandResult> =>
   await run([...words, '--timeout', '60s'], undefined, { env: { HOME: path(person) } })
 const problemsOf = async (type: string): Promise<readonly object[]> =>
-  (await fleet.agent('a').client.call('problem-list')).items.filter(problem => problem.type === type)
+  (await site.a.client.call('problem-list')).items.filter(problem => problem.type === type)
 
 async function addPerson(permission: string): Promise<void> {
   mkdirSync(path(permission))
@@ -63,8 +59,8 @@ function runcThatSays(version: string): string {
 }
 
 t.test('a cluster with an admin', async () => {
-  await fleet.init('a')
-  for (const name of ['b', 'c']) await fleet.join(name, 'a')
+  await site.init('a')
+  for (const name of ['b', 'c']) await site.join(name, 'a')
   await onVoter('agent', 'https', 'on', '--listen', `127.0.0.1:${await freePort()}`)
   await onVoter('role', 'enable', 'hypervisor', '--on', 'b,c', '--config', '{"reservedMiB":0,"port":0}')
   await onVoter('role', 'enable', 'hivemind-deployer')
@@ -145,6 +141,6 @@ t.test('containers run with the runc of the setting, or with that of the system 
   t.ok(existsSync(path('used-1.4.3')))
   await onVoter('role', 'update', 'hypervisor', '--set', `runc=${path('misspelt')}`)
   await until('the problem', async () => (await problemsOf('runc-unusable')).length === 2)
-  t.match(await fleet.run('a', ['vm', 'stop', 'box']), { code: 0 })
-  t.match(await fleet.run('a', ['vm', 'start', 'box']), { code: 0 })
+  t.match(await site.a.try('vm stop box'), { code: 0 })
+  t.match(await site.a.try('vm start box'), { code: 0 })
 })

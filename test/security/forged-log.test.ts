@@ -9,37 +9,36 @@ import { index } from '@hivemind/base'
 import { openWal } from '@hivemind/wal'
 import { decodeEnvelope, encodeEnvelope, entryOf } from '@hivemind/wire'
 import t from 'tap'
-import { type Agent, Fleet, until } from '../rig/fleet.ts'
+import { type Node, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
+const site = new Site({ t })
 
-const stateOf = async ({ client }: Agent) => (await client.call('debug-state')).item
-const logOf = ({ dataDir }: Agent): string => readFileSync(join(dataDir, 'agent.log'), 'utf8')
+const stateOf = async ({ client }: Node) => (await client.call('debug-state')).item
+const logOf = ({ dataDir }: Node): string => readFileSync(join(dataDir, 'agent.log'), 'utf8')
 
-const sameState = (one: Agent, other: Agent): Promise<boolean> =>
+const sameState = (one: Node, other: Node): Promise<boolean> =>
   until(`${one.name} to have the state of ${other.name}`, async () => {
     const [own, theirs] = await Promise.all([stateOf(one), stateOf(other)])
     return own.stateHash === theirs.stateHash && own.chain?.hash === theirs.chain?.hash
   })
 
 const PRELOAD = `--import=${import.meta.resolve('./modified-relay.ts')}`
-const cutFrom = (others: readonly Agent[]): NodeJS.ProcessEnv => ({
+const cutFrom = (others: readonly Node[]): NodeJS.ProcessEnv => ({
   NODE_OPTIONS: PRELOAD,
   TEST_CUT: others.map(({ address }) => address).join()
 })
 
 /** Start an agent that cannot dial some others. */
-const startCut = ({ name }: Agent, from: readonly Agent[]): Promise<void> => fleet.start(name, { env: cutFrom(from) })
+const startCut = ({ name }: Node, from: readonly Node[]): Promise<void> => site.node(name).start({ env: cutFrom(from) })
 
-const startLiar = ({ name }: Agent, from: readonly Agent[]): Promise<void> =>
-  fleet.start(name, {
+const startLiar = ({ name }: Node, from: readonly Node[]): Promise<void> =>
+  site.node(name).start({
     program: join(import.meta.dirname, '../../packages/node/agent/src/main.ts'),
     env: { ...cutFrom(from), NODE_OPTIONS: `--conditions=hivemind-src ${PRELOAD}`, TEST_LIES: '1' }
   })
 
 /** Add a changed copy of an event to the log of a stopped agent. @returns its index */
-async function forge({ dataDir }: Agent, identity: string, original: number): Promise<number> {
+async function forge({ dataDir }: Node, identity: string, original: number): Promise<number> {
   const wal = await openWal({ directory: join(dataDir, 'wal'), identity })
   const [stored] = await wal.read(index(original), index(original), 1)
   const envelope = stored === undefined ? null : decodeEnvelope(stored.payload)
@@ -52,16 +51,16 @@ async function forge({ dataDir }: Agent, identity: string, original: number): Pr
 }
 
 t.test('a member refuses a forged entry, and gets true ones through an honest relay', async t => {
-  const voter = await fleet.init('a')
-  const liar = await fleet.join('liar', 'a')
-  const honest = await fleet.join('honest', 'a')
-  const member = await fleet.join('member', 'a')
+  const voter = await site.init('a')
+  const liar = await site.join('liar', 'a')
+  const honest = await site.join('honest', 'a')
+  const member = await site.join('member', 'a')
   const { id } = await liar.client.status()
   const event = await voter.client.log.append({ type: 'test.true', payload: 1 })
-  await fleet.kill('member')
+  await site.node('member').kill()
   await sameState(liar, voter)
-  await fleet.run('liar', ['agent', 'stop'])
-  await Promise.all([fleet.kill('a'), fleet.kill('honest')])
+  await site.node('liar').try('agent stop')
+  await Promise.all([site.a.kill(), site.node('honest').kill()])
   const forged = await forge(liar, id, event.index)
 
   await Promise.all([startCut(voter, [liar, member]), startLiar(liar, [voter, honest]), startCut(member, [voter])])
@@ -77,7 +76,7 @@ t.test('a member refuses a forged entry, and gets true ones through an honest re
   }
   t.match(await member.client.status(), { source: { from: (await honest.client.status()).id } })
   const problems = await until('the problem', async () => {
-    const { stdout } = await fleet.run('member', ['problems'])
+    const { stdout } = await site.node('member').try('problems')
     return stdout.includes('no voter signed') && stdout
   })
   t.match(problems, 'member got a log from liar that no voter signed')

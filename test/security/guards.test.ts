@@ -7,13 +7,13 @@
 import { chmodSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, lite, until } from '../rig/fleet.ts'
+import { lite, Site, until } from '../rig/index.ts'
 
 const WITH_FILE = ['sh', '-c', 'exec 9>>"$0"; exec "$@"']
-const fleet: Fleet = new Fleet({}, () => ({ prefix: [...WITH_FILE, join(fleet.directory, 'inherited')] }))
+const site: Site = new Site({ each: () => ({ prefix: [...WITH_FILE, site.path('inherited')] }) })
 t.teardown(async () => {
-  if (fleet.agents.size > 0) await fleet.run('a', ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  if (site.nodes.size > 0) await site.a.try('agent stop --processes')
+  await site.stop()
 })
 
 const ROLE = `import { defineRole } from '@hivemind/role'
@@ -41,20 +41,20 @@ const childrenOf = (pid: number): readonly string[] =>
   readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ')
 
 t.before(async () => {
-  mkdirSync(join(fleet.directory, 'role'))
-  writeFileSync(join(fleet.directory, 'role', 'index.ts'), ROLE)
-  await fleet.init()
-  expectOk(await fleet.run('a', ['role', 'enable', 'host']))
-  expectOk(await fleet.run('a', ['role', 'enable', join(fleet.directory, 'role')]))
+  mkdirSync(site.path('role'))
+  writeFileSync(join(site.directory, 'role', 'index.ts'), ROLE)
+  await site.init()
+  await site.a.run('role enable host')
+  await site.a.run('role enable', site.path('role'))
 })
 
 t.test('roles, processes and health checks inherit no file of the agent', async t => {
-  const { pid, dataDir } = fleet.agent('a')
-  t.notOk(openFiles(pid).includes(join(fleet.directory, 'inherited')), 'a background agent closes what it inherited')
-  expectOk(await fleet.run('a', ['process', 'add', 'idle', '--template', 'sleeper']))
-  const found = join(fleet.directory, 'check')
+  const { pid, dataDir } = site.a
+  t.notOk(openFiles(pid).includes(site.path('inherited')), 'a background agent closes what it inherited')
+  await site.a.run('process add idle --template sleeper')
+  const found = site.path('check')
   const check = JSON.stringify(['/bin/sh', '-c', `ls -l /proc/$$/fd >${found}.new && mv ${found}.new ${found}`])
-  expectOk(await fleet.run('a', ['service', 'register', 'web', '--port', '80', '--check', check]))
+  await site.a.run('service register web --port 80 --check', check)
   const ofCheck = await until('the health check', async () => readFileSync(found, 'utf8'))
   t.notMatch(ofCheck, dataDir)
 
@@ -69,26 +69,26 @@ t.test('roles, processes and health checks inherit no file of the agent', async 
 })
 
 t.test('other accounts can read nothing in a data directory that they may enter', async t => {
-  const { dataDir } = fleet.agent('a')
+  const { dataDir } = site.a
   const open = (): readonly string[] =>
     readdirSync(dataDir).filter(name => !SHARED.includes(name) && (lstatSync(join(dataDir, name)).mode & 0o007) !== 0)
   t.same(open(), [])
-  await fleet.kill('a')
+  await site.a.kill()
   chmodSync(dataDir, 0o755)
   for (const name of ['db', 'wal', 'agent.json']) chmodSync(join(dataDir, name), 0o755)
-  await fleet.start('a')
+  await site.a.start()
   t.same(open(), [], 'a start corrects what an older release left open')
 })
 
 t.test('text of users controls no terminal, and JSON output keeps it', async t => {
-  const { dataDir, client } = fleet.agent('a')
+  const { dataDir, client } = site.a
   const text = 'a\u001b[2J\u009b2J\u202egnp.exe'
   const { index } = await client.log.append({ type: 'note', payload: { text } })
   const at = ['--data-dir', dataDir]
   for (const form of ['table', 'json', 'ndjson']) {
     const outputs = [
-      await fleet.run('a', ['log', 'show', String(index), '-o', form]),
-      await fleet.run('a', ['log', 'export', '--from', String(index)]),
+      await site.a.try('log show', String(index), '-o', form),
+      await site.a.try('log export --from', String(index)),
       await lite(['log', ...at, '-o', form])
     ]
     for (const { stdout } of outputs) {
@@ -99,7 +99,7 @@ t.test('text of users controls no terminal, and JSON output keeps it', async t =
       )
     }
   }
-  const shown = await fleet.run('a', ['log', 'show', String(index), '-o', 'json'])
+  const shown = await site.a.try('log show', String(index), '-o', 'json')
   t.equal((JSON.parse(shown.stdout) as { item: { payload: { text: string } } }).item.payload.text, text)
   const log = await until('the output of the role', async () =>
     /^.*a role .*$/m.exec(readFileSync(join(dataDir, 'agent.log'), 'utf8'))

@@ -1,10 +1,11 @@
 /** A voter `a` and a member `b` with all shipped roles, and a client for each way to call them. */
+
 import { type Client, connect } from '@hivemind/api'
 import { SCOPE_GRANTS } from '@hivemind/base'
 import { SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { codeOf } from '../rig/clients/calls.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 import { localSettings } from '../rig/steps/local-settings.ts'
-import { freePort } from '../rig/ports.ts'
 
 export type NodeName = 'a' | 'b'
 
@@ -26,15 +27,15 @@ interface HttpsPort {
 }
 
 export class PermissionCluster {
-  readonly fleet = new Fleet()
+  readonly site = new Site()
   readonly callers: TestCaller[] = []
   /** Tokens of the people `viewer`, `operator` and `admin`, and of the programs `deployer` and `granted`. */
   readonly tokens = new Map<string, string>()
   readonly #ports = new Map<NodeName, HttpsPort>()
 
   async start(): Promise<void> {
-    await this.fleet.init('a')
-    await this.fleet.join('b', 'a')
+    await this.site.init('a')
+    await this.site.join('b', 'a')
     await Promise.all(
       (['viewer', 'operator', 'admin'] as const).map(async permission => {
         await this.onVoter('person', 'add', permission, '--permission', permission)
@@ -49,7 +50,7 @@ export class PermissionCluster {
   }
 
   async #addCallers(node: NodeName): Promise<void> {
-    const { client, dataDir: dataDirectory } = this.fleet.agent(node)
+    const { client, dataDir: dataDirectory } = this.site.node(node)
     const body = { on: true, listen: `127.0.0.1:${await freePort()}` }
     const {
       item: { url: addr, certificate }
@@ -87,14 +88,14 @@ export class PermissionCluster {
   }
 
   async onVoter(...words: readonly string[]): Promise<string> {
-    return expectOk(await this.fleet.run('a', words)).stdout.trim()
+    return (await this.site.a.run(words)).trim()
   }
 
   /** Let roles work on one node, and wait until they answer there. */
   async enable(node: NodeName, roles: readonly ShippedRole[] = SHIPPED_ROLES): Promise<void> {
     const client = this.as('root on a')
     for (const { name } of roles) {
-      const config = localSettings(name, await freePort(), this.fleet.directory)
+      const config = localSettings(name, await freePort(), this.site.directory)
       const body = { source: { type: 'package', at: name } as const, members: [node], config }
       await client.call('role-enable', { body }, { deadlineMs: 120_000 })
     }
@@ -112,14 +113,7 @@ export class PermissionCluster {
 
   async stop(): Promise<void> {
     for (const { client, permission } of this.callers) if (permission !== null) client.close()
-    for (const name of this.fleet.agents.keys()) await this.fleet.run(name, ['agent', 'stop', '--processes'])
-    await this.fleet.stop()
+    await this.site.stopProcesses()
+    await this.site.stop()
   }
 }
-
-/** The code of the error of a call, or `ok`. */
-export const codeOf = async (call: Promise<unknown>): Promise<string> =>
-  await call.then(
-    () => 'ok',
-    (error: { readonly code?: string }) => error.code ?? String(error)
-  )

@@ -22,9 +22,10 @@ import {
 import t, { type Test } from 'tap'
 import { ARGS } from '../../packages/node/agent/test/http/fixtures/route-args.ts'
 import { type AnyArgs, requestFor } from '../../packages/sdk/api/src/client/call.ts'
+import { codeOf } from '../rig/clients/calls.ts'
 import { Recorder } from '../rig/fixtures/roles/recorder.ts'
-import { expectOk, run, until } from '../rig/fleet.ts'
-import { codeOf, type NodeName, PermissionCluster } from './permission-cluster.ts'
+import { expectOk, run, until } from '../rig/index.ts'
+import { type NodeName, PermissionCluster } from './permission-cluster.ts'
 
 type Headers = Readonly<Record<string, string>>
 
@@ -35,7 +36,7 @@ const READ_ONLY = { [READ_ONLY_HEADER]: 'true' }
 const PARALLEL_CALLS = 8
 
 const cluster = new PermissionCluster()
-const { fleet } = cluster
+const { site } = cluster
 t.teardown(() => cluster.stop())
 await cluster.start()
 
@@ -110,7 +111,7 @@ let web = ''
 
 t.test('an admin creates the token in a new cluster, also through a node that does not vote', async t => {
   const create = (permission: string) =>
-    fleet.run('b', ['access-token', 'create', 'web', '--events', TYPES], {
+    site.b.try('access-token create web --events', TYPES, {
       env: { HIVEMIND_TOKEN: cluster.tokens.get(permission) ?? '' }
     })
   t.match(await create('operator'), { code: 4, stderr: /HIVE_API_FORBIDDEN/ })
@@ -127,7 +128,7 @@ t.test('a token with wrong types or other rights is refused', async t => {
     ['--events x --person admin', /a producer has rights of its own/],
     ['--permission producer', /a producer needs --events/]
   ] as const)
-    t.match(await fleet.run('a', ['access-token', 'create', 'wrong', ...options.split(' ')]), { code: 2, stderr })
+    t.match(await site.a.try('access-token create wrong', ...options.split(' ')), { code: 2, stderr })
 })
 
 t.test('the token gains only appends over an anonymous caller, and nothing with the read-only header', async t => {
@@ -155,7 +156,7 @@ t.test('the token gains only appends on a connection for many calls, and opens n
 
 t.test('the token gains no more in a call that another member passes on', async t => {
   await t.rejects(
-    connect({ dataDirectory: fleet.agent('b').dataDir, token: web }).call('epoch-bump', ARGS['epoch-bump'] as never),
+    connect({ dataDirectory: site.b.dataDir, token: web }).call('epoch-bump', ARGS['epoch-bump'] as never),
     {
       message: /^token:web has the permission producer/
     }
@@ -186,7 +187,7 @@ t.test('a repeated request is appended once, and its session is not that of any 
 })
 
 t.test('the token appends a type that is declared later for admins, but none for roles', async t => {
-  const users = new Recorder(fleet, 'users', { events: '[WANTED]', definition: 'events: [WANTED, BILLED]' })
+  const users = new Recorder(site, 'users', { events: '[WANTED]', definition: 'events: [WANTED, BILLED]' })
   await cluster.onVoter('role', 'enable', users.source)
   await awaitLogOnB()
   for (const node of NODES) {
@@ -195,24 +196,24 @@ t.test('the token appends a type that is declared later for admins, but none for
     await t.rejects(log.append(event('billed')), { code: 'HIVE_EVENT_FORBIDDEN', message: /only by a role/ })
   }
   t.equal(await users.through('b'), 'wanted a, wanted b')
-  t.match(await fleet.run('a', ['access-token', 'create', 'till', '--events', 'billed']), {
+  t.match(await site.a.try('access-token create till --events billed'), {
     code: 4,
     stderr: /billed may be appended only by a role/
   })
 })
 
 t.test('log append works with a context and on the socket, without a warning or an audit record', async t => {
-  const env = { HOME: mkdtempSync(join(fleet.directory, 'home-')) }
+  const env = { HOME: mkdtempSync(site.path('home-')) }
   const typed = async (words: readonly string[], input = '') => expectOk(await run(words, undefined, { env, input }))
   const [, link = ''] = /^link +(\S+)/m.exec(await cluster.onVoter('agent', 'https')) ?? []
   await typed(['context', 'add', 'prod', link])
   await typed(['auth', 'login', '--context', 'prod'], await createProducer('script', 'wanted'))
   const words = ['log', 'append', '--type', 'wanted']
   t.equal((await typed([...words, '{"name":"context"}', '--context', 'prod'])).stderr, '')
-  const onSocket = await fleet.run('b', [...words, '{"name":"socket"}'], { env: { HIVEMIND_TOKEN: web } })
+  const onSocket = await site.b.try(words, '{"name":"socket"}', { env: { HIVEMIND_TOKEN: web } })
   t.equal(expectOk(onSocket).stderr, '')
   t.strictSame((await eventsOf('wanted')).slice(-2), ['context by token:script@a', 'socket by token:web@a'])
-  const audit = readFileSync(join(fleet.agent('a').dataDir, 'audit.log'), 'utf8')
+  const audit = readFileSync(join(site.a.dataDir, 'audit.log'), 'utf8')
   t.match(audit, /call-refused.*token:web/)
   t.notMatch(audit, /token:script/)
 })
@@ -225,7 +226,7 @@ t.test('a revoked token appends nothing', async t => {
 })
 
 async function gainsNothingWithoutQuorum(t: Test): Promise<void> {
-  await fleet.kill('a')
+  await site.a.kill()
   await until('the loss of the quorum', async () => {
     const { meta } = await cluster.as('root on b').call('role-list')
     return meta.degraded && meta.leader === null
@@ -239,7 +240,7 @@ async function gainsNothingWithoutQuorum(t: Test): Promise<void> {
 t.test('without a quorum the token gains nothing at a plain member', gainsNothingWithoutQuorum)
 
 t.test('without a quorum the token gains nothing at a voter', async t => {
-  await fleet.start('a')
+  await site.a.start()
   await until('the quorum', async () => !(await cluster.as('root on b').call('role-list')).meta.degraded)
   await admin.call('control-plane-add', { params: { name: 'b' } })
   await until('the vote of b', async () => (await cluster.as('root on b').call('access-show')).item.votes)

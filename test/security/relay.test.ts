@@ -12,16 +12,15 @@ import { join } from 'node:path'
 import t from 'tap'
 import { skip } from '../../packages/roles/nginx/test/nginx.ts'
 import { get } from '../rig/clients/steady-clients.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { expectOk, freePort, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  await site.stopProcesses()
+  await site.stop()
 })
 const hivemind = async (...words: readonly string[]): Promise<unknown> =>
-  expectOk(await fleet.run('a', [...words, '--timeout', '60s']))
+  expectOk(await site.a.try(words, '--timeout', '60s'))
 
 const host = '127.0.0.1'
 const port = await freePort()
@@ -40,7 +39,7 @@ const ask = async (headers = {}): Promise<string> =>
   await get({ host, port, headers: { host: 'shop.test', ...headers } })
 
 t.test('neither a client nor a route names the target of the relay', { skip }, async t => {
-  await fleet.init('a')
+  await site.init('a')
   await hivemind('role', 'enable', 'nginx', '--config', JSON.stringify({ port, address: host }))
   await hivemind('route', 'add', 'shop.test', '--to', `http://${host}:${shopPort}`, '--https', 'off')
   await until('an answer through the relay', async () => (await ask()) === '200 shop')
@@ -57,9 +56,9 @@ t.test('neither a client nor a route names the target of the relay', { skip }, a
 
 t.test('nginx starts after a power cut has emptied the copy of its Lua code', { skip }, async t => {
   await hivemind('agent', 'stop', '--processes')
-  const copies = globSync(join(fleet.agent('a').dataDir, 'roles/nginx/lua-*/*'))
+  const copies = globSync(join(site.a.dataDir, 'roles/nginx/lua-*/*'))
   t.not(copies.length, 0)
   for (const copy of copies) truncateSync(copy)
-  await fleet.start('a')
+  await site.a.start()
   t.ok(await until('the shop', async () => (await ask()) === '200 shop', 90_000))
 })

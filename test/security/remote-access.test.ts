@@ -19,21 +19,19 @@ import {
 } from '@hivemind/api'
 import { includesPermission, PERMISSIONS, type TokenPermission } from '@hivemind/control'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../rig/fleet.ts'
+import { type CommandResult, expectOk, freePort, run, Site, startCommand, until } from '../rig/index.ts'
 import { openProvider, signInAs } from '../rig/programs/openid-provider.ts'
-import { freePort } from '../rig/ports.ts'
 
 const ROUTES = Object.keys(PATHS) as RouteName[]
 // Single sign-on then uses the requests that know of a proxy, and must bypass this one for a provider on loopback.
-const fleet = new Fleet({ HIVEMIND_PROXY: 'http://127.0.0.1:1' })
+const site = new Site({ env: { HIVEMIND_PROXY: 'http://127.0.0.1:1' } })
 const homes = mkdtempSync(join(tmpdir(), 'hm-homes-'))
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
   rmSync(homes, { recursive: true })
 })
 
-const admin = async (...words: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', words)).stdout.trim()
+const admin = async (...words: readonly string[]): Promise<string> => (await site.a.run(words)).trim()
 /** A command on the laptop of a person. */
 const as = async (person: string, words: readonly string[], input?: string): Promise<CommandResult> =>
   await run(words, undefined, { env: { HOME: join(homes, person) }, ...(input === undefined ? {} : { input }) })
@@ -46,7 +44,7 @@ async function openPort(name: string): Promise<string> {
   const words = ['agent', 'https', 'on', '--listen', `127.0.0.1:${await freePort()}`, '-o', 'json']
   const {
     item: { url, pin }
-  } = JSON.parse(expectOk(await fleet.run(name, words)).stdout)
+  } = JSON.parse(await site.node(name).run(words))
   return `${url}/#${pin}`
 }
 
@@ -111,7 +109,7 @@ async function tokensOfAllKinds(): Promise<Record<string, { token: string; permi
   const expired = newAccessToken('expired')
   await admin('access-token', 'revoke', 'revoked')
   const definition = { hash: expired.hash, permission: 'admin', owner: '', expiresAt: Date.now() - 1 }
-  await fleet.agent('a').client.call('resource-create', { body: { kind: 'access-token', name: 'expired', definition } })
+  await site.a.client.call('resource-create', { body: { kind: 'access-token', name: 'expired', definition } })
   const valid = await Promise.all(
     PERMISSIONS.map(
       async permission => [permission, { token: await create(`${permission}-table`, permission), permission }] as const
@@ -128,8 +126,8 @@ async function tokensOfAllKinds(): Promise<Record<string, { token: string; permi
 
 let link = ''
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   link = await openPort('a')
   await openPort('b')
 })
@@ -169,7 +167,7 @@ t.test('a login works through a node that does not vote', async t => {
   t.match(await as('ann', ['context', 'add', 'b', viaB]), { code: 4, stderr: /HIVE_API_UNTRUSTED/ })
   const {
     item: { url, pin }
-  } = JSON.parse(expectOk(await fleet.run('b', ['agent', 'https', '-o', 'json'])).stdout)
+  } = await site.b.json('agent https')
   expectOk(await as('ann', ['context', 'add', 'b', `${url}/#${link.split('#')[1]?.split('.')[0]}.${pin}`]))
   expectOk(await as('ann', ['node', 'tag', 'a', 'zone=fra', '--context', 'b']))
 })
@@ -179,12 +177,12 @@ t.test('every route asks every caller for its permission, on every node', async 
   for (const name of ['a', 'b']) {
     const {
       item: { listen, certificate: ca }
-    } = JSON.parse(expectOk(await fleet.run(name, ['agent', 'https', '-o', 'json'])).stdout)
+    } = await site.node(name).json('agent https')
     const [host, port] = listen.split(':')
     const agent = new https.Agent({ keepAlive: true, maxSockets: 8 })
     t.teardown(() => agent.destroy())
     const remote = { request: https.request, options: { host, port, ca, servername: 'hivemind', agent } }
-    const local = { request: http.request, options: { socketPath: join(fleet.agent(name).dataDir, 'agent.sock') } }
+    const local = { request: http.request, options: { socketPath: join(site.node(name).dataDir, 'agent.sock') } }
     for (const [caller, { token, permission }] of Object.entries(tokens)) {
       t.same(await answersOf(remote, token), expected(permission), `${caller}, over HTTPS on ${name}`)
       // Who may open the socket is an admin of the node, whatever else is shown.
@@ -234,11 +232,11 @@ t.test('people see what they may do, and why', async t => {
   t.match(await as('otto', ['auth', 'can', 'add', 'person']), { code: 4, stdout: /^no: .* needs admin/ })
   t.match(await as('otto', ['auth', 'can', 'add', 'user']), { code: 0, stdout: /^yes: / })
   t.match(await as('ann', ['auth', 'can', 'remove', 'node', '--context', 'b']), { code: 0, stdout: /a voter does it/ })
-  t.match(await fleet.run('b', ['auth', 'can', 'add', 'user']), {
+  t.match(await site.b.try('auth can add user'), {
     code: 4,
     stdout: /b does not vote.*hivemind auth login/
   })
-  t.match(await fleet.run('b', ['auth', 'can', 'create', 'shelf']), { code: 0, stdout: /^yes/ })
+  t.match(await site.b.try('auth can create shelf'), { code: 0, stdout: /^yes/ })
 })
 
 t.test('a token is bound to networks, shows its last use, and ends with the sessions of its person', async t => {
@@ -261,9 +259,7 @@ t.test('a token is bound to networks, shows its last use, and ends with the sess
 })
 
 t.test('refused calls are in the audit log, and changes are found by who made them', async t => {
-  const audited = readFileSync(join(fleet.agent('a').dataDir, 'audit.log'), 'utf8')
-    .trim()
-    .split('\n')
+  const audited = readFileSync(join(site.a.dataDir, 'audit.log'), 'utf8').trim().split('\n')
   t.ok(
     audited
       .map(line => JSON.parse(line))
@@ -296,25 +292,25 @@ t.test('a restore ends all tokens and login links, and says how an admin gets in
   const token = await admin('access-token', 'create', 'stolen', '--permission', 'admin')
   await admin('resource', 'create', 'shelf', 'below', '--parent', 'access-token/stolen') // It prevents a removal.
   const login = JSON.parse(await admin('person', 'link', 'ann', '-o', 'json')).item.link
-  const backup = join(fleet.directory, 'monday.hivebak')
+  const backup = site.path('monday.hivebak')
   await admin('backup', 'save', backup)
-  const { address } = await fleet.addAgent('new')
-  t.match(await fleet.run('new', ['backup', 'restore', backup, '--name', 'new', '--listen', address]), {
+  const { address } = await site.add('new')
+  t.match(await site.node('new').try('backup restore', backup, '--name', 'new', '--listen', address), {
     code: 0,
     stderr: /tokens and login links have ended.*hivemind person link NAME/
   })
-  await fleet.start('new')
+  await site.node('new').start()
   expectOk(await as('thief', ['context', 'add', 'new', await openPort('new')]))
   t.match(await withToken('thief', token, 'status'), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED/ })
   t.match(await as('thief', ['auth', 'login', login]), { code: 4, stderr: /was used, has expired/ })
-  const left = expectOk(await fleet.run('new', ['resource', 'list', 'access-token', '-o', 'json']))
+  const left = expectOk(await site.node('new').try('resource list access-token -o json'))
   t.match(
     JSON.parse(left.stdout)
       .items.map(({ name }: { name: string }) => name)
       .join(),
     /^sign-on-provider,stolen$/
   )
-  const { item } = JSON.parse(expectOk(await fleet.run('new', ['person', 'link', 'ann', '-o', 'json'])).stdout)
+  const { item } = await site.node('new').json('person link ann')
   t.match(await as('ann', ['context', 'add', 'new', item.link]), { code: 0, stdout: /as ann, admin/ })
 })
 
@@ -332,19 +328,18 @@ t.test('a node that is cut off lets a token only read, and a recovery from its o
   await admin('join-token', 'create')
   expectOk(await as('late', ['context', 'add', 'b', await openPort('b')]))
   expectOk(await withToken('late', token, 'state', 'export'))
-  const directory = join(fleet.directory, 'role')
+  const directory = site.path('role')
   mkdirSync(directory)
   writeFileSync(join(directory, 'index.ts'), ROLE)
   await admin('role', 'enable', directory, '--on', 'b')
-  const ask = (): Promise<CommandResult> =>
-    fleet.run('b', ['role', 'ask', 'safe', 'open', '--on', 'b'], { env: { HIVEMIND_TOKEN: token } })
+  const ask = (): Promise<CommandResult> => site.b.try('role ask safe open --on b', { env: { HIVEMIND_TOKEN: token } })
   expectOk(await ask())
-  await fleet.kill('b')
+  await site.b.kill()
   t.match(await withToken('late', token, 'status'), { code: 3, stderr: /the context b is on another machine/ })
   await admin('access-token', 'revoke', 'late')
-  await fleet.kill('a')
-  await fleet.start('b')
-  const backup = join(fleet.directory, 'late.hivebak')
+  await site.a.kill()
+  await site.b.start()
+  const backup = site.path('late.hivebak')
   for (const words of [
     ['backup', 'save', backup],
     ['state', 'export'],
@@ -360,22 +355,22 @@ t.test('a node that is cut off lets a token only read, and a recovery from its o
     )
   }
   t.match(await withToken('late', token, 'auth', 'whoami'), { code: 0, stdout: /permission +viewer/ })
-  expectOk(await fleet.run('b', ['backup', 'save', backup]))
-  await until('the role on b', async () => /here +ready/.test((await fleet.run('b', ['role', 'show', 'safe'])).stdout))
+  await site.b.run('backup save', backup)
+  await until('the role on b', async () => /here +ready/.test((await site.b.try('role show safe')).stdout))
   t.match(await ask(), { stderr: /HIVE_WRITE_DENIED|HIVE_ROLE_FORBIDDEN/ }, 'on the socket, for a role')
 
-  const { dataDir } = fleet.agent('b')
-  await fleet.kill('b')
+  const { dataDir } = site.b
+  await site.b.kill()
   const {
     item: { hash }
   } = JSON.parse(expectOk(await run(['recover', 'plan', dataDir, '-o', 'json'])).stdout)
   const apply = ['recover', 'apply', dataDir, '--plan', hash, '--yes']
   t.match(await run(apply), { code: 0, stderr: /tokens and login links have ended/ })
   t.match(await run(apply), { code: 0, stdout: /already been applied/ })
-  await fleet.start('b')
+  await site.b.start()
   t.match(await withToken('late', token, 'status'), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED/ })
   t.match(
-    (await fleet.agent('b').client.call('join-token-list')).items.map(({ status }) => status).join(),
+    (await site.b.client.call('join-token-list')).items.map(({ status }) => status).join(),
     /^(?!.*usable).*revoked/,
     'and the join tokens'
   )

@@ -4,39 +4,37 @@
  * commands, without a token and with that of an operator, and a viewer calls the voter over HTTPS.
  */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
-import { expectOk, Fleet, lite, run, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, lite, run, Site, until } from '../rig/index.ts'
 
 const SECRET = /hunter2/
 const WAIT_MS = 180_000
-const fleet = new Fleet()
+const site = new Site()
 let viewer: Client
 let operatorToken = ''
 t.teardown(async () => {
   viewer?.close()
-  await fleet.stop()
+  await site.stop()
 })
 
-const asAdmin = async (line: string): Promise<string> => expectOk(await fleet.run('a', line.split(' '))).stdout.trim()
+const asAdmin = async (line: string): Promise<string> => (await site.a.run(line)).trim()
 
 async function onMember(line: string, env: Record<string, string> = {}): Promise<string> {
-  const { stdout, stderr } = await run([...line.split(' '), '--data-dir', fleet.agent('b').dataDir], undefined, { env })
+  const { stdout, stderr } = await run([...line.split(' '), '--data-dir', site.b.dataDir], undefined, { env })
   return stdout + stderr
 }
 const asOperator = async (line: string): Promise<string> => await onMember(line, { HIVEMIND_TOKEN: operatorToken })
 
 function saveRole(name: string, version: string, parts: string, top = ''): string {
-  const path = join(fleet.directory, `${name}-${version}.ts`)
+  const path = site.path(`${name}-${version}.ts`)
   writeFileSync(
     path,
     `import { existsSync } from 'node:fs'
     import { defineRole } from '@hivemind/role'
     import * as z from 'zod'
     const fail = (part: string): never => { throw new Error(part + ' cannot reach postgres://app:hunter2@db') }
-    const isBroken = existsSync('${fleet.directory}/broken')
+    const isBroken = existsSync('${site.directory}/broken')
     ${top}
     export const role = defineRole({
       name: '${name}', version: '${version}', holders: 'every', config: z.object({}), select: () => 0,
@@ -51,9 +49,9 @@ const LEDGER = `consumes: { orders: { events: { 'shop.ordered': z.number() }, ap
   problems: () => fail('problems')`
 
 t.test('roles fail in each of their functions', async t => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
-  const { item } = await fleet.agent('a').client.call('https-set', {
+  await site.init('a')
+  await site.join('b', 'a')
+  const { item } = await site.a.client.call('https-set', {
     body: { on: true, listen: `127.0.0.1:${await freePort()}` }
   })
   const token = await asAdmin('access-token create v --permission viewer')
@@ -62,17 +60,17 @@ t.test('roles fail in each of their functions', async t => {
 
   await asAdmin(`role enable ${saveRole('ledger', '1.0.0', LEDGER)} --on a --wait 2m`)
   await asAdmin('log append --type shop.ordered 1')
-  await fleet.run('a', ['task', 'run', 'ledger', 'bill', '--id', 'bill-1', '--tries', '1'])
+  await site.a.try('task run ledger bill --id bill-1 --tries 1')
   await asAdmin(`role enable ${saveRole('pages', '1.0.0', '', "if (isBroken) fail('loading')")} --on a --wait 2m`)
   await asAdmin(`role enable ${saveRole('cache', '1.0.0', '')} --on a --wait 2m`)
   const unfit = "if (process.env.HIVEMIND_ROLE === 'cache') fail('updating')"
-  const update = await fleet.run('a', ['role', 'update', 'cache', saveRole('cache', '1.0.1', '', unfit)])
+  const update = await site.a.try('role update cache', saveRole('cache', '1.0.1', '', unfit))
   t.match(update.stdout + update.stderr, /updating cannot reach/, 'the admin learns why the update has stopped')
   await asAdmin(
     `role enable ${saveRole('users', '1.0.0', "...{ reconcile: () => fail('reconcile') }")} --on a --detach`
   )
-  writeFileSync(join(fleet.directory, 'broken'), '')
-  await fleet.run('a', ['role', 'restart', 'pages', '--detach'])
+  site.write('broken', '')
+  await site.a.try('role restart pages --detach')
 
   const wanted = [
     'consumer-failing role/ledger/orders',
@@ -121,7 +119,7 @@ t.test('a member without a token gets no error from a command, or from its copy 
     t.match(text, /ledger|users/, line)
     t.notMatch(text, SECRET, line)
   }
-  const { stdout } = await lite(['health', '--data-dir', fleet.agent('b').dataDir])
+  const { stdout } = await lite(['health', '--data-dir', site.b.dataDir])
   t.match(stdout, /CRITICAL/)
   t.notMatch(stdout, SECRET)
 })

@@ -12,11 +12,12 @@ import { join } from 'node:path'
 import type { AskPermission } from '@hivemind/api'
 import { SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import t, { type Test } from 'tap'
-import { type CommandResult, expectOk, until } from '../rig/fleet.ts'
-import { codeOf, type NodeName, PermissionCluster, type TestCaller } from './permission-cluster.ts'
+import { codeOf } from '../rig/clients/calls.ts'
+import { type CommandResult, expectOk, until } from '../rig/index.ts'
+import { type NodeName, PermissionCluster, type TestCaller } from './permission-cluster.ts'
 
 const cluster = new PermissionCluster()
-const { fleet } = cluster
+const { site } = cluster
 t.teardown(async () => await cluster.stop())
 t.before(async () => {
   await cluster.start()
@@ -41,7 +42,7 @@ const STRICTER: Readonly<Record<string, readonly object[]>> = {
     ...fields
   })),
   'hypervisor image-import': [
-    { name: 'x', file: join(fleet.directory, 'none') },
+    { name: 'x', file: site.path('none') },
     { name: 'x', initrd: '/dev/null' }
   ],
   'hypervisor image-upload': [{ name: 'x', content: 'any', tag: 'one' }],
@@ -208,7 +209,7 @@ t.test('each ask and action of a shipped role declares who may use it', async t 
 
 /** Run a command on a node, signed in as a person. */
 const by = async (person: string, node: NodeName, words: readonly string[], input = ''): Promise<CommandResult> =>
-  await fleet.run(node, words, { env: { HIVEMIND_TOKEN: cluster.tokens.get(person) ?? '' }, input })
+  await site.node(node).try(words, { env: { HIVEMIND_TOKEN: cluster.tokens.get(person) ?? '' }, input })
 
 /** The authors and reasons of the entries that some work writes. */
 async function entriesOf(type: string, work: () => Promise<unknown>): Promise<string[]> {
@@ -225,7 +226,7 @@ async function entriesOf(type: string, work: () => Promise<unknown>): Promise<st
 }
 
 t.test('what a role writes for a caller names the caller, the reason, the role and the nodes', async t => {
-  const key = join(fleet.directory, 'key')
+  const key = site.path('key')
   for (const name of ['ada', 'bob', 'cy'])
     spawnSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', name, '-f', `${key}-${name}`])
   const lineOf = (name: string): string => readFileSync(`${key}-${name}.pub`, 'utf8')
@@ -247,8 +248,8 @@ t.test('what a role writes for a caller names the caller, the reason, the role a
 })
 
 t.test('a secret names who set it, also if a role on another node writes it', async t => {
-  const key = join(fleet.directory, 'tls.key')
-  const file = join(fleet.directory, 'tls.pem')
+  const key = site.path('tls.key')
+  const file = site.path('tls.pem')
   spawnSync('openssl', [
     'req',
     '-x509',
@@ -290,7 +291,7 @@ t.test('the audit log has who asked for a change, and who was refused, without t
   for (const who of ['operator at a', 'root on b'])
     await t.rejects(cluster.as(who).askRole({ ...ask, input: { name: 'db', port: 1, check } }))
   await cluster.as('viewer at a').askRole({ ...ask, ask: 'list', reads: true })
-  const text = (): string => readFileSync(join(fleet.agent('a').dataDir, 'audit.log'), 'utf8')
+  const text = (): string => readFileSync(join(site.a.dataDir, 'audit.log'), 'utf8')
   const records = (): unknown[] =>
     text()
       .split('\n')
@@ -322,7 +323,7 @@ t.test('audit records name the object, and refusals say what would help', async 
   await t.rejects(cluster.as('viewer at a').askRole(removal), /of a role that changes something needs operator or more/)
   const audited = async (node: NodeName, object: string): Promise<unknown> =>
     await until(object, async () =>
-      readFileSync(join(fleet.agent(node).dataDir, 'audit.log'), 'utf8').includes(`"object":"${object}"`)
+      readFileSync(join(site.node(node).dataDir, 'audit.log'), 'utf8').includes(`"object":"${object}"`)
     )
   for (const object of [
     'nginx route-add ok.test',
@@ -439,7 +440,7 @@ t.test('auth can answers as the roles do', async t => {
     code: 0,
     stdout: /^yes: .*\npermission: operator; admin with a check that runs a program/
   })
-  t.match(await fleet.run('a', ['auth', 'can', 'add', 'package']), { code: 0 })
+  t.match(await site.a.try('auth can add package'), { code: 0 })
 })
 
 t.test('on a voter, each ask and action permits whom it declares', async t => await compareRoles(t, SHIPPED_ROLES, 'a'))
@@ -448,5 +449,5 @@ t.test('on a member that does not vote, each ask and action permits whom it decl
   const roles = SHIPPED_ROLES.filter(({ name }) => name !== 'fleet') // It lets nodes join, so only voters hold it.
   await cluster.enable('b', roles)
   await compareRoles(t, roles, 'b')
-  t.match(await fleet.run('b', ['auth', 'can', 'register', 'service']), { code: 0, stdout: /may on this node, b/ })
+  t.match(await site.b.try('auth can register service'), { code: 0, stdout: /may on this node, b/ })
 })

@@ -14,27 +14,25 @@ import { join } from 'node:path'
 import { finished } from 'node:stream/promises'
 import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
-import { type CommandResult, expectOk, Fleet, run, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { type CommandResult, expectOk, freePort, run, Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const directory = mkdtempSync(join(tmpdir(), 'hm-rights-'))
 t.teardown(async () => {
-  await fleet.stop()
+  await site.stop()
   rmSync(directory, { recursive: true })
 })
 
-const onVoter = async (...words: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', words)).stdout.trim()
+const onVoter = async (...words: readonly string[]): Promise<string> => (await site.a.run(words)).trim()
 /** `root` has no token; the others are signed in on `b`, or with `@laptop` reach `a` by HTTPS. */
 async function as(who: string, words: readonly string[], input = ''): Promise<CommandResult> {
-  const where = who.endsWith('@laptop') ? [] : ['--data-dir', fleet.agent('b').dataDir]
+  const where = who.endsWith('@laptop') ? [] : ['--data-dir', site.b.dataDir]
   return await run([...words, ...where], undefined, { env: { HOME: join(directory, who) }, input })
 }
 
 t.before(async () => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   await onVoter('agent', 'https', 'on', '--listen', `127.0.0.1:${await freePort()}`)
   for (const permission of ['operator', 'admin']) {
     for (const who of [permission, `${permission}@laptop`]) mkdirSync(join(directory, who))
@@ -185,7 +183,7 @@ t.test('a stream that a member has delegated from its socket ends with its token
   const token = await onVoter('access-token', 'create', 'follower', '--permission', 'operator')
   const [stream] = (await once(
     get({
-      socketPath: join(fleet.agent('b').dataDir, 'agent.sock'),
+      socketPath: join(site.b.dataDir, 'agent.sock'),
       path: '/v1/roles/ticker/asks/ticks?input=null',
       headers: { accept: 'application/x-ndjson', authorization: `Bearer ${token}` }
     }),
@@ -206,7 +204,7 @@ t.test('a voter keeps the code of a role only for an admin, and any node may try
   expectOk(await as('root', [...enable, '--dry-run']))
   t.match(await as('root', enable), { code: 9, stderr: /HIVE_WRITE_DENIED: b does not vote/ })
   t.match(await as('operator', enable), { code: 4, stderr: /needs admin/ })
-  t.notOk(existsSync(join(fleet.agent('a').dataDir, 'role-code')))
+  t.notOk(existsSync(join(site.a.dataDir, 'role-code')))
   t.match(await as('admin', enable), { code: 0, stdout: /enabled chime/ })
 })
 
@@ -234,7 +232,7 @@ t.test('a role of a team keeps asks, actions and kinds for admins and voters', a
 })
 
 t.test('what an action writes names who ordered the task or added the job, and why', async t => {
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   const {
     meta: { index }
   } = await client.call('role-list')
@@ -278,7 +276,7 @@ t.test('the output of the programs of a role is for operators, and other nodes g
         items.filter(({ programs }) => programs !== undefined).map(({ node }) => node)
       )
     })
-  t.same(await nodesWithPrograms(fleet.agent('a').client), ['a', 'b'])
-  t.same(await nodesWithPrograms(fleet.agent('b').client), ['b'])
+  t.same(await nodesWithPrograms(site.a.client), ['a', 'b'])
+  t.same(await nodesWithPrograms(site.b.client), ['b'])
   t.same(await nodesWithPrograms(laptop), [])
 })

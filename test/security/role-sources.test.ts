@@ -7,15 +7,15 @@ import { hash } from 'node:crypto'
 import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, run } from '../rig/fleet.ts'
 import { Desk } from '../rig/clients/role-dev.ts'
+import { expectOk, run, Site } from '../rig/index.ts'
 
 const FOLDER = '.hivemind-stripped'
-const fleet = new Fleet()
+const site = new Site()
 const desk = new Desk()
 t.teardown(async () => {
   await desk.clear()
-  await fleet.stop()
+  await site.stop()
 })
 
 const sourceOf = (name: string, version: string): string => `import { defineAsk, defineRole } from '@hivemind/role'
@@ -61,11 +61,11 @@ function plantLink(name: string): string {
 }
 
 async function reportOf(name: string, ...source: readonly string[]): Promise<unknown> {
-  expectOk(await fleet.run('a', ['role', 'enable', ...source]))
-  return JSON.parse(expectOk(await fleet.run('a', ['role', 'ask', name, 'report', '--json'])).stdout).item
+  await site.a.run('role enable', ...source)
+  return JSON.parse(await site.a.run('role ask', name, 'report', '--json')).item
 }
 
-await fleet.init('a')
+await site.init('a')
 
 t.test('a role that is enabled in place runs its sources', async t => {
   t.hasStrict(await reportOf('plain', plant('plain'), '--in-place'), { version: READ })
@@ -100,7 +100,7 @@ t.test(
   "a delivered role still runs from the node's own converted files, also under another account",
   { skip },
   async t => {
-    chmodSync(fleet.directory, 0o755)
+    chmodSync(site.directory, 0o755)
     t.strictSame(await reportOf('lean', plant('lean'), '--user', 'nobody'), { version: READ, hasStripper: false })
   }
 )

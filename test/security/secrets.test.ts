@@ -8,14 +8,13 @@ import { createHash, randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { type CommandResult, expectOk, Fleet, run, startCommand, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { type CommandResult, expectOk, freePort, run, Site, startCommand, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
   // The fleet does not know those that a command has started again.
-  for (const { dataDir } of fleet.agents.values()) await run(['agent', 'stop', '--data-dir', dataDir])
-  await fleet.stop()
+  for (const { dataDir } of site.nodes.values()) await run(['agent', 'stop', '--data-dir', dataDir])
+  await site.stop()
 })
 
 const NODES = ['a', 'b', 'c', 'd'] as const
@@ -25,7 +24,7 @@ const recoveryKeys: string[] = []
 
 const on = async (name: Name, words: readonly string[], input?: string): Promise<CommandResult> =>
   expectOk(
-    await run([...words, '--data-dir', fleet.agent(name).dataDir], undefined, input === undefined ? {} : { input })
+    await run([...words, '--data-dir', site.node(name).dataDir], undefined, input === undefined ? {} : { input })
   )
 const json = async (name: Name, words: readonly string[]) =>
   JSON.parse((await on(name, [...words, '-o', 'json'])).stdout) as {
@@ -35,7 +34,7 @@ const json = async (name: Name, words: readonly string[]) =>
 
 const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16)
 /** The role writes the value to a file as well, so that the search is known to find it. */
-const seen = join(fleet.directory, 'seen')
+const seen = site.path('seen')
 const ROLE = `import { createHash } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { defineRole } from '@hivemind/role'
@@ -60,11 +59,11 @@ const reads = async (name: Name, value: string): Promise<void> => {
 }
 
 t.test('a secret reaches the role on every node, and each change of it', async t => {
-  await fleet.init('a')
-  await fleet.join('b', 'a', ['--voter'])
-  await fleet.join('c', 'a', ['--voter'])
-  await fleet.join('d', 'a')
-  const directory = join(fleet.directory, 'role')
+  await site.init('a')
+  await site.join('b', 'a', ['--voter'])
+  await site.join('c', 'a', ['--voter'])
+  await site.join('d', 'a')
+  const directory = site.path('role')
   mkdirSync(directory)
   writeFileSync(join(directory, 'index.ts'), ROLE)
   t.match(await on('a', ['role', 'enable', directory, '--config', JSON.stringify({ seen })]), {
@@ -74,7 +73,7 @@ t.test('a secret reaches the role on every node, and each change of it', async t
     (await on('d', ['role', 'show', 'fleet'])).stdout.includes('there is no secret "token"')
   )
 
-  t.match(await fleet.run('d', ['secret', 'set', 'token'], { input: 'x\n' }), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
+  t.match(await site.d.try('secret set token', { input: 'x\n' }), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
   await on('b', ['secret', 'set', 'token'], `${values[0]}\n`)
   await until('the role may not read it', async () =>
     (await on('d', ['role', 'show', 'fleet'])).stdout.includes('--keep-value --add-roles fleet')
@@ -100,7 +99,7 @@ t.test('the key changes, and follows the voters', async t => {
   } = await json('b', ['secret', 'rotate'])
   recoveryKeys.push(recoveryKey ?? '')
   await on('b', ['cp', 'replace', 'a', 'd', '--yes'])
-  const keyFile = (name: Name): string => join(fleet.agent(name).dataDir, 'secrets.key')
+  const keyFile = (name: Name): string => join(site.node(name).dataDir, 'secrets.key')
   await until('only voters have the key', async () => !existsSync(keyFile('a')) && existsSync(keyFile('d')))
   for (const name of ['b', 'c', 'd'] as const) t.equal(statSync(keyFile(name)).mode & 0o777, 0o600, name)
   await on('b', ['secret', 'set', 'token'], `${values[2]}\r\n`)
@@ -108,10 +107,7 @@ t.test('the key changes, and follows the voters', async t => {
 })
 
 t.test('a typed value is not shown', async t => {
-  const { child, written, ended } = startCommand(
-    ['secret', 'set', 'token', '--data-dir', fleet.agent('b').dataDir],
-    'terminal'
-  )
+  const { child, written, ended } = startCommand(['secret', 'set', 'token', '--data-dir', site.b.dataDir], 'terminal')
   await until('the prompt', async () => written().includes('it is not shown'))
   child.stdin?.write(`${values[3]}\r`)
   await ended
@@ -126,7 +122,7 @@ t.test('a role gets a secret without a quorum, as long as a voter answers', asyn
   await on('d', ['agent', 'stop'])
   await on('d', ['agent', 'start'])
   await reads('d', values[3] ?? '')
-  const refused = await run(['secret', 'set', 'token', '--data-dir', fleet.agent('d').dataDir], undefined, {
+  const refused = await run(['secret', 'set', 'token', '--data-dir', site.d.dataDir], undefined, {
     input: 'x'
   })
   t.match(refused, { code: 7, stderr: /HIVE_DEGRADED/ })
@@ -135,15 +131,15 @@ t.test('a role gets a secret without a quorum, as long as a voter answers', asyn
 })
 
 t.test('a backup has readable secrets only with the recovery key', async t => {
-  const backup = join(fleet.directory, 'x.hivebak')
-  const keyFile = join(fleet.directory, 'recovery.key')
+  const backup = site.path('x.hivebak')
+  const keyFile = site.path('recovery.key')
   await on('b', ['backup', 'save', backup])
   writeFileSync(keyFile, `recovery key  ${recoveryKeys[0]}\r\n`) // The line as it was printed.
   for (const [name, more, readable] of [
     ['with', ['--recovery-key-file', keyFile], true],
     ['without', [], false]
   ] as const) {
-    const place = ['--data-dir', join(fleet.directory, name)]
+    const place = ['--data-dir', site.path(name)]
     const listen = `127.0.0.1:${await freePort()}`
     expectOk(
       await run(['backup', 'restore', backup, '--name', name, '--listen', listen, '--paused', ...more, ...place])
@@ -171,7 +167,7 @@ function traces(): ReadonlyArray<readonly [what: string, text: Buffer]> {
         form => [form, Buffer.from(bytes.toString(form).replace(/=+$/, ''))] as const
       )
     ].map(([form, text]) => [`${what}, ${form}`, text as Buffer] as const)
-  const { keys } = JSON.parse(readFileSync(join(fleet.agent('b').dataDir, 'secrets.key'), 'utf8')) as { keys: string[] }
+  const { keys } = JSON.parse(readFileSync(join(site.b.dataDir, 'secrets.key'), 'utf8')) as { keys: string[] }
   return [
     ...values.flatMap((value, at) => forms(`value ${at}`, Buffer.from(value))),
     ...keys.flatMap((key, at) => forms(`key ${at}`, Buffer.from(key, 'base64')))
@@ -179,22 +175,22 @@ function traces(): ReadonlyArray<readonly [what: string, text: Buffer]> {
 }
 
 function searchFiles(t: Test, texts: ReturnType<typeof traces>): readonly string[] {
-  const files = readdirSync(fleet.directory, { recursive: true, withFileTypes: true }).filter(entry => entry.isFile())
+  const files = readdirSync(site.directory, { recursive: true, withFileTypes: true }).filter(entry => entry.isFile())
   t.ok(files.length > 30, `${files.length} files`)
   return files
     .flatMap(({ parentPath, name }) => {
       const path = join(parentPath, name)
       const content = readFileSync(path)
       const found = texts.filter(([, text]) => content.includes(text)).map(([what]) => what.replace(/ \d+, .*/, ''))
-      return [...new Set(found)].map(what => `${path.slice(fleet.directory.length + 1)}: ${what}`)
+      return [...new Set(found)].map(what => `${path.slice(site.directory.length + 1)}: ${what}`)
     })
     .sort()
 }
 
 t.test('values and keys are only where they may be', async t => {
   for (const name of NODES) {
-    writeFileSync(join(fleet.directory, `${name}.log.json`), (await on(name, ['log', 'export'])).stdout)
-    writeFileSync(join(fleet.directory, `${name}.state.json`), (await on(name, ['state', 'export'])).stdout)
+    site.write(`${name}.log.json`, (await on(name, ['log', 'export'])).stdout)
+    site.write(`${name}.state.json`, (await on(name, ['state', 'export'])).stdout)
   }
   const texts = traces()
   t.same(searchFiles(t, texts), [
@@ -206,7 +202,7 @@ t.test('values and keys are only where they may be', async t => {
     'without/secrets.key: key'
   ])
   const processes = [...NODES].flatMap(name => {
-    const pid = readFileSync(join(fleet.agent(name).dataDir, 'agent.pid'), 'utf8').trim()
+    const pid = readFileSync(join(site.node(name).dataDir, 'agent.pid'), 'utf8').trim()
     return [
       pid,
       ...readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8')

@@ -8,15 +8,12 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { join } from 'node:path'
 import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
+import { Cleanup, enterOwnNetwork, runSystem, unavailable, until } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { askStatus } from '../rig/steps/balancers.ts'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = appsUnavailable() || unavailable('ping')
 if (skip !== false) {
@@ -26,8 +23,8 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup, 'a')
-const { fleet, network } = cluster
+const site = appSite({ cleanup, own: 'a' })
+const { network } = site
 const LOCAL = 'http://127.0.0.1:9000'
 const BY_NAME = 'http://localhost:9000'
 const local = createServer((_, answer) => answer.end('local')).listen(9_000, '127.0.0.1')
@@ -40,10 +37,9 @@ t.teardown(() => {
   cleanup.run()
 })
 
-const hivemind = async (line: string): Promise<string> => await cluster.hivemind(...line.split(' '))
 const write = (name: string, content: string | Buffer): string => {
-  writeFileSync(join(fleet.directory, name), content)
-  return join(fleet.directory, name)
+  site.write(name, content)
+  return site.path(name)
 }
 const askAsOperator = async (ask: string, input: object, name = 'nginx'): Promise<unknown> =>
   await operator?.call('role-ask', { params: { name, ask }, body: { input: input as never } }, { deadlineMs: 60_000 })
@@ -55,12 +51,12 @@ const answers = async (host: string, status: number): Promise<boolean> =>
     async () => (await askStatus({ host: network.ip('a'), port: 80 }, host)) === status
   )
 const hasProblem = async (text: RegExp): Promise<boolean> =>
-  await until(`the problem ${text}`, async () => text.test((await cluster.run(['problems', '-o', 'json'])).stdout))
+  await until(`the problem ${text}`, async () => text.test((await site.try('problems -o json')).stdout))
 
 t.test('a node with an admin-only application, a balancer and an operator', async () => {
   writeFileSync('/proc/sys/net/ipv4/ip_forward', '0')
-  await fleet.init('a')
-  await Promise.all(['hypervisor --set reservedMiB=0', 'host'].map(role => hivemind(`role enable ${role}`)))
+  await site.init('a')
+  await Promise.all(['hypervisor --set reservedMiB=0', 'host'].map(role => site.run(`role enable ${role}`)))
   const image = write(
     'box.tar',
     dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-h', '/srv'] }, [
@@ -70,11 +66,12 @@ t.test('a node with an admin-only application, a balancer and an operator', asyn
       ]
     ])
   )
-  await hivemind(`image import box ${image}`)
+  await site.run(`image import box ${image}`)
   const {
     items: [box]
-  } = await cluster.living.client.call('resource-list', { query: { kind: 'image' } })
-  await cluster.apply(
+  } = await site.living.client.call('resource-list', { query: { kind: 'image' } })
+  await applyFile(
+    site,
     write(
       'compose.yaml',
       `name: ci
@@ -88,32 +85,32 @@ services:
     ),
     ['--yes']
   )
-  inside = JSON.parse(await hivemind('vm list -o json')).item[0].address
-  await hivemind('role enable nginx')
+  inside = JSON.parse(await site.run('vm list -o json')).item[0].address
+  await site.run('role enable nginx')
   const {
     item: { url: addr, certificate }
-  } = await cluster.living.client.call('https-set', { body: { on: true, listen: '127.0.0.1:7443' } })
+  } = await site.living.client.call('https-set', { body: { on: true, listen: '127.0.0.1:7443' } })
   operator = connect({
     addr,
     certificate,
-    token: (await hivemind('access-token create o --permission operator')).trim()
+    token: (await site.run('access-token create o --permission operator')).trim()
   })
 })
 
 t.test('the HTTP routes of an admin need no permit, by a command or from a file', async t => {
-  await hivemind(`route add admin.test --to ${BY_NAME} --https off`)
+  await site.run(`route add admin.test --to ${BY_NAME} --https off`)
   const file = `hivemind: 1\nroutes:\n  file.test: { to: ["http://${inside}"], https: "off" }\n`
-  await hivemind(`apply --yes -f ${write('routes.yaml', file)}`)
+  await site.run(`apply --yes -f ${write('routes.yaml', file)}`)
   for (const host of ['admin.test', 'file.test']) t.ok(await answers(host, 200))
-  await t.rejects(hivemind(`route add tcp:9001 --to tcp://${inside}:80`), /"tcpPermitted"/)
+  await t.rejects(site.run(`route add tcp:9001 --to tcp://${inside}:80`), /"tcpPermitted"/)
 })
 
 t.test('a route or shadow that an admin writes as a resource needs no permit either', async t => {
   const definition = { host: 'raw.test', to: [LOCAL], https: 'off' }
-  await hivemind(`resource create route raw -d ${JSON.stringify(definition)}`)
+  await site.run(`resource create route raw -d ${JSON.stringify(definition)}`)
   t.ok(await answers('raw.test', 200))
   const changed = { ...definition, host: 'changed.test', to: [BY_NAME] }
-  await hivemind(`resource change route/raw -d ${JSON.stringify(changed)}`)
+  await site.run(`resource change route/raw -d ${JSON.stringify(changed)}`)
   t.ok(await answers('changed.test', 200))
   const changeAsOperator = async (fields: object): Promise<unknown> =>
     await operator?.call('resource-change', {
@@ -123,10 +120,10 @@ t.test('a route or shadow that an admin writes as a resource needs no permit eit
   await t.rejects(changeAsOperator({ to: [LOCAL] }), /loopback/)
   await t.rejects(changeAsOperator({ host: 'other.test' }), /only an admin may change host/)
   await changeAsOperator({ timeoutSeconds: 5 })
-  t.match(await hivemind('route show raw -o json'), /adminTargets/)
+  t.match(await site.run('route show raw -o json'), /adminTargets/)
   t.ok(await answers('changed.test', 200), 'the choice stays when an operator leaves the list out')
 
-  const { client } = cluster.living
+  const { client } = site.living
   const shadow = { route: 'raw', to: [LOCAL], until: new Date(Date.now() + 3_600_000).toISOString() }
   await t.rejects(createAsOperator('hivemind-shadow', 'raw', shadow), /loopback/)
   const batch = async (definition: object): Promise<string | undefined> =>
@@ -155,11 +152,11 @@ t.test('no command of an operator leads to loopback, or into the application', a
   await t.rejects(askAsOperator('register', { name: 'x', port: 9_000, address: '127.0.0.1' }, 'host'), /needs an admin/)
   await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to: [LOCAL] }), /loopback/)
   await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to: [LOCAL], adminTargets: [LOCAL] }), /admin/)
-  await hivemind(`route add private.test --to ${BY_NAME} --https off --allow 127.0.0.1`)
+  await site.run(`route add private.test --to ${BY_NAME} --https off --allow 127.0.0.1`)
   await t.rejects(askAsOperator('route-change', { route: 'private.test', allow: [] }), /only an admin may change allow/)
   await askAsOperator('route-change', { route: 'admin.test', timeoutSeconds: 5 })
   t.match(
-    await hivemind('route show admin.test -o json'),
+    await site.run('route show admin.test -o json'),
     /adminTargets/,
     'other changes leave the choice of the admin'
   )
@@ -167,13 +164,13 @@ t.test('no command of an operator leads to loopback, or into the application', a
 
 t.test('an operator takes back its own rules for a path of a closed target, but not those of an admin', async t => {
   const rules = { to: ['service:x'], https: 'off', allow: ['192.0.2.0/24'] }
-  await hivemind('route add site.test/command --to service:x --https off --allow 192.0.2.0/24')
+  await site.run('route add site.test/command --to service:x --https off --allow 192.0.2.0/24')
   const file = `hivemind: 1\nroutes:\n  site.test/file: ${JSON.stringify(rules)}\n`
-  await hivemind(`apply --yes -f ${write('shield.yaml', file)}`)
-  await hivemind(`route add site.test --to ${LOCAL} --https off`)
+  await site.run(`apply --yes -f ${write('shield.yaml', file)}`)
+  await site.run(`route add site.test --to ${LOCAL} --https off`)
   for (const path of ['own', 'confirmed']) await askAsOperator('route-add', { match: `site.test/${path}`, ...rules })
   await createAsOperator('route', 'direct', { host: 'site.test', path: '/direct', ...rules })
-  await hivemind('route change site.test/confirmed --allow 192.0.2.0/24')
+  await site.run('route change site.test/confirmed --allow 192.0.2.0/24')
 
   const removeResource = async (name: string): Promise<unknown> =>
     await operator?.call('resource-remove', { params: { name: `route/${name}` } })
@@ -189,18 +186,18 @@ t.test('an operator takes back its own rules for a path of a closed target, but 
 t.test('a balancer does not connect to what a name or a service hides, until an admin permits it', async t => {
   const end = new Date(Date.now() + 3_600_000).toISOString()
   await createAsOperator('route', 'named', { host: 'named.test', to: [BY_NAME], https: 'off' })
-  await hivemind('resource change route/named --tags seen=yes') // An admin's other change confirms no target.
+  await site.run('resource change route/named --tags seen=yes') // An admin's other change confirms no target.
   await createAsOperator('hivemind-shadow', 'copy', { route: 'file.test', to: [BY_NAME], until: end })
   await askAsOperator('register', { name: 'hidden', port: 80, address: inside }, 'host')
   await askAsOperator('route-add', { match: 'hidden.test', to: ['service:hidden'], https: 'off' })
   await hasProblem(/localhost:9000 is closed, since 127.0.0.1 is a loopback address/)
   await hasProblem(/gets no requests, since [\d.]+ is in a network of the admin-only application ci/)
   await until('the shadow', async () =>
-    /is not ready: 127.0.0.1 is a loopback/.test(await hivemind('shadow report copy -o json').catch(String))
+    /is not ready: 127.0.0.1 is a loopback/.test(await site.run('shadow report copy -o json').catch(String))
   )
   for (const host of ['named.test', 'hidden.test']) t.ok(await answers(host, 503))
   t.ok(await answers('admin.test', 200), 'the same name serves the route of the admin')
-  await hivemind(`role update nginx --set tcpPermitted=tcp://127.0.0.1:9000,tcp://${inside}:80`)
+  await site.run(`role update nginx --set tcpPermitted=tcp://127.0.0.1:9000,tcp://${inside}:80`)
   for (const host of ['named.test', 'hidden.test']) t.ok(await answers(host, 200))
   await askAsOperator('route-add', { match: 'tcp:9001', to: [`tcp://${inside}:80`] })
 })
@@ -208,15 +205,15 @@ t.test('a balancer does not connect to what a name or a service hides, until an 
 t.test('only an admin adds or opens a route to a service of the application', async t => {
   const to = ['service:ci-runner']
   await askAsOperator('route-add', { match: 'early.test', to, https: 'off' })
-  const file = readFileSync(join(fleet.directory, 'compose.yaml'), 'utf8')
+  const file = readFileSync(site.path('compose.yaml'), 'utf8')
   const routed = `${file}    x-hivemind: { route: ci.test, port: 80 }\n`
-  t.equal((await cluster.apply(write('compose.yaml', routed), ['--yes'])).code, 0)
+  t.equal((await applyFile(site, write('compose.yaml', routed), ['--yes'])).code, 0)
   t.ok(await answers('early.test', 200), 'a route from before keeps serving')
   await hasProblem(/no admin has confirmed service:ci-runner/)
-  await hivemind('route change early.test --to service:ci-runner --allow 192.0.2.0/24')
+  await site.run('route change early.test --to service:ci-runner --allow 192.0.2.0/24')
   await until(
     'the end of the problem',
-    async () => !/confirmed service:ci-runner/.test((await cluster.run(['problems', '-o', 'json'])).stdout),
+    async () => !/confirmed service:ci-runner/.test((await site.try('problems -o json')).stdout),
     120_000
   )
 
@@ -231,8 +228,8 @@ t.test('only an admin adds or opens a route to a service of the application', as
     await t.rejects(askAsOperator(ask, input), /a service of the admin-only application ci/, JSON.stringify(input))
   await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to }), /admin-only application ci/)
   await t.resolves(askAsOperator('route-change', { route: 'early.test', timeoutSeconds: 5 }))
-  t.match(await hivemind('route show early.test -o json'), /adminTargets/)
-  await hivemind('app stop ci --yes')
+  t.match(await site.run('route show early.test -o json'), /adminTargets/)
+  await site.run('app stop ci --yes')
   await t.rejects(
     askAsOperator('route-add', { match: 'x.test', to }),
     /admin-only application ci/,
@@ -242,7 +239,7 @@ t.test('only an admin adds or opens a route to a service of the application', as
 
 t.test('the bridge of the application cannot be that of another network', async t => {
   const [bridge] = /hn\w{4}b\w{7}/.exec(runSystem('ip', 'link')) ?? []
-  await t.rejects(hivemind(`network add mine 10.99.0.0/24 --bridge ${bridge}`), /belongs to another network/)
+  await t.rejects(site.run(`network add mine 10.99.0.0/24 --bridge ${bridge}`), /belongs to another network/)
 })
 
 t.test('a host on one interface does not reach a host behind another', async t => {

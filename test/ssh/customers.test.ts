@@ -13,9 +13,17 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
 import type { Instructions } from '../../packages/roles/ssh-proxy/src/ssh-proxy/discovery/connection.ts'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { enterOwnNetwork, Network, networkUnavailable } from '../rig/hosts/network.ts'
+import { Network } from '../rig/hosts/network.ts'
+import {
+  Cleanup,
+  enterOwnNetwork,
+  expectOk,
+  networkUnavailable,
+  runSystem,
+  Site,
+  unavailable,
+  until
+} from '../rig/index.ts'
 
 const skip = networkUnavailable() || unavailable('sshd', 'ssh')
 if (skip !== false) {
@@ -27,25 +35,24 @@ enterOwnNetwork({ hidesMounts: true })
 const NAME = 'ssh-proxy.service.hive.test'
 const cleanup = new Cleanup()
 const network = new Network(cleanup, ['a', 'b', 'customer'], 'customer', [{ hosts: ['b'] }])
-const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
-const home = join(fleet.directory, 'home')
+const site = new Site({ each: name => ({ address: network.address(name), prefix: network.prefix(name) }) })
+const home = site.path('home')
 mkdirSync(join(home, '.ssh'), { recursive: true })
-runSystem('sh', '-ec', 'cp -a /etc "$0"; mount --bind "$0" /etc', join(fleet.directory, 'etc'))
+runSystem('sh', '-ec', 'cp -a /etc "$0"; mount --bind "$0" /etc', site.path('etc'))
 writeFileSync('/etc/passwd', readFileSync('/etc/passwd', 'utf8').replace(':/root:', `:${home}:`))
 writeFileSync('/etc/nsswitch.conf', 'passwd: files\ngroup: files\nshadow: files\nhosts: files\n')
 writeFileSync(join(home, '.ssh/config'), 'StrictHostKeyChecking yes\nBatchMode yes\n')
 t.teardown(async () => {
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
+  await site.stopProcesses()
   runSystem('umount', '--lazy', '/etc')
-  await fleet.stop()
+  await site.stop()
   cleanup.run()
 })
 
-const hivemind = async (...words: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', [...words, '--timeout', '60s'])).stdout
+const hivemind = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
 const shown = async (): Promise<Instructions> => JSON.parse(await hivemind('user', 'show', 'ada', '--json')).item
 const natProblem = async (): Promise<string> =>
-  /^.*proxy-behind-nat.*$/m.exec((await fleet.run('a', ['problems'])).stdout)?.[0] ?? ''
+  /^.*proxy-behind-nat.*$/m.exec((await site.a.try('problems')).stdout)?.[0] ?? ''
 
 const resolver = new Resolver()
 resolver.setServers([`${network.ip('a')}:7453`])
@@ -75,8 +82,8 @@ async function follow(use: (greeting: string) => Promise<void> | void): Promise<
   }
 }
 
-await fleet.init('a')
-await fleet.join('b', 'a')
+await site.init('a')
+await site.join('b', 'a')
 await hivemind('role', 'enable', 'dns', '--on', 'a', '--config', '{"zone":"hive.test"}')
 await hivemind('role', 'enable', 'ssh-proxy', '--config', '{"targets":["127.0.0.1:2222"],"capacity":1}')
 runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', join(home, '.ssh/id_ed25519'))
@@ -88,18 +95,14 @@ await t.test('DNS offers the public proxy, although it votes, and even when it i
   await offers('a')
   await follow(async greeting => {
     t.match(greeting, /^SSH-2.0/)
-    await until('the full proxy', async () => (await fleet.run('a', ['problems'])).stdout.includes('no-room'))
+    await until('the full proxy', async () => (await site.a.try('problems')).stdout.includes('no-room'))
     t.strictSame(await resolver.resolve4(NAME), [network.ip('a')])
   })
 })
 
 await t.test('user show gives its address while the name does not resolve, and the key that it has', async t => {
   const { connection, notes } = await shown()
-  const [, fingerprint] = runSystem(
-    'ssh-keygen',
-    '-lf',
-    join(fleet.agent('a').dataDir, 'roles/ssh-proxy/host_key')
-  ).split(' ')
+  const [, fingerprint] = runSystem('ssh-keygen', '-lf', join(site.a.dataDir, 'roles/ssh-proxy/host_key')).split(' ')
   t.has(connection, { host: network.ip('a'), port: 2_222, login: 'nobody', fingerprints: [fingerprint] })
   t.match(notes.join(), `Clients that can resolve ${NAME} should use that name`)
   t.match(notes[0], 'set the secret ssh-proxy-host-key before')
@@ -113,7 +116,7 @@ await t.test('it gives the name once that resolves, with the keys of all proxies
   })
   runSystem('ssh-keygen', '-q', '-t', 'ecdsa', '-N', '', '-f', join(home, 'shared'))
   const set = ['secret', 'set', 'ssh-proxy-host-key', '--file', join(home, 'shared'), '--roles', 'ssh-proxy']
-  t.match(expectOk(await fleet.run('a', set)).stderr, 'warning: this replaces the host key')
+  t.match(expectOk(await site.a.try(set)).stderr, 'warning: this replaces the host key')
   await until('one key', async () => (await shown()).connection?.fingerprints.length === 1)
   t.notMatch((await shown()).notes.join(), 'ssh-proxy-host-key')
   await follow(greeting => {
@@ -125,9 +128,9 @@ await t.test('a proxy behind NAT is the last resort, with a warning that its rem
   await hivemind('role', 'update', 'ssh-proxy', '--on', 'b', '--yes')
   await offers('b')
   await until('the warning', async () => (await natProblem()).startsWith('warning'))
-  t.match((await fleet.run('a', ['status'])).stdout, 'WARNING')
+  t.match((await site.a.try('status')).stdout, 'WARNING')
   t.match((await shown()).notes.join(), 'b is behind NAT')
-  const [, remedy = ''] = /hivemind (role update .*)/.exec((await fleet.run('a', ['problems'])).stdout) ?? []
+  const [, remedy = ''] = /hivemind (role update .*)/.exec((await site.a.try('problems')).stdout) ?? []
   await hivemind(...remedy.split(' '))
   await until('the end of the warning', async () => (await natProblem()).startsWith('info'))
 })

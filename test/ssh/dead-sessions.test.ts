@@ -12,10 +12,9 @@ import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import type { Connection, ListenerState } from '../../packages/roles/ssh-proxy/src/ssh-proxy/sessions.ts'
-import { Cleanup, runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { enterOwnNetwork, Network, networkUnavailable } from '../rig/hosts/network.ts'
 import { Client, serveEcho } from '../rig/clients/ssh-clients.ts'
+import { Network } from '../rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, networkUnavailable, runSystem, Site, unavailable, until } from '../rig/index.ts'
 
 const skip = networkUnavailable() || unavailable('sshd', 'ssh', 'tc')
 if (skip !== false) {
@@ -29,21 +28,20 @@ const REFUSAL = 'Access refused: a user may have 1 session on this proxy.'
 const PAM_FILE = '/etc/pam.d/hm-sshd-shared'
 const cleanup = new Cleanup()
 const network = new Network(cleanup, ['proxy', 'desk', 'train', 'modem', 'laptop'], 'proxy', [{ hosts: ['laptop'] }])
-const fleet = new Fleet()
-const pathOf = (name: string): string => join(fleet.directory, name)
+const site = new Site()
+const pathOf = (name: string): string => site.path(name)
 runSystem('sh', '-ec', 'cp -a /etc "$0"; mount --bind "$0" /etc', pathOf('etc'))
 const clients: Client[] = []
 t.teardown(async () => {
   for (const { child } of clients) child.kill('SIGKILL')
-  await fleet.run('a', ['agent', 'stop', '--processes'])
+  await site.a.try('agent stop --processes')
   runSystem('umount', '--lazy', '/etc')
-  await fleet.stop()
+  await site.stop()
   cleanup.run()
 })
 
-const hivemind = async (...words: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', [...words, '--timeout', '60s'])).stdout
-const roleFile = (name: string): string => join(fleet.agent('a').dataDir, 'roles', 'ssh-proxy', name)
+const hivemind = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
+const roleFile = (name: string): string => join(site.a.dataDir, 'roles', 'ssh-proxy', name)
 const read = (name: string): string => readFileSync(roleFile(name), 'utf8')
 const state = (): ListenerState => JSON.parse(read('connections.json'))
 const sessionsOf = (name: string): readonly Connection[] => state().connections.filter(({ user }) => user === name)
@@ -72,7 +70,7 @@ await once(flood, 'listening')
 const ECHO = `127.0.0.1:${(await serveEcho()).port}`
 const FLOOD = `127.0.0.1:${(flood.address() as AddressInfo).port}`
 
-await fleet.init()
+await site.init()
 await hivemind(
   'role',
   'enable',

@@ -7,26 +7,23 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
-import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
 import { Client, serveEcho } from '../rig/clients/ssh-clients.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 
 const skip = !['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh'
 const account = process.getuid?.() === 0 ? 'nobody' : userInfo().username
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  await site.stopProcesses()
+  await site.stop()
 })
 
-const hivemind = async (...words: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', [...words, '--timeout', '60s'])).stdout
-const keyOf = (user: string): string => join(fleet.directory, `${user}.key`)
+const hivemind = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
+const keyOf = (user: string): string => site.path(`${user}.key`)
 
 t.test('a user reaches the target through the proxy, and a stranger does not', { skip }, async t => {
-  await fleet.init('a')
+  await site.init('a')
   const echo = await serveEcho()
   const port = await freePort()
   const target = `127.0.0.1:${echo.port}`

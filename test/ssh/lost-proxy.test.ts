@@ -10,10 +10,9 @@ import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { addMonths, monthOf } from '@hivemind/system'
 import t from 'tap'
-import { clocksUnavailable, SystemClocks } from '../rig/hosts/clock.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
 import { Client, serveSink } from '../rig/clients/ssh-clients.ts'
+import { clocksUnavailable } from '../rig/hosts/clock.ts'
+import { expectOk, freePort, Site, until } from '../rig/index.ts'
 
 const skip =
   (!['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh') || clocksUnavailable()
@@ -25,17 +24,16 @@ const MONTH = addMonths(monthOf(Date.now()), -1)
 const OFFSET_SECONDS = Math.round((Date.parse(`${MONTH}-15T23:49:10Z`) - Date.now()) / 1_000)
 
 const room = mkdtempSync(join(tmpdir(), 'hm-proxy-'))
-const clocks = new SystemClocks(room)
-const fleet = new Fleet({}, name => ({ prefix: clocks.prefix(name, String(OFFSET_SECONDS)) }))
+const site = new Site({ each: () => ({ clock: String(OFFSET_SECONDS) }) })
 t.teardown(async () => {
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  await site.stopProcesses()
+  await site.stop()
   rmSync(room, { recursive: true, force: true })
 })
 
 /** @returns all that the command prints */
 async function hivemind(...words: readonly string[]): Promise<string> {
-  const { stdout, stderr } = expectOk(await fleet.run('a', [...words, '--timeout', '60s']))
+  const { stdout, stderr } = expectOk(await site.a.try(words, '--timeout', '60s'))
   return stdout + stderr
 }
 
@@ -45,8 +43,8 @@ const usageOf = async (user: string): Promise<number> =>
 t.test('two proxies and one voter', { skip }, async t => {
   const sink = await serveSink()
   const port = await freePort()
-  await fleet.init('a')
-  for (const name of ['b', 'c']) await fleet.join(name, 'a')
+  await site.init('a')
+  for (const name of ['b', 'c']) await site.join(name, 'a')
   const settings = { port, address: HOSTS, targets: [`127.0.0.1:${sink.port}`] }
   await hivemind('role', 'enable', 'ssh-proxy', '--on', 'b,c', '--config', JSON.stringify(settings))
   for (const user of ['ada', 'bob', 'eve', 'kim']) {
@@ -72,13 +70,13 @@ t.test('two proxies and one voter', { skip }, async t => {
     t.notOk(await send('eve', 'b', 1), 'the command has waited for the proxies')
     await hivemind('user', 'enable', 'eve')
     await synced()
-    process.kill(fleet.agent('b').pid, 'SIGSTOP')
+    process.kill(site.b.pid, 'SIGSTOP')
     try {
       const said = await hivemind('user', 'disable', 'eve')
       t.same(said.match(/proxy \S+(?= .* may still admit eve)/g), ['proxy b'], said)
       t.same([await send('eve', 'b', 1), await send('eve', 'c', 1)], [true, false])
     } finally {
-      process.kill(fleet.agent('b').pid, 'SIGCONT')
+      process.kill(site.b.pid, 'SIGCONT')
     }
     await synced()
     t.notMatch(await hivemind('user', 'remove', 'eve'), /warning/)
@@ -86,15 +84,15 @@ t.test('two proxies and one voter', { skip }, async t => {
 
   await t.test('a proxy that returns with an old ledger loses no traffic, and doubles none', async t => {
     const megabytes = async (): Promise<number> => Math.floor((await usageOf('kim')) / 1e6)
-    const ledger = join(fleet.agent('c').dataDir, 'roles/ssh-proxy/usage.json')
+    const ledger = join(site.c.dataDir, 'roles/ssh-proxy/usage.json')
     t.ok(await send('kim', 'c', 1e6))
     await until('the saved count', async () => JSON.parse(readFileSync(ledger, 'utf8')).users.kim?.bytes > 1e6)
     const old = readFileSync(ledger)
     t.ok(await send('kim', 'c', 7e6))
     await until('the report', async () => (await megabytes()) === 8)
-    expectOk(await fleet.run('c', ['agent', 'stop', '--processes']))
+    await site.c.run('agent stop --processes')
     writeFileSync(ledger, old)
-    await fleet.start('c')
+    await site.c.start()
     await until('a login', async () => await send('kim', 'c', 2e6))
     const changed = await until('the new traffic', async () => {
       const now = await megabytes()
@@ -110,18 +108,18 @@ t.test('two proxies and one voter', { skip }, async t => {
   await t.test(
     'without a quorum, a restarted agent keeps its users, and a proxy that starts admits nobody',
     async t => {
-      await fleet.kill('a')
-      expectOk(await fleet.run('b', ['agent', 'stop']))
-      expectOk(await fleet.run('c', ['agent', 'stop', '--processes']))
+      await site.a.kill()
+      await site.b.run('agent stop')
+      await site.c.run('agent stop --processes')
       const statusOn = async (node: string): Promise<string> => {
-        await fleet.start(node)
-        const shown = async () => (await fleet.run(node, ['role', 'show', 'ssh-proxy', '-o', 'json'])).stdout
+        await site.node(node).start()
+        const shown = async () => (await site.node(node).try('role show ssh-proxy -o json')).stdout
         return await until('the status', async () => /waits for a quorum[^"]*/.exec(await shown())?.[0] ?? false)
       }
       const [b, c] = await Promise.all(['b', 'c'].map(statusOn))
       t.same([await send('kim', 'b', 1), await send('kim', 'c', 1)], [true, false])
       t.match([b, c], [/admits those that it last knew/, /admits nobody/])
-      await fleet.start('a')
+      await site.a.start()
       await until('the confirmation', async () => await send('kim', 'c', 1))
       await synced()
     }
@@ -133,20 +131,20 @@ t.test('two proxies and one voter', { skip }, async t => {
     t.match(await hivemind('user', 'quota', 'bob', '5MB/day'), /quota of 5MB\/day used up/)
     t.notOk(await send('bob', 'c', 1))
     // An agent doubts a step for as long as it has run before it, which is far longer than the next commands take.
-    for (const name of NODES) clocks.set(name, String(OFFSET_SECONDS + 11 * 60))
-    const logOf = (name: string): string => readFileSync(join(fleet.agent(name).dataDir, 'agent.log'), 'utf8')
+    for (const name of NODES) site.node(name).setClock(String(OFFSET_SECONDS + 11 * 60))
+    const logOf = (name: string): string => readFileSync(join(site.node(name).dataDir, 'agent.log'), 'utf8')
     await until('the step', async () => NODES.every(name => logOf(name).includes('the system clock stepped')))
     await hivemind('user', 'enable', 'ada', '--expires', `${addMonths(MONTH, 3)}-01`) // The proxies decide again.
     t.same([await send('bob', 'b', 1), await send('bob', 'c', 1)], [false, false])
-    for (const name of NODES) clocks.set(name, String(OFFSET_SECONDS))
+    for (const name of NODES) site.node(name).setClock(String(OFFSET_SECONDS))
   })
 
   await t.test('a proxy dies while the only voter reboots, and its removal does not hide that', async t => {
     t.same([await send('ada', 'c', 10_000_000), await send('ada', 'b', 25_000_000)], [true, true])
     await until('all bytes', async () => (await usageOf('ada')) > 35_000_000)
-    await fleet.kill('a')
-    expectOk(await fleet.run('b', ['agent', 'stop', '--processes']))
-    await fleet.start('a')
+    await site.a.kill()
+    await site.b.run('agent stop --processes')
+    await site.a.start()
     await until('the report of c', async () => /counts of b are missing/.test(await hivemind('user', 'usage')))
     const left = await usageOf('ada')
     t.ok(left > 10_000_000 && left < 35_000_000, `${left} bytes are left`)
@@ -156,8 +154,7 @@ t.test('two proxies and one voter', { skip }, async t => {
     t.match(await hivemind('node', 'remove', 'b', '--yes'), warning)
     const note = 'incomplete: the last counts of b did not arrive before removal'
     t.match(await hivemind('user', 'usage'), note)
-    await fleet.kill('a')
-    await fleet.start('a')
+    await site.a.restart()
     await until('the role', async () => (await usageOf('ada')) === left)
     for (const words of [[], ['ada'], ['--month', MONTH, '-o', 'csv']])
       t.match(await hivemind('user', 'usage', ...words), note, `user usage ${words.join(' ')}`)

@@ -5,13 +5,11 @@
  * Roles: ssh-proxy.
  */
 import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
-import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, isAlive, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
 import { Client, serveEcho } from '../rig/clients/ssh-clients.ts'
+import { freePort, isAlive, Site, until } from '../rig/index.ts'
 
 const skip = !['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh'
 const account = process.getuid?.() === 0 ? 'nobody' : userInfo().username
@@ -33,43 +31,42 @@ const MOVED_BYTES = 200_000
 
 type Type = (node: string, line: string) => Promise<string>
 
-const ENDS: Readonly<Record<string, (type: Type, fleet: Fleet) => Promise<void>>> = {
-  async 'is removed'(type, fleet) {
+const ENDS: Readonly<Record<string, (type: Type, site: Site) => Promise<void>>> = {
+  async 'is removed'(type, site) {
     await type('a', 'node remove b --yes')
-    await until('the end of its agent', async () => !isAlive(fleet.agent('b').pid))
+    await until('the end of its agent', async () => !isAlive(site.b.pid))
   },
-  async 'learns of its removal at its next start'(type, fleet) {
-    await fleet.kill('b')
+  async 'learns of its removal at its next start'(type, site) {
+    await site.b.kill()
     await type('a', 'node remove b --yes')
-    await fleet.runToEnd('b')
+    await site.b.runToEnd()
   },
-  async 'is reset'(type, fleet) {
-    await fleet.kill('b')
+  async 'is reset'(type, site) {
+    await site.b.kill()
     await type('b', 'agent reset --yes')
   }
 }
 
 for (const [title, end] of Object.entries(ENDS)) {
   t.test(`a proxy that ${title} ends its sessions and closes its port`, { skip }, async t => {
-    const fleet = new Fleet()
+    const site = new Site()
     t.teardown(async () => {
-      await fleet.run('b', ['agent', 'stop', '--processes'])
-      await fleet.stop()
+      await site.b.try('agent stop --processes')
+      await site.stop()
     })
-    const type: Type = async (node, line) =>
-      expectOk(await fleet.run(node, [...line.split(' '), '--timeout', '60s'])).stdout
-    await fleet.init('a')
-    await fleet.join('b', 'a')
+    const type: Type = async (node, line) => await site.node(node).run(line, '--timeout', '60s')
+    await site.init('a')
+    await site.join('b', 'a')
     const target = `127.0.0.1:${(await serveEcho()).port}`
     const port = await freePort()
     const settings = JSON.stringify({ port, address: '127.0.0.1', targets: [target] })
     await type('a', `role enable ssh-proxy --on b --config ${settings}`)
-    writeFileSync(join(fleet.directory, 'slow.ts'), SLOW_ROLE)
-    await type('a', `role enable ${join(fleet.directory, 'slow.ts')} --on b`)
-    const key = join(fleet.directory, 'ada.key')
+    site.write('slow.ts', SLOW_ROLE)
+    await type('a', `role enable ${site.path('slow.ts')} --on b`)
+    const key = site.path('ada.key')
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key])
     await until('the role accounts', async () => await type('a', 'user list -o json'))
-    expectOk(await fleet.run('a', ['user', 'add', 'ada', readFileSync(`${key}.pub`, 'utf8')]))
+    await site.a.run('user add ada', readFileSync(`${key}.pub`, 'utf8'))
     await until('the user on the proxy', async () => /"state": ?"synced"/.test(await type('a', 'user sync --json')))
     const connect = (): Client => {
       const client = new Client(['-i', key, '-p', String(port), '-W', target, `${account}@127.0.0.1`])
@@ -89,13 +86,13 @@ for (const [title, end] of Object.entries(ENDS)) {
     const returns = title === 'is removed'
     if (returns) await move(session, MOVED_BYTES)
 
-    await end(type, fleet)
+    await end(type, site)
     await t.rejects(connect().echo('after'), /Connection refused/)
     await t.rejects(session.echo('after'), /ssh has ended/)
     if (!returns) return
 
     await type('b', 'agent reset --yes')
-    await fleet.join('b', 'a')
+    await site.join('b', 'a')
     await type('a', 'node add b --role ssh-proxy')
     const next = await until('a new session', async () => {
       const client = connect()

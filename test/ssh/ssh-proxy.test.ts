@@ -10,9 +10,8 @@ import { connect as connectTcp } from 'node:net'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
 import { Client, serveEcho, serveSink } from '../rig/clients/ssh-clients.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 
 const PROGRAMS = ['/usr/sbin/sshd', '/usr/bin/ssh', '/usr/bin/ssh-keygen']
 const skip = spawnSync('ls', PROGRAMS).status !== 0 && 'needs sshd and ssh'
@@ -23,27 +22,19 @@ type Node = keyof typeof HOSTS
 
 /** Each node has an /etc of its own, because the role creates accounts. */
 const OWN_ETC = '[ -d "$0" ] || cp -a /etc "$0"; mount --bind "$0" /etc && exec "$@"'
-const fleet: Fleet = new Fleet({}, name =>
-  isRoot
-    ? {
-        prefix: [
-          'unshare',
-          '--mount',
-          '--propagation',
-          'slave',
-          'sh',
-          '-c',
-          OWN_ETC,
-          join(fleet.directory, `etc-${name}`)
-        ]
-      }
-    : {}
-)
+const site: Site = new Site({
+  each: name =>
+    isRoot
+      ? {
+          prefix: ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', OWN_ETC, site.path(`etc-${name}`)]
+        }
+      : {}
+})
 const clients: Client[] = []
 t.teardown(async () => {
   for (const { child } of clients) child.kill()
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  await site.stopProcesses()
+  await site.stop()
 })
 
 /** An ssh client, with the key of a user. */
@@ -53,20 +44,19 @@ function ssh(user: string, node: Node, port: number, words: readonly string[], a
   return client
 }
 
-const keyOf = (user: string): string => join(fleet.directory, `${user}.key`)
-const hivemind = async (...words: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', [...words, '--timeout', '60s'])).stdout
+const keyOf = (user: string): string => site.path(`${user}.key`)
+const hivemind = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
 type Rows = ReadonlyArray<Readonly<Record<string, unknown>>>
 const rowsOf = async (...words: readonly string[]): Promise<Rows> =>
   (JSON.parse(await hivemind(...words, '-o', 'json')) as { readonly item: Rows }).item
 
-const roleDirectory = (role = 'ssh-proxy'): string => join(fleet.agent('a').dataDir, 'roles', role)
+const roleDirectory = (role = 'ssh-proxy'): string => join(site.a.dataDir, 'roles', role)
 /** The program that accepts connections on node a. */
 const listenerPid = (): number =>
   (JSON.parse(readFileSync(join(roleDirectory(), 'connections.json'), 'utf8')) as { readonly pid: number }).pid
 /** The process of a role on node a: another child of the agent that works in that directory. */
 function rolePid(role = 'ssh-proxy'): number {
-  const { pid } = fleet.agent('a')
+  const { pid } = site.a
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ')
   const found = children.find(
     child => readlinkSync(`/proc/${child}/cwd`) === roleDirectory(role) && Number(child) !== listenerPid()
@@ -76,14 +66,14 @@ function rolePid(role = 'ssh-proxy'): number {
 
 /** What a user has moved through node a. */
 async function usageOf(user: string): Promise<number> {
-  const { items } = await fleet.agent('a').client.call('role-facts', { params: { name: 'ssh-usage' } })
+  const { items } = await site.a.client.call('role-facts', { params: { name: 'ssh-usage' } })
   const usage = items.find(({ node }) => node === 'a')?.facts[user] as { readonly bytes: number } | undefined
   return usage?.bytes ?? 0
 }
 
 t.test('users of an ssh proxy', { skip }, async t => {
-  await fleet.init()
-  await fleet.join('b', 'a')
+  await site.init()
+  await site.join('b', 'a')
   const permitted = await serveEcho()
   const other = await serveEcho()
   const sink = await serveSink()
@@ -94,7 +84,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
   const synced = async (): Promise<void> => {
     await until('the users on both nodes', async () => {
       const rows = await rowsOf('user', 'sync')
-      return rows.length === fleet.agents.size && rows.every(({ state }) => state === 'synced')
+      return rows.length === site.nodes.size && rows.every(({ state }) => state === 'synced')
     })
   }
   await synced()
@@ -125,8 +115,8 @@ t.test('users of an ssh proxy', { skip }, async t => {
       ['add', 'eve'],
       ['quota', 'ada', '1KB/day']
     ])
-      t.match(await fleet.run('b', ['user', ...words]), { code: 9, stderr: /HIVE_WRITE_DENIED: b does not vote/ })
-    t.match(await fleet.run('b', ['resource', 'create', 'user', 'eve']), { stderr: /HIVE_WRITE_DENIED/ })
+      t.match(await site.b.try('user', ...words), { code: 9, stderr: /HIVE_WRITE_DENIED: b does not vote/ })
+    t.match(await site.b.try('resource create user eve'), { stderr: /HIVE_WRITE_DENIED/ })
     t.same(
       (await rowsOf('user', 'list')).map(({ name, access }) => [name, access]),
       [
@@ -163,9 +153,9 @@ t.test('users of an ssh proxy', { skip }, async t => {
     const pid = listenerPid()
     process.kill(pid, 'SIGKILL')
     await until('another listener', async () => listenerPid() !== pid)
-    await fleet.kill('a')
+    await site.a.kill()
     await sink.send(client, 4_000_000)
-    await fleet.start('a')
+    await site.a.start()
     await synced()
     await sink.send(client, 1_000_000)
     client.child.stdin?.end()
@@ -187,7 +177,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
   })
 
   await t.test('a node that was off refuses a disabled user from its first connection on', async t => {
-    await fleet.run('b', ['agent', 'stop', '--processes'])
+    await site.b.try('agent stop --processes')
     const accepts = async (): Promise<boolean> =>
       await new Promise(resolve => {
         const socket = connectTcp({ host: HOSTS.b, port }, () => resolve(true)).on('error', () => resolve(false))
@@ -197,7 +187,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
     t.notOk(await accepts())
     await hivemind('user', 'disable', 'ada')
     t.match((await rowsOf('user', 'sync')).find(({ node }) => node === 'b')?.['state'], /unreachable|behind/)
-    await fleet.start('b')
+    await site.b.start()
     await until('its sshd', accepts)
     const ada = connect('ada', 'b')
     t.equal(await ada.ended, 255)
@@ -209,7 +199,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
   await t.test('a full node is not offered to new clients until it has room', async t => {
     const offered = async (): Promise<boolean> =>
       (
-        await fleet.agent('a').client.call('role-facts', {
+        await site.a.client.call('role-facts', {
           params: { name: 'ssh-sessions' }
         })
       ).items.some(
@@ -232,9 +222,9 @@ t.test('users of an ssh proxy', { skip }, async t => {
     await client.ended
     await until('all bytes', async () => (await used()) > 2_000_000)
     const before = await used()
-    const gone = (await fleet.agent('b').client.status()).id
-    await fleet.run('b', ['leave', '--yes'])
-    fleet.agents.delete('b')
+    const gone = (await site.b.client.status()).id
+    await site.b.try('leave --yes')
+    site.nodes.delete('b')
     await synced()
     t.ok((await used()) >= before)
     await until('it to be in the log', async () =>
@@ -256,7 +246,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
   await t.test('users log in as system accounts that come and go with them', { skip: !isRoot }, async t => {
     const etcBefore = readFileSync('/etc/passwd', 'utf8')
     const accounts = (): readonly string[] => {
-      const lines = readFileSync(join(fleet.directory, 'etc-a', 'passwd'), 'utf8').split('\n')
+      const lines = readFileSync(join(site.directory, 'etc-a', 'passwd'), 'utf8').split('\n')
       return lines
         .filter(line => line.includes('hivemind'))
         .map(line => line.split(':')[0] ?? '')

@@ -10,10 +10,9 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
-import { endsOf } from '../rig/clients/why.ts'
 import { Client, serveEcho, serveSink } from '../rig/clients/ssh-clients.ts'
+import { endsOf } from '../rig/clients/why.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 
 if (process.getuid?.() !== 0 || spawnSync('ls', ['/usr/sbin/sshd', '/usr/bin/ssh']).status !== 0) {
   t.pass('', { skip: 'needs root, sshd and ssh' })
@@ -29,8 +28,8 @@ if (process.env['HIVEMIND_TEST_NAMESPACE'] === undefined) {
 const PUBLIC = '203.0.113.5'
 const PRIVATE = '10.9.0.5'
 const OWN = '198.51.100.1'
-const fleet = new Fleet()
-const pathOf = (name: string): string => join(fleet.directory, name)
+const site = new Site()
+const pathOf = (name: string): string => site.path(name)
 execFileSync('sh', [
   '-ec',
   `ip link set lo up; ip address add ${OWN}/32 dev lo
@@ -43,14 +42,13 @@ writeFileSync('/etc/hosts', `127.0.0.1 localhost inside.test\n${PUBLIC} www.test
 const clients: Client[] = []
 t.teardown(async () => {
   for (const { child } of clients) child.kill()
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
+  await site.stopProcesses()
   execFileSync('umount', ['--lazy', '/etc'])
-  await fleet.stop()
+  await site.stop()
 })
 
-const hivemind = async (...words: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run('a', [...words, '--timeout', '60s'])).stdout
-const roleFile = (name: string): string => join(fleet.agent('b').dataDir, 'roles', 'ssh-proxy', name)
+const hivemind = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
+const roleFile = (name: string): string => join(site.b.dataDir, 'roles', 'ssh-proxy', name)
 const read = (name: string): string => readFileSync(roleFile(name), 'utf8')
 const applied = async (file: string, form: RegExp): Promise<void> => {
   await until(`${form} in ${file}`, async () => form.test(read(file)))
@@ -60,7 +58,7 @@ const synced = async (): Promise<void> => {
   await until('the users on the proxy', async () => / synced /.test(await hivemind('user', 'sync')))
 }
 const factOf = async (name: string): Promise<Readonly<Record<string, unknown>> | undefined> =>
-  (await fleet.agent('a').client.call('role-facts', { params: { name } })).items[0]?.facts
+  (await site.a.client.call('role-facts', { params: { name } })).items[0]?.facts
 
 /** @returns the public key */
 function makeKey(name: string, passphrase = ''): string {
@@ -68,8 +66,8 @@ function makeKey(name: string, passphrase = ''): string {
   return readFileSync(pathOf(`${name}.pub`), 'utf8').trim()
 }
 
-await fleet.init()
-await fleet.join('b', 'a')
+await site.init()
+await site.join('b', 'a')
 const echo = await serveEcho('::')
 const sink = await serveSink()
 const port = await freePort()
@@ -110,7 +108,7 @@ await t.test('a host key from Windows is repaired, and a wrong file is a problem
   await until('the shared key', async () => read('host_key') === key)
   t.equal(await attempt('ada', strict), 'in')
   await set('locked')
-  await until('the problem', async () => /it has a passphrase/.test((await fleet.run('a', ['problems'])).stdout))
+  await until('the problem', async () => /it has a passphrase/.test((await site.a.try('problems')).stdout))
   t.equal(await attempt('ada', strict), 'in')
   await set('host')
 })

@@ -6,16 +6,13 @@
  */
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { Site, until } from '../rig/index.ts'
 
-const fleet = new Fleet()
-t.teardown(() => fleet.stop())
-const hivemind = async (...words: string[]) => expectOk(await fleet.run('a', words)).stdout
+const site = new Site({ t })
 
 async function enable(name: string, definition: string, ...options: string[]) {
-  const path = join(fleet.directory, `${name}.ts`)
+  const path = site.path(`${name}.ts`)
   writeFileSync(
     path,
     `import { defineAsk, defineEvent, defineRole, isRefusal } from '@hivemind/role'
@@ -24,7 +21,7 @@ async function enable(name: string, definition: string, ...options: string[]) {
     const resultOf = error => !error ? 'written' : (isRefusal(error) ? 'refused: ' : 'retry: ') + error.message
     export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'every', ${definition} })`
   )
-  await hivemind('role', 'enable', path, ...options)
+  await site.a.run('role enable', path, ...options)
 }
 
 const SHOP = `
@@ -53,24 +50,24 @@ const SHOP = `
 type Order = readonly [name: string, definition: object]
 async function write(users: readonly Order[], { way = 'create', node = 'b', options = [] as string[] } = {}) {
   const words = ['role', 'ask', 'shop', 'write', JSON.stringify({ way, users }), '--on', node, '-o', 'json', ...options]
-  return JSON.parse(await hivemind(...words)).items as string[]
+  return JSON.parse(await site.a.run(words)).items as string[]
 }
 
 const HEADER = Buffer.from('AAAAC3NzaC1lZDI1NTE5AAAAIA==', 'base64')
 const newKey = () => `ssh-ed25519 ${Buffer.concat([HEADER, randomBytes(32)]).toString('base64')}`
 const userNamed = async (name: string) =>
-  JSON.parse(await hivemind('resource', 'show', `user/${name}`, '-o', 'json')).item
+  JSON.parse(await site.a.run('resource show', `user/${name}`, '-o', 'json')).item
 const ZOE = newKey()
 
-await fleet.init('a')
-await fleet.join('b', 'a')
+await site.init('a')
+await site.join('b', 'a')
 await enable('shop', SHOP, '--on', 'a,b')
 
 t.test('before accounts is enabled, a write is refused for now', async t => {
   t.same(await write([['zoe', { keys: [ZOE] }]]), [
     'retry: the role accounts cannot check user/zoe now: it is not enabled'
   ])
-  await hivemind('role', 'enable', 'accounts')
+  await site.a.run('role enable accounts')
   t.same(await write([['zoe', { keys: [ZOE] }]]), ['written'], 'the check of the writer itself is left out')
 })
 
@@ -101,11 +98,11 @@ t.test('every invalid user is refused for good, and changes nothing', async t =>
   }
   t.match(await write([['aaa', { keys: [ZOE] }]], { options: ['--dry-run'] }), [/belongs to zoe/], 'also in a dry run')
   t.strictSame(await userNamed('zoe'), before)
-  t.equal(JSON.parse(await hivemind('resource', 'list', 'user', '-o', 'json')).items.length, 1)
+  t.equal(JSON.parse(await site.a.run('resource list user -o json')).items.length, 1)
 })
 
 t.test('the commands refuse a taken name and a blank quota in the same words', async t => {
-  const refusalOf = async (...words: string[]) => (await fleet.run('a', ['user', ...words])).stderr
+  const refusalOf = async (...words: string[]) => (await site.a.try('user', ...words)).stderr
   t.match(await refusalOf('add', 'zoe', newKey()), 'the name "zoe" is taken by another user')
   t.match(await refusalOf('quota', 'zoe', ' '), 'found only spaces')
 })
@@ -135,27 +132,27 @@ t.test('the checks of other roles apply', async t => {
 })
 
 t.test('a disabled accounts role holds up the writes of roles, and a copied key is then reported', async t => {
-  await hivemind('role', 'disable', 'accounts', '--yes')
+  await site.a.run('role disable accounts --yes')
   t.match(await write([['ada', {}]], { way: 'batch' }).catch(String), /cannot check user\/ada now/)
-  await hivemind('resource', 'create', 'user', 'aaa', '--definition', JSON.stringify({ keys: [ZOE] }))
-  await hivemind('role', 'enable', 'accounts')
+  await site.a.run('resource create user aaa --definition', JSON.stringify({ keys: [ZOE] }))
+  await site.a.run('role enable accounts')
   const problem = /key-shared .*\n +user aaa has the key \S+ of the older user batch-d/
-  t.ok(await until('the problem', async () => problem.test((await fleet.run('a', ['problems'])).stdout)))
+  t.ok(await until('the problem', async () => problem.test((await site.a.try('problems')).stdout)))
 })
 
 t.test('the remedies bring back accounts and its usage events, and keep the settings of the proxies', async t => {
-  const client = fleet.agent('a').client
+  const client = site.a.client
   const find = async (type: string) => (await client.call('problem-list', {})).items.find(one => one.type === type)
   async function follow(type: string): Promise<void> {
     const { steps = [] } = await until(type, async () => await find(type))
-    await hivemind(...(steps[0]?.command ?? []).slice(1))
+    await site.a.run((steps[0]?.command ?? []).slice(1))
     await until(`the end of ${type}`, async () => (await find(type)) === undefined)
   }
-  const configOf = async (role: string) => JSON.parse(await hivemind('role', 'show', role, '-o', 'json')).item.config
-  await hivemind('role', 'enable', 'ssh-proxy', '-l', 'proxy=yes', '--set', 'targets=db:5432')
-  await hivemind('role', 'update', 'accounts', '--set', 'usageEvents=5m')
+  const configOf = async (role: string) => JSON.parse(await site.a.run('role show', role, '-o', 'json')).item.config
+  await site.a.run('role enable ssh-proxy -l proxy=yes --set targets=db:5432')
+  await site.a.run('role update accounts --set usageEvents=5m')
   await enable('bill', "holders: 'one', consumes: { totals: { events: [SSH_USAGE], each() {} } }")
-  await hivemind('role', 'disable', 'accounts', '--yes')
+  await site.a.run('role disable accounts --yes')
   await follow('unattended')
   t.same((await configOf('ssh-proxy')).targets, ['db:5432'])
   await follow('events-off')
@@ -163,8 +160,7 @@ t.test('the remedies bring back accounts and its usage events, and keep the sett
 })
 
 t.test('a token warns of a type that nobody declares, and its name can be taken', async t => {
-  const create = async () =>
-    (await fleet.run('a', ['access-token', 'create', 'web', '--events', 'signed-up,typo'])).stderr
+  const create = async () => (await site.a.try('access-token create web --events signed-up,typo')).stderr
   t.same(
     (await create()).match(/warning: .*/g)?.map(line => /"(.*?)"/.exec(line)?.[1]),
     ['typo']

@@ -13,14 +13,11 @@ import { isDeepStrictEqual } from 'node:util'
 import { SSH_USAGE } from '@hivemind/contracts'
 import { addMonths, monthOf } from '@hivemind/system'
 import t, { type Test } from 'tap'
-import { copyExample } from '../../scripts/testing/example-projects.ts'
-import { clocksUnavailable, SystemClocks } from '../rig/hosts/clock.ts'
-import { runSystem } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { enterOwnNetwork, networkUnavailable } from '../rig/hosts/network.ts'
-import { freePort } from '../rig/ports.ts'
-import { Postgres, postgresUnavailable, query } from '../rig/programs/postgres.ts'
 import { Client, serveSink } from '../rig/clients/ssh-clients.ts'
+import { clocksUnavailable } from '../rig/hosts/clock.ts'
+import { enterOwnNetwork, expectOk, freePort, networkUnavailable, runSystem, Site, until } from '../rig/index.ts'
+import { Postgres, postgresUnavailable, query } from '../rig/programs/postgres.ts'
+import { copyExample } from '../rig/repository.ts'
 
 const skip =
   (!['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh') ||
@@ -46,19 +43,18 @@ const offsetOf = (hours: number): string =>
   String(Math.round((Date.parse(`${SECOND_MONTH}-01`) - Date.now()) / 1_000) + hours * 3_600)
 
 const room = mkdtempSync(join(tmpdir(), 'hm-usage-'))
-const clocks = new SystemClocks(room)
 const firstOffset = offsetOf(-2)
-const fleet = new Fleet({}, name => ({ prefix: clocks.prefix(name, firstOffset) }))
+const site = new Site({ each: () => ({ clock: firstOffset }) })
 const postgres = new Postgres()
 t.teardown(async () => {
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  await site.stopProcesses()
+  await site.stop()
   await postgres.stop()
   rmSync(room, { recursive: true, force: true })
 })
 
-const living = (): string => NODES.find(name => fleet.agent(name).pid !== 0) ?? ''
-const attempt = async (...words: readonly string[]) => await fleet.run(living(), [...words, '--timeout', '60s'])
+const living = (): string => NODES.find(name => site.node(name).pid !== 0) ?? ''
+const attempt = async (...words: readonly string[]) => await site.node(living()).try(words, '--timeout', '60s')
 const hivemind = async (...words: readonly string[]) => expectOk(await attempt(...words))
 const json = async (...words: readonly string[]) => JSON.parse((await hivemind(...words, '-o', 'json')).stdout)
 
@@ -179,14 +175,14 @@ async function holdOn(node: string): Promise<void> {
 
 /** Stop the agent together with its sshd. */
 async function switchOff(node: string): Promise<void> {
-  expectOk(await fleet.run(node, ['agent', 'stop', '--processes']))
-  fleet.agent(node).pid = 0
+  await site.node(node).run('agent stop --processes')
+  site.node(node).pid = 0
 }
 
-await fleet.voters(3)
+await site.voters(3)
 await postgres.start(['127.0.0.1'])
 const input = 'postgres://postgres@127.0.0.1/postgres'
-expectOk(await fleet.run('a', ['secret', 'set', 'ssh-billing-url', '--roles', 'ssh-billing'], { input }))
+await site.a.run('secret set ssh-billing-url --roles ssh-billing', { input })
 await hivemind('role', 'enable', join(copyExample('accounting', room), 'ssh-billing'))
 observers.set('the bills of the accounting example', billedTotals)
 
@@ -222,26 +218,26 @@ await t.test('a later consumer gets all totals after the command that its warnin
 await t.test('a proxy is killed, and delivers its counts when it is back', async t => {
   await holdOn('a')
   await send('bob', 'c', 2)
-  await fleet.kill('c')
+  await site.c.kill()
   await send('ada', 'b', 1)
-  await fleet.start('c')
+  await site.c.start()
   await allAgree(t)
 })
 
 await t.test('the holder is killed, and its successor announces everything again', async t => {
   await holdOn('a')
   const before = (await totalsInLog()).length
-  await fleet.kill('a')
+  await site.a.kill()
   await send('ada', 'c', 3)
   await allAgree(t)
   await until('the unchanged total', async () => (await totalsInLog()).slice(before).some(({ user }) => user === 'bob'))
 })
 
 await t.test('traffic goes on while the quorum is lost', async t => {
-  await fleet.kill('c')
-  await until('the loss of the quorum', async () => (await fleet.agent('b').client.status()).leader === null)
+  await site.c.kill()
+  await until('the loss of the quorum', async () => (await site.b.client.status()).leader === null)
   await send('bob', 'b', 2)
-  for (const node of ['a', 'c']) await fleet.start(node)
+  for (const node of ['a', 'c']) await site.node(node).start()
   await allAgree(t)
 })
 
@@ -273,8 +269,8 @@ await t.test('a month ends, and gets its last counts in the next one', async t =
   // A running agent would doubt a step of its clock.
   for (const node of NODES) await switchOff(node)
   const offset = offsetOf(1)
-  for (const node of NODES) clocks.set(node, offset)
-  await Promise.all(NODES.map(async node => await fleet.start(node)))
+  for (const node of NODES) site.node(node).setClock(offset)
+  await Promise.all(NODES.map(async node => await site.node(node).start()))
   months.push(SECOND_MONTH)
   await allAgree(t)
   await hivemind('role', 'update', 'accounts', '--set', 'usageEvents=1s')
@@ -295,9 +291,9 @@ await t.test('unsaved counts of a removed user are lost with their proxy, and th
   await send('eve', 'b', 5)
   await allAgree(t)
   // Every running agent has a copy of the last report of b.
-  for (const node of ['a', 'c']) await fleet.kill(node)
+  for (const node of ['a', 'c']) await site.node(node).kill()
   await switchOff('b')
-  await Promise.all(['a', 'c'].map(async node => await fleet.start(node)))
+  await Promise.all(['a', 'c'].map(async node => await site.node(node).start()))
   await until('the role', async () => (await hivemind('user', 'usage')).stdout.includes('counts of b are missing'))
   await hivemind('user', 'remove', 'eve', '--yes')
   // The next process has never seen eve as a user, and waits in vain for a report of b.

@@ -5,13 +5,13 @@
  * Roles: ssh-proxy.
  */
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 import { countsOf, UserImports, userTable } from '../rig/steps/user-imports.ts'
 
 const USERS = 5_000
-const fleet = new Fleet()
-const imports = new UserImports(fleet)
-t.teardown(async () => await fleet.stop())
+const site = new Site()
+const imports = new UserImports(site)
+t.teardown(async () => await site.stop())
 t.before(async () => await imports.start())
 
 t.test('the role keeps its lease during an import', async t => {
@@ -25,9 +25,9 @@ t.test('an import continues on another node when the holder is killed', async t 
   const importing = imports.send(other, table)
   await until(
     'the first user',
-    async () => await fleet.agent(other).client.call('resource-show', { params: { name: 'second0' } })
+    async () => await site.node(other).client.call('resource-show', { params: { name: 'second0' } })
   )
-  await fleet.kill(holder)
+  await site.node(holder).kill()
   const result = expectOk(await importing)
   t.match(result.stderr, /the import was interrupted/)
   const { created, unchanged, refused } = countsOf(result)

@@ -4,8 +4,9 @@
  *
  * Uses agents, signals, network namespaces and nginx.
  */
-import { ADDRESS_FAULTS, addressUnavailable, FloatingAddress, LIMITS_MS } from './core/floating-address.ts'
+
 import { newLedger } from '../rig/clients/writers.ts'
+import { ADDRESS_FAULTS, addressUnavailable, FloatingAddress, LIMITS_MS } from './core/floating-address.ts'
 import type { Fault } from './fault.ts'
 import { pauseFigures } from './roles.ts'
 
@@ -28,7 +29,7 @@ export const address: Fault = {
         return { summary: `${fault}: ${ms} ms without an answer`, errors: [...late, ...new Set(overlaps)] }
       },
       figures: () => pauseFigures(pauses, 'an answer'),
-      stop: () => cluster.fleet.stop()
+      stop: () => cluster.site.stop()
     }
   }
 }

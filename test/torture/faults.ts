@@ -5,17 +5,16 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { draw, type RandomSource } from '@hivemind/base'
+import { newLedger } from '../rig/clients/writers.ts'
 import { type FileSystem, imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { cutsOf } from '../rig/hosts/network.ts'
+import { type Cleanup, type Node, networkUnavailable, until } from '../rig/index.ts'
+import { address } from './address.ts'
 import { SyncFailures, tracingUnavailable } from './core/failing-sync.ts'
 import { fillDisk, isFull, smallDiskCluster } from './core/full-disk.ts'
 import { partition, partitionCluster } from './core/partitions.ts'
 import { clusterErrors, cutPower, powerCluster } from './core/power-cut.ts'
 import { stopLeader, threeVoters } from './core/stopped-leader.ts'
-import type { Cleanup } from '../rig/cleanup.ts'
-import { type Agent, until } from '../rig/fleet.ts'
-import { cutsOf, networkUnavailable } from '../rig/hosts/network.ts'
-import { newLedger } from '../rig/clients/writers.ts'
-import { address } from './address.ts'
 import type { Fault, FaultCluster } from './fault.ts'
 import { guests } from './guests.ts'
 import { history } from './history.ts'
@@ -27,7 +26,7 @@ const NUMBERS = 100_000
 const HOSTS = ['a', 'b', 'c']
 const SYNCS = 50
 
-const names = (agents: readonly Agent[]): string => agents.map(({ name }) => name).join(', ')
+const names = (agents: readonly Node[]): string => agents.map(({ name }) => name).join(', ')
 
 /** In turn: the leader, all voters, one follower, all voters, both followers. */
 async function poweredTrial(
@@ -37,9 +36,9 @@ async function poweredTrial(
   chance: RandomSource
 ): Promise<FaultCluster> {
   const cluster = await powerCluster(cleanup, kind, voters)
-  const { fleet, agents, ledger } = cluster
-  const victimsOf = async (nth: number): Promise<readonly Agent[]> => {
-    const leader = await fleet.leader()
+  const { site, agents, ledger } = cluster
+  const victimsOf = async (nth: number): Promise<readonly Node[]> => {
+    const leader = await site.leader()
     const followers = agents.filter(agent => agent !== leader)
     return [[leader], agents, followers.slice(0, 1), agents, followers][nth % 5] ?? agents
   }
@@ -50,7 +49,7 @@ async function poweredTrial(
       const wrong = await cutPower(cluster, victims.length === 0 ? agents : victims, nth * NUMBERS, chance)
       return { summary: `power cut of ${names(victims)} of ${voters}`, errors: wrong }
     },
-    stop: () => fleet.stop()
+    stop: () => site.stop()
   }
 }
 
@@ -76,7 +75,7 @@ const cuts: Fault = {
         const progress = progressMs === null ? 'no majority' : `progress after ${progressMs.toFixed(0)} ms`
         return { summary: `cut ${links}: ${progress}, ${terms} new terms`, errors: wrong }
       },
-      stop: () => cluster.fleet.stop()
+      stop: () => cluster.site.stop()
     }
   }
 }
@@ -93,7 +92,7 @@ const stop: Fault = {
         const { progressMs, wrong } = await stopLeader(cluster, nth * NUMBERS)
         return { summary: `leader stopped: progress after ${progressMs.toFixed(0)} ms`, errors: wrong }
       },
-      stop: () => cluster.fleet.stop()
+      stop: () => cluster.site.stop()
     }
   }
 }
@@ -128,7 +127,7 @@ const full: Fault = {
   cyclesMax: 1,
   async start(cleanup, chance) {
     const cluster = await smallDiskCluster(cleanup, draw(chance, 2) === 0 ? 1 : 3)
-    const { fleet, agents, ledger, image, makeRoom } = cluster
+    const { site, agents, ledger, image, makeRoom } = cluster
     return {
       ledger,
       async cycle(nth) {
@@ -136,18 +135,18 @@ const full: Fault = {
         if (agent === undefined) throw new Error('a cluster has a machine')
         await fillDisk(cluster, agent, nth * NUMBERS)
         const giveBack = image.fill(0)
-        if (draw(chance, 2) === 0) await fleet.kill(agent.name)
+        if (draw(chance, 2) === 0) await site.node(agent.name).kill()
         await pause(draw(chance, 3_000))
         giveBack()
         makeRoom()
-        if (agent.pid === 0) await fleet.start(agent.name)
+        if (agent.pid === 0) await site.node(agent.name).start()
         await until('the log to continue', async () => !(await isFull(agent)))
         return {
           summary: `disk of ${agent.name} of ${agents.length} full`,
           errors: await clusterErrors(agents, ledger)
         }
       },
-      stop: () => fleet.stop()
+      stop: () => site.stop()
     }
   }
 }

@@ -4,23 +4,22 @@
  * Starts agents in a temporary directory.
  */
 
-import { setRetention } from '../rig/steps/retention.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { Fleet, until } from '../rig/fleet.ts'
 import { appendNumbers, newLedger } from '../rig/clients/writers.ts'
+import { Cleanup, Site, until } from '../rig/index.ts'
+import { setRetention } from '../rig/steps/retention.ts'
 
 const PAYLOAD_PAD = 'x'.repeat(220)
 
 /** @returns the number of appends that were not acknowledged */
 export async function fillLog(say: (line: string) => void, entries: number): Promise<number> {
-  const fleet = new Fleet()
+  const site = new Site()
   const cleanup = new Cleanup()
-  cleanup.add(() => fleet.killAll())
+  cleanup.add(() => site.cleanup.run())
   try {
-    const [a, b, c] = await fleet.voters(3)
+    const [a, b, c] = await site.voters(3)
     if (a === undefined || b === undefined || c === undefined) throw new Error('three voters were started')
-    for (const { name } of [a, b, c]) await setRetention(fleet, name, 5_000)
-    await fleet.leader()
+    for (const { name } of [a, b, c]) await setRetention(site, name, 5_000)
+    await site.leader()
     const ledger = newLedger()
     const began = performance.now()
     await appendNumbers([a.client, b.client, c.client], ledger, {
@@ -35,7 +34,7 @@ export async function fillLog(say: (line: string) => void, entries: number): Pro
       `${ledger.acknowledged.size} of ${entries} entries acknowledged in ${seconds.toFixed(1)} s (${(entries / seconds).toFixed(0)}/s), ${ledger.refused.size} refused, ${ledger.unknown.size} unknown`
     )
     await until('a snapshot near the end', async () => (await a.client.status()).snapshotIndex > entries - 11_000)
-    const d = await fleet.join('d', 'b', ['--voter'])
+    const d = await site.join('d', 'b', ['--voter'])
     await until('d to vote and agree', async () => {
       const left = await a.client.status()
       const right = await d.client.status()
@@ -49,7 +48,7 @@ export async function fillLog(say: (line: string) => void, entries: number): Pro
     }
     return ledger.refused.size + ledger.unknown.size
   } finally {
-    await fleet.stop()
+    await site.stop()
     cleanup.run()
   }
 }

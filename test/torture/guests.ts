@@ -6,9 +6,18 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { draw, type RandomSource } from '@hivemind/base'
-import { isAlive, until } from '../rig/fleet.ts'
-import { guestsUnavailable, HOSTS, VmHosts } from '../rig/steps/guests.ts'
 import { newLedger } from '../rig/clients/writers.ts'
+import { isAlive, type Site, until } from '../rig/index.ts'
+import {
+  askGuest,
+  awaitAnswer,
+  guestOf,
+  guestProcesses,
+  guestSite,
+  guestsUnavailable,
+  HOSTS,
+  startGuestHosts
+} from '../rig/steps/guests.ts'
 import type { Fault } from './fault.ts'
 
 const ORDERS = ['start', 'reboot', 'migrate', 'shutdown', 'migrate', 'start', 'provision', 'stop'] as const
@@ -22,26 +31,26 @@ export const guests: Fault = {
   unavailable: guestsUnavailable,
   cyclesMax: 200,
   async start(cleanup, chance) {
-    const cluster = new VmHosts(cleanup)
-    await cluster.start()
+    const site = guestSite({ cleanup })
+    await startGuestHosts(site)
     const define = async (...words: readonly string[]): Promise<string> =>
-      await cluster.hivemind('vm', 'define', ...words, '--network', 'lan')
+      await site.run('vm define', ...words, '--network', 'lan')
     await define('web', '--image', 'demo', '--memory', '96M', '--disk', '64M')
     await define('box', '--driver', 'container', '--image', 'box', '--memory', '64M')
-    const trial = new GuestTrial(cluster, chance)
+    const trial = new GuestTrial(site, chance)
     return {
       ledger: newLedger(),
       cycle: async nth => await trial.cycle(nth),
       stop: async () => {
-        for (const name of ['web', 'box']) await cluster.fleet.run('a', ['vm', 'stop', name])
-        await cluster.fleet.stop()
+        for (const name of ['web', 'box']) await site.a.try('vm stop', name)
+        await site.stop()
       }
     }
   }
 }
 
 class GuestTrial {
-  readonly #cluster: VmHosts
+  readonly #cluster: Site
   readonly #chance: RandomSource
   /** What the virtual machine has written to its disk, since its last installation. */
   #writes = 0
@@ -49,8 +58,8 @@ class GuestTrial {
   /** Names of the guests that were started. */
   readonly #running = new Set<string>()
 
-  constructor(cluster: VmHosts, chance: RandomSource) {
-    this.#cluster = cluster
+  constructor(site: Site, chance: RandomSource) {
+    this.#cluster = site
     this.#chance = chance
   }
 
@@ -75,28 +84,27 @@ class GuestTrial {
     const confirmed = order === 'provision' ? ['--name', name] : []
     await until(
       `the order to ${order} ${name}`,
-      async () => await this.#cluster.hivemind('vm', order, name, ...confirmed, '--detach')
+      async () => await this.#cluster.run('vm', order, name, ...confirmed, '--detach')
     )
   }
 
   async #kill(victim: (typeof VICTIMS)[number], name: string): Promise<string> {
-    const { fleet } = this.#cluster
-    const { items } = await fleet.agent('a').client.call('role-list')
+    const site = this.#cluster
+    const { items } = await site.a.client.call('role-list')
     const holder = items.find(one => one.name === 'placement')?.holding[0]?.name ?? 'a'
-    const host = (await this.#cluster.guest(name)).node || HOSTS[draw(this.#chance, HOSTS.length)] || 'a'
+    const host = (await guestOf(this.#cluster, name)).node || HOSTS[draw(this.#chance, HOSTS.length)] || 'a'
     if (victim === 'role') {
       const pid = await this.#rolePid(host)
       if (pid > 0) process.kill(pid, 'SIGKILL')
       return host
     }
     const node = victim === 'agent' ? host : holder
-    await fleet.kill(node)
-    await fleet.start(node)
+    await site.node(node).restart()
     return node
   }
 
   async #rolePid(host: string): Promise<number> {
-    const { items } = await this.#cluster.fleet.agent(host).client.call('role-list')
+    const { items } = await this.#cluster.node(host).client.call('role-list')
     const pid = items.find(({ name }) => name === 'hypervisor')?.here?.pid ?? 0
     return pid !== 0 && isAlive(pid) ? pid : 0
   }
@@ -109,14 +117,14 @@ class GuestTrial {
     const { address } = await until(
       `${name} to be ${expected}`,
       async () => {
-        const found = await this.#cluster.guest(name)
+        const found = await guestOf(this.#cluster, name)
         return found.state === expected && found
       },
       SETTLED_MS
     )
     await until(
       `one process for each of ${this.#running.size} guests`,
-      async () => this.#cluster.processes().length === this.#running.size
+      async () => guestProcesses(this.#cluster).length === this.#running.size
     )
     const before = this.#addresses.get(name) ?? address
     this.#addresses.set(name, address)
@@ -125,12 +133,12 @@ class GuestTrial {
   }
 
   async #checkAnswer(address: string, name: string, order: string): Promise<readonly string[]> {
-    const text = await this.#cluster.answer('a', address, name === 'web' ? /"name":"web"/ : /hello/)
+    const text = await awaitAnswer(this.#cluster, 'a', address, name === 'web' ? /"name":"web"/ : /hello/)
     if (name !== 'web') return []
     if (order === 'provision') this.#writes = 0
     const { writes } = JSON.parse(text) as { readonly writes: number }
     const wrong = writes === this.#writes ? [] : [`web has ${writes} writes on its disk, expected ${this.#writes}`]
-    await this.#cluster.ask('a', address, 'x')
+    await askGuest(this.#cluster, 'a', address, 'x')
     this.#writes = writes + 1
     return wrong
   }

@@ -6,12 +6,19 @@
  */
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { draw, type RandomSource } from '@hivemind/base'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { expectOk, isAlive, until } from '../rig/fleet.ts'
-import { guestsUnavailable, HOSTS, VmHosts } from '../rig/steps/guests.ts'
 import { newLedger } from '../rig/clients/writers.ts'
+import { isAlive, type Site, until } from '../rig/index.ts'
+import {
+  askGuest,
+  awaitAnswer,
+  guestOf,
+  guestSite,
+  guestsUnavailable,
+  HOSTS,
+  startGuestHosts
+} from '../rig/steps/guests.ts'
 import type { Cycle, Fault } from './fault.ts'
 
 const DISASTERS = ['lose', 'rejoin', 'restore', 'recover'] as const
@@ -29,35 +36,35 @@ export const history: Fault = {
   unavailable: guestsUnavailable,
   cyclesMax: 200,
   async start(cleanup, chance) {
-    const cluster = new VmHosts(cleanup)
-    await cluster.start()
-    const trial = new HistoryTrial(cluster, chance)
+    const site = guestSite({ cleanup })
+    await startGuestHosts(site)
+    const trial = new HistoryTrial(site, chance)
     await trial.start()
     return {
       ledger: newLedger(),
       cycle: async nth => await trial.cycle(nth),
       stop: async () => {
-        await cluster.fleet.run('a', ['vm', 'stop', '*', '--wait', '30s'])
-        await cluster.fleet.stop()
+        await site.a.try('vm stop * --wait 30s')
+        await site.stop()
       }
     }
   }
 }
 
 class HistoryTrial {
-  readonly #cluster: VmHosts
+  readonly #cluster: Site
   readonly #chance: RandomSource
   /** What each guest has written since its last installation. */
   readonly #writes = new Map<string, number>()
   readonly #addresses = new Map<string, string>()
 
-  constructor(cluster: VmHosts, chance: RandomSource) {
-    this.#cluster = cluster
+  constructor(site: Site, chance: RandomSource) {
+    this.#cluster = site
     this.#chance = chance
   }
 
   async start(): Promise<void> {
-    const image = join(this.#cluster.fleet.directory, 'counter.tar')
+    const image = this.#cluster.path('counter.tar')
     writeFileSync(
       image,
       dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-p', '80', '-h', '/srv'] }, [
@@ -73,11 +80,11 @@ class HistoryTrial {
   }
 
   async cycle(nth: number): Promise<Cycle> {
-    const { fleet } = this.#cluster
+    const site = this.#cluster
     const disaster = DISASTERS[nth % DISASTERS.length] ?? 'restore'
-    const backup = join(fleet.directory, `${nth}.hivebak`)
+    const backup = site.path(`${nth}.hivebak`)
     if (disaster === 'restore') await this.#run('a', `backup save ${backup}`)
-    if (disaster === 'recover') await fleet.kill('c') // Its log stays behind.
+    if (disaster === 'recover') await site.c.kill() // Its log stays behind.
     const changes = await this.#change(nth)
     if (disaster === 'rejoin') await this.#rejoin(HOSTS[1 + draw(this.#chance, 2)] ?? 'b')
     else await this.#replaceLog(disaster, backup)
@@ -87,7 +94,7 @@ class HistoryTrial {
   }
 
   async #run(node: string, line: string): Promise<string> {
-    return expectOk(await this.#cluster.fleet.run(node, line.split(' '))).stdout
+    return await this.#cluster.node(node).run(line)
   }
 
   /** A role may be on its way to another node. */
@@ -99,17 +106,17 @@ class HistoryTrial {
     await this.#repeat(`vm define ${name} ${options} --network lan --hint a`)
     await this.#repeat(`vm start ${name}`)
     this.#writes.set(name, 0)
-    this.#addresses.set(name, (await this.#cluster.guest(name)).address)
+    this.#addresses.set(name, (await guestOf(this.#cluster, name)).address)
     await this.#write(name)
   }
 
   /** What the log will forget. */
   async #change(nth: number): Promise<readonly string[]> {
-    const { fleet } = this.#cluster
-    const living = HOSTS.filter(host => fleet.agent(host).pid !== 0)
+    const site = this.#cluster
+    const living = HOSTS.filter(host => site.node(host).pid !== 0)
     const changes: string[] = []
     for (const name of [...this.#writes.keys()]) {
-      const { node } = await until(`the state of ${name}`, async () => await this.#cluster.guest(name))
+      const { node } = await until(`the state of ${name}`, async () => await guestOf(this.#cluster, name))
       const others = living.filter(host => host !== node)
       const orders = [
         `migrate ${name} --to ${others[draw(this.#chance, others.length)]}`,
@@ -128,7 +135,7 @@ class HistoryTrial {
   }
 
   async #reset(node: string): Promise<void> {
-    if (this.#cluster.fleet.agent(node).pid !== 0) await this.#cluster.fleet.kill(node)
+    if (this.#cluster.node(node).pid !== 0) await this.#cluster.node(node).kill()
     await this.#run(node, 'agent reset --yes')
   }
 
@@ -137,14 +144,14 @@ class HistoryTrial {
     const {
       item: { token }
     } = JSON.parse(created) as { readonly item: { readonly token: string } }
-    await this.#cluster.fleet.join(node, via, ['--voter', '--token', token])
+    await this.#cluster.join(node, via, ['--voter', '--token', token])
   }
 
   async #rejoin(node: string): Promise<void> {
     await this.#run('a', `cp remove ${node} --yes`)
     await this.#repeat(`node remove ${node} --yes --force --reason torture`)
     // It ends by itself, so there may be nothing to kill.
-    const agent = this.#cluster.fleet.agent(node)
+    const agent = this.#cluster.node(node)
     await until(`the end of ${node}`, async () => !isAlive(agent.pid))
     agent.pid = 0
     await this.#reset(node)
@@ -152,23 +159,23 @@ class HistoryTrial {
   }
 
   async #replaceLog(disaster: 'restore' | 'recover' | 'lose', backup: string): Promise<void> {
-    const { fleet } = this.#cluster
+    const site = this.#cluster
     const first = disaster === 'recover' ? 'c' : 'a'
     const lost = HOSTS.filter(node => node !== 'c' || disaster !== 'recover')
     await Promise.all(lost.map(async node => await this.#reset(node)))
-    const { dataDir, address } = fleet.agent(first)
+    const { dataDir, address } = site.node(first)
     if (disaster === 'restore') await this.#run('a', `backup restore ${backup} --name a --listen ${address}`)
     if (disaster === 'recover') {
       const plan = JSON.parse(await this.#run('c', `recover plan ${dataDir} -o json`)) as { item: { hash: string } }
       await this.#run('c', `recover apply ${dataDir} --plan ${plan.item.hash} --reason torture --yes`)
     }
-    if (disaster === 'lose') await fleet.init('a')
-    else await fleet.start(first)
+    if (disaster === 'lose') await site.init('a')
+    else await site.node(first).start()
     for (const node of HOSTS) if (node !== first) await this.#join(node, first)
     if (disaster !== 'restore') return
     // The recovery key is not at hand.
     const input = randomBytes(32).toString('hex')
-    expectOk(await fleet.run('a', ['secret', 'set', 'placement.transfer', '--roles', 'hypervisor'], { input }))
+    await site.a.run('secret set placement.transfer --roles hypervisor', { input })
   }
 
   /** As the manual says. @returns the guests that needed it */
@@ -195,9 +202,11 @@ class HistoryTrial {
   /** Check what it has, and add to it. @returns violations */
   async #write(name: string): Promise<readonly string[]> {
     const address = this.#addresses.get(name) ?? ''
-    const { writes } = JSON.parse(await this.#cluster.answer('a', address, /"writes"/)) as { readonly writes: number }
+    const { writes } = JSON.parse(await awaitAnswer(this.#cluster, 'a', address, /"writes"/)) as {
+      readonly writes: number
+    }
     const expected = this.#writes.get(name)
-    await this.#cluster.ask('a', address, 'x')
+    await askGuest(this.#cluster, 'a', address, 'x')
     this.#writes.set(name, (expected ?? 0) + 1)
     return writes === expected ? [] : [`${name} has ${writes} writes on its disk, expected ${expected}`]
   }

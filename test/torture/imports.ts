@@ -3,9 +3,9 @@
  * The role `accounts` must keep its lease.
  */
 import { spawn } from 'node:child_process'
-import { UserImports } from '../rig/steps/user-imports.ts'
-import { Fleet } from '../rig/fleet.ts'
 import { newLedger } from '../rig/clients/writers.ts'
+import { Site } from '../rig/index.ts'
+import { UserImports } from '../rig/steps/user-imports.ts'
 import type { Fault } from './fault.ts'
 
 const USERS = 5_000
@@ -19,9 +19,8 @@ export const imports: Fault = {
   unavailable: () => false,
   cyclesMax: 5,
   async start(cleanup) {
-    const fleet = new Fleet()
-    cleanup.add(() => fleet.killAll())
-    const users = new UserImports(fleet)
+    const site = new Site({ cleanup })
+    const users = new UserImports(site)
     await users.start()
     for (let count = 0; count < BUSY_LOOPS; count++) {
       // Linux may share the processors among sessions, so each loop gets its own, as each agent has.
@@ -37,7 +36,7 @@ export const imports: Fault = {
         const errors = await users.check(VOTERS[nth % VOTERS.length] ?? 'a', `user${nth}-`, USERS)
         return { summary: `${USERS} users in ${Math.round(performance.now() - startMs)} ms`, errors }
       },
-      stop: () => fleet.stop()
+      stop: () => site.stop()
     }
   }
 }

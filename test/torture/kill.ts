@@ -4,10 +4,9 @@
  * Starts agents in a temporary directory.
  */
 
-import { Cleanup } from '../rig/cleanup.ts'
-import { type Agent, Fleet } from '../rig/fleet.ts'
 import { convergedLogs, type Row, readLog } from '../rig/clients/logs.ts'
 import { appendNumbers, firstDifference, type Ledger, logErrors, newLedger } from '../rig/clients/writers.ts'
+import { Cleanup, type Node, Site } from '../rig/index.ts'
 
 const IN_FLIGHT = 32
 
@@ -15,8 +14,8 @@ type Say = (line: string) => void
 
 /** A cluster, and what is known of its log so far. */
 interface TestedCluster {
-  readonly fleet: Fleet
-  readonly agents: readonly Agent[]
+  readonly site: Site
+  readonly agents: readonly Node[]
   readonly ledger: Ledger
   /** Index of each event, by its number. */
   readonly places: Map<number, number>
@@ -26,17 +25,17 @@ interface TestedCluster {
 
 /** @returns the number of violations */
 export async function killCycles(say: Say, count: number, appends: number): Promise<number> {
-  const fleet = new Fleet()
+  const site = new Site()
   const cleanup = new Cleanup()
-  cleanup.add(() => fleet.killAll())
+  cleanup.add(() => site.cleanup.run())
   let broken = 0
   try {
-    await fleet.voters(3)
-    await fleet.join('d', 'b')
+    await site.voters(3)
+    await site.join('d', 'b')
     const ledger = newLedger()
     const cluster: TestedCluster = {
-      fleet,
-      agents: [...fleet.agents.values()],
+      site,
+      agents: [...site.nodes.values()],
       ledger,
       places: new Map(),
       last: null
@@ -47,15 +46,15 @@ export async function killCycles(say: Say, count: number, appends: number): Prom
       `${count} cycles: ${ledger.acknowledged.size} acknowledged, ${ledger.refused.size} refused, ${ledger.unknown.size} unknown, ${broken} violations`
     )
   } finally {
-    await fleet.stop()
+    await site.stop()
     cleanup.run()
   }
   return broken
 }
 
 async function killCycle(say: Say, cluster: TestedCluster, cycle: number, appends: number): Promise<number> {
-  const { fleet, agents, ledger } = cluster
-  const leader = await fleet.leader()
+  const { site, agents, ledger } = cluster
+  const leader = await site.leader()
   const all = cycle % 10 === 0
   const victims = all ? agents : [leader]
   const half = ledger.acknowledged.size + appends / 2
@@ -63,8 +62,8 @@ async function killCycle(say: Say, cluster: TestedCluster, cycle: number, append
   let lastAt = performance.now()
   let killing: Promise<unknown> | null = null
   const revive = async (): Promise<void> => {
-    await Promise.all(victims.map(agent => fleet.kill(agent.name)))
-    if (all) await Promise.all(victims.map(agent => fleet.start(agent.name)))
+    await Promise.all(victims.map(agent => site.node(agent.name).kill()))
+    if (all) await Promise.all(victims.map(agent => site.node(agent.name).start()))
   }
   await appendNumbers(
     agents.filter(agent => all || agent !== leader).map(agent => agent.client),
@@ -82,7 +81,7 @@ async function killCycle(say: Say, cluster: TestedCluster, cycle: number, append
     }
   )
   await killing
-  if (!all) await fleet.start(leader.name)
+  if (!all) await site.node(leader.name).start()
   const broken = report(say, await checkLogs(cluster))
   const entries = cluster.last?.index ?? 0
   say(

@@ -5,12 +5,10 @@
  * Uses agents, signals, network namespaces and files for their clocks.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { type Call, overlaps, RoleHolders } from './core/role-holders.ts'
-import { clocksUnavailable, SystemClocks } from '../rig/hosts/clock.ts'
-import type { Cleanup } from '../rig/cleanup.ts'
-import { Fleet, until } from '../rig/fleet.ts'
-import { Network, networkUnavailable } from '../rig/hosts/network.ts'
 import { newLedger } from '../rig/clients/writers.ts'
+import { clocksUnavailable } from '../rig/hosts/clock.ts'
+import { type Cleanup, networkUnavailable, Site, until } from '../rig/index.ts'
+import { type Call, overlaps, RoleHolders } from './core/role-holders.ts'
 import type { Fault } from './fault.ts'
 
 const HOSTS = ['a', 'b', 'c']
@@ -36,24 +34,16 @@ const FAULTS = [
 const STEADY_CALLS = 50
 
 class HeldRole {
-  readonly #network: Network
-  readonly #clocks: SystemClocks
   readonly #holders: RoleHolders
-  readonly fleet: Fleet
+  readonly site: Site
 
   constructor(cleanup: Cleanup) {
-    this.#network = new Network(cleanup, HOSTS)
-    this.fleet = new Fleet({}, name => ({
-      address: this.#network.address(name),
-      prefix: [...this.#network.prefix(name), ...this.#clocks.prefix(name)]
-    }))
-    this.#clocks = new SystemClocks(this.fleet.directory)
-    this.#holders = new RoleHolders(this.fleet)
-    cleanup.add(() => this.fleet.killAll())
+    this.site = new Site({ cleanup, network: { hosts: HOSTS }, each: () => ({ clock: '+0' }) })
+    this.#holders = new RoleHolders(this.site)
   }
 
   async start(): Promise<void> {
-    await this.fleet.voters(HOSTS.length)
+    await this.site.voters(HOSTS.length)
     await this.#holders.enable()
   }
 
@@ -64,7 +54,7 @@ class HeldRole {
     if (last === undefined) throw new Error('the role never worked')
     await this.#disturb(fault, last)
     await until('a healthy cluster', async () => {
-      const seen = await Promise.all(HOSTS.map(name => this.fleet.agent(name).client.status({ deadlineMs: 2_000 })))
+      const seen = await Promise.all(HOSTS.map(name => this.site.node(name).client.status({ deadlineMs: 2_000 })))
       return seen.every(({ health }) => health === 'healthy')
     })
     const present = this.#holders.calls().length
@@ -78,7 +68,7 @@ class HeldRole {
       case 'host cut off':
       case 'host cut off, role frozen':
         if (fault !== 'host cut off') process.kill(pid, 'SIGSTOP')
-        this.#network.cut(
+        this.site.network.cut(
           HOSTS.filter(host => host !== node).flatMap(
             host =>
               [
@@ -90,13 +80,13 @@ class HeldRole {
         try {
           await this.#holders.nextHolder()
         } finally {
-          this.#network.cut([])
+          this.site.network.cut([])
         }
         return
       case 'clocks stepped':
-        for (const host of HOSTS) this.#clocks.set(host, '+1h')
+        for (const host of HOSTS) this.site.node(host).setClock('+1h')
         await pause(2_000)
-        for (const host of HOSTS) this.#clocks.set(host, '+0')
+        for (const host of HOSTS) this.site.node(host).setClock('+0')
         return
       default:
         return await this.#signal(SIGNALS[fault], last)
@@ -104,7 +94,7 @@ class HeldRole {
   }
 
   async #signal([toAgent, toRole]: (typeof SIGNALS)[keyof typeof SIGNALS], { node, pid }: Call): Promise<void> {
-    const agent = this.fleet.agent(node)
+    const agent = this.site.node(node)
     if (toAgent !== null) process.kill(agent.pid, 'SIGSTOP') // It must not react to what happens to the role.
     if (toRole !== null) process.kill(pid, toRole)
     if (toAgent === null) {
@@ -116,9 +106,9 @@ class HeldRole {
         process.kill(agent.pid, 'SIGCONT')
       }
     } else {
-      await this.fleet.kill(node)
+      await this.site.node(node).kill()
       await this.#holders.nextHolder()
-      await this.fleet.start(node)
+      await this.site.node(node).start()
     }
   }
 }
@@ -157,7 +147,7 @@ export const roles: Fault = {
         return { summary: `${fault}: ${ms} ms without a call, ${calls.length} calls`, errors: overlaps(calls) }
       },
       figures: () => pauseFigures(pauses, 'a call'),
-      stop: () => held.fleet.stop()
+      stop: () => held.site.stop()
     }
   }
 }

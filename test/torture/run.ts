@@ -4,7 +4,7 @@
  * Creates what the faults need, and removes it at the end, after a failure and on Ctrl-C.
  */
 import { prng, type RandomSource } from '@hivemind/base'
-import { Cleanup } from '../rig/cleanup.ts'
+import { Cleanup } from '../rig/index.ts'
 import type { Fault, FaultCluster } from './fault.ts'
 
 export interface TortureOptions {

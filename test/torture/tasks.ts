@@ -4,7 +4,6 @@
  * Starts agents in a temporary directory.
  */
 import { mkdirSync } from 'node:fs'
-import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { draw, prng, type RandomSource } from '@hivemind/base'
 import {
@@ -15,8 +14,7 @@ import {
   numberedLines,
   taskErrors
 } from '../rig/fixtures/roles/recording-role.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { type Agent, Fleet, until } from '../rig/fleet.ts'
+import { Cleanup, type Node, Site, until } from '../rig/index.ts'
 
 export interface TaskOptions {
   readonly tasks: number
@@ -39,26 +37,26 @@ type Say = (line: string) => void
 
 /** @returns the number of violations */
 export async function tortureTasks(say: Say, { tasks, targets, seed }: TaskOptions): Promise<number> {
-  const fleet = new Fleet()
+  const site = new Site()
   const cleanup = new Cleanup()
-  cleanup.add(() => fleet.killAll())
+  cleanup.add(() => site.cleanup.run())
   try {
-    const room = join(fleet.directory, 'room')
+    const room = site.path('room')
     mkdirSync(room)
-    await cluster(say, fleet, targets)
-    await enableRecordingRole(fleet, 'a', room, WORK_MS)
+    await cluster(say, site, targets)
+    await enableRecordingRole(site, 'a', room, WORK_MS)
     const lines = numberedLines(tasks)
     const beganAt = performance.now()
-    const wanting = addTasks(() => livingVoters(fleet).map(({ client }) => client), lines)
-    const kills = await killRepeatedly(say, fleet, room, lines, { prng: prng(seed) })
+    const wanting = addTasks(() => livingVoters(site).map(({ client }) => client), lines)
+    const kills = await killRepeatedly(say, site, room, lines, { prng: prng(seed) })
     await wanting
-    const agents = [...fleet.agents.values()]
+    const agents = [...site.nodes.values()]
     await until(
       'all members to run all tasks',
       async () => agents.every(({ name }) => linesOf(room, name).length >= lines.length),
       END_MS
     )
-    const through = fleet.agent('a')
+    const through = site.a
     await until(
       'all tasks to be done',
       async () => {
@@ -76,39 +74,39 @@ export async function tortureTasks(say: Say, { tasks, targets, seed }: TaskOptio
     )
     return wrong.length
   } finally {
-    await fleet.stop()
+    await site.stop()
     cleanup.run()
   }
 }
 
 /** Start three voters, and other members up to the wanted number. */
-async function cluster(say: Say, fleet: Fleet, targets: number): Promise<void> {
-  await fleet.voters(Math.min(VOTERS, targets))
-  for (let at = VOTERS; at < targets; at++) await fleet.join(`m${at + 1}`, 'a')
-  say(`${fleet.agents.size} agents`)
+async function cluster(say: Say, site: Site, targets: number): Promise<void> {
+  await site.voters(Math.min(VOTERS, targets))
+  for (let at = VOTERS; at < targets; at++) await site.join(`m${at + 1}`, 'a')
+  say(`${site.nodes.size} agents`)
 }
 
 /** Without a token, only a voter may add a task. */
-const livingVoters = (fleet: Fleet): readonly Agent[] =>
-  [...fleet.agents.values()].slice(0, VOTERS).filter(({ pid }) => pid !== 0)
+const livingVoters = (site: Site): readonly Node[] =>
+  [...site.nodes.values()].slice(0, VOTERS).filter(({ pid }) => pid !== 0)
 
 /** Kill agents at regular intervals until the queue is empty. @returns the number of kills */
 async function killRepeatedly(
   say: Say,
-  fleet: Fleet,
+  site: Site,
   room: string,
   lines: readonly string[],
   chance: RandomSource
 ): Promise<number> {
   const every = Math.max(2, Math.floor(lines.length / KILLS))
-  const furthest = (): number => Math.max(...[...fleet.agents.keys()].map(name => linesOf(room, name).length))
+  const furthest = (): number => Math.max(...[...site.nodes.keys()].map(name => linesOf(room, name).length))
   let kills = 0
   for (let nth = 0, next = every; next < lines.length; nth++, next = furthest() + every) {
     await until(`${next} of ${lines.length} tasks`, async () => furthest() >= next, END_MS)
-    const victims = await victimsOf(fleet, nth, chance)
-    await Promise.all(victims.map(({ name }) => fleet.kill(name)))
+    const victims = await victimsOf(site, nth, chance)
+    await Promise.all(victims.map(({ name }) => site.node(name).kill()))
     await pause(draw(chance, AWAY_MS))
-    await Promise.all(victims.map(({ name }) => fleet.start(name)))
+    await Promise.all(victims.map(({ name }) => site.node(name).start()))
     kills += victims.length
     say(`after ${next} tasks: killed ${victims.map(({ name }) => name).join(' and ')}`)
   }
@@ -116,15 +114,15 @@ async function killRepeatedly(
 }
 
 /** In turn: the leader, another target, both. */
-async function victimsOf(fleet: Fleet, nth: number, chance: RandomSource): Promise<readonly Agent[]> {
-  const leader = await fleet.leader()
-  const others = [...fleet.agents.values()].filter(agent => agent !== leader)
+async function victimsOf(site: Site, nth: number, chance: RandomSource): Promise<readonly Node[]> {
+  const leader = await site.leader()
+  const others = [...site.nodes.values()].filter(agent => agent !== leader)
   const target = others[draw(chance, others.length)] ?? leader
   return [[leader], [target], [leader, target]][nth % 3] ?? []
 }
 
 /** Check that all members end with the same applied state. */
-async function stateErrors(agents: readonly Agent[]): Promise<readonly string[]> {
+async function stateErrors(agents: readonly Node[]): Promise<readonly string[]> {
   const same = until('all members to apply the same entries', async () => {
     const seen = await Promise.all(agents.map(({ client }) => client.status({ deadlineMs: 5_000 })))
     return seen.every(

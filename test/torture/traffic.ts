@@ -10,9 +10,8 @@ import { Agent as HttpAgent } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import { join } from 'node:path'
 import { draw, prng, type RandomSource } from '@hivemind/base'
+import { Cleanup, Site, until } from '../rig/index.ts'
 import { type Balancer, endPrograms, startBalancers, stopBalancers } from '../rig/steps/balancers.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { Fleet, until } from '../rig/fleet.ts'
 import { WebChanges } from './web-changes.ts'
 import { answerError, randomRequest, send } from './web-requests.ts'
 
@@ -40,15 +39,15 @@ interface Counts {
 
 /** @returns the number of violations */
 export async function tortureTraffic(say: (line: string) => void, { requests, seed }: TrafficOptions): Promise<number> {
-  const fleet = new Fleet()
+  const site = new Site()
   const cleanup = new Cleanup()
   cleanup.add(() => {
-    endPrograms(fleet)
-    fleet.killAll()
+    endPrograms(site)
+    site.cleanup.run()
   })
   const counts: Counts = { sent: 0, repeated: 0, wrong: 0, failed: new Map() }
   try {
-    const balancers = await startBalancers(fleet, BALANCERS)
+    const balancers = await startBalancers(site, BALANCERS)
     const changes = new WebChanges(balancers, SERVICES, { prng: prng(seed + 1) })
     cleanup.add(() => changes.killInstances())
     await changes.start()
@@ -61,7 +60,7 @@ export async function tortureTraffic(say: (line: string) => void, { requests, se
     say(`traffic, seed ${seed}, ${seconds.toFixed(0)} s: ${resultOf(counts, changes)}`)
     return counts.wrong
   } finally {
-    await stopBalancers(fleet)
+    await stopBalancers(site)
     cleanup.run()
   }
 }

@@ -8,11 +8,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@hivemind/api'
-import { expectOk, run, until } from '../rig/fleet.ts'
 import type { Row } from '../rig/clients/logs.ts'
-import { oldRelease } from '../rig/old-release.ts'
-import { freePort } from '../rig/ports.ts'
 import { keepAppending, type Ledger, logErrors, newLedger } from '../rig/clients/writers.ts'
+import { expectOk, freePort, run, until } from '../rig/index.ts'
+import { oldRelease } from '../rig/old-release.ts'
 
 const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const VOTERS = ['a', 'b', 'c'] as const

@@ -6,9 +6,8 @@ import { Agent } from 'node:https'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { draw, type RandomSource } from '@hivemind/base'
+import { runSystem, until } from '../rig/index.ts'
 import type { Balancer } from '../rig/steps/balancers.ts'
-import { runSystem } from '../rig/cleanup.ts'
-import { until } from '../rig/fleet.ts'
 import { HOST, send } from './web-requests.ts'
 
 const INSTANCE = fileURLToPath(new URL('./web-instance.ts', import.meta.url))

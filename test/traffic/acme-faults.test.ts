@@ -4,8 +4,8 @@
  */
 import type { Harness } from '@hivemind/role/harness'
 import t from 'tap'
-import { until } from '../rig/fleet.ts'
 import type { Fault, Pebble } from '../rig/programs/pebble.ts'
+import { until } from '../rig/until.ts'
 import { AcmeCluster, resource, skip } from './acme-cluster.ts'
 
 // By default pebble refuses some good nonces, which looks like a request that it has seen before.

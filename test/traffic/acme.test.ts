@@ -5,8 +5,8 @@
 import { mock } from 'node:test'
 import type { Harness } from '@hivemind/role/harness'
 import t from 'tap'
-import { until } from '../rig/fleet.ts'
 import type { RenewalAnswer } from '../rig/programs/pebble.ts'
+import { until } from '../rig/until.ts'
 import { AcmeCluster, resource, skip } from './acme-cluster.ts'
 
 const cluster = new AcmeCluster()

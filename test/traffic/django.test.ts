@@ -8,13 +8,11 @@ import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_pr
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import { request } from 'node:https'
-import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
 import { skip as lacksNginx } from '../../packages/roles/nginx/test/nginx.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 import { askStatus, endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
 import { endOfReload } from './reload.ts'
 
 const PYTHON = '/usr/bin/python3'
@@ -32,18 +30,17 @@ const ports = {
   header: await freePort(),
   protocol: await freePort()
 }
-const fleet = new Fleet()
+const site = new Site()
 const programs: ChildProcess[] = []
 t.teardown(async () => {
   for (const program of programs) program.kill()
-  endPrograms(fleet)
-  await stopBalancers(fleet)
+  endPrograms(site)
+  await stopBalancers(site)
 })
 
-const file = (name: string): string => join(fleet.directory, name)
-const hivemind = async (...words: readonly string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout
+const file = (name: string): string => site.path(name)
 const shows = async (expected: RegExp, ...words: readonly string[]): Promise<boolean> =>
-  await until(`${expected} in ${words.join(' ')}`, async () => expected.test(await hivemind(...words, '-o', 'json')))
+  await until(`${expected} in ${words.join(' ')}`, async () => expected.test(await site.a.run(words, '-o', 'json')))
 
 function startPrograms(): void {
   const gunicorn = ['-B', '-m', 'gunicorn', '--threads', '4', '--bind', `127.0.0.1:${ports.django}`, 'django_site']
@@ -119,7 +116,7 @@ async function order(t: Test, port: number): Promise<void> {
     const answer = await browse(port)
     return answer.status === 200 && answer
   })
-  await endOfReload(fleet.agent('a'))
+  await endOfReload(site.a)
   const origin = `https://shop.test:${port}`
   t.match(page, { url: `${origin}/` })
   t.equal(page.client, CLIENT)
@@ -131,13 +128,10 @@ async function order(t: Test, port: number): Promise<void> {
 
 t.test('Django with production settings', { skip }, async t => {
   startPrograms()
-  await fleet.init()
-  await hivemind('role', 'enable', 'host')
-  await hivemind(
-    'role',
-    'enable',
-    'nginx',
-    '--set',
+  await site.init()
+  await site.a.run('role enable host')
+  await site.a.run(
+    'role enable nginx --set',
     `port=${ports.nginx}`,
     '--set',
     'address=127.0.0.1',
@@ -155,20 +149,20 @@ t.test('Django with production settings', { skip }, async t => {
       [['--check-header', 'X-Forwarded-Proto: https'], /"passing"/]
     ] as const) {
       register.push(...header)
-      await hivemind(...register)
+      await site.a.run(register)
       t.ok(await shows(shown, 'service', 'list'))
     }
   })
 
   await t.test('the test of a route says what Django dislikes, and passes with the right route', async t => {
     const add = async (host: string, ...more: readonly string[]): Promise<string> =>
-      await hivemind('route', 'add', host, '--to', 'service:shop', '--test', 'GET /healthz', ...more)
+      await site.a.run('route add', host, '--to', 'service:shop', '--test', 'GET /healthz', ...more)
     await add('other.test')
     await add('shop.test', '--https', 'off')
     t.ok(await shows(/status 400, expected 200; it may not accept .*Host: other\.test/, 'route', 'list'))
     t.ok(await shows(/status 301, expected 200; it redirects to HTTPS/, 'route', 'list'))
-    await hivemind('route', 'remove', 'other.test')
-    await hivemind('route', 'change', 'shop.test', '--https', 'redirect')
+    await site.a.run('route remove other.test')
+    await site.a.run('route change shop.test --https redirect')
     await until(
       'Django, which sends plain HTTP to HTTPS',
       async () => (await askStatus({ host: '127.0.0.1', port: ports.nginx }, 'shop.test')) === 301
@@ -178,7 +172,7 @@ t.test('Django with production settings', { skip }, async t => {
   await t.test('it works behind HAProxy with X-Forwarded-For', async t => await order(t, ports.header))
 
   await t.test('it works behind HAProxy with the PROXY protocol', async t => {
-    await hivemind('role', 'update', 'nginx', '--set', 'proxyProtocol=true')
+    await site.a.run('role update nginx --set proxyProtocol=true')
     await order(t, ports.protocol)
   })
 })

@@ -15,10 +15,8 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import { Shop } from '../rig/fixtures/shop.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { applyFile, appSite, appStatus, appsUnavailable, balancersOf } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -28,9 +26,9 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const folder = dirname(new Shop(cluster.fleet.directory).file)
-const [address = ''] = cluster.addresses
+const site = appSite({ cleanup })
+const folder = dirname(new Shop(site.directory).file)
+const [address = ''] = balancersOf(site)
 const STYLE = 'p { color: red }\n'.repeat(100)
 const ANN = { authorization: `Basic ${btoa('ann:secret')}` }
 t.teardown(() => cleanup.run())
@@ -89,9 +87,9 @@ async function seenDuring(action: () => Promise<unknown>): Promise<string[]> {
 }
 
 t.test('a file redirects a host, and compresses CSS also for a CDN', async t => {
-  await cluster.fleet.voters(1)
+  await site.voters(1)
   save('site/a.css', STYLE)
-  expectOk(await cluster.apply(fileOf('old', true), ['--yes']))
+  expectOk(await applyFile(site, fileOf('old', true), ['--yes']))
   t.has(await visit('www.a.test', '/x?y'), { status: 308, headers: { location: 'https://a.test/x?y' } })
   const { body, headers } = await style()
   t.strictSame([gunzipSync(body).toString(), headers.vary], [STYLE, 'Accept-Encoding'])
@@ -99,24 +97,24 @@ t.test('a file redirects a host, and compresses CSS also for a CDN', async t => 
 
 t.test('a domain moves with its password and without a gap, but only by an order', async t => {
   const users = save('users', `ann:{SHA}${hash('sha1', 'secret', 'base64')}\n`)
-  await cluster.hivemind('secret', 'set', 'nginx.staff', '--roles', 'nginx', '--file', users)
-  await cluster.hivemind('route', 'change', 'a.test', '--auth', 'nginx.staff')
-  t.match(await cluster.run(['plan', '-f', fileOf('new', false)]), { code: 6, stdout: /apply --take-from old/ })
+  await site.run('secret set nginx.staff --roles nginx --file', users)
+  await site.run('route change a.test --auth nginx.staff')
+  t.match(await site.try('plan -f', fileOf('new', false)), { code: 6, stdout: /apply --take-from old/ })
   t.strictSame(
     await seenDuring(async () => {
-      expectOk(await cluster.apply(fileOf('new', false), ['--take-from', 'old']))
+      expectOk(await applyFile(site, fileOf('new', false), ['--take-from', 'old']))
       t.equal(String((await visit('a.test', '/', ANN)).body), 'new')
-      t.strictSame((await cluster.status('old')).exposed, [])
-      await cluster.hivemind('app', 'remove', 'old', '--yes')
+      t.strictSame((await appStatus(site, 'old')).exposed, [])
+      await site.run('app remove old --yes')
     }),
     ['200 old, 401, 308', '200 new, 401, 308']
   )
-  t.notMatch(await cluster.hivemind('route', 'list'), /takeover/)
+  t.notMatch(await site.run('route list'), /takeover/)
 })
 
 t.test('the directive "gzip on" compresses CSS too', async t => {
   t.equal(String((await style()).body), STYLE)
-  await cluster.hivemind('route', 'change', 'a.test', '--directives', 'gzip on')
+  await site.run('route change a.test --directives', 'gzip on')
   t.equal(gunzipSync((await style()).body).toString(), STYLE)
 })
 
@@ -125,16 +123,14 @@ t.test('the redirect loop behind a proxy is a problem until that proxy is truste
   const certificate = join(folder, 'a.crt')
   const words = 'req -x509 -newkey rsa:2048 -nodes -days 90 -subj /CN=a.test -addext subjectAltName=DNS:a.test'
   execFileSync('openssl', [...words.split(' '), '-keyout', key, '-out', certificate], { stdio: 'ignore' })
-  await cluster.hivemind('role', 'enable', 'certificates')
-  await cluster.hivemind('certificate', 'import', certificate, '--key', key)
+  await site.run('role enable certificates')
+  await site.run('certificate import', certificate, '--key', key)
   const forwarded = async () => (await visit('a.test', '/', { ...ANN, 'x-forwarded-proto': 'https' })).status
   const reportedProxy = async () =>
-    /visitors of a.test are redirected without end: (\S+)/.exec(
-      (await cluster.run(['problems', '-o', 'json'])).stdout
-    )?.[1]
+    /visitors of a.test are redirected without end: (\S+)/.exec((await site.try('problems -o json')).stdout)?.[1]
   for (let redirects = 0; redirects < 20; redirects++) t.equal(await forwarded(), 308)
   const proxy = await until('the problem', reportedProxy)
-  await cluster.hivemind('role', 'update', 'nginx', '--set', `trustedProxies=${proxy}`)
+  await site.run('role update nginx --set', `trustedProxies=${proxy}`)
   t.equal(await forwarded(), 200)
   await until('its end', async () => (await reportedProxy()) === undefined)
 })

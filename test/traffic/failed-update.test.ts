@@ -9,33 +9,30 @@ import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { expectOk, freePort, Site, until } from '../rig/index.ts'
 
 const skip = !existsSync('/usr/lib/nginx/modules/ngx_http_lua_module.so') && 'needs nginx with its Lua module'
 const address = { a: '127.0.0.1', b: '127.0.0.2' }
-const fleet = new Fleet()
+const site = new Site()
 const squatter = createServer()
 t.teardown(async () => {
   squatter.close()
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-  await fleet.stop()
+  await site.stopProcesses()
+  await site.stop()
 })
 
-const run = async (line: string) => await fleet.run('a', line.split(' '))
-const hivemind = async (line: string) => expectOk(await run(line))
+const hivemind = async (line: string) => expectOk(await site.a.try(line))
 
 t.test('updates of balancers', { skip }, async t => {
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   const port = await freePort()
   const httpsPort = await freePort()
   const listen = `127.0.0.1:${await freePort()}`
   await once(squatter.listen(httpsPort, address.b), 'listening')
-  const key = join(fleet.directory, 'shop.key')
-  const certificate = join(fleet.directory, 'shop.crt')
+  const key = site.path('shop.key')
+  const certificate = site.path('shop.crt')
   const request =
     'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=shop.test -addext ' +
     `subjectAltName=DNS:shop.test -keyout ${key} -out ${certificate}`
@@ -56,7 +53,7 @@ t.test('updates of balancers', { skip }, async t => {
   })
 
   await t.test('a node on which the new port is taken keeps the old one, and stops the update', async t => {
-    t.match(await run(`role update nginx --set httpsPort=${httpsPort}`), {
+    t.match(await site.a.try(`role update nginx --set httpsPort=${httpsPort}`), {
       code: 10,
       stderr: /failed on b, .*the last ones remain.*role update nginx --abort/s
     })
@@ -64,7 +61,7 @@ t.test('updates of balancers', { skip }, async t => {
   })
 
   await t.test('a new critical problem stops the update at the first node', async t => {
-    t.match(await run('role update nginx --set defaultCertificate=other.test'), {
+    t.match(await site.a.try('role update nginx --set defaultCertificate=other.test'), {
       code: 10,
       stderr: /new problem with role\/nginx: there is no certificate for other\.test/
     })

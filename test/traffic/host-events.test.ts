@@ -30,8 +30,8 @@ import { FILES, MODULES, NGINX } from '../../packages/roles/nginx/src/files.ts'
 import { isAccepting } from '../../packages/roles/nginx/src/nginx/workers.ts'
 import { skip as lacksNginx } from '../../packages/roles/nginx/test/nginx.ts'
 import { childrenOf, isStopped, mappingsOf, replacedFilesOf, runSync } from '../../packages/sdk/system/src/index.ts'
+import { Site, until } from '../rig/index.ts'
 import { endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
 
 const UNSHARE = ['--mount', '--propagation', 'slave', '--net']
 const skip = lacksNginx || (spawnSync('unshare', [...UNSHARE, 'nft', 'list', 'ruleset']).status !== 0 && 'needs root')
@@ -40,16 +40,15 @@ if (skip === false && !process.argv.includes('--unshared')) {
   process.execve?.('/usr/bin/unshare', ['unshare', ...UNSHARE, ...self], process.env)
 }
 
-const fleet = new Fleet()
-const hivemind = async (line: string): Promise<string> => expectOk(await fleet.run('a', line.split(' '))).stdout
-const home = (file = ''): string => join(fleet.agent('a').dataDir, 'roles/nginx', file)
+const site = new Site()
+const home = (file = ''): string => join(site.a.dataDir, 'roles/nginx', file)
 const master = (): number => Number(readFileSync(home(FILES.pid), 'utf8'))
 const serving = (): readonly number[] => [master(), ...childrenOf(master()).filter(isAccepting)]
 const eventually = async (what: string, holds: () => boolean | Promise<boolean>): Promise<void> =>
   void (await until(what, async () => await holds(), 90_000))
 
 async function problems(): Promise<readonly string[]> {
-  const { stdout } = await fleet.run('a', ['problems', '-o', 'json'])
+  const { stdout } = await site.a.try('problems -o json')
   return (JSON.parse(stdout) as { items: Array<Record<string, string>> }).items
     .filter(({ object }) => object?.startsWith('role/'))
     .map(({ severity, type, object, cause }) => `${severity} ${type} ${object}: ${cause}`)
@@ -80,7 +79,7 @@ async function ask(url: string, options: object = {}): Promise<string> {
 
 /** @returns a function that ends the load, and returns the distinct results */
 function startLoad(): () => Promise<readonly string[]> {
-  const ca = readFileSync(join(fleet.directory, 'shop.pem'))
+  const ca = readFileSync(site.path('shop.pem'))
   const results = new Set<string>()
   let isOver = false
   const clients = (
@@ -107,7 +106,7 @@ t.test('a node serves a site and its names', { skip, bail: true }, async () => {
   isolate()
   await once(shop.listen(0, '127.0.0.1'), 'listening')
   const target = `127.0.0.1:${(shop.address() as AddressInfo).port}`
-  const pem = join(fleet.directory, 'shop.pem')
+  const pem = site.path('shop.pem')
   runSync('openssl', [
     'req',
     '-x509',
@@ -127,19 +126,19 @@ t.test('a node serves a site and its names', { skip, bail: true }, async () => {
     '-out',
     pem
   ])
-  await fleet.init()
-  await hivemind('role enable certificates')
-  await hivemind('role enable dns --set listen=127.0.0.1:53')
-  await hivemind(`role enable nginx --config {"grpcPort":81,"tcpPermitted":["tcp://${target}"]}`)
-  await hivemind(`certificate import ${pem}`)
-  await hivemind(`route add shop.test --to http://${target} --https on`)
-  await hivemind(`route add tcp:5000 --to tcp://${target}`)
+  await site.init()
+  await site.a.run('role enable certificates')
+  await site.a.run('role enable dns --set listen=127.0.0.1:53')
+  await site.a.run(`role enable nginx --config {"grpcPort":81,"tcpPermitted":["tcp://${target}"]}`)
+  await site.a.run(`certificate import ${pem}`)
+  await site.a.run(`route add shop.test --to http://${target} --https on`)
+  await site.a.run(`route add tcp:5000 --to tcp://${target}`)
 })
 
 t.teardown(async () => {
   shop.close().closeAllConnections()
-  endPrograms(fleet)
-  await stopBalancers(fleet)
+  endPrograms(site)
+  await stopBalancers(site)
 })
 
 t.test('a broken package leaves the old nginx serving, and the repaired one takes over', { skip }, async t => {
@@ -168,7 +167,7 @@ t.test('a broken package leaves the old nginx serving, and the repaired one take
 t.test('the next process of the role completes the change of a killed one', { skip }, async t => {
   const pid = master()
   const endLoad = startLoad()
-  const role = childrenOf(fleet.agent('a').pid).find(one => one !== pid && readlinkSync(`/proc/${one}/cwd`) === home())
+  const role = childrenOf(site.a.pid).find(one => one !== pid && readlinkSync(`/proc/${one}/cwd`) === home())
   install(NGINX)
   // `until` looks too rarely to find the moment between the old program and the new workers.
   for (let looks = 0; looks < 30_000 && replacedFilesOf(pid).length > 0; looks++) await delay(2)
@@ -193,7 +192,7 @@ t.test('the probes are in no log and no count', { skip }, async t => {
     []
   )
   t.match(
-    await ask('http://agent/metrics', { socketPath: join(fleet.agent('a').dataDir, 'agent.sock') }),
+    await ask('http://agent/metrics', { socketPath: join(site.a.dataDir, 'agent.sock') }),
     /^\w*dns_queries_total\S* 0$/m
   )
 })

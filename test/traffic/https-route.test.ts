@@ -10,29 +10,28 @@ import type { AddressInfo } from 'node:net'
 import t from 'tap'
 import { skip as lacksNginx } from '../../packages/roles/nginx/test/nginx.ts'
 import { get } from '../rig/clients/steady-clients.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { expectOk, freePort, Site, until } from '../rig/index.ts'
 import { hasPebble, Pebble } from '../rig/programs/pebble.ts'
-import { freePort } from '../rig/ports.ts'
 
 const skip = lacksNginx || (!hasPebble && 'needs pebble')
-const fleet = new Fleet()
-const pebble = new Pebble(fleet.directory)
+const site = new Site()
+const pebble = new Pebble(site.directory)
 const server = createServer(({ headers }, answer) => answer.end(`${headers['x-forwarded-proto']} ${headers.host}`))
 t.teardown(async () => {
   server.close().closeAllConnections()
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
+  await site.stopProcesses()
   await pebble.stop()
-  await fleet.stop()
+  await site.stop()
 })
 
 const hivemind = async (...words: readonly string[]): Promise<unknown> =>
-  expectOk(await fleet.run('a', [...words, '--timeout', '60s']))
+  expectOk(await site.a.try(words, '--timeout', '60s'))
 
 t.test('a new route is served by HTTPS, to which HTTP redirects', { skip }, async t => {
   const host = '127.0.0.1'
   const port = await freePort()
   const httpsPort = await freePort()
-  await Promise.all([fleet.init('a'), pebble.start(port), once(server.listen(0, host), 'listening')])
+  await Promise.all([site.init('a'), pebble.start(port), once(server.listen(0, host), 'listening')])
   const authority = { agreed: true, directory: pebble.url, caFile: pebble.caFile }
   await hivemind('role', 'enable', 'nginx', '--config', JSON.stringify({ port, httpsPort, address: host }))
   await hivemind('role', 'enable', 'certificates', '--config', JSON.stringify(authority))

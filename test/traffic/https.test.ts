@@ -14,23 +14,22 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { connect, type TLSSocket } from 'node:tls'
 import t from 'tap'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 import { hasPebble, Pebble } from '../rig/programs/pebble.ts'
-import { freePort } from '../rig/ports.ts'
 
 const FILES = ['/usr/sbin/nginx', '/usr/lib/nginx/modules/ngx_http_lua_module.so', '/usr/share/lua/5.1/cjson']
 const skip = (!hasPebble || spawnSync('ls', FILES).status !== 0) && 'needs pebble, and nginx with its Lua module'
 
-const fleet = new Fleet()
-const pebble = new Pebble(fleet.directory)
-const successor = new Pebble(mkdtempSync(join(fleet.directory, 'ca-')))
+const site = new Site()
+const pebble = new Pebble(site.directory)
+const successor = new Pebble(mkdtempSync(site.path('ca-')))
 const server = createServer(({ headers }, answer) => answer.end(`${headers['x-forwarded-proto']} ${headers.host}`))
 t.teardown(async () => {
   server.close().closeAllConnections()
-  for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
+  await site.stopProcesses()
   await pebble.stop()
   await successor.stop()
-  await fleet.stop()
+  await site.stop()
 })
 
 const ADDRESSES = { a: '127.0.0.1', b: '127.0.0.2' } as const
@@ -40,7 +39,7 @@ let httpsPort = 0
 let root = ''
 
 let via = 'a'
-const hivemind = async (...words: readonly string[]): Promise<string> => expectOk(await fleet.run(via, words)).stdout
+const hivemind = async (...words: readonly string[]): Promise<string> => await site.node(via).run(words)
 const holderOf = async (role: string): Promise<string> => {
   const { item } = JSON.parse(await hivemind('role', 'show', role, '-o', 'json')) as Shown
   return item.holding[0]?.name ?? ''
@@ -87,10 +86,10 @@ const certificates = async (): Promise<readonly Row[]> =>
   (JSON.parse(await hivemind('certificate', 'list', '-o', 'json')) as { readonly item: readonly Row[] }).item
 /** nginx is only reloaded to change this. */
 const configuration = (node: Balancer): string =>
-  readFileSync(join(fleet.agent(node).dataDir, 'roles/nginx/nginx.conf'), 'utf8')
+  readFileSync(join(site.node(node).dataDir, 'roles/nginx/nginx.conf'), 'utf8')
 
 t.test('HTTPS by ACME', { skip }, async t => {
-  await fleet.voters(3)
+  await site.voters(3)
   port = await freePort()
   httpsPort = await freePort()
   await pebble.start(port)
@@ -146,12 +145,12 @@ t.test('HTTPS by ACME', { skip }, async t => {
   })
 
   await t.test('an imported certificate is served at once', async t => {
-    const key = join(fleet.directory, 'own.key')
-    const cert = join(fleet.directory, 'own.crt')
+    const key = site.path('own.key')
+    const cert = site.path('own.crt')
     const words = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '9', '-subj', '/CN=own.test']
     const name = ['-addext', 'subjectAltName=DNS:own.test', '-keyout', key, '-out', cert]
     execFileSync('openssl', [...words, ...name], { stdio: 'ignore' })
-    t.match((await fleet.run('a', ['certificate', 'import', cert])).stderr, /no private key; add it with --key/)
+    t.match((await site.a.try('certificate import', cert)).stderr, /no private key; add it with --key/)
     await hivemind('certificate', 'import', cert, '--key', key)
     await until('the certificate', async () => await ask('b', 'own.test', '/', readFileSync(cert, 'utf8')))
   })
@@ -163,13 +162,13 @@ t.test('HTTPS by ACME', { skip }, async t => {
     await held
     const holder = await holderOf('certificates')
     via = holder === 'c' ? 'b' : 'c'
-    await fleet.kill(holder)
+    await site.node(holder).kill()
     pebble.release()
     const rest: Balancer = holder === 'a' ? 'b' : 'a'
     t.match(await until(`HTTPS on ${rest}`, async () => await ask(rest, 'new.test')), { status: 200 })
     t.not(await holderOf('certificates'), holder)
     t.equal(pebble.orders, orders + 1)
-    await fleet.start(holder)
+    await site.node(holder).start()
   })
 
   const dnsPort = await freePort()

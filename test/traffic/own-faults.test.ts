@@ -17,10 +17,8 @@ import t, { type Test } from 'tap'
 import { FILES, MODULES } from '../../packages/roles/nginx/src/files.ts'
 import { skip as lacksNginx } from '../../packages/roles/nginx/test/nginx.ts'
 import { childrenOf, mappingsOf } from '../../packages/sdk/system/src/index.ts'
+import { enterOwnNetwork, runSystem, Site, unavailable, until } from '../rig/index.ts'
 import { endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
-import { runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
 
 const skip = lacksNginx || unavailable('ip', 'nm', 'openssl', 'prlimit', 'ss')
 if (skip === false) enterOwnNetwork({ hidesMounts: true })
@@ -31,14 +29,13 @@ const SHOP_PORT = 9_001
 const SECURE_PORT = 9_002
 const CLOSED_PORT = 9_003
 
-const fleet = new Fleet()
-const inFleet = (name: string): string => join(fleet.directory, name)
-const hivemind = async (line: string): Promise<string> => expectOk(await fleet.run('a', line.split(' '))).stdout
-const home = (file = ''): string => join(fleet.agent('a').dataDir, 'roles/nginx', file)
+const site = new Site()
+const inFleet = (name: string): string => site.path(name)
+const home = (file = ''): string => join(site.a.dataDir, 'roles/nginx', file)
 const master = (): number => Number(readFileSync(home(FILES.pid), 'utf8'))
 
 async function problems(): Promise<readonly ClusterProblem[]> {
-  const { items } = await fleet.agent('a').client.call('problem-list')
+  const { items } = await site.a.client.call('problem-list')
   return items.filter(({ severity, object }) => severity !== 'info' && !object.startsWith('node/'))
 }
 
@@ -106,11 +103,11 @@ async function expectFirst(t: Test, types: readonly string[], cause: RegExp, ask
     },
     90_000
   )
-  const text = await hivemind('problems')
+  const text = await site.a.run('problems')
   t.comment(text)
   const found = listed.find(({ type }) => type === types[0]) as ClusterProblem
   t.match(text, new RegExp(`^critical +${found.object} .*\\n? *${cause.source}`), 'problems')
-  t.match(await hivemind(`why ${asked}`), new RegExp(`^.*\\n +critical +${found.object}: ${cause.source}`), 'why')
+  t.match(await site.a.run(`why ${asked}`), new RegExp(`^.*\\n +critical +${found.object}: ${cause.source}`), 'why')
   t.notMatch(JSON.stringify(listed), new RegExp(`${MARK}|client:|log of the application`))
   return found
 }
@@ -118,7 +115,7 @@ async function expectFirst(t: Test, types: readonly string[], cause: RegExp, ask
 /** Type the commands of a remedy that have no placeholder. */
 async function follow({ steps = [] }: ClusterProblem): Promise<void> {
   for (const [program = '', ...words] of steps.flatMap(({ command }) => (command === undefined ? [] : [command]))) {
-    if (program === 'hivemind') expectOk(await fleet.run('a', words))
+    if (program === 'hivemind') await site.a.run(words)
     else if (!words.includes('PACKAGE=VERSION')) runSystem(program, ...words)
   }
 }
@@ -178,24 +175,24 @@ t.test('a node has a route', { skip, bail: true }, async () => {
       `-subj /CN=shop.test -addext subjectAltName=DNS:shop.test -keyout ${pem} -out ${pem}`
     ).split(' ')
   )
-  await fleet.init()
-  await hivemind('role enable certificates')
-  await hivemind('role enable nginx')
-  await hivemind(`certificate import ${pem}`)
-  await hivemind(`route add shop.test --to http://127.0.0.1:${SHOP_PORT} --https on`)
+  await site.init()
+  await site.a.run('role enable certificates')
+  await site.a.run('role enable nginx')
+  await site.a.run(`certificate import ${pem}`)
+  await site.a.run(`route add shop.test --to http://127.0.0.1:${SHOP_PORT} --https on`)
 })
 
 t.teardown(async () => {
   shop.close().closeAllConnections()
-  endPrograms(fleet)
-  await stopBalancers(fleet)
+  endPrograms(site)
+  await stopBalancers(site)
 })
 
 t.test('the program that has port 80 is named above the failure of the role', { skip }, async t => {
-  await hivemind('agent stop --processes')
+  await site.a.run('agent stop --processes')
   const other = createServer((_, answer) => answer.end())
   await listen(t, other, 80)
-  await fleet.start('a')
+  await site.a.start()
   const cause = new RegExp(`the balancer serves no route.* port 80: .*\\b${process.pid}\\b.* has that port`)
   await follow(await expectFirst(t, ['not-listening', 'role-failing'], cause, 'shop.test'))
   other.close()
@@ -204,7 +201,7 @@ t.test('the program that has port 80 is named above the failure of the role', { 
 })
 
 t.test('a program that takes the port while nginx restarts is named too', { skip }, async t => {
-  const { pid } = fleet.agent('a')
+  const { pid } = site.a
   const other = createServer((_, answer) => answer.end())
   // The last line of nginx's output is then about this request.
   await visit({ body: MARK.repeat(20_000) })
@@ -221,9 +218,9 @@ t.test('a program that takes the port while nginx restarts is named too', { skip
 t.test('a broken module is named when it keeps nginx from starting', { skip }, async t => {
   const path = realpathSync(`${MODULES}/ndk_http_module.so`)
   const good = readFileSync(path)
-  await hivemind('agent stop --processes')
+  await site.a.run('agent stop --processes')
   install(path, Buffer.from('broken'))
-  await fleet.start('a')
+  await site.a.start()
   await expectFirst(t, ['not-answering'], /nginx .*dlopen.*ndk_http_module/, 'shop.test')
   install(path, good)
   await allIsWell()
@@ -262,10 +259,10 @@ t.test('a dead name server, a closed port and a wrong certificate of a server ar
   ] as const
   for (const [name, target, type, cause] of cases) {
     await t.test(name, async t => {
-      await hivemind(`route add ${name}.test --to ${target} --https off`)
+      await site.a.run(`route add ${name}.test --to ${target} --https off`)
       keepVisiting(t, { host: `${name}.test` })
       await expectFirst(t, [type], cause, `${name}.test`)
-      await hivemind(`route remove ${name}.test --yes`)
+      await site.a.run(`route remove ${name}.test --yes`)
       await allIsWell()
     })
   }

@@ -11,10 +11,8 @@ import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
 import { get } from '../rig/clients/load.ts'
 import { Shop } from '../rig/fixtures/shop.ts'
-import { AppHosts, appsUnavailable } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { Cleanup, enterOwnNetwork, expectOk } from '../rig/index.ts'
+import { applyFile, appSite, appsUnavailable, balancersOf } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -24,9 +22,9 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup)
-const { file } = new Shop(cluster.fleet.directory)
-const [address = ''] = cluster.addresses
+const site = appSite({ cleanup })
+const { file } = new Shop(site.directory)
+const [address = ''] = balancersOf(site)
 const PAGE = '/cgi-bin/about'
 const statuses = new Set<number>()
 let isOver = false
@@ -62,47 +60,47 @@ services:
 secrets: { staff: { file: ${usersFile(user)} } }
 `
   )
-  const result = await cluster.apply(file, ['--yes'])
+  const result = await applyFile(site, file, ['--yes'])
   expectOk(result)
   return result.rollout
 }
 
 t.test('the users of the file get in, also at a route that a command adds', async t => {
-  await cluster.fleet.voters(1)
+  await site.voters(1)
   t.match((await apply('a.test', 'ann')).exposed, [{ to: 'users with a password' }])
   t.equal(await statusFor('ann', 'a.test'), 200)
-  t.match(await cluster.run(['route', 'add', 'c.test', '--to', 'service:shop-web']), {
+  t.match(await site.try('route add c.test --to service:shop-web'), {
     code: 0,
     stdout: /inherits the password of a.test/
   })
   await apply('a.test', 'bob')
   t.strictSame([await statusFor('ann', 'c.test'), await statusFor('bob', 'c.test')], [401, 200])
-  await cluster.hivemind('route', 'remove', 'c.test')
+  await site.run('route remove c.test')
 })
 
 t.test('the password of a command outlasts another host, a rollback and a removal', async t => {
-  await cluster.hivemind('secret', 'set', 'nginx.staff', '--roles', 'nginx', '--file', usersFile('eve'))
-  await cluster.hivemind('route', 'change', 'a.test', '--auth', 'nginx.staff', '--directives', 'deny 192.0.2.1')
+  await site.run('secret set nginx.staff --roles nginx --file', usersFile('eve'))
+  await site.run('route change a.test --auth nginx.staff --directives', 'deny 192.0.2.1')
   await apply('b.test, { route: b.test/cgi-bin, max_body: 1g }', 'bob')
   t.strictSame([await statusFor('bob', 'b.test'), await statusFor('eve', 'b.test')], [401, 200])
-  await cluster.hivemind('app', 'rollback', 'shop')
-  await cluster.hivemind('route', 'change', 'a.test', '--directives', 'gzip on')
-  t.match(await cluster.run(['route', 'remove', 'a.test']), { code: 0, stderr: /warning: this only resets/ })
+  await site.run('app rollback shop')
+  await site.run('route change a.test --directives', 'gzip on')
+  t.match(await site.try('route remove a.test'), { code: 0, stderr: /warning: this only resets/ })
   t.equal(await statusFor('eve', 'a.test'), 200)
-  t.match(await cluster.hivemind('route', 'list'), /users with a password except the addresses of deny/)
+  t.match(await site.run('route list'), /users with a password except the addresses of deny/)
 })
 
 t.test('a configuration file says what it would open', async t => {
   const routes = 'routes: { a.test/cgi-bin: { to: [service:shop-web] }, "tcp:5432": { to: [service:db] } }\n'
-  const { stdout, stderr } = await cluster.run(['plan', '-f', save('hivemind.yaml', `hivemind: 1\n${routes}`)])
+  const { stdout, stderr } = await site.try('plan -f', save('hivemind.yaml', `hivemind: 1\n${routes}`))
   t.match(stdout + stderr, /this removes the password and "deny 192.0.2.1" of a.test\/cgi-bin/)
   t.match(stdout + stderr, /this opens service:db at tcp:5432 to everybody/)
 })
 
 t.test('a configuration file writes a restricted path before the open route above it', async t => {
   const routes = 'routes: { d.test: { to: [service:db] }, d.test/admin: { to: [service:db], auth: nginx.staff } }\n'
-  await cluster.hivemind('apply', '-f', save('hivemind.yaml', `hivemind: 1\n${routes}`), '--yes')
-  const { items } = await cluster.living.client.call('resource-list', { query: { kind: 'route' } })
+  await site.run('apply -f', save('hivemind.yaml', `hivemind: 1\n${routes}`), '--yes')
+  const { items } = await site.living.client.call('resource-list', { query: { kind: 'route' } })
   const written = items.toSorted((one, other) => one.createdIndex - other.createdIndex).map(({ name }) => name)
   t.strictSame(written, ['a.test', 'd.test_admin', 'd.test'])
 })

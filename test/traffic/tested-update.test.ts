@@ -5,22 +5,19 @@
  * Roles: certificates, host, nginx.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import t from 'tap'
 import { skip } from '../../packages/roles/nginx/test/nginx.ts'
-import { type Balancer, endPrograms, startBalancers, stopBalancers } from '../rig/steps/balancers.ts'
 import { get } from '../rig/clients/steady-clients.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
+import { freePort, Site, until } from '../rig/index.ts'
+import { type Balancer, endPrograms, startBalancers, stopBalancers } from '../rig/steps/balancers.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 t.teardown(async () => {
-  endPrograms(fleet)
-  await stopBalancers(fleet)
+  endPrograms(site)
+  await stopBalancers(site)
 })
 
-const file = (name: string): string => join(fleet.directory, name)
-const hivemind = async (...words: readonly string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout
+const file = (name: string): string => site.path(name)
 
 /** It notes the node of each test that it gets. @returns its directory */
 function writeRole(version: string, status: number): string {
@@ -57,7 +54,7 @@ export const role = defineRole({
 }
 
 const testsAt = (version: string): string => readFileSync(file(`${version}.tests`), 'utf8')
-const shop = async () => (await fleet.agent('a').client.call('role-show', { params: { name: 'shop' } })).item
+const shop = async () => (await site.a.client.call('role-show', { params: { name: 'shop' } })).item
 
 async function servedBy(balancers: readonly Balancer[], version: string): Promise<void> {
   for (const { host, port } of balancers)
@@ -70,27 +67,27 @@ async function servedBy(balancers: readonly Balancer[], version: string): Promis
 }
 
 t.test('updates of a role whose route has a test', { skip }, async t => {
-  const balancers = await startBalancers(fleet, 2)
-  await hivemind('role', 'enable', writeRole('1.0.0', 200), '--set', `port=${await freePort()}`)
-  await hivemind('route', 'add', 'shop.test', '--to', 'service:shop', '--test', 'GET /healthz')
+  const balancers = await startBalancers(site, 2)
+  await site.a.run('role enable', writeRole('1.0.0', 200), '--set', `port=${await freePort()}`)
+  await site.a.run('route add shop.test --to service:shop --test', 'GET /healthz')
   await servedBy(balancers, '1.0.0')
 
   await t.test('a version that answers 500 at the same port stops at the first node, and is aborted', async t => {
-    const { code, stderr } = await fleet.run('a', ['role', 'update', 'shop', writeRole('1.1.0', 500)])
+    const { code, stderr } = await site.a.try('role update shop', writeRole('1.1.0', 500))
     t.equal(code, 10)
     t.match(stderr, /failed on a, which returned to 1\.0\.0: .*route shop\.test .*healthz: status 500, expected 200/)
     t.match(testsAt('1.1.0'), /^a+$/, 'b has never run it')
-    t.match(await hivemind('problems').catch(String), /update-stopped/)
-    await hivemind('role', 'update', 'shop', '--abort')
+    t.match(await site.a.run('problems').catch(String), /update-stopped/)
+    await site.a.run('role update shop --abort')
     await servedBy(balancers, '1.0.0')
   })
 
   await t.test('after a repair it is resumed, and the next node waits for an instance that starts', async t => {
     const port = `port=${await freePort()}`
-    t.equal((await fleet.run('a', ['role', 'update', 'shop', writeRole('1.2.0', 500), '--set', port])).code, 10)
+    t.equal((await site.a.try('role update shop', writeRole('1.2.0', 500), '--set', port)).code, 10)
     writeFileSync(file('1.2.0.status'), '503')
     const before = testsAt('1.2.0').length
-    await hivemind('role', 'update', 'shop', '--resume', '--detach')
+    await site.a.run('role update shop --resume --detach')
     await until('more tests than a wrong answer gets', async () => testsAt('1.2.0').length > before + 12)
     t.match((await shop()).update, { turn: 'a', done: 0, failed: null })
     writeFileSync(file('1.2.0.status'), '200')
@@ -105,8 +102,8 @@ t.test('updates of a role whose route has a test', { skip }, async t => {
   })
 
   await t.test('without a test nothing is judged', async t => {
-    await hivemind('route', 'change', 'shop.test', '--test', '')
-    await hivemind('role', 'update', 'shop', writeRole('1.3.0', 500))
+    await site.a.run('route change shop.test --test', '')
+    await site.a.run('role update shop', writeRole('1.3.0', 500))
     t.equal((await shop()).version, '1.3.0')
   })
 })

@@ -15,25 +15,24 @@ import { text } from 'node:stream/consumers'
 import { ROUTE_GROUPS, type RouteStatus, routeStatusOf } from '@hivemind/contracts'
 import t from 'tap'
 import { skip } from '../../packages/roles/nginx/test/nginx.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 import { endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
 import { endOfReload } from './reload.ts'
 
-const fleet = new Fleet()
+const site = new Site()
 const sockets = mkdtempSync(join(tmpdir(), 'hm-sockets-'))
 const servers: Server[] = []
 const port = await freePort()
 t.teardown(async () => {
   for (const server of servers) server.close().closeAllConnections()
   rmSync(sockets, { recursive: true })
-  endPrograms(fleet)
-  await stopBalancers(fleet)
+  endPrograms(site)
+  await stopBalancers(site)
 })
 
 /** Run a command, with words that have no spaces and others. */
 const on = async (node: string, line: string, ...more: readonly string[]): Promise<string> =>
-  expectOk(await fleet.run(node, [...line.split(' '), ...more])).stdout
+  await site.node(node).run(line, ...more)
 const hivemind = async (line: string, ...more: readonly string[]): Promise<string> => await on('a', line, ...more)
 const shown = async (route: string) => JSON.parse(await hivemind(`route show ${route} -o json`)).item
 
@@ -58,7 +57,7 @@ const answer = async (status: number, ...words: Parameters<typeof ask>) =>
 const hasProblem = async (type: string, meanwhile: () => Promise<unknown> = async () => {}) =>
   await until(`the problem ${type}`, async () => {
     await meanwhile()
-    const { items } = JSON.parse((await fleet.run('a', ['problems', '-o', 'json'])).stdout)
+    const { items } = JSON.parse((await site.a.try('problems -o json')).stdout)
     return (items as ReadonlyArray<{ readonly type: string }>).find(one => one.type === type)
   })
 
@@ -100,8 +99,8 @@ function startClients(host: string): () => Promise<ReadonlySet<string>> {
 }
 
 t.test('applications behind routes', { skip }, async t => {
-  await fleet.init()
-  await fleet.join('b', 'a')
+  await site.init()
+  await site.join('b', 'a')
   await hivemind('role enable host')
   await hivemind(`role enable nginx --on a --set port=${port} --set address=127.0.0.1`)
   const echo = await serve(({ headers }, answer) => answer.setHeader('x-powered-by', 'x').end(JSON.stringify(headers)))
@@ -179,14 +178,14 @@ t.test('applications behind routes', { skip }, async t => {
   })
 
   await t.test('a route admits some networks, and users of a secret', async t => {
-    const file = join(fleet.directory, 'users.txt')
+    const file = site.path('users.txt')
     writeFileSync(file, `ann:${execFileSync('openssl', ['passwd', '-6', 'open'])}`)
     await hivemind(`secret set nginx.staff --roles nginx --file ${file}`)
     await hivemind(`route add admin.test --to ${to} --auth nginx.staff --allow 10.0.0.0/8,2001:db8::/32`)
     const office = { 'x-forwarded-for': '10.1.2.3' }
     const ann = { authorization: `Basic ${btoa('ann:open')}` }
     await answer(200, 'admin.test', { ...office, ...ann })
-    await endOfReload(fleet.agent('a'))
+    await endOfReload(site.a)
     t.same([(await ask('admin.test', office)).status, (await ask('admin.test', ann)).status], [401, 403])
     await hivemind('route change admin.test --allow', '')
     await answer(200, 'admin.test', ann)
@@ -195,14 +194,14 @@ t.test('applications behind routes', { skip }, async t => {
   })
 
   await t.test('a costly hash is refused for a new password, and is a problem in a secret that is in use', async t => {
-    const file = join(fleet.directory, 'team.txt')
+    const file = site.path('team.txt')
     const setRounds = async (rounds: number): Promise<void> => {
       writeFileSync(file, `ann:${execFileSync('openssl', ['passwd', '-6', '-salt', `rounds=${rounds}$salt`, 'open'])}`)
       await hivemind(`secret set nginx.team --roles nginx --file ${file}`)
     }
     const add = `route add team.test --to ${to} --auth nginx.team`
     await setRounds(50_001)
-    t.match((await fleet.run('a', add.split(' '))).stderr, /user number 1 is so costly/)
+    t.match((await site.a.try(add)).stderr, /user number 1 is so costly/)
     await setRounds(50_000)
     await hivemind(add)
     await setRounds(50_001)
@@ -240,7 +239,7 @@ t.test('applications behind routes', { skip }, async t => {
       })
     await admit('create route ', 'a')
     for (const route of Object.keys(routes)) await reaches(route, 'a', 'serving')
-    await endOfReload(fleet.agent('a'))
+    await endOfReload(site.a)
     const session = connect(tcpPort, '127.0.0.1')
     t.teardown(() => void session.destroy())
     session.write('GET / HTTP/1.1\r\nHost: x\r\n')
@@ -275,7 +274,7 @@ t.test('applications behind routes', { skip }, async t => {
     await on('b', `service register far --port ${application.port} --address 127.0.0.1 --check tcp:${application.port}`)
     await hivemind('route add far.test --to service:far')
     await answer(200, 'far.test')
-    await endOfReload(fleet.agent('a'))
+    await endOfReload(site.a)
     const statuses = new Set<number | undefined>()
     const watching = async (what: string, look: () => Promise<boolean>): Promise<void> =>
       void (await until(what, async () => statuses.add((await ask('far.test')).status).size > 0 && (await look())))
@@ -283,11 +282,11 @@ t.test('applications behind routes', { skip }, async t => {
       (await hivemind('log tail -o json')).includes(type)
     await on('b', 'agent stop')
     await watching('the verdict', hasLogged('member-failed'))
-    const started = fleet.start('b')
+    const started = site.b.start()
     await watching('its return', hasLogged('member-returned'))
     await watching('the check', async () => (await on('b', 'service list')).includes('passing'))
     await started
-    await fleet.kill('b')
+    await site.b.kill()
     t.same(statuses, new Set([200]))
     application.server.close().closeAllConnections()
     await until('no instance', async () => (await shown('far.test')).instances.length === 0)

@@ -12,12 +12,10 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { connect as connectSecurely } from 'node:tls'
 import t from 'tap'
-import { askStatus, endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
-import { runSystem, unavailable } from '../rig/cleanup.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { enterOwnNetwork } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, runSystem, Site, unavailable, until } from '../rig/index.ts'
 import { isServed } from '../rig/ports.ts'
 import { openSession, Postgres, postgresUnavailable, query } from '../rig/programs/postgres.ts'
+import { askStatus, endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
 
 const skip = unavailable('unshare', 'ip', 'nginx', 'openssl') || postgresUnavailable()
 if (skip !== false) {
@@ -38,22 +36,21 @@ const ONE = '127.0.0.2'
 const OTHER = '127.0.0.4'
 const FLOATING = '203.0.113.10'
 const LOCAL_DATABASE = 'tcp://127.0.0.1:5432'
-const fleet = new Fleet()
+const site = new Site()
 const postgres = new Postgres()
 const application = createServer((_, answer) => answer.end('shop')).listen(9_000, '127.0.0.1')
 t.teardown(async () => {
   application.close().closeAllConnections()
   await postgres.stop()
-  endPrograms(fleet)
-  await stopBalancers(fleet)
+  endPrograms(site)
+  await stopBalancers(site)
 })
 
-const hivemind = async (line: string): Promise<string> => expectOk(await fleet.run('a', line.split(' '))).stdout
-const refusal = async (line: string): Promise<string> => (await fleet.run('a', line.split(' '))).stderr
-const item = async (line: string) => JSON.parse(await hivemind(`${line} -o json`)).item
+const refusal = async (line: string): Promise<string> => (await site.a.try(line)).stderr
+const item = async (line: string) => JSON.parse(await site.a.run(`${line} -o json`)).item
 const set = async (settings: object): Promise<void> => {
   const all = { port: 8_080, tcpPermitted: [LOCAL_DATABASE], ...settings }
-  await hivemind(`role update nginx --config ${JSON.stringify(all)}`)
+  await site.a.run(`role update nginx --config ${JSON.stringify(all)}`)
 }
 const hasProblem = async (route: string, cause: RegExp): Promise<void> =>
   void (await until(`${cause} at ${route}`, async () => cause.test((await item(`route show ${route}`)).problem)))
@@ -62,22 +59,22 @@ const isShop = async (host: string, port = 8_080): Promise<boolean> =>
     status => status === 200,
     () => false
   )
-const roleFile = (name: string): string => readFileSync(join(fleet.agent('a').dataDir, 'roles/nginx', name), 'utf8')
+const roleFile = (name: string): string => readFileSync(join(site.a.dataDir, 'roles/nginx', name), 'utf8')
 const serverAt = async (host: string, port = 5_432): Promise<string> =>
   await query(host, port, 'select inet_server_addr()')
 
 t.before(async () => {
-  await Promise.all([fleet.init(), postgres.start(['127.0.0.1', '127.0.0.3'])])
-  await hivemind('role enable host')
-  await hivemind(`role enable nginx --set port=8080 --set address=${ONE} --set tcpPermitted=${LOCAL_DATABASE}`)
-  await hivemind('route add shop.test --to http://127.0.0.1:9000 --https on')
+  await Promise.all([site.init(), postgres.start(['127.0.0.1', '127.0.0.3'])])
+  await site.a.run('role enable host')
+  await site.a.run(`role enable nginx --set port=8080 --set address=${ONE} --set tcpPermitted=${LOCAL_DATABASE}`)
+  await site.a.run('route add shop.test --to http://127.0.0.1:9000 --https on')
 })
 
 await t.test('a session with PostgreSQL outlives changes of routes and of instances', async t => {
   t.notMatch(roleFile('nginx.conf'), /stream_module/)
   t.has(await item('route add tcp:5432 --to service:postgres'), { name: 'tcp-5432', match: 'tcp:5432' })
   await hasProblem('tcp:5432', /no instance, and closes connections/)
-  await hivemind('service register postgres --port 5432 --address 127.0.0.1 --check tcp:5432')
+  await site.a.run('service register postgres --port 5432 --address 127.0.0.1 --check tcp:5432')
   await until('the database', async () => (await serverAt(ONE)) === '127.0.0.1')
   t.has(await item('route show tcp:5432'), { timeoutSeconds: 86_400, key: 'route-tcp:5432' })
   t.has(await item('route test tcp:5432'), { route: 'tcp-5432', instance: '127.0.0.1:5432' })
@@ -85,11 +82,11 @@ await t.test('a session with PostgreSQL outlives changes of routes and of instan
   t.teardown(session.close)
   const backend = await session.ask('select pg_backend_pid()')
   t.match(backend, /^\d+$/)
-  await hivemind('service register postgres --port 5432 --address 127.0.0.3')
+  await site.a.run('service register postgres --port 5432 --address 127.0.0.3')
   await until('the other instance', async () => (await serverAt(ONE)) === '127.0.0.3')
-  await hivemind('route add tcp:6432 --to tcp://127.0.0.1:5432')
+  await site.a.run('route add tcp:6432 --to tcp://127.0.0.1:5432')
   await until('the other route', async () => (await serverAt(ONE, 6_432)) === '127.0.0.1')
-  await hivemind('route change tcp:5432 --allow 10.0.0.0/8')
+  await site.a.run('route change tcp:5432 --allow 10.0.0.0/8')
   await until(
     'the refusal',
     async () =>
@@ -100,7 +97,7 @@ await t.test('a session with PostgreSQL outlives changes of routes and of instan
   )
   t.equal(await session.ask('select pg_backend_pid()'), backend)
   t.match(roleFile('access.log'), /"TCP 5432" 200 \d+ "-" "-" - tcp-5432 "127.0.0.3:5432"/)
-  await hivemind('route change tcp:5432 --allow ')
+  await site.a.run('route change tcp:5432 --allow ')
 })
 
 await t.test('a TCP route cannot have the ports of the role, nor options of HTTP', async t => {
@@ -112,33 +109,33 @@ await t.test('a TCP route cannot have the ports of the role, nor options of HTTP
 
 await t.test('a port that another program has leaves out only its route, until it is free', async t => {
   const other = createServer().listen(7_000, ONE)
-  await hivemind('route add tcp:7000 --to service:postgres')
+  await site.a.run('route add tcp:7000 --to service:postgres')
   await hasProblem('tcp:7000', /another program listens at 127.0.0.2:7000/)
-  await hivemind('route add later.test --to http://127.0.0.1:9000')
+  await site.a.run('route add later.test --to http://127.0.0.1:9000')
   await until('a later route', async () => (await askStatus({ host: ONE, port: 8_080 }, 'later.test')) === 200)
   await once(other.close(), 'close')
   t.equal(await until('the route', async () => await serverAt(ONE, 7_000)), '127.0.0.3')
 })
 
 await t.test('nginx starts again although another program has taken the port of a route', async t => {
-  expectOk(await fleet.run('a', ['agent', 'stop', '--processes']))
+  await site.a.run('agent stop --processes')
   await until('the end of nginx', async () => !(await isServed(`${ONE}:7000`)))
   const other = createServer().listen(7_000, ONE)
   t.teardown(() => void other.close())
-  await fleet.start('a')
+  await site.a.start()
   t.ok(await until('requests', async () => await isShop(ONE)))
   await hasProblem('tcp:7000', /another program/)
-  await hivemind('route remove tcp:7000')
+  await site.a.run('route remove tcp:7000')
 })
 
 await t.test('it is critical if another program has taken the port for HTTP while nginx was off', async t => {
-  expectOk(await fleet.run('a', ['agent', 'stop', '--processes']))
+  await site.a.run('agent stop --processes')
   await until('the end of nginx', async () => !(await isServed(`${ONE}:8080`)))
   const other = createServer().listen(8_080, '::')
   t.teardown(() => void other.close())
-  await fleet.start('a')
-  await until('the problem', async () => /critical +role\/nginx.*not-listening/.test(await hivemind('problems')))
-  t.match(await hivemind('why shop.test'), /critical.*serves no route.*another program listens.*, seen on a\)/)
+  await site.a.start()
+  await until('the problem', async () => /critical +role\/nginx.*not-listening/.test(await site.a.run('problems')))
+  t.match(await site.a.run('why shop.test'), /critical.*serves no route.*another program listens.*, seen on a\)/)
   await once(other.close(), 'close')
   t.ok(await until('all routes', async () => (await isShop(ONE)) && (await serverAt(ONE, 6_432)) === '127.0.0.1'))
 })
@@ -164,12 +161,12 @@ await t.test('all addresses are refused while another program has the port at on
 })
 
 await t.test('the ports change together with the address, and the PROXY protocol is turned on and off', async t => {
-  const key = join(fleet.directory, 'shop.key')
-  const cert = join(fleet.directory, 'shop.crt')
+  const key = site.path('shop.key')
+  const cert = site.path('shop.crt')
   const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=shop.test'.split(' ')
   runSystem('openssl', ...request, '-addext', 'subjectAltName=DNS:shop.test', '-keyout', key, '-out', cert)
-  await hivemind('role enable certificates')
-  await hivemind(`certificate import ${cert} --key ${key}`)
+  await site.a.run('role enable certificates')
+  await site.a.run(`certificate import ${cert} --key ${key}`)
   const isSecure = async (host: string, port: number): Promise<boolean> => {
     const socket = connectSecurely({ host, port, servername: 'shop.test', ca: readFileSync(cert) })
     return await once(socket, 'secureConnect')
@@ -194,22 +191,22 @@ await t.test('the ports change together with the address, and the PROXY protocol
 })
 
 await t.test('a mistyped address is noticed, nginx goes on, and the old one can be set again', async t => {
-  const update = fleet.run('a', ['role', 'update', 'nginx', '--set', 'address=203.0.113.99'])
+  const update = site.a.try('role update nginx --set address=203.0.113.99')
   await until('the cause', async () =>
-    /does not have the address 203.0.113.99, and it is no floating address/.test(await hivemind('role show nginx'))
+    /does not have the address 203.0.113.99, and it is no floating address/.test(await site.a.run('role show nginx'))
   )
   t.ok(await isShop(ONE))
-  await hivemind('role update nginx --abort')
+  await site.a.run('role update nginx --abort')
   await update
-  await hivemind('route remove later.test')
+  await site.a.run('route remove later.test')
   await until('a change', async () => (await askStatus({ host: ONE, port: 8_080 }, 'later.test')) === 404)
 })
 
 await t.test('a floating address is served as soon as the node gets it, and no other', async t => {
-  await hivemind('role enable floating-ip')
+  await site.a.run('role enable floating-ip')
   // It waits for a holder, which there is only when the check passes.
-  const added = hivemind(`address add ${FLOATING}/24 --check tcp:127.0.0.1:6000`).catch(String)
-  await until('the floating address', async () => (await hivemind('address list')).includes(FLOATING))
+  const added = site.a.run(`address add ${FLOATING}/24 --check tcp:127.0.0.1:6000`).catch(String)
+  await until('the floating address', async () => (await site.a.run('address list')).includes(FLOATING))
   await set({ address: FLOATING })
   t.notMatch(runSystem('ip', 'address'), FLOATING)
   t.same([await isShop('127.0.0.1'), await isShop('203.0.113.1')], [true, false], 'loopback is for checks')

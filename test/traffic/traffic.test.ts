@@ -10,26 +10,24 @@ import { type Agent, createServer, type IncomingMessage, request, type Server, t
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
+import { expectOk, freePort, Site, until } from '../rig/index.ts'
 import { endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { freePort } from '../rig/ports.ts'
 import { endOfReload } from './reload.ts'
 
 const FILES = ['/usr/sbin/nginx', '/usr/lib/nginx/modules/ngx_http_lua_module.so', '/usr/share/lua/5.1/cjson']
 const skip = spawnSync('ls', FILES).status !== 0 && 'needs nginx with its Lua module'
 
-const fleet = new Fleet()
+const site = new Site()
 const servers: Server[] = []
 t.teardown(async () => {
   for (const server of servers) server.close().closeAllConnections()
-  endPrograms(fleet) // Those of killed agents go on.
-  await stopBalancers(fleet)
+  endPrograms(site) // Those of killed agents go on.
+  await stopBalancers(site)
 })
 
-const hivemind = async (...words: readonly string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout
 type Rows = ReadonlyArray<Readonly<Record<string, unknown>>>
 const rowsOf = async (...words: readonly string[]): Promise<Rows> =>
-  (JSON.parse(await hivemind(...words, '-o', 'json')) as { readonly item: Rows }).item
+  (JSON.parse(await site.a.run(words, '-o', 'json')) as { readonly item: Rows }).item
 
 type Handler = (asked: IncomingMessage, answer: ServerResponse) => void
 /** A web server that answers with its name. */
@@ -41,7 +39,7 @@ async function serve(name: string, handler: Handler = (_, answer) => answer.end(
 }
 const register = async (node: string, service: string, port: number): Promise<void> => {
   const words = ['service', 'register', service, '--port', String(port), '--address', '127.0.0.1']
-  expectOk(await fleet.run(node, words))
+  await site.node(node).run(words)
 }
 
 interface Answer {
@@ -84,7 +82,7 @@ const ask = async (
 const answered = async (host: string, text: string, path = '/'): Promise<void> => {
   await until(`${text} from ${host}${path}`, async () => (await ask(host, path)).text === text)
 }
-const home = (): string => join(fleet.agent('a').dataDir, 'roles/nginx')
+const home = (): string => join(site.a.dataDir, 'roles/nginx')
 const nginxPid = (): number => Number(readFileSync(join(home(), 'nginx.pid'), 'utf8'))
 
 /** This version passes its check, and exits a second later. */
@@ -106,7 +104,7 @@ function writeSite(version: string, firstPort: number): string {
     check: { type: 'tcp', endpoint: 'http' }
   }
   // A rollback needs a directory, because the cluster keeps no copy of a single file.
-  const path = join(fleet.directory, `site-${version}`)
+  const path = site.path(`site-${version}`)
   mkdirSync(path)
   writeFileSync(
     join(path, 'index.ts'),
@@ -121,16 +119,16 @@ function writeSite(version: string, firstPort: number): string {
 }
 
 t.test('web traffic', { skip }, async t => {
-  await fleet.init()
-  await fleet.join('b', 'a', ['--voter'])
+  await site.init()
+  await site.join('b', 'a', ['--voter'])
   port = await freePort()
-  await hivemind('role', 'enable', 'host')
-  await hivemind('role', 'enable', 'nginx', '--config', JSON.stringify({ port, address: BALANCERS }))
+  await site.a.run('role enable host')
+  await site.a.run('role enable nginx --config', JSON.stringify({ port, address: BALANCERS }))
   await until('the role', async () => (await rowsOf('route', 'list')).length === 0)
 
   await t.test('instances on all nodes get requests without a reload', async t => {
     await register('a', 'api', await serve('one'))
-    await hivemind('route', 'add', 'shop.test/api', '--to', 'service:api')
+    await site.a.run('route add shop.test/api --to service:api')
     await answered('shop.test', 'one', '/api/x')
     const generation = readFileSync(join(home(), 'nginx.conf'), 'utf8')
     await register('b', 'api', await serve('two'))
@@ -142,11 +140,11 @@ t.test('web traffic', { skip }, async t => {
 
   await t.test('what nginx refuses is left out with the reason, and the rest is served', async t => {
     const bad = ['route', 'add', 'bad.test', '--to', 'service:api', '--directives', 'expires x']
-    const refused = await fleet.run('a', bad)
+    const refused = await site.a.try(bad)
     t.match(refused.stderr, /HIVE_ROLE_DECLINED.*expires/)
     const create = async (name: string, fields: object): Promise<void> => {
       const definition = { host: `${name}.test`, to: ['service:api'], ...fields }
-      await fleet.agent('a').client.call('resource-create', { body: { kind: 'route', name, definition } })
+      await site.a.client.call('resource-create', { body: { kind: 'route', name, definition } })
     }
     await create('unknown-variable', { directives: ['add_header X $nothing'] })
     await create('good', {})
@@ -162,8 +160,7 @@ t.test('web traffic', { skip }, async t => {
     )
     await until(
       'its unique key',
-      async () =>
-        (JSON.parse(await hivemind('route', 'show', 'good', '-o', 'json')) as { item: { key: string } }).item.key !== ''
+      async () => (JSON.parse(await site.a.run('route show good -o json')) as { item: { key: string } }).item.key !== ''
     )
   })
 
@@ -171,9 +168,9 @@ t.test('web traffic', { skip }, async t => {
     const shown = async (): Promise<unknown> => await rowsOf('route', 'show', 'rules.test')
     const directives = ['--directives', 'add_header X-List "a,b; c"', '--directives', 'deny all; expires 1h']
     const add = ['route', 'add', 'rules.test', '--to', 'service:api', '--response-timeout', '2m', '--max-body', '1GiB']
-    await hivemind(...add, ...directives, '--dry-run')
-    t.equal((await fleet.run('a', ['route', 'show', 'rules.test'])).code, 5, 'a dry run adds nothing')
-    await hivemind(...add, ...directives, '--cache', '1m', '--rate', '9/s', '--rateBy', 'address')
+    await site.a.run(add, ...directives, '--dry-run')
+    t.equal((await site.a.try('route show rules.test')).code, 5, 'a dry run adds nothing')
+    await site.a.run(add, ...directives, '--cache', '1m', '--rate', '9/s', '--rateBy', 'address')
     const before = await shown()
     t.has(before, {
       timeoutSeconds: 120,
@@ -181,29 +178,29 @@ t.test('web traffic', { skip }, async t => {
       directives: ['add_header X-List "a,b; c"', 'deny all', 'expires 1h']
     })
     const change = ['route', 'change', 'rules.test', '--directives', 'add_header X-List "a,b; c"']
-    t.match(await hivemind(...change, '--dry-run'), /removes the directive: expires 1h/)
-    await hivemind('route', 'purge', 'rules.test', '--dry-run')
-    await hivemind('route', 'lift-limits', 'rules.test', '--until', '1h', '--reason', 'a test', '--dry-run')
-    await hivemind('route', 'remove', 'rules.test', '--dry-run')
+    t.match(await site.a.run(change, '--dry-run'), /removes the directive: expires 1h/)
+    await site.a.run('route purge rules.test --dry-run')
+    await site.a.run('route lift-limits rules.test --until 1h --reason', 'a test', '--dry-run')
+    await site.a.run('route remove rules.test --dry-run')
     t.same(await shown(), before)
-    t.same((await hivemind(...change)).match(/removes.*/g), ['removes the directive: expires 1h'])
-    await hivemind('route', 'remove', 'rules.test')
+    t.same((await site.a.run(change)).match(/removes.*/g), ['removes the directive: expires 1h'])
+    await site.a.run('route remove rules.test')
     for (const verb of ['change', 'remove', 'purge'])
-      t.equal((await fleet.run('a', ['route', verb, 'rules.test'])).code, 5, verb)
+      t.equal((await site.a.try('route', verb, 'rules.test')).code, 5, verb)
   })
 
   await t.test('a request that can be repeated gets another instance; others get an error with an id', async t => {
     const broken = await freePort()
     const good = await serve('good')
     const to = [broken, good].map(port => `http://127.0.0.1:${port}`).join()
-    await hivemind('route', 'add', 'retry.test', '--to', to)
+    await site.a.run('route add retry.test --to', to)
     const texts = await until('the route in all workers', async () => {
       const answers = await Promise.all(Array.from({ length: 50 }, async () => await ask('retry.test')))
       return answers.some(({ status }) => status === 404) ? null : answers.map(({ text }) => text)
     })
     t.same(new Set(texts), new Set(['good']))
-    await endOfReload(fleet.agent('a'))
-    const changed = hivemind('route', 'change', 'retry.test', '--to', `http://127.0.0.1:${broken}`)
+    await endOfReload(site.a)
+    const changed = site.a.run('route change retry.test --to', `http://127.0.0.1:${broken}`)
     const statuses = new Set<number>()
     const failed = await until('an error', async () => {
       const answer = await ask('retry.test')
@@ -219,12 +216,12 @@ t.test('web traffic', { skip }, async t => {
   })
 
   await t.test('a client with a cookie stays at its instance', async t => {
-    await hivemind('route', 'change', 'shop.test/api', '--sticky', 'cookie')
+    await site.a.run('route change shop.test/api --sticky cookie')
     const first = await until('a cookie', async () => {
       const answer = await ask('shop.test', '/api')
       return answer.headers['set-cookie'] === undefined ? null : answer
     })
-    await endOfReload(fleet.agent('a'))
+    await endOfReload(site.a)
     const cookie = String(first.headers['set-cookie']).split(';')[0] ?? ''
     for (let at = 0; at < 10; at++) t.equal((await ask('shop.test', '/api', { headers: { cookie } })).text, first.text)
   })
@@ -232,15 +229,15 @@ t.test('web traffic', { skip }, async t => {
   await t.test('limits and purges apply to all balancers', async t => {
     let count = 0
     const to = `http://127.0.0.1:${await serve('count', (_, answer) => answer.end(`${++count}`))}`
-    await hivemind('route', 'add', 'cached.test', '--to', to, '--cache', '1h')
-    await hivemind('route', 'add', 'limited.test', '--to', to, '--rate', '1/h')
+    await site.a.run('route add cached.test --to', to, '--cache', '1h')
+    await site.a.run('route add limited.test --to', to, '--rate', '1/h')
     const both = async (host: string): Promise<readonly Answer[]> =>
       await Promise.all(Object.values(BALANCERS).map(async balancer => await ask(host, '/', { balancer })))
     const cached = await until('the routes', async () => {
       const answers = await both('cached.test')
       return answers.every(({ headers }) => headers['x-cache'] === 'HIT') && answers
     })
-    t.match(JSON.parse(await hivemind('route', 'purge', 'cached.test', '-o', 'json')), {
+    t.match(JSON.parse(await site.a.run('route purge cached.test -o json')), {
       item: { routes: ['cached.test'], balancers: ['a', 'b'], missing: { length: 0 } }
     })
     for (const [at, { text, headers }] of (await both('cached.test')).entries()) {
@@ -252,7 +249,7 @@ t.test('web traffic', { skip }, async t => {
       'the limit on the other balancer',
       async () => (await ask('limited.test', '/', { balancer: BALANCERS.b })).status === 429
     )
-    await hivemind('route', 'lift-limits', 'limited.test', '--until', 'in 1 hour', '--reason', 'load test')
+    await site.a.run('route lift-limits limited.test --until', 'in 1 hour', '--reason', 'load test')
     await until('the end of the limit', async () => (await both('limited.test')).every(({ status }) => status === 200))
   })
 
@@ -263,7 +260,7 @@ t.test('web traffic', { skip }, async t => {
         answer.writeHead(method === 'POST' ? 403 : 200).end(JSON.stringify({ id: Math.random(), price }))
     const old = await serve('old', priced(5))
     const next = await serve('next', priced(6))
-    await hivemind('route', 'add', 'priced.test', '--to', `http://127.0.0.1:${old}`)
+    await site.a.run('route add priced.test --to', `http://127.0.0.1:${old}`)
     await register('b', 'priced', next)
     const both = async (): Promise<boolean> =>
       (
@@ -275,26 +272,26 @@ t.test('web traffic', { skip }, async t => {
       ).every(one => one.status === 200)
     await until('the route', both)
     const config = readFileSync(join(home(), 'nginx.conf'), 'utf8')
-    t.match(await fleet.run('a', ['shadow', 'start', 'priced.test', '--to', `http://127.0.0.1:${old}`]), {
+    t.match(await site.a.try('shadow start priced.test --to', `http://127.0.0.1:${old}`), {
       stderr: /gets the requests of real clients/
     })
-    await hivemind('shadow', 'start', 'priced.test', '--to', 'service:priced', '--for', '10m')
+    await site.a.run('shadow start priced.test --to service:priced --for 10m')
     await until('the verdict', async () => {
       await both()
-      return /by a, b.*verdict: different/s.test((await fleet.run('b', ['shadow', 'report', 'priced.test'])).stdout)
+      return /by a, b.*verdict: different/s.test((await site.b.try('shadow report priced.test')).stdout)
     })
-    t.match(await fleet.run('a', ['shadow', 'report', 'priced.test', '--examples']), {
+    t.match(await site.a.try('shadow report priced.test --examples'), {
       code: 1,
       stdout: /^price of GET \/items\/1\n {2}old: +5\n {2}candidate: 6\n\nPATH.*\nGET \/items\/\* +price /
     })
     t.match(
-      (await fleet.run('a', ['shadow', 'report', 'priced.test'])).stdout,
+      (await site.a.try('shadow report priced.test')).stdout,
       /REQUESTS +COMPARED\nGET \/items\/\* +\d+ +\d+\n.*the old instances got \d+ extra requests/s
     )
     t.match(await rowsOf('shadow', 'list'), [{ route: 'priced.test', state: 'copying', verdict: 'different' }])
-    t.match(await hivemind('shadow', 'stop', 'priced.test'), /removed +different/)
-    const file = join(fleet.directory, 'priced.ndjson')
-    const recording = fleet.run('a', ['route', 'record', 'priced.test', file, '--requests', '2', '--keep-query', 'p'])
+    t.match(await site.a.run('shadow stop priced.test'), /removed +different/)
+    const file = site.path('priced.ndjson')
+    const recording = site.a.try('route record priced.test', file, '--requests', '2', '--keep-query', 'p')
     await until(
       'the recording',
       async () =>
@@ -304,8 +301,8 @@ t.test('web traffic', { skip }, async t => {
     )
     t.match(expectOk(await recording).stdout, /^recorded 2 requests/)
     t.match(readFileSync(file, 'utf8'), /"path":"\/\?token=&email=&p=2"/)
-    t.match(await hivemind('route', 'record', 'priced.test', `${file}.2`, '--for', '1s'), /^recorded 0 requests/)
-    t.match(await fleet.run('a', ['route', 'record', 'priced.test', '-', '--for', '1s']), {
+    t.match(await site.a.run('route record priced.test', `${file}.2`, '--for', '1s'), /^recorded 0 requests/)
+    t.match(await site.a.try('route record priced.test - --for 1s'), {
       code: 0,
       stdout: /^$/,
       stderr: /recorded 0 requests$/m
@@ -316,7 +313,7 @@ t.test('web traffic', { skip }, async t => {
       'the recording can be replayed'
     )
     writeFileSync(file, `${JSON.stringify({ at: 0, method: 'POST', path: '/orders', status: 201 })}\n`)
-    t.match(await fleet.run('a', ['route', 'replay', 'priced.test', file, '--all-methods']), {
+    t.match(await site.a.try('route replay priced.test', file, '--all-methods'), {
       code: 1,
       stdout: /succeeded in the file were refused/
     })
@@ -324,7 +321,7 @@ t.test('web traffic', { skip }, async t => {
   })
 
   await t.test('an access log is replayed, and its requests are in the history of the route', async t => {
-    await hivemind('route', 'add', 'copy.test/api', '--to', 'service:api')
+    await site.a.run('route add copy.test/api --to service:api')
     await answered('copy.test', 'one', '/api')
     // The replay is on `b`, which loads the route by itself. This is the first request in its history.
     await until(
@@ -332,7 +329,7 @@ t.test('web traffic', { skip }, async t => {
       async () => (await ask('copy.test', '/api', { balancer: BALANCERS.b })).status !== 404
     )
     const log = join(home(), 'access.log')
-    const path = join(fleet.directory, 'access.log')
+    const path = site.path('access.log')
     const linesOf = (): readonly string[] =>
       readFileSync(log, 'latin1')
         .split('\n')
@@ -341,7 +338,7 @@ t.test('web traffic', { skip }, async t => {
     writeFileSync(path, `${linesOf().find(line => line.includes('"GET /api/x '))}\r\n`.repeat(20))
     const from = String((await rowsOf('route', 'list')).find(({ match }) => match === 'shop.test/api')?.['name'])
     const words = ['route', 'replay', 'copy.test/api', path, `${path}@1s`, '--from', from, '--speed', '10', '--on', 'b']
-    t.has(JSON.parse((await fleet.run('a', [...words, '-o', 'json'])).stdout), { item: { statuses: { 200: 40 } } })
+    t.has(JSON.parse((await site.a.try(words, '-o', 'json')).stdout), { item: { statuses: { 200: 40 } } })
     await until('the history', async () =>
       (await rowsOf('route', 'stats', '--last', '1h', '--on', 'b')).some(
         ({ route, requests }) => String(route).startsWith('copy.test') && requests === 41
@@ -364,7 +361,7 @@ t.test('web traffic', { skip }, async t => {
         else void usersServed.promise.then(() => answer.writeHead(500).end('weak'))
       })
     )
-    await hivemind('route', 'add', 'weak.test', '--to', 'service:weak', '--test', 'GET /')
+    await site.a.run('route add weak.test --to service:weak --test', 'GET /')
     for (const name of ['other', 'weak']) await answered('weak.test', name)
     const options = ['--step', '200ms', '--max-rate', '100', '--multiplier', '1000']
     await until(
@@ -374,7 +371,7 @@ t.test('web traffic', { skip }, async t => {
     const calibrate = async (triesLeft: number): Promise<string> => {
       loaded = 0
       usersServed = Promise.withResolvers()
-      const running = fleet.run('a', ['route', 'calibrate', 'weak.test', ...options, '-o', 'json'])
+      const running = site.a.try('route calibrate weak.test', ...options, '-o', 'json')
       await until('the load', async () => loaded > 0)
       for (const balancer of Object.values(BALANCERS))
         await Promise.all(
@@ -388,17 +385,17 @@ t.test('web traffic', { skip }, async t => {
     }
     t.has(JSON.parse(await calibrate(3)).item, { node: 'b', limit: 'errors', isSaved: true })
     t.equal(reached, 0)
-    await hivemind('route', 'change', 'weak.test', '--slots', '2')
-    t.match(await hivemind('route', 'show', 'weak.test'), /^capacity +[\d.]+$/m)
-    await hivemind('route', 'change', 'weak.test', '--capacity', '0')
-    t.notMatch(await hivemind('route', 'show', 'weak.test'), /capacity/)
+    await site.a.run('route change weak.test --slots 2')
+    t.match(await site.a.run('route show weak.test'), /^capacity +[\d.]+$/m)
+    await site.a.run('route change weak.test --capacity 0')
+    t.notMatch(await site.a.run('route show weak.test'), /capacity/)
   })
 
   await t.test('four managed processes are updated without a failed request', async t => {
     const first = await freePort(4)
     const release = async (command: string, version: string): Promise<string> =>
-      expectOk(await fleet.run('a', ['role', ...command.split(' '), writeSite(version, first)])).stderr
-    const update = async () => await fleet.run('a', ['process', 'update', '--all', '--role', 'site', '--steady', '2s'])
+      expectOk(await site.a.try('role', ...command.split(' '), writeSite(version, first))).stderr
+    const update = async () => await site.a.try('process update --all --role site --steady 2s')
     const ports = [0, 1, 2, 3].map(offset => first + offset)
     const versions = async (): Promise<string[]> =>
       await Promise.all(
@@ -411,10 +408,10 @@ t.test('web traffic', { skip }, async t => {
         )
       )
     await release('enable', '1.0.0')
-    await hivemind('process', 'add', 'site', '--on', 'a')
+    await site.a.run('process add site --on a')
     for (const at of ports)
-      await hivemind('service', 'register', 'site', '--id', `p${at}`, '--port', String(at), '--address', '127.0.0.1')
-    await hivemind('route', 'add', 'site.test', '--to', 'service:site')
+      await site.a.run('service register site --id', `p${at}`, '--port', String(at), '--address', '127.0.0.1')
+    await site.a.run('route add site.test --to service:site')
     await answered('site.test', '1.0.0')
 
     const statuses = new Set<number>()
@@ -434,7 +431,7 @@ t.test('web traffic', { skip }, async t => {
       t.match(await update(), { code: 10, stdout: /a.web-1 .* failed .*incomplete: 1 failed, 3 blocked/s })
       t.same((await versions()).slice(1), ['2.0.0', '2.0.0', '2.0.0'], attempt)
     }
-    await hivemind('role', 'update', 'site', '--rollback')
+    await site.a.run('role update site --rollback')
     t.match(expectOk(await update()).stdout, /update: 3 unchanged, 1 done/)
     t.same(await versions(), ['2.0.0', '2.0.0', '2.0.0', '2.0.0'])
     isLoading = false
@@ -442,29 +439,27 @@ t.test('web traffic', { skip }, async t => {
     t.same([...statuses], [200])
 
     const checked = ['--check', `http://127.0.0.1:${first}/health`, '--interval', '1s']
-    await hivemind('service', 'register', 'checked', '--port', String(first), ...checked)
+    await site.a.run('service register checked --port', String(first), ...checked)
     await release('update site', SICK_VERSION)
-    await fleet.run('a', ['process', 'update', 'a.web-1', '--steady', '0s'])
-    await until('the failing check', async () =>
-      /checked .*failing/.test((await fleet.run('a', ['service', 'list'])).stdout)
-    )
-    const sick = await fleet.run('a', ['process', 'update', '--all', '--steady', '1s', '--wait', '2s'])
+    await site.a.try('process update a.web-1 --steady 0s')
+    await until('the failing check', async () => /checked .*failing/.test((await site.a.try('service list')).stdout))
+    const sick = await site.a.try('process update --all --steady 1s --wait 2s')
     t.match(sick, { code: 10, stdout: /service checked fails its check there.*1 failed, 3 blocked/s })
-    await hivemind('service', 'deregister', 'checked')
-    await hivemind('process', 'stop', '--all', '--yes')
+    await site.a.run('service deregister checked')
+    await site.a.run('process stop --all --yes')
   })
 
   await t.test('requests are answered while agents and nginx are killed, and without a quorum', async t => {
-    await fleet.kill('b')
-    await fleet.kill('a')
+    await site.b.kill()
+    await site.a.kill()
     t.equal((await ask('good.test')).status, 200, 'without an agent')
-    await fleet.start('a')
+    await site.a.start()
     const before = nginxPid()
     t.equal((await ask('cached.test')).headers['x-cache'], 'HIT')
     process.kill(before, 'SIGKILL')
     await until('a new nginx', async () => nginxPid() !== before && (await ask('good.test')).status === 200)
     t.equal((await ask('cached.test')).headers['x-cache'], 'MISS', 'something may have been purged meanwhile')
-    await until('the loss of the quorum', async () => (await fleet.agent('a').client.status()).degraded)
+    await until('the loss of the quorum', async () => (await site.a.client.status()).degraded)
     await register('a', 'api', await serve('three'))
     await answered('good.test', 'three')
   })

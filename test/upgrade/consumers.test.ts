@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { Ledger, order, stopAgent, typeAt } from '../rig/fixtures/roles/ledger.ts'
 import { Recorder } from '../rig/fixtures/roles/recorder.ts'
-import { expectOk, Fleet, HIVEMIND, run, until } from '../rig/fleet.ts'
+import { expectOk, HIVEMIND, run, startSite, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const SDK = new URL('../../packages/sdk/role/dist/index.js', import.meta.url).href
@@ -16,55 +16,55 @@ const old = oldRelease(RELEASES['0.1.5'])
 const skip = old === null && 'the history does not contain the commit'
 
 t.test('consumers are refused through every member, until the last one has left 0.1.5', { skip }, async t => {
-  const fleet = new Fleet({}, name => (name === 'a' && old !== null ? { hivemind: old.hivemind } : {}))
-  t.teardown(async () => await fleet.stop())
-  await fleet.voters(2)
-  t.equal((await fleet.leader()).name, 'a')
-  const ledger = new Ledger(fleet.directory, 'ledger')
-  const enableAt = (node: string) => typeAt(fleet, node, `role enable ${ledger.source}`)
+  const site = await startSite({
+    t,
+    each: name => (name === 'a' && old !== null ? { hivemind: old.hivemind } : {}),
+    nodes: 'ab'
+  })
+  t.equal((await site.leader()).name, 'a')
+  const ledger = new Ledger(site.directory, 'ledger')
+  const enableAt = (node: string) => typeAt(site, node, `role enable ${ledger.source}`)
   t.match((await enableAt('b')).stderr, /HIVE_UPGRADE_PENDING.*consumes events/)
   t.match((await enableAt('a')).stderr, /HIVE_ROLE_MANIFEST.*consumes/)
   const file = join(ledger.source, 'index.ts')
   writeFileSync(file, readFileSync(file, 'utf8').replace('@hivemind/role', SDK))
   t.match((await enableAt('a')).stderr, /HIVE_ROLE_ENDED.*invalid message/)
-  const { client } = fleet.agent('b')
+  const { client } = site.b
   await t.rejects(client.call('role-show', { params: { name: 'ledger' } }), { code: 'HIVE_NOT_FOUND' })
 
-  await stopAgent(fleet, 'a')
-  await fleet.start('a')
+  await stopAgent(site, 'a')
+  await site.a.start()
   await until('the new version of a', async () =>
     (await client.call('member-list')).items.every(({ version }) => version !== '0.1.5')
   )
   ledger.write('1.0.0')
   expectOk(await enableAt('b'))
-  await order(fleet, 'b', 1)
+  await order(site, 'b', 1)
   t.same(await ledger.through(1), [1])
 })
 
 t.test('declared types and stores wait for the last member of 0.1.6, whose roles run unchanged', { skip }, async t => {
   const { hivemind = '' } = oldRelease(RELEASES['0.1.6']) ?? {}
-  const fleet = new Fleet({}, name => (name === 'a' ? { hivemind } : {}))
-  t.teardown(async () => await fleet.stop())
-  await fleet.voters(2)
-  const ledger = new Ledger(fleet.directory, 'ledger')
-  expectOk(await typeAt(fleet, 'b', `role enable ${ledger.source}`))
-  await order(fleet, 'a', 1)
-  const recorder = new Recorder(fleet, 'recorder', { events: '[USED, ...NODES]', definition: 'events: [USED]' })
-  const enableAt = (node: string) => typeAt(fleet, node, `role enable ${recorder.source}`)
+  const site = await startSite({ t, each: name => (name === 'a' ? { hivemind } : {}), nodes: 'ab' })
+  const ledger = new Ledger(site.directory, 'ledger')
+  expectOk(await typeAt(site, 'b', `role enable ${ledger.source}`))
+  await order(site, 'a', 1)
+  const recorder = new Recorder(site, 'recorder', { events: '[USED, ...NODES]', definition: 'events: [USED]' })
+  const enableAt = (node: string) => typeAt(site, node, `role enable ${recorder.source}`)
   t.match((await enableAt('b')).stderr, /HIVE_UPGRADE_PENDING.*defineEvent/)
   t.match((await enableAt('a')).stderr, /HIVE_ROLE_LOAD.*defineEvent/)
   writeFileSync(recorder.source, readFileSync(recorder.source, 'utf8').replace('@hivemind/role', SDK))
   t.match((await enableAt('a')).stderr, /HIVE_ROLE_ENDED.*invalid message/)
 
-  await stopAgent(fleet, 'a')
-  await fleet.start('a')
+  await stopAgent(site, 'a')
+  await site.a.start()
   await until('the new version of a', async () =>
-    (await fleet.agent('b').client.call('member-list')).items.every(({ version }) => version !== '0.1.6')
+    (await site.b.client.call('member-list')).items.every(({ version }) => version !== '0.1.6')
   )
   expectOk(await enableAt('b'))
-  await fleet.join('c', 'b')
+  await site.join('c', 'b')
   t.strictSame((await recorder.through('c')).match(/joined \w/g), ['joined c'], 'earlier entries yield no events')
-  await order(fleet, 'b', 2)
+  await order(site, 'b', 2)
   t.same(await ledger.through(2), [1, 2])
 })
 
@@ -73,20 +73,17 @@ t.test(
   { skip },
   async t => {
     const { hivemind = '' } = oldRelease(RELEASES['0.1.7']) ?? {}
-    const fleet = new Fleet({}, name => (name === 'a' ? { hivemind } : {}))
-    t.teardown(async () => await fleet.stop())
-    await fleet.init('a')
+    const site = await startSite({ t, each: name => (name === 'a' ? { hivemind } : {}) })
     let cli = hivemind
-    const type = async (line: string) =>
-      expectOk(await run([...line.split(' '), '--data-dir', fleet.agent('a').dataDir], cli))
-    const ledger = new Ledger(fleet.directory, 'ledger')
+    const type = async (line: string) => expectOk(await run([...line.split(' '), '--data-dir', site.a.dataDir], cli))
+    const ledger = new Ledger(site.directory, 'ledger')
     await type(`role enable ${ledger.source}`)
-    await order(fleet, 'a', 1)
+    await order(site, 'a', 1)
     await ledger.through(1, 'copies')
-    await stopAgent(fleet, 'a')
-    await fleet.start('a')
+    await stopAgent(site, 'a')
+    await site.a.start()
     cli = HIVEMIND
-    const { client } = fleet.agent('a')
+    const { client } = site.a
     await until('the advice to finish', async () =>
       (await client.call('problem-list')).items.some(({ type }) => type === 'upgrade-unfinished')
     )
@@ -96,7 +93,7 @@ t.test(
       "consumes: { renamed: { events: { 'shop.ordered': z.int() }, apply: all => book('copies', all) } }"
     )
     await type(`role update ledger ${ledger.source}`)
-    await order(fleet, 'a', 2)
+    await order(site, 'a', 2)
     await ledger.through(2, 'copies')
     t.match((await type('role update ledger --rollback --dry-run')).stderr, 'first run: hivemind upgrade finish')
     t.notMatch((await type('upgrade status')).stdout, '0.1.8 for', 'the way back to 0.1.7 is still open')
@@ -104,7 +101,7 @@ t.test(
     await type('upgrade finish')
     const { stderr } = await type('role update ledger --rollback')
     await type(/hivemind (role seek ledger copies .*)/.exec(stderr)?.[1] ?? '')
-    await order(fleet, 'a', 3)
+    await order(site, 'a', 3)
     t.strictSame(await ledger.through(3, 'copies'), [1, 2, 3])
   }
 )

@@ -10,9 +10,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { clocksUnavailable, SystemClocks } from '../rig/hosts/clock.ts'
-import { unavailable } from '../rig/cleanup.ts'
-import { HIVEMIND, until } from '../rig/fleet.ts'
+import { Clock, clocksUnavailable } from '../rig/hosts/clock.ts'
+import { HIVEMIND, unavailable, until } from '../rig/index.ts'
 import { archiveOf, RECORDED, type Recorded, SECRET, StoredNode, storedFields } from './data-directories/stored-node.ts'
 
 const skip = unavailable('unshare', 'mount', 'ip') || clocksUnavailable()
@@ -36,7 +35,7 @@ for (const version of RECORDED) {
 
     // The agent starts a minute after the recording. Otherwise its tokens and tasks would have expired by now.
     const offset = Math.round((atMs - Date.now()) / 1_000) + 60
-    const prefix = new SystemClocks(folder).prefix('a', offset < 0 ? `${offset}` : `+${offset}`)
+    const prefix = new Clock(join(folder, 'a.clock'), offset < 0 ? `${offset}` : `+${offset}`).prefix
     await node.type('agent start --wait 3m', { prefix })
     await node.type('resource create guest new')
     const greetings = 'hello ada,hello grace,hello new'

@@ -9,14 +9,12 @@ import { join } from 'node:path'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import type { Role } from '@hivemind/role'
 import t from 'tap'
-import { expectOk, Fleet } from '../rig/fleet.ts'
+import { Site } from '../rig/index.ts'
 import { RELEASES } from '../rig/old-release.ts'
 import { bundleReleased, isInHistory, releasedModules } from './released-code.ts'
 
 const skip = !Object.values(RELEASES).every(isInHistory) && 'the history does not contain the commit'
-const fleet = new Fleet()
-t.teardown(async () => await fleet.stop())
-const hivemind = async (...words: string[]): Promise<string> => expectOk(await fleet.run('a', words)).stdout
+const site = new Site({ t })
 
 const source = (name: string, version: string, properties: object): string => `import { writeFileSync } from 'node:fs'
 import { z } from 'zod'
@@ -49,31 +47,31 @@ function defaultsIn(schema: unknown, path: string): Array<readonly [string, unkn
 const kindsOf = async (module: string) => ((await import(module)) as { readonly role: Role }).role.manifest.kinds
 
 t.before(async () => {
-  if (skip === false) await fleet.init('a')
+  if (skip === false) await site.init('a')
 })
 
 for (const [release, commit] of skip === false ? Object.entries(RELEASES) : []) {
-  const folder = join(fleet.directory, release)
+  const folder = site.path(release)
   const modules = releasedModules(commit, folder)
 
   t.test(`a role with the SDK of ${release} works, and its second version reads a new default`, async t => {
     const name = `sites-${release.replaceAll('.', '')}`
     const code = join(folder, 'role')
-    const view = (): unknown => JSON.parse(readFileSync(join(fleet.agent('a').dataDir, 'roles', name, 'view'), 'utf8'))
+    const view = (): unknown => JSON.parse(readFileSync(join(site.a.dataDir, 'roles', name, 'view'), 'utf8'))
     mkdirSync(code)
     await bundleReleased(modules, '@hivemind/role', join(code, 'sdk.mjs'))
     const port = { type: 'integer' }
     writeFileSync(join(code, 'index.mjs'), source(name, '1.0.0', { port }))
-    await hivemind('role', 'enable', code)
-    await hivemind('role', 'ask', name, 'add')
+    await site.a.run('role enable', code)
+    await site.a.run('role ask', name, 'add')
     const stored = { port: 80, free: 'form' }
     t.strictSame(view(), [stored])
     const verifyTls = { type: 'boolean', default: true }
     writeFileSync(join(code, 'index.mjs'), source(name, '2.0.0', { port, verifyTls }))
-    await hivemind('role', 'update', name, code)
+    await site.a.run('role update', name, code)
     t.strictSame(view(), [{ ...stored, verifyTls: true }])
-    t.hasStrict(JSON.parse(await hivemind('resource', 'show', `${name}/shop`, '--json')).item, { version: 1 })
-    await hivemind('role', 'disable', name, '--yes')
+    t.hasStrict(JSON.parse(await site.a.run('resource show', `${name}/shop`, '--json')).item, { version: 1 })
+    await site.a.run('role disable', name, '--yes')
   })
 
   t.test(`a resource that a shipped role of ${release} has stored lacks none of today's defaults`, async t => {

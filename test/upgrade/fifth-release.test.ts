@@ -7,8 +7,8 @@
  */
 import { writeFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
-import { until } from '../rig/fleet.ts'
 import type { Release } from '../rig/installations.ts'
+import { until } from '../rig/until.ts'
 import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.4')

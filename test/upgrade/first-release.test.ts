@@ -12,11 +12,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@hivemind/api'
 import t, { type Test } from 'tap'
-import { type CommandResult, expectOk, run, until } from '../rig/fleet.ts'
 import type { Row } from '../rig/clients/logs.ts'
-import { oldRelease, RELEASES } from '../rig/old-release.ts'
-import { freePort } from '../rig/ports.ts'
 import { keepAppending, logErrors, newLedger } from '../rig/clients/writers.ts'
+import { type CommandResult, expectOk, freePort, run, until } from '../rig/index.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const { version: VERSION } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {

@@ -8,38 +8,37 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { stopAgent } from '../rig/fixtures/roles/ledger.ts'
-import { expectOk, Fleet, run, until } from '../rig/fleet.ts'
+import { expectOk, run, Site, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.7'])
 const skip = old === null && 'the history does not contain the commit'
-const fleet = new Fleet({}, () => (old === null ? {} : { hivemind: old.hivemind }))
-t.teardown(async () => await fleet.stop())
+const site = new Site({ t, each: () => (old === null ? {} : { hivemind: old.hivemind }) })
 
 const TAGS = Array.from({ length: 16 }, (_, tag) => String(tag).padStart(63, 't'))
 
 /** Type a command with today's command line. */
 const type = async (node: string, line: string, env = {}) =>
-  await run([...line.split(' '), '--data-dir', fleet.agent(node).dataDir], undefined, { env })
+  await run([...line.split(' '), '--data-dir', site.node(node).dataDir], undefined, { env })
 
 async function register(number: number, more = {}): Promise<unknown> {
   const input = { name: `s${number}`, port: 1_000 + number, tags: TAGS, ...more }
-  return await fleet.agent('b').client.call('role-ask', { params: { name: 'host', ask: 'register' }, body: { input } })
+  return await site.b.client.call('role-ask', { params: { name: 'host', ask: 'register' }, body: { input } })
 }
 
-const seenByVoter = async () => (await fleet.agent('a').client.call('service-list', {})).items
+const seenByVoter = async () => (await site.a.client.call('service-list', {})).items
 
 async function upgrade(node: string): Promise<void> {
-  await stopAgent(fleet, node)
-  await fleet.start(node)
+  await stopAgent(site, node)
+  await site.node(node).start()
   await until(`the new version of ${node}`, async () =>
-    (await fleet.agent('a').client.members()).some(({ name, version }) => name === node && version !== '0.1.7')
+    (await site.a.client.members()).some(({ name, version }) => name === node && version !== '0.1.7')
   )
 }
 
 async function enableAsAdmin(node: string): Promise<number | null> {
   const name = `from-${node}`
-  const folder = join(fleet.directory, name)
+  const folder = site.path(name)
   mkdirSync(folder)
   const code = `import { defineRole } from '@hivemind/role'
 export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'every', reconcile () {} })`
@@ -49,9 +48,9 @@ export const role = defineRole({ name: '${name}', version: '1.0.0', holders: 'ev
 }
 
 t.test('a voter of 0.1.7 sees the services of an upgraded node that had stored too many', { skip }, async t => {
-  await fleet.init('a')
-  for (const name of ['b', 'c']) await fleet.join(name, 'a')
-  expectOk(await fleet.run('a', ['role', 'enable', 'host', '--on', 'b']))
+  await site.init('a')
+  for (const name of ['b', 'c']) await site.join(name, 'a')
+  await site.a.run('role enable host --on b')
   for (let number = 0; number < 28; number++) await register(number)
   for (const number of [28, 29]) await t.rejects(register(number), { code: 'HIVE_ROLE_FACTS' })
   await upgrade('b')

@@ -10,10 +10,9 @@ import { join } from 'node:path'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { ROOT } from '../../packaging/assemble.ts'
-import { AppHosts } from '../rig/steps/applications.ts'
-import { Cleanup } from '../rig/cleanup.ts'
-import { expectOk, until } from '../rig/fleet.ts'
+import { Cleanup, expectOk, until } from '../rig/index.ts'
 import { Installations } from '../rig/installations.ts'
+import { applyFile, appSite, appStatus, containersOf } from '../rig/steps/applications.ts'
 import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.5')
@@ -21,31 +20,31 @@ const cleanup = new Cleanup()
 const folder = mkdtempSync(join(tmpdir(), 'hivemind-programs-'))
 cleanup.add(() => rmSync(folder, { recursive: true }))
 const programs = new Installations(folder)
-const cluster = new AppHosts(cleanup, undefined, programs.hivemind('a'))
+const site = appSite({ cleanup, hivemind: programs.hivemind('a') })
 t.teardown(() => cleanup.run())
 
 const COMPOSE = 'name: shop\nservices: { web: { image: box, command: [/sleep, "3600"], stop_signal: SIGKILL } }'
 
-const facts = async (): Promise<string> => await cluster.hivemind('role', 'facts', 'hypervisor', '-o', 'json')
+const facts = async (): Promise<string> => await site.run('role facts hypervisor -o json')
 
 t.test('a replica of 0.1.5 is measured from upgrade finish on, while it keeps running', async t => {
   await programs.assemble('old', old.root)
   await programs.assemble('new', ROOT)
   programs.install('a', 'old')
-  await cluster.fleet.init('a')
-  const image = join(cluster.fleet.directory, 'box.tar')
-  const file = join(cluster.fleet.directory, 'compose.yaml')
+  await site.init('a')
+  const image = site.path('box.tar')
+  const file = site.path('compose.yaml')
   writeFileSync(image, dockerArchive({}, [[{ type: 'file', name: 'sleep', text: readFileSync('/bin/busybox') }]]))
   writeFileSync(file, COMPOSE)
-  await cluster.hivemind('role', 'enable', 'hypervisor')
-  await cluster.hivemind('image', 'import', 'box', image)
-  expectOk(await cluster.apply(file, ['--yes']))
-  const before = cluster.containers()
+  await site.run('role enable hypervisor')
+  await site.run('image import box', image)
+  expectOk(await applyFile(site, file, ['--yes']))
+  const before = containersOf(site)
 
   programs.install('a', 'new')
-  expectOk(await cluster.fleet.run('a', ['agent', 'stop']))
-  expectOk(await cluster.fleet.run('a', ['agent', 'start'], { prefix: cluster.fleet.agent('a').prefix }))
-  cluster.fleet.started('a')
+  await site.a.run('agent stop')
+  await site.a.run('agent start', { prefix: site.a.prefix })
+  site.a.adoptAgent()
   // Only the new release names its reserve in its offer.
   await until('a sample of the new hypervisor', async () => {
     const text = await facts()
@@ -53,10 +52,10 @@ t.test('a replica of 0.1.5 is measured from upgrade finish on, while it keeps ru
   })
   t.notMatch(await facts(), /peakMiB/)
 
-  await cluster.hivemind('upgrade', 'finish')
+  await site.run('upgrade finish')
   await until('its peak', async () => /"isSettled": ?true/.test(await facts()), 120_000)
-  const { item } = await cluster.living.client.call('role-show', { params: { name: 'hypervisor' } })
+  const { item } = await site.living.client.call('role-show', { params: { name: 'hypervisor' } })
   t.hasStrict(item.config, { reservedMiB: 1_024 })
-  t.strictSame(cluster.containers(), before)
-  t.hasStrict((await cluster.status('shop')).replicas, [{ restarts: 0, memoryKills: 0 }])
+  t.strictSame(containersOf(site), before)
+  t.hasStrict((await appStatus(site, 'shop')).replicas, [{ restarts: 0, memoryKills: 0 }])
 })

@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { stopAgent, typeAt } from '../rig/fixtures/roles/ledger.ts'
-import { expectOk, Fleet, HIVEMIND, run, until } from '../rig/fleet.ts'
+import { expectOk, HIVEMIND, run, startSite, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.7'])
@@ -31,25 +31,26 @@ t.test(
   'producer tokens and updates of processes are refused through every node until upgrade finish',
   { skip },
   async t => {
-    const fleet = new Fleet({}, name => (name === 'a' && old !== null ? { hivemind: old.hivemind } : {}))
-    t.teardown(async () => await fleet.stop())
-    await fleet.init('a')
-    await fleet.join('b', 'a')
-    const admin = expectOk(await typeAt(fleet, 'a', 'access-token create root --permission admin')).stdout.trim()
+    const site = await startSite({
+      t,
+      each: name => (name === 'a' && old !== null ? { hivemind: old.hivemind } : {}),
+      nodes: { a: {}, b: { voter: false } }
+    })
+    const admin = expectOk(await typeAt(site, 'a', 'access-token create root --permission admin')).stdout.trim()
     const type = (node: string, line: string) =>
-      run([...line.split(' '), '--data-dir', fleet.agent(node).dataDir], HIVEMIND, { env: { HIVEMIND_TOKEN: admin } })
+      run([...line.split(' '), '--data-dir', site.node(node).dataDir], HIVEMIND, { env: { HIVEMIND_TOKEN: admin } })
     const createAt = (node: string) => type(node, 'access-token create web --events signed-up')
     const refusal = { stdout: /^$/, stderr: /HIVE_UPGRADE_PENDING/ }
     t.match(await createAt('b'), refusal, 'while a runs 0.1.7')
-    const enable = (pidFile: string): string => `role enable ${writeRole(fleet.directory, pidFile)} --on a --detach`
+    const enable = (pidFile: string): string => `role enable ${writeRole(site.directory, pidFile)} --on a --detach`
     for (const line of [enable('old'), 'process add watch --detach', enable('new')])
-      expectOk(await typeAt(fleet, 'a', line))
+      expectOk(await typeAt(site, 'a', line))
     const updateAt = (node: string) => type(node, 'process update a.db-1')
     t.match(await updateAt('b'), { stderr: /HIVE_UPGRADE_PENDING/ }, 'an update while a runs 0.1.7')
 
-    await stopAgent(fleet, 'a')
-    await fleet.start('a')
-    for (const { client } of fleet.agents.values())
+    await stopAgent(site, 'a')
+    await site.a.start()
+    for (const { client } of site.nodes.values())
       await until('the upgrade of a', async () => (await client.members()).every(({ version }) => version !== '0.1.7'))
     for (const node of ['a', 'b']) t.match(await createAt(node), refusal, `at ${node}, before upgrade finish`)
     for (const node of ['a', 'b'])

@@ -9,13 +9,13 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { get } from '../rig/clients/steady-clients.ts'
-import { until } from '../rig/fleet.ts'
+import { until } from '../rig/until.ts'
 import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.1')
 const upgrade = await import('./cluster/upgrade-steps.ts')
 const { clientsGoOn, cluster, hivemind, json, showsAll, step } = upgrade
-const { fleet } = cluster
+const { site } = cluster
 
 t.test('a cluster of 0.1.1 stores data of every kind', async t => {
   await upgrade.startCluster(old)
@@ -50,10 +50,10 @@ step('a new field of a route waits until the upgrade is finished', async t => {
 })
 
 step('upgrade finish gives the shipped roles their manifests, and clients notice nothing', async t => {
-  const { client } = fleet.agent('a')
+  const { client } = site.a
   const roles = async () => (await client.call('role-list')).items
   const nginxPids = (): readonly string[] =>
-    ['a', 'b'].map(node => readFileSync(join(fleet.agent(node).dataDir, 'roles/nginx/nginx.pid'), 'utf8'))
+    ['a', 'b'].map(node => readFileSync(join(site.node(node).dataDir, 'roles/nginx/nginx.pid'), 'utf8'))
   const before = await roles()
   const pids = nginxPids()
   await clientsGoOn(t, 'the steps before')

@@ -7,7 +7,7 @@
  */
 import t, { type Test } from 'tap'
 import { Ledger, order } from '../rig/fixtures/roles/ledger.ts'
-import { until } from '../rig/fleet.ts'
+import { until } from '../rig/until.ts'
 import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.6')
@@ -16,12 +16,12 @@ const { addDataSteps, addUpgradeSteps, applyText, start, type } = await import('
 const { findPresentUse, MEASURED, measureReplica } = await import('./cluster/measured-replica.ts')
 const { retireField, useRetiredField } = await import('./cluster/retired-field.ts')
 
-const ledger = new Ledger(cluster.fleet.directory, 'ledger')
+const ledger = new Ledger(cluster.site.directory, 'ledger')
 const ordered: number[] = []
 
 /** Append an event through each voter, whichever release it runs. */
 async function consumeEvents(t: Test): Promise<void> {
-  for (const node of ['a', 'b', 'c']) await order(cluster.fleet, node, ordered.push(ordered.length + 1))
+  for (const node of ['a', 'b', 'c']) await order(cluster.site, node, ordered.push(ordered.length + 1))
   t.strictSame(await ledger.through(ordered.length), ordered, 'the store has each event once, in order')
   // Without `resume`, an event may arrive again.
   t.strictSame([...new Set(await ledger.through(ordered.length, 'copies'))], ordered)

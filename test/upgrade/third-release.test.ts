@@ -10,9 +10,9 @@ import { createServer } from 'node:http'
 import { commandLineOf, processIds } from '@hivemind/system'
 import t from 'tap'
 import { get } from '../rig/clients/steady-clients.ts'
-import { run, until } from '../rig/fleet.ts'
-import { type Guest, HOSTS } from '../rig/steps/guests.ts'
+import { run, until } from '../rig/index.ts'
 import type { Release } from '../rig/installations.ts'
+import { type Guest, HOSTS } from '../rig/steps/guests.ts'
 import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.2')
@@ -53,7 +53,7 @@ const nodeOfVolume = async (): Promise<string> => (await listed('volume list'))[
 
 /** `node drain` would report that `fleet` and `certificates` have no other node. */
 async function setDraining(name: string, draining: boolean): Promise<void> {
-  await cluster.fleet.agent('a').client.call('member-drain', { params: { name }, body: { draining } })
+  await cluster.site.a.client.call('member-drain', { params: { name }, body: { draining } })
 }
 
 /** Drain the nodes of one release, that of the volume last, so that it can only go to the other release. */
@@ -157,14 +157,14 @@ step('the next release of the application finds the data in its volume', async t
   t.equal(await until('its answer', async () => /^200 .*two.*/s.exec(await notes())?.[0]), `${MOVED}start two\n`)
   t.match(await logs('new', '--release', '1'), /start one/, 'the log outlives a replica that 0.1.2 has made')
   t.match(await logs('old'), /start two/, 'the old command reads the logs of new nodes')
-  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.fleet.agent('a').dataDir]
+  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.site.a.dataDir]
   const limits = await run([...exec, '--', '/bin/busybox', 'cat', '/proc/1/limits'])
   t.match(limits, { stdout: /open files +777 / }, 'it runs as under Docker')
 })
 
 step('the volume of 0.1.2 is converted for backups, with its data', async t => {
   t.match(await apply('new', 'three', PROTECTED), { outcome: 'serving', release: 3 })
-  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.fleet.agent('a').dataDir]
+  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.site.a.dataDir]
   await until('btrfs', async () =>
     (await run([...exec, '--', '/bin/busybox', 'cat', '/proc/mounts'])).stdout.includes('/data btrfs')
   )

@@ -8,28 +8,28 @@ import { SSH_USAGE } from '@hivemind/contracts'
 import { monthOf } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import { ROOT } from '../../packaging/assemble.ts'
-import { expectOk, Fleet, until } from '../rig/fleet.ts'
-import { oldRelease, RELEASES } from '../rig/old-release.ts'
+import { expectOk, Site, until } from '../rig/index.ts'
 import { Installations, type Release } from '../rig/installations.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.7'])
 const skip = old === null && 'the history does not contain the commit'
 const MONTH = monthOf(Date.now())
 
-const fleet: Fleet = new Fleet({}, name => ({ hivemind: programs.hivemind(name) }))
-const programs = new Installations(fleet.directory)
-t.teardown(async () => await fleet.stop())
+const site: Site = new Site({ each: name => ({ hivemind: programs.hivemind(name) }) })
+const programs = new Installations(site.directory)
+t.teardown(async () => await site.stop())
 
-const attempt = async (line: string) => await fleet.run('a', [...line.split(' '), '--timeout', '60s'])
+const attempt = async (line: string) => await site.a.try(line, '--timeout', '60s')
 const type = async (line: string): Promise<string> => expectOk(await attempt(line)).stdout
 
 async function install(node: string, release: Release): Promise<void> {
   const versionOf = async (): Promise<string | undefined> =>
-    (await fleet.agent('a').client.members()).find(({ name }) => name === node)?.version
+    (await site.a.client.members()).find(({ name }) => name === node)?.version
   const before = await versionOf()
   programs.install(node, release)
-  for (const verb of ['stop', 'start']) expectOk(await fleet.run(node, ['agent', verb]))
-  fleet.started(node)
+  for (const verb of ['stop', 'start']) await site.node(node).run('agent', verb)
+  site.node(node).adoptAgent()
   await until(`the release of ${node}`, async () => (await versionOf()) !== before)
   await until('the accounts role', async () => /eve/.test(await type(`user usage --month ${MONTH}`)))
 }
@@ -45,8 +45,8 @@ t.test('the setting is refused until the upgrade is finished, and then works', {
   await programs.assemble('old', old?.root ?? '')
   await programs.assemble('new', ROOT)
   for (const node of ['a', 'b']) programs.install(node, 'old')
-  await fleet.init('a')
-  await fleet.join('b', 'a')
+  await site.init('a')
+  await site.join('b', 'a')
   await type('role enable accounts')
   const counts = { node: 'former', at: Date.now(), users: [['eve', 42, { [`${MONTH}-01`]: 42 }]] }
   await type(`resource create ssh-usage former.0 -d ${JSON.stringify(counts)}`)

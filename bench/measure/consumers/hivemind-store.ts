@@ -1,8 +1,6 @@
 /** Three voters with default settings, whose readers are roles. */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import type { Cleanup } from '../../../test/rig/cleanup.ts'
-import { Fleet, until } from '../../../test/rig/fleet.ts'
+import { type Cleanup, Site, until } from '../../../test/rig/index.ts'
 import type { EventStore } from './event-store.ts'
 import type { Reading } from './meter.ts'
 
@@ -19,12 +17,11 @@ export const role = readingRole(${JSON.stringify(reading)})
 `
 
 export async function startHivemindStore(cleanup: Cleanup): Promise<HivemindStore> {
-  const fleet = new Fleet()
-  cleanup.add(() => fleet.killAll())
-  const agents = await fleet.voters(3)
+  const site = new Site({ cleanup })
+  const agents = await site.voters(3)
   for (const { client } of agents) cleanup.add(() => client.close())
-  const leader = await fleet.leader()
-  const follower = fleet.agent(leader.name === 'c' ? 'b' : 'c')
+  const leader = await site.leader()
+  const follower = site.node(leader.name === 'c' ? 'b' : 'c')
   const { client } = leader
   return {
     name: 'hivemind',
@@ -32,10 +29,10 @@ export async function startHivemindStore(cleanup: Cleanup): Promise<HivemindStor
     append: (topic, orders) =>
       Promise.all(orders.map(payload => client.log.append({ type: `bench.${topic}`, payload }, DEADLINE))),
     async startReader(reading) {
-      if ((await fleet.leader()) !== leader)
+      if ((await site.leader()) !== leader)
         await client.call('control-plane-transfer', { body: { to: leader.name } }, DEADLINE)
       const params = { name: reading.name }
-      const at = join(fleet.directory, `${reading.name}.ts`)
+      const at = site.path(`${reading.name}.ts`)
       writeFileSync(at, sourceOf(reading))
       await client.call('role-enable', { body: { source: { type: 'path', at }, members: [follower.name] } }, DEADLINE)
       await until(
@@ -45,8 +42,8 @@ export async function startHivemindStore(cleanup: Cleanup): Promise<HivemindStor
       return () => client.call('role-disable', { params }, DEADLINE)
     },
     async restartFollower() {
-      await fleet.kill(follower.name)
-      await fleet.start(follower.name)
+      await site.node(follower.name).kill()
+      await site.node(follower.name).start()
       return follower.pid
     }
   }

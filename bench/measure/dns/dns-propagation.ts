@@ -1,7 +1,6 @@
 /** Measures the time from a change in a cluster until both of its name servers answer accordingly. */
 import { Resolver } from 'node:dns/promises'
-import { Fleet, until } from '../../../test/rig/fleet.ts'
-import { freePort } from '../../../test/rig/ports.ts'
+import { freePort, Site, until } from '../../../test/rig/index.ts'
 import { type Quantiles, quantilesOf } from '../quantiles.ts'
 
 export interface Propagation {
@@ -18,41 +17,41 @@ const HOST = 'h'
 
 /** @param services - number of services to register, one after the other */
 export async function measurePropagation(services: number): Promise<Propagation> {
-  const fleet = new Fleet()
+  const site = new Site()
   try {
-    const resolvers = await startServers(fleet)
-    await register(fleet, resolvers, 'first')
+    const resolvers = await startServers(site)
+    await register(site, resolvers, 'first')
     const registered: number[] = []
     for (let at = 0; at < services; at++) {
-      registered.push(await register(fleet, resolvers, `s${at}`))
-      await askHost(fleet, 'deregister', { name: `s${at}` }) // The number of services per node is limited.
+      registered.push(await register(site, resolvers, `s${at}`))
+      await askHost(site, 'deregister', { name: `s${at}` }) // The number of services per node is limited.
     }
     const killed: number[] = []
     for (let kill = 0; kill < KILLS; kill++) {
       const killedAt = performance.now()
-      await fleet.kill(HOST)
+      await site.node(HOST).kill()
       killed.push(await waitForAnswers(resolvers, 'first.service.hive.test', false, killedAt))
-      await fleet.start(HOST)
+      await site.node(HOST).start()
       await waitForAnswers(resolvers, 'first.service.hive.test', true, performance.now())
     }
     return { registered: quantilesOf(registered), killed: quantilesOf(killed) }
   } finally {
-    await fleet.stop()
+    await site.stop()
   }
 }
 
 /** Start three voters, the host and two name servers. @returns a resolver for each name server */
-async function startServers(fleet: Fleet): Promise<readonly Resolver[]> {
-  await fleet.voters(3)
-  for (const name of [...SERVERS, HOST]) await fleet.join(name, 'a')
+async function startServers(site: Site): Promise<readonly Resolver[]> {
+  await site.voters(3)
+  for (const name of [...SERVERS, HOST]) await site.join(name, 'a')
   const ports = await Promise.all(SERVERS.map(() => freePort()))
-  const { client } = await fleet.leader()
+  const { client } = await site.leader()
   const listen = Object.fromEntries(SERVERS.map((server, at) => [server, `127.0.0.1:${ports[at]}`]))
   const config = { zone: 'hive.test', listen, responsesPerSecond: 0 }
   await client.call('role-enable', { body: { source: { type: 'package', at: 'host' }, members: [HOST] } })
   await client.call('role-enable', { body: { source: { type: 'package', at: 'dns' }, members: [...SERVERS], config } })
   const isReady = async (node: string, name: string): Promise<boolean> =>
-    (await fleet.agent(node).client.call('role-show', { params: { name } })).item.here?.state === 'ready'
+    (await site.node(node).client.call('role-show', { params: { name } })).item.here?.state === 'ready'
   await until(
     'the roles to be ready',
     async () => (await isReady(HOST, 'host')) && (await isReady('d', 'dns')) && (await isReady('e', 'dns'))
@@ -64,14 +63,14 @@ async function startServers(fleet: Fleet): Promise<readonly Resolver[]> {
   })
 }
 
-async function register(fleet: Fleet, resolvers: readonly Resolver[], name: string): Promise<number> {
+async function register(site: Site, resolvers: readonly Resolver[], name: string): Promise<number> {
   const startedAt = performance.now()
-  await askHost(fleet, 'register', { name, port: 80 })
+  await askHost(site, 'register', { name, port: 80 })
   return await waitForAnswers(resolvers, `${name}.service.hive.test`, true, startedAt)
 }
 
-const askHost = async (fleet: Fleet, ask: string, input: Record<string, string | number>): Promise<unknown> =>
-  await fleet.agent(HOST).client.call('role-ask', { params: { name: 'host', ask }, body: { input } })
+const askHost = async (site: Site, ask: string, input: Record<string, string | number>): Promise<unknown> =>
+  await site.node(HOST).client.call('role-ask', { params: { name: 'host', ask }, body: { input } })
 
 /**
  * Query every five milliseconds until all servers have an address for a name, or none has.

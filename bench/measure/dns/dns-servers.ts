@@ -6,8 +6,7 @@ import { copyFileSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { until } from '../../../test/rig/fleet.ts'
-import { freePort } from '../../../test/rig/ports.ts'
+import { freePort, until } from '../../../test/rig/index.ts'
 import { SERVER_PATH } from '../processes.ts'
 
 export interface DnsServer {

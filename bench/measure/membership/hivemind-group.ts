@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '@hivemind/api'
-import { type Agent, expectOk, Fleet, type RunningCommand, startCommand, until } from '../../../test/rig/fleet.ts'
+import { expectOk, type Node, type RunningCommand, Site, startCommand, until } from '../../../test/rig/index.ts'
 import { EventTracker, type TrackedEvent } from '../event-tracker.ts'
 import { leaveCluster } from './leave.ts'
 import { type MemberGroup, waitForAll } from './member-group.ts'
@@ -31,7 +31,7 @@ export async function startHivemindGroup(): Promise<HivemindAgents> {
 class HivemindGroup implements HivemindAgents {
   readonly product = 'hivemind'
   readonly tracker = new EventTracker()
-  readonly #fleet = new Fleet({ NODE_EXTRA_CA_CERTS: undefined })
+  readonly #site = new Site({ env: { NODE_EXTRA_CA_CERTS: undefined } })
   readonly #streams = new Map<string, AbortController>()
   readonly #errors: string[] = []
   /** Agents in the foreground, which log to their terminal. */
@@ -40,18 +40,18 @@ class HivemindGroup implements HivemindAgents {
   #added = 0
 
   async init(): Promise<void> {
-    for (const { name } of await this.#fleet.voters(VOTERS.length)) this.#follow(name)
+    for (const { name } of await this.#site.voters(VOTERS.length)) this.#follow(name)
     const { item } = await this.client('a').call('join-token-create', { body: { uses: 10_000 } })
-    this.#tokenFile = join(this.#fleet.directory, 'token')
+    this.#tokenFile = this.#site.path('token')
     writeFileSync(this.#tokenFile, item.token)
   }
 
   running(): readonly string[] {
-    return [...this.#fleet.agents.values()].filter(({ pid }) => pid !== 0).map(({ name }) => name)
+    return [...this.#site.nodes.values()].filter(({ pid }) => pid !== 0).map(({ name }) => name)
   }
 
   pid(name: string): number {
-    return this.#fleet.agent(name).pid
+    return this.#site.node(name).pid
   }
 
   async grow(members: number): Promise<void> {
@@ -64,32 +64,32 @@ class HivemindGroup implements HivemindAgents {
 
   /** Join like `hivemind join`, without a process for the command. */
   async #add(name: string): Promise<void> {
-    const { dataDir, address, client } = await this.#fleet.addAgent(name)
-    const start = { type: 'join', peers: [this.#fleet.agent('a').address], voter: false, tokenFile: 'join-token' }
+    const { dataDir, address, client } = await this.#site.add(name)
+    const start = { type: 'join', peers: [this.#site.a.address], voter: false, tokenFile: 'join-token' }
     mkdirSync(dataDir, { mode: 0o700 })
     writeFileSync(join(dataDir, 'join-token'), readFileSync(this.#tokenFile))
     writeFileSync(join(dataDir, 'agent.json'), JSON.stringify({ name, listen: [address], start }))
-    await this.#fleet.start(name)
+    await this.#site.node(name).start()
     await until(`${name} to be a member`, async () => (await client.status()).phase === 'member')
     this.#follow(name)
   }
 
   kill(name: string): void {
     process.kill(this.pid(name), 'SIGKILL')
-    this.#fleet.agent(name).pid = 0
+    this.#site.node(name).pid = 0
     this.#unfollow(name)
   }
 
   async restart(name: string): Promise<void> {
     this.#foreground.delete(name)
-    await this.#fleet.start(name)
+    await this.#site.node(name).start()
     this.#follow(name)
     await waitForAll(this)
   }
 
   async leave(name: string): Promise<void> {
     this.#unfollow(name)
-    await leaveCluster(this.#fleet, name)
+    await leaveCluster(this.#site, name)
   }
 
   canLeave(name: string): boolean {
@@ -97,13 +97,13 @@ class HivemindGroup implements HivemindAgents {
   }
 
   async standby(name: string): Promise<void> {
-    const command = startCommand(['agent', 'run', '--standby', '--data-dir', join(this.#fleet.directory, name)])
+    const command = startCommand(['agent', 'run', '--standby', '--data-dir', this.#site.path(name)])
     this.#foreground.set(name, command)
     await until(`${name} to wait for a cluster`, async () => command.written().includes('waiting for a cluster'))
   }
 
   async join(name: string): Promise<void> {
-    const { result } = await this.#fleet.tryJoin(name, 'a', ['--token-file', this.#tokenFile])
+    const { result } = await this.#site.tryJoin(name, 'a', ['--token-file', this.#tokenFile])
     expectOk(result)
     this.#follow(name)
   }
@@ -113,7 +113,7 @@ class HivemindGroup implements HivemindAgents {
   }
 
   check(): void {
-    for (const { name, dataDir } of this.#fleet.agents.values()) {
+    for (const { name, dataDir } of this.#site.nodes.values()) {
       const log = this.#foreground.get(name)?.written() ?? readFileSync(join(dataDir, 'agent.log'), 'utf8')
       const error = log.split('\n').find(line => /"level":"(error|fatal)"|^error/.test(line))
       if (error !== undefined) this.#errors.push(`${name}: ${error}`)
@@ -123,21 +123,21 @@ class HivemindGroup implements HivemindAgents {
 
   async stop(): Promise<void> {
     for (const name of [...this.#streams.keys()]) this.#unfollow(name)
-    await this.#fleet.stop()
+    await this.#site.stop()
   }
 
   client(name: string): Client {
-    return this.#fleet.agent(name).client
+    return this.#site.node(name).client
   }
 
   directory(name: string): string {
-    return this.#fleet.agent(name).dataDir
+    return this.#site.node(name).dataDir
   }
 
   #follow(name: string): void {
     const stop = new AbortController()
     this.#streams.set(name, stop)
-    this.#track(this.#fleet.agent(name), stop.signal).catch(error => {
+    this.#track(this.#site.node(name), stop.signal).catch(error => {
       if (!stop.signal.aborted) this.#errors.push(`${name}: ${String(error)}`)
     })
   }
@@ -148,7 +148,7 @@ class HivemindGroup implements HivemindAgents {
   }
 
   /** Read the log from its first entry, since the names of members are in the entries of their joins. */
-  async #track({ name, client }: Agent, signal: AbortSignal): Promise<void> {
+  async #track({ name, client }: Node, signal: AbortSignal): Promise<void> {
     const names = new Map<string, string>()
     for await (const { type, payload } of client.log.follow({ from: 1, signal })) {
       const event = eventOf(type, (payload ?? {}) as Payload, names) // A no-op entry has no payload.

@@ -1,10 +1,10 @@
 /** Lets an agent of a test fleet leave its cluster. */
 import { HivemindError } from '@hivemind/base'
-import { type Fleet, isAlive, until } from '../../../test/rig/fleet.ts'
+import { isAlive, type Site, until } from '../../../test/rig/index.ts'
 
 /** Call `leave` on the agent's own API, and wait for the end of its process. */
-export async function leaveCluster(fleet: Fleet, name: string): Promise<void> {
-  const agent = fleet.agent(name)
+export async function leaveCluster(site: Site, name: string): Promise<void> {
+  const agent = site.node(name)
   const { client, pid } = agent
   await client.call('leave', { body: {} }).catch((error: unknown) => {
     // The other members may disconnect the agent before it has answered.
@@ -12,6 +12,6 @@ export async function leaveCluster(fleet: Fleet, name: string): Promise<void> {
   })
   agent.pid = 0
   await until(`the end of ${name}`, async () => !isAlive(pid))
-  fleet.agents.delete(name)
+  site.nodes.delete(name)
   client.close()
 }

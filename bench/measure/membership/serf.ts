@@ -1,7 +1,6 @@
 /** Starts a serf agent on loopback. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { until } from '../../../test/rig/fleet.ts'
-import { freePort } from '../../../test/rig/ports.ts'
+import { freePort, until } from '../../../test/rig/index.ts'
 import { type TimedCommand, timeCommands } from '../processes.ts'
 
 export interface SerfAgent {

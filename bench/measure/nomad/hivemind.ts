@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expectOk, Fleet, until } from '../../../test/rig/fleet.ts'
+import { expectOk, Site, until } from '../../../test/rig/index.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /** Each text differs from the earlier ones, because nodes keep the code that they have unpacked. */
@@ -15,16 +15,16 @@ export const role = defineRole({
 })`
 
 export async function startHivemind(): Promise<Scheduler> {
-  const fleet = new Fleet()
-  const [source, markFile] = [join(fleet.directory, 'program'), join(fleet.directory, 'mark')]
+  const site = new Site()
+  const [source, markFile] = [site.path('program'), site.path('mark')]
   mkdirSync(source)
-  await fleet.voters(3)
-  const type = async (...words: readonly string[]): Promise<void> => void expectOk(await fleet.run('a', words))
+  await site.voters(3)
+  const type = async (...words: readonly string[]): Promise<void> => void expectOk(await site.a.try(words))
   async function run(): Promise<void> {
     writeFileSync(join(source, 'index.ts'), role(markFile))
     await type('role', 'enable', source)
   }
-  const { hivemind, dataDir } = fleet.agent('a')
+  const { hivemind, dataDir } = site.a
   return {
     name: 'hivemind',
     markFile,
@@ -36,12 +36,12 @@ export async function startHivemind(): Promise<Scheduler> {
       await type('role', 'move', 'program', node)
     },
     remove: async () => await type('role', 'disable', 'program', '--yes'),
-    leader: async () => (await fleet.leader()).name,
-    cutPower: async node => await fleet.kill(node),
+    leader: async () => (await site.leader()).name,
+    cutPower: async node => await site.node(node).kill(),
     async boot(node) {
-      await fleet.start(node)
-      await until(`${node} to be back`, async () => (await fleet.run(node, ['status'])).code === 0)
+      await site.node(node).start()
+      await until(`${node} to be back`, async () => (await site.node(node).try('status')).code === 0)
     },
-    stop: async () => await fleet.stop()
+    stop: async () => await site.stop()
   }
 }

@@ -2,13 +2,12 @@
 import { cpSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { unpackPackages } from '../../../test/rig/programs/debian-packages.ts'
 import { Docker } from '../../../test/docker/engines/docker.ts'
 import { HOST } from '../../../test/docker/engines/engine.ts'
 import { writeImage } from '../../../test/rig/fixtures/images/image-archive.ts'
-import { AppHosts } from '../../../test/rig/steps/applications.ts'
-import { type Cleanup, runSystem } from '../../../test/rig/cleanup.ts'
-import { expectOk, until } from '../../../test/rig/fleet.ts'
+import { type Cleanup, runSystem, type Site, until } from '../../../test/rig/index.ts'
+import { unpackPackages } from '../../../test/rig/programs/debian-packages.ts'
+import { appSite } from '../../../test/rig/steps/applications.ts'
 
 export interface Deployment {
   readonly replicas: number
@@ -58,31 +57,31 @@ export function buildImage(directory: string): string {
 
 /** @param program - `hivemind` of another release */
 export async function startHivemind(cleanup: Cleanup, image: string, program?: string): Promise<Deploy> {
-  const cluster = new AppHosts(cleanup, HOST.name, program)
-  await startNode(cluster, image)
+  const site = appSite({ cleanup, own: HOST.name, hivemind: program })
+  await startNode(site, image)
   return async (file, deployment) => {
     writeFileSync(file, composeText(deployment, 'box'))
-    await applyFile(cluster, 'shop', file)
+    await applyFile(site, 'shop', file)
   }
 }
 
 /** @returns the directory of its guests */
-export async function startNode(cluster: AppHosts, image: string): Promise<string> {
-  await cluster.fleet.init(HOST.name)
+export async function startNode(site: Site, image: string): Promise<string> {
+  await site.init(HOST.name)
   // The disks of replicas are reserved. In a sparse file, as Docker has one here, they take no real space.
-  const directory = join(cluster.fleet.directory, 'guests')
+  const directory = site.path('guests')
   runSystem('mkfs.ext4', '-q', '-E', 'lazy_itable_init=1,lazy_journal_init=1', `${directory}.ext4`, '256G')
   runSystem('mount', '--mkdir', '-o', 'loop,noinit_itable', `${directory}.ext4`, directory)
-  await cluster.hivemind('role', 'enable', 'hypervisor', '--set', `directory=${directory}`)
-  for (const role of ['nginx', 'hivemind-deployer', 'certificates']) await cluster.hivemind('role', 'enable', role)
-  await until('the role placement', async () => await cluster.hivemind('volume', 'list'))
-  await cluster.hivemind('image', 'import', 'box', image)
+  await site.run('role enable hypervisor --set', `directory=${directory}`)
+  for (const role of ['nginx', 'hivemind-deployer', 'certificates']) await site.run('role enable', role)
+  await until('the role placement', async () => await site.run('volume list'))
+  await site.run('image import box', image)
   return directory
 }
 
-export async function applyFile({ fleet }: AppHosts, name: string, file: string): Promise<void> {
+export async function applyFile(site: Site, name: string, file: string): Promise<void> {
   const words = ['apply', '-f', file, '--yes', '--wait', '10m', '--timeout', '60s']
-  expectOk(await fleet.run(HOST.name, words, { env: { COMPOSE_PROJECT_NAME: name } }))
+  await site.node(HOST.name).run(words, { env: { COMPOSE_PROJECT_NAME: name } })
 }
 
 /** Downloads what the cache lacks, so call it once before `enterOwnNetwork`. */

@@ -7,9 +7,8 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import { Docker } from '../../../test/docker/engines/docker.ts'
 import { HOST } from '../../../test/docker/engines/engine.ts'
-import type { AppHosts } from '../../../test/rig/steps/applications.ts'
-import { type Cleanup, runSystem } from '../../../test/rig/cleanup.ts'
-import { until } from '../../../test/rig/fleet.ts'
+import { type Cleanup, type Site as Fleet, runSystem, until } from '../../../test/rig/index.ts'
+import { powerOff as powerOff2 } from '../../../test/rig/steps/applications.ts'
 import { applyFile, importIntoSwarm, installSwarm, POLL_MS, type Service, startNode } from './orchestrators.ts'
 
 /** The bench must run on this host, because Swarm has no proxy here through which another one could reach the sites. */
@@ -104,16 +103,17 @@ export function usedMiB(server: SiteServer): number {
   return ((blocks - bfree) * bsize) / 2 ** 20
 }
 
-export async function startHivemindServer(cluster: AppHosts, image: string): Promise<SiteServer> {
-  const { fleet, network } = cluster
+export async function startHivemindServer(cluster: Fleet, image: string): Promise<SiteServer> {
+  const fleet = cluster
+  const { network } = fleet
   const directory = await startNode(cluster, image)
   return {
     namespace: network.namespaceFile(HOST.name),
     disk: () => directory,
     deploy: async site => await applyFile(cluster, site.name, writeComposeFile(fleet.directory, site)),
     pages: async sites => await Promise.all(sites.map(({ name }) => requestPage(HOST.address, `${name}.test`))),
-    powerOff: async () => await cluster.powerOff(HOST.name, directory),
-    boot: async () => await fleet.start(HOST.name)
+    powerOff: async () => await powerOff2(cluster, HOST.name, directory),
+    boot: async () => await fleet.node(HOST.name).start()
   }
 }
 
@@ -121,7 +121,7 @@ interface Bridge {
   readonly Containers: Readonly<Record<string, { readonly IPv4Address: string }>>
 }
 
-export async function startSwarmServer({ network }: AppHosts, image: string, cleanup: Cleanup): Promise<SiteServer> {
+export async function startSwarmServer({ network }: Fleet, image: string, cleanup: Cleanup): Promise<SiteServer> {
   const host = { network, name: SWARM_HOST }
   const docker = await Docker.start(cleanup, { root: installSwarm(), storage: 'overlay2', host })
   await docker.command('swarm', 'init', '--advertise-addr', network.ip(SWARM_HOST))

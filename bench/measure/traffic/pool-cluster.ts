@@ -7,7 +7,7 @@ import { local, MachineDirectory } from '../../../packages/roles/fleet/src/local
 import { killProcesses } from '../../../packages/roles/fleet/src/local/machine-processes.ts'
 import { interfaceOf } from '../../../packages/roles/fleet/src/local/network.ts'
 import { SshClients } from '../../../packages/tools/lab/src/clients/ssh-clients.ts'
-import { expectOk, Fleet, until } from '../../../test/rig/fleet.ts'
+import { Site, until } from '../../../test/rig/index.ts'
 
 export const CAPACITY = 10
 export const SSH_PORT = 2_222
@@ -22,7 +22,7 @@ export interface Machine {
 
 /** It needs a network of its own, so its ports are fixed. */
 export class PoolCluster implements AsyncDisposable {
-  readonly fleet: Fleet
+  readonly site: Site
   readonly host: string
   readonly #directory: string
   readonly #machines: MachineDirectory
@@ -31,19 +31,19 @@ export class PoolCluster implements AsyncDisposable {
 
   constructor(host: string) {
     this.host = host
-    this.fleet = new Fleet({}, name => ({ address: `${host}:${7_400 + VOTERS.indexOf(name)}` }))
-    this.#directory = join(this.fleet.directory, 'machines')
+    this.site = new Site({ each: name => ({ address: `${host}:${7_400 + VOTERS.indexOf(name)}` }) })
+    this.#directory = this.site.path('machines')
     this.#machines = new MachineDirectory(this.#directory)
   }
 
   async start(): Promise<void> {
-    await this.fleet.voters(VOTERS.length)
+    await this.site.voters(VOTERS.length)
     const machines = { directory: this.#directory, command: [process.execPath, HIVEMIND], isolation: 'namespaces' }
     await this.enable('fleet', `--on ${VOTERS}`, { providers: { local: machines } })
   }
 
   async hivemind(line: string, ...more: readonly string[]): Promise<string> {
-    return expectOk(await this.fleet.run(this.#living.name, [...line.split(' '), ...more, '--timeout', '60s'])).stdout
+    return await this.site.node(this.#living.name).run(line, ...more, '--timeout', '60s')
   }
 
   async enable(role: string, where: string, settings: object = {}): Promise<void> {
@@ -51,7 +51,7 @@ export class PoolCluster implements AsyncDisposable {
   }
 
   get #living() {
-    return this.fleet.agent(VOTERS.find(name => this.fleet.agent(name).pid !== 0) ?? '')
+    return this.site.node(VOTERS.find(name => this.site.node(name).pid !== 0) ?? '')
   }
 
   async ask<Row>(role: string, ask: string): Promise<readonly Row[]> {
@@ -85,7 +85,7 @@ export class PoolCluster implements AsyncDisposable {
 
   /** Make the machines of the pool `px` ssh proxies. @returns their clients */
   async startProxies(settings: object = {}): Promise<SshClients> {
-    const keys = join(this.fleet.directory, 'keys')
+    const keys = this.site.path('keys')
     const keyFile = join(keys, 'user')
     const hostKey = join(keys, 'host')
     const knownHostsFile = join(keys, 'known_hosts')
@@ -141,8 +141,8 @@ export class PoolCluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#clients?.stop()
-    for (const { name, pid } of this.fleet.agents.values()) if (pid !== 0) await this.fleet.kill(name)
+    for (const { name, pid } of this.site.nodes.values()) if (pid !== 0) await this.site.node(name).kill()
     for (const { machine } of this.#machines.read()) await this.delete(machine)
-    await this.fleet.stop()
+    await this.site.stop()
   }
 }

@@ -1,12 +1,7 @@
-/**
- * Sends the first day's highest rise of a trace, in three minutes, to real agents: nginx, `fleet`, and its machines.
- */
-import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { local, MachineDirectory } from '../../../packages/roles/fleet/src/local/local.ts'
 import { HttpClients } from '../../../packages/tools/lab/src/clients/http-clients.ts'
-import { expectOk, Fleet, run, until } from '../../../test/rig/fleet.ts'
-import { freePort } from '../../../test/rig/ports.ts'
+import { expectOk, freePort, run, Site, until } from '../../../test/rig/index.ts'
 import type { Trace } from './load-traces.ts'
 
 export interface Figures {
@@ -44,13 +39,13 @@ const STEPS = 20
 export async function sendToAgents({ loads }: Trace, hivemind: string): Promise<AgentFigures> {
   const first = Math.max(0, loads.indexOf(Math.max(...loads.slice(0, 1_440))) - BEFORE_TOP)
   const part = loads.slice(first, first + SECONDS)
-  const fleet = new Fleet({}, () => ({ hivemind }))
-  const directory = join(fleet.directory, 'machines')
+  const site = new Site({ each: () => ({ hivemind }) })
+  const directory = site.path('machines')
   const machines = new MachineDirectory(directory)
   const port = await freePort()
   const clients = new HttpClients([`http://127.0.0.1:${port}/`], HOST)
   try {
-    await start(fleet, hivemind, directory, port)
+    await start(site, hivemind, directory, port)
     await until('an answer', async () => await clients.ask(`http://127.0.0.1:${port}/`))
     const figures = await send(
       clients,
@@ -61,17 +56,17 @@ export async function sendToAgents({ loads }: Trace, hivemind: string): Promise<
   } finally {
     clients.stop()
     // nginx outlives an agent that is killed.
-    for (const { dataDir } of fleet.agents.values()) {
+    for (const { dataDir } of site.nodes.values()) {
       for (const role of ['fleet', 'nginx'])
         await run(['role', 'disable', role, '--yes', '--data-dir', dataDir], hivemind)
     }
     for (const { machine } of machines.read()) await local({ directory, command: [] }).delete(machine)
-    await fleet.stop()
+    await site.stop()
   }
 }
 
-async function start(fleet: Fleet, hivemind: string, directory: string, port: number): Promise<void> {
-  const { dataDir } = await fleet.init()
+async function start(site: Site, hivemind: string, directory: string, port: number): Promise<void> {
+  const { dataDir } = await site.init()
   const command = async (line: string, ...more: readonly string[]): Promise<unknown> =>
     expectOk(await run([...line.split(' '), ...more, '--data-dir', dataDir, '--timeout', '60s'], hivemind))
   const enable = async (role: string, settings: object): Promise<unknown> =>

@@ -3,9 +3,8 @@ import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { run } from '@hivemind/system'
 import { NGINX } from '../../../packages/roles/nginx/src/files.ts'
-import { runSystem } from '../../../test/rig/cleanup.ts'
 import { get } from '../../../test/rig/clients/steady-clients.ts'
-import { until } from '../../../test/rig/fleet.ts'
+import { runSystem, until } from '../../../test/rig/index.ts'
 import {
   DOCKER_HOST,
   figureIn,
@@ -44,11 +43,11 @@ export async function* measureRedis(testbed: Testbed): AsyncGenerator<Row> {
 
 export async function* measureLink(testbed: Testbed): AsyncGenerator<Row> {
   const {
-    cluster,
+    cluster: site,
     cluster: { network }
   } = testbed
-  await cluster.fleet.join(SECOND_NODE, NODE)
-  for (const node of [NODE, SECOND_NODE]) await cluster.hivemind('node', 'tag', node, `host=${node}`)
+  await site.join(SECOND_NODE, NODE)
+  for (const node of [NODE, SECOND_NODE]) await site.run('node tag', node, `host=${node}`)
   const on = (node: string): object => ({ placement: { constraints: [`node.labels.host == ${node}`] } })
   const services = { redis: { ...REDIS, deploy: on(SECOND_NODE) }, client: { ...REDIS_CLIENT, deploy: on(NODE) } }
   await using application = await testbed.deploy('link', { services }, ['hivemind'])

@@ -1,6 +1,5 @@
 /** The parts of `bench -- workload` that use the disk: PostgreSQL on a volume, and the disks of replicas. */
-import { runSystem } from '../../../test/rig/cleanup.ts'
-import { until } from '../../../test/rig/fleet.ts'
+import { runSystem, until } from '../../../test/rig/index.ts'
 import { sum } from '../profiling/footprint.ts'
 import {
   type Application,

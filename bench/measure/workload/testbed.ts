@@ -10,9 +10,8 @@ import { Docker } from '../../../test/docker/engines/docker.ts'
 import type { Engine, Project } from '../../../test/docker/engines/engine.ts'
 import { Hivemind } from '../../../test/docker/engines/hivemind.ts'
 import { buildImage, type ImageName } from '../../../test/rig/fixtures/images/debian-images.ts'
-import { AppHosts } from '../../../test/rig/steps/applications.ts'
-import { type Cleanup, runSystem } from '../../../test/rig/cleanup.ts'
-import { expectOk, until } from '../../../test/rig/fleet.ts'
+import { type Cleanup, expectOk, runSystem, type Site, until } from '../../../test/rig/index.ts'
+import { appSite } from '../../../test/rig/steps/applications.ts'
 import { quantilesOf } from '../quantiles.ts'
 
 export const [NODE, SECOND_NODE, DOCKER_HOST] = ['a', 'b', 'c'] as const
@@ -72,38 +71,38 @@ export async function compareOnce(
 }
 
 export class Testbed {
-  readonly cluster: AppHosts
+  readonly cluster: Site
   readonly docker: Docker
   readonly options: Options
   readonly #engines: Readonly<Record<Side, Engine>>
 
-  private constructor(cluster: AppHosts, docker: Docker, options: Options) {
-    this.cluster = cluster
+  private constructor(site: Site, docker: Docker, options: Options) {
+    this.cluster = site
     this.docker = docker
     this.options = options
-    this.#engines = { baseline: docker, hivemind: new Hivemind(cluster) }
+    this.#engines = { baseline: docker, hivemind: new Hivemind(site) }
   }
 
   static async start(cleanup: Cleanup, options: Options): Promise<Testbed> {
     if (runSystem('stat', '--file-system', '--format=%T', tmpdir()) === 'tmpfs\n')
       throw new Error(`${tmpdir()} is in memory: set TMPDIR to a folder on a disk`)
-    const cluster = new AppHosts(cleanup)
-    const host = { network: cluster.network, name: DOCKER_HOST }
+    const site = appSite({ cleanup })
+    const host = { network: site.network, name: DOCKER_HOST }
     const docker = await Docker.start(cleanup, { storage: 'overlay2', hasOwnDisk: false, host })
-    await cluster.fleet.init(NODE)
-    await cluster.hivemind('role', 'enable', 'hypervisor')
-    await until('the role placement', async () => await cluster.hivemind('volume', 'list'))
-    return new Testbed(cluster, docker, options)
+    await site.init(NODE)
+    await site.run('role enable hypervisor')
+    await until('the role placement', async () => await site.run('volume list'))
+    return new Testbed(site, docker, options)
   }
 
   /** Where a side keeps its images, containers and volumes. */
   directoryOf(side: Side): string {
-    return side === 'baseline' ? this.docker.directory : this.cluster.fleet.agent(NODE).dataDir
+    return side === 'baseline' ? this.docker.directory : this.cluster.node(NODE).dataDir
   }
 
   /** A folder for files of the bench itself. */
   folder(name: string): string {
-    const path = join(this.cluster.fleet.directory, 'bench', name)
+    const path = join(this.cluster.directory, 'bench', name)
     mkdirSync(path, { recursive: true })
     return path
   }

@@ -1,7 +1,6 @@
 /** Runs the unit tests of the examples that need PostgreSQL, in a network namespace. */
 import t, { type Test } from 'tap'
-import { runSystem } from '../../../test/rig/cleanup.ts'
-import { enterOwnNetwork, networkUnavailable } from '../../../test/rig/hosts/network.ts'
+import { enterOwnNetwork, networkUnavailable, runSystem } from '../../../test/rig/index.ts'
 import { Postgres, postgresUnavailable, query } from '../../../test/rig/programs/postgres.ts'
 import { unitTestFailure } from '../../testing/example-projects.ts'
 

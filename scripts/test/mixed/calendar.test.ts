@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client } from '@hivemind/api'
 import t from 'tap'
-import { mismatch, pathOf } from '../../mutants/mutant.ts'
 import {
   DAY_MS,
   drawCalendar,
@@ -16,6 +15,7 @@ import {
 } from '../../../test/torture/calendar/dates.ts'
 import { CALENDAR_BUGS } from '../../../test/torture/calendar/planted.ts'
 import { expectAsleep } from '../../../test/torture/calendar/rest.ts'
+import { mismatch, pathOf } from '../../mutants/mutant.ts'
 
 const calendars = Array.from({ length: 100 }, (_, seed) => drawCalendar(seed + 1, 2_027 + (seed % 8)))
 

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { newLedger } from '../../../test/rig/clients/writers.ts'
-import { mismatch, pathOf } from '../../mutants/mutant.ts'
 import { ExpectedEvents, taskOrderErrors } from '../../../test/torture/consumers/checker.ts'
 import { CONSUMER_BUGS } from '../../../test/torture/consumers/planted.ts'
+import { mismatch, pathOf } from '../../mutants/mutant.ts'
 
 const grant = { type: 'role-granted', payload: { role: 'till' } }
 const event = (number: number, fence?: number) => ({ type: 'test.numbered', payload: { number, fence } })

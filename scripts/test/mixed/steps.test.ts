@@ -2,10 +2,10 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { mismatch, pathOf } from '../../mutants/mutant.ts'
 import { PLANTED_BUGS } from '../../../test/torture/mixed/planted.ts'
 import { commandIn, confirmedWords } from '../../../test/torture/mixed/recovery.ts'
 import { drawRounds, FAULT_NAMES, type FaultName, parseSteps, type Step } from '../../../test/torture/mixed/steps.ts'
+import { mismatch, pathOf } from '../../mutants/mutant.ts'
 
 const root = join(import.meta.dirname, '../../..')
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')

@@ -1,6 +1,7 @@
 /** Checks sources with forbidden and with allowed imports; problems must name the line. */
 import t from 'tap'
 import { importProblems, manifestProblems } from '../../tidy/imports/package-imports.ts'
+import { testImportProblems } from '../../tidy/imports/test-imports.ts'
 import { purityProblems } from '../../tidy/pure-packages.ts'
 import { manifest } from '../../tidy/repository.ts'
 import { type Problem, source } from '../../tidy/source.ts'
@@ -121,3 +122,20 @@ t.test('I/O adapters and tests may use them', async t => {
   t.same(ban('packages/core/net/src/a.ts', 'const now = Date.now()', 'class Net {}'), [])
   t.same(ban('packages/core/raft/test/a.test.ts', 'const now = Date.now()'), [])
 })
+
+t.test(
+  'a subject imports the rig and torture runs, but no other subject, and only the rig imports scripts',
+  async t => {
+    const reasons = (path: string, target: string): string[] =>
+      shown(testImportProblems(source(path, `import { x } from '${target}'`)))
+    for (const target of ['./zone.ts', '../rig/index.ts', '../torture/run.ts', '../../packages/core/raft/src/step.ts'])
+      t.same(reasons('test/dns/a.test.ts', target), [], target)
+    t.same(reasons('test/rig/repository.ts', '../../scripts/testing/build.ts'), [])
+    t.same(reasons('test/dns/a.test.ts', '../ssh/users.ts'), [
+      '1: test/dns may not import test/ssh; move what both need to test/rig'
+    ])
+    t.match(reasons('test/torture/mixed/run.ts', '../../ssh/users.ts')[0], /test\/torture may not import test\/ssh/)
+    t.match(reasons('test/rig/site.ts', '../torture/run.ts')[0], /test\/rig may not import test\/torture/)
+    t.match(reasons('test/torture/main.ts', '../../scripts/testing/build.ts')[0], /only the rig imports scripts/)
+  }
+)

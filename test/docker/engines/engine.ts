@@ -1,5 +1,5 @@
 /** What a user does with a Compose file, under Docker Compose or under hivemind. */
-import type { CommandResult } from '../../rig/fleet.ts'
+import type { CommandResult } from '../../rig/index.ts'
 
 export interface Project {
   readonly name: string

@@ -1,50 +1,50 @@
 /** A cluster of one node as an `Engine`. Call `enterOwnNetwork` first. */
-import { AppHosts } from '../../rig/steps/applications.ts'
-import type { Cleanup } from '../../rig/cleanup.ts'
-import { type CommandResult, run, until } from '../../rig/fleet.ts'
+
+import { type Cleanup, type CommandResult, run, type Site, until } from '../../rig/index.ts'
+import { appSite, appStatus } from '../../rig/steps/applications.ts'
 import { type Container, type Engine, HOST, type Project, REGISTRY_PORT } from './engine.ts'
 
 export class Hivemind implements Engine {
-  readonly #cluster: AppHosts
+  readonly #cluster: Site
 
-  constructor(cluster: AppHosts) {
-    this.#cluster = cluster
+  constructor(site: Site) {
+    this.#cluster = site
   }
 
   static async start(cleanup: Cleanup): Promise<Hivemind> {
-    const cluster = new AppHosts(cleanup, HOST.name)
+    const site = appSite({ cleanup, own: HOST.name })
     const registries = { [`127.0.0.1:${REGISTRY_PORT}`]: { plainHttp: true } }
     const config = JSON.stringify({ registries, keepRemovedDays: 0 })
-    await cluster.fleet.init(HOST.name)
-    await cluster.hivemind('role', 'enable', 'hypervisor', '--on', HOST.name, '--config', config)
-    await cluster.hivemind('role', 'enable', 'hivemind-deployer')
-    await cluster.hivemind('node', 'tag', HOST.name, 'zone=ams')
-    await until('the role placement', async () => await cluster.hivemind('volume', 'list'))
-    return new Hivemind(cluster)
+    await site.init(HOST.name)
+    await site.run('role enable hypervisor --on', HOST.name, '--config', config)
+    await site.run('role enable hivemind-deployer')
+    await site.run('node tag', HOST.name, 'zone=ams')
+    await until('the role placement', async () => await site.run('volume list'))
+    return new Hivemind(site)
   }
 
   async up({ name, file, variables }: Project): Promise<CommandResult> {
-    const env = { ...this.#cluster.env, ...variables, COMPOSE_PROJECT_NAME: name, BUILDAH_ISOLATION: 'chroot' }
+    const env = { ...this.#cluster.commandEnv, ...variables, COMPOSE_PROJECT_NAME: name, BUILDAH_ISOLATION: 'chroot' }
     const words = ['apply', '-f', file, '--yes', '--builder', 'buildah', '--wait', '10m', '--timeout', '60s']
-    return await this.#cluster.fleet.run(HOST.name, words, { env })
+    return await this.#cluster.node(HOST.name).try(words, { env })
   }
 
   async restart({ name }: Project, service: string): Promise<void> {
-    await this.#cluster.hivemind('app', 'restart', name, service)
+    await this.#cluster.run('app restart', name, service)
   }
 
   async down({ name }: Project): Promise<void> {
-    await this.#cluster.hivemind('app', 'remove', name, '--yes')
+    await this.#cluster.run('app remove', name, '--yes')
   }
 
   async deleteVolumes({ name }: Project): Promise<void> {
-    const listed = await this.#cluster.hivemind('volume', 'list')
+    const listed = await this.#cluster.run('volume list')
     for (const volume of listed.match(new RegExp(`^${name}_\\S+`, 'gm')) ?? [])
-      await this.#cluster.hivemind('volume', 'remove', volume, '--yes')
+      await this.#cluster.run('volume remove', volume, '--yes')
   }
 
   async containers({ name }: Project): Promise<readonly Container[]> {
-    const { replicas } = await this.#cluster.status(name)
+    const { replicas } = await appStatus(this.#cluster, name)
     return replicas.map(({ service, state, note }) => {
       // An unhealthy replica has also failed, but the exit code in its note is that of its check.
       const code = state === 'failed' && !note.includes('health check') ? /exit code (\d+)/.exec(note)?.[1] : undefined
@@ -53,12 +53,12 @@ export class Hivemind implements Engine {
   }
 
   async isUnhealthy({ name }: Project, service: string): Promise<boolean> {
-    const rows = (await this.#cluster.hivemind('vm', 'list')).split('\n')
+    const rows = (await this.#cluster.run('vm list')).split('\n')
     return rows.some(row => row.startsWith(`${name}.${service}.`) && row.includes('unhealthy'))
   }
 
   async logs({ name }: Project): Promise<readonly string[]> {
-    const printed = await this.#cluster.hivemind('app', 'logs', name, '-o', 'json')
+    const printed = await this.#cluster.run('app logs', name, '-o', 'json')
     return (JSON.parse(printed) as { items: Array<{ text: string }> }).items.map(({ text }) => text)
   }
 
@@ -68,6 +68,6 @@ export class Hivemind implements Engine {
   }
 
   async importImage(name: string, archive: string): Promise<void> {
-    await this.#cluster.hivemind('image', 'import', name, archive)
+    await this.#cluster.run('image import', name, archive)
   }
 }

@@ -1,8 +1,8 @@
 /** Five stacks of real programs. In each, the job `client` uses the others once, and prints what it gets. */
 import { join } from 'node:path'
-import { until } from '../../rig/fleet.ts'
-import type { Engine, Project } from '../engines/engine.ts'
 import type { ImageName } from '../../rig/fixtures/images/debian-images.ts'
+import { until } from '../../rig/until.ts'
+import type { Engine, Project } from '../engines/engine.ts'
 
 export interface Stack {
   readonly name: string

@@ -8,9 +8,9 @@ import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { unpackPackages } from '../../rig/programs/debian-packages.ts'
 import { runSystem } from '../../rig/cleanup.ts'
 import { buildRoot, rootOf } from '../../rig/hosts/container.ts'
+import { unpackPackages } from '../../rig/programs/debian-packages.ts'
 
 /** Runs a line of the shell as root. @returns what it prints @throws {Error} when it fails */
 export type Shell = (line: string) => string

@@ -1,5 +1,5 @@
 /** Asks the machine's balancer from outside. */
-import { expectOk } from '../../rig/fleet.ts'
+import { expectOk } from '../../rig/index.ts'
 import { ADDRESS } from '../harness/images.ts'
 import type { Machine } from '../harness/machine.ts'
 

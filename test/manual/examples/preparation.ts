@@ -1,7 +1,7 @@
 /** What the README of an example asks its reader to bring: a copy of its folder, Node and a database. Writes files. */
 import { dirname, join } from 'node:path'
-import { copyExample, isExample } from '../../../scripts/testing/example-projects.ts'
 import { POSTGRES_BIN } from '../../rig/programs/postgres.ts'
+import { copyExample, isExample } from '../../rig/repository.ts'
 
 /** No registry is within reach, and the copy has links in place of its dependencies. Scripts run under the real npm. */
 const TOOLS = `export PATH=${dirname(process.execPath)}:$PATH:${process.env['PATH']} npm_config_update_notifier=false

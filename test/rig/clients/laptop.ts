@@ -1,19 +1,18 @@
 /** A developer's machine, which reaches a cluster through the HTTPS port of its node a. Starts commands. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { mkdtempSync } from 'node:fs'
-import { join } from 'node:path'
-import type { AppHosts } from '../steps/applications.ts'
-import { type CommandResult, expectOk, run } from '../fleet.ts'
+import { type CommandResult, expectOk, run } from '../commands.ts'
+import type { Site } from '../site.ts'
 
 export const HTTPS_PORT = 7443
 
 export class Laptop {
   readonly env: { HOME: string; HIVEMIND_TOKEN: string }
-  readonly #cluster: AppHosts
+  readonly #cluster: Site
 
-  constructor(cluster: AppHosts) {
-    this.#cluster = cluster
-    this.env = { HOME: mkdtempSync(join(cluster.fleet.directory, 'laptop-')), HIVEMIND_TOKEN: '' }
+  constructor(site: Site) {
+    this.#cluster = site
+    this.env = { HOME: mkdtempSync(site.path('laptop-')), HIVEMIND_TOKEN: '' }
   }
 
   /**
@@ -26,7 +25,7 @@ export class Laptop {
     const {
       item: { pin }
     } = await this.#cluster.living.client.call('https-set', { body })
-    this.env.HIVEMIND_TOKEN = (await this.#cluster.hivemind('access-token', 'create', ...token)).trim()
+    this.env.HIVEMIND_TOKEN = (await this.#cluster.run('access-token create', ...token)).trim()
     expectOk(await this.run(['context', 'add', 'work', `https://${through ?? listen}/#${pin}`]))
   }
 

@@ -3,7 +3,10 @@
  *
  * Uses the API of the agents, and runs commands.
  */
-import { type Agent, expectOk, run, until } from '../fleet.ts'
+
+import { expectOk, run } from '../commands.ts'
+import type { Node } from '../node.ts'
+import { until } from '../until.ts'
 
 /** The fields of an exported entry that tests use. */
 export interface Row {
@@ -16,7 +19,7 @@ export interface Row {
 }
 
 /** The whole log of an agent, by command. */
-export async function exportLog(agent: Agent): Promise<readonly Row[]> {
+export async function exportLog(agent: Node): Promise<readonly Row[]> {
   const result = expectOk(await run(['log', 'export', '--data-dir', agent.dataDir]))
   return result.stdout
     .trim()
@@ -25,7 +28,7 @@ export async function exportLog(agent: Agent): Promise<readonly Row[]> {
 }
 
 /** The log of an agent through the API, which is faster; whole, or from an index on. */
-export async function readLog({ client }: Agent, from?: number): Promise<readonly Row[]> {
+export async function readLog({ client }: Node, from?: number): Promise<readonly Row[]> {
   const rows: Row[] = []
   const wanted = from === undefined ? {} : { from }
   for await (const row of client.log.export({ consistency: 'linearizable', ...wanted })) rows.push(row)
@@ -39,8 +42,8 @@ export async function readLog({ client }: Agent, from?: number): Promise<readonl
  * @param reading - how a log is read
  */
 export async function convergedLogs(
-  agents: readonly Agent[],
-  reading: (agent: Agent) => Promise<readonly Row[]> = exportLog
+  agents: readonly Node[],
+  reading: (agent: Node) => Promise<readonly Row[]> = exportLog
 ): Promise<ReadonlyArray<readonly Row[]>> {
   const through = await until('all members to apply the same entries', async () => {
     const states = await Promise.all(agents.map(agent => agent.client.status({ deadlineMs: 2_000 })))

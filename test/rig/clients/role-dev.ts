@@ -2,7 +2,8 @@
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { type CommandResult, expectOk, type RunningCommand, run, startCommand, until } from '../fleet.ts'
+import { type CommandResult, expectOk, type RunningCommand, run, startCommand } from '../commands.ts'
+import { until } from '../until.ts'
 
 export class Desk {
   readonly home = mkdtempSync(join(tmpdir(), 'hm-'))

@@ -4,7 +4,7 @@ import { request as requestHttp } from 'node:http'
 import { type RequestOptions, request as requestHttps } from 'node:https'
 import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
-import { until } from '../fleet.ts'
+import { until } from '../until.ts'
 
 const PAUSE_MS = 100
 

@@ -6,12 +6,13 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
-import { until } from '../fleet.ts'
+import { until } from '../until.ts'
 
 /** Debian 12 and 13. */
 export type Suite = 'bookworm' | 'trixie'
 
-export const rootOf = (suite: Suite): string => join(import.meta.dirname, `../../../node_modules/.cache/hivemind-${suite}`)
+export const rootOf = (suite: Suite): string =>
+  join(import.meta.dirname, `../../../node_modules/.cache/hivemind-${suite}`)
 export const CACHED = rootOf('bookworm')
 const ENVIRONMENT = ['PATH=/usr/sbin:/usr/bin:/sbin:/bin', 'HOME=/root', 'DEBIAN_FRONTEND=noninteractive']
 const CGROUPS = '/sys/fs/cgroup'

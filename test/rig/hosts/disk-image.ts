@@ -6,6 +6,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import {
+  appendFileSync,
   closeSync,
   existsSync,
   fsyncSync,
@@ -21,6 +22,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { isOutOfSpace } from '@hivemind/system'
 import { type Cleanup, runSystem, unavailable } from '../cleanup.ts'
 
 /** File systems that `cutPower` supports. */
@@ -180,5 +182,23 @@ export class Image {
       closeSync(file)
     }
     return () => rmSync(path, { force: true })
+  }
+
+  /** Fill the disk, and also take the blocks that deleted files give back. @returns a function that frees the space */
+  keepFull(): () => void {
+    const log = join(this.path, 'runaway.log')
+    const free = this.fill(0)
+    const timer = setInterval(() => {
+      try {
+        while (this.#mounted) appendFileSync(log, Buffer.alloc(1_024))
+      } catch (error) {
+        if (!isOutOfSpace(error)) throw error
+      }
+    }, 50).unref()
+    return () => {
+      clearInterval(timer)
+      rmSync(log, { force: true })
+      free()
+    }
   }
 }

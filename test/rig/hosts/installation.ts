@@ -21,8 +21,9 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import { type CommandResult, expectOk, until } from '../fleet.ts'
+import { type CommandResult, expectOk } from '../commands.ts'
 import { freePort } from '../ports.ts'
+import { until } from '../until.ts'
 
 export const ROOT = join(import.meta.dirname, '../../..')
 const IS_ROOT = process.getuid?.() === 0

@@ -7,8 +7,8 @@
  */
 import { statOf } from '@hivemind/system'
 import { type Cleanup, runSystem, unavailable } from '../cleanup.ts'
-import { ROUTER_SETTINGS, type Router, routerRules } from './nat-router.ts'
 import { until } from '../until.ts'
+import { ROUTER_SETTINGS, type Router, routerRules } from './nat-router.ts'
 
 /** Addresses for benchmarks of networks (RFC 2544). */
 const NETWORK = '198.18.0'
@@ -253,6 +253,17 @@ export class Network {
       if (there.split('\n').some(line => line.split(' ')[0] === space)) runSystem('ip', 'netns', 'delete', space)
   }
 }
+
+/** Both directions of every link between two groups of hosts. */
+export const cutsBetween = (ones: readonly string[], others: readonly string[]): readonly Cut[] =>
+  ones.flatMap(one =>
+    others
+      .filter(other => other !== one)
+      .flatMap((other): Cut[] => [
+        [one, other],
+        [other, one]
+      ])
+  )
 
 /** One of the 64 sets of directed links between three hosts. */
 export function cutsOf(hosts: readonly string[], number: number): readonly Cut[] {

@@ -9,8 +9,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { APPLICATION_PACKAGES } from '../../../packages/sdk/installer/src/setup/plan.ts'
 import { runSystem } from '../cleanup.ts'
+import type { CommandResult } from '../commands.ts'
+import { until } from '../until.ts'
 import { buildRoot, Container, rootOf, type Suite } from './container.ts'
-import { type CommandResult, until } from '../fleet.ts'
 import { BRIDGE, GATEWAY } from './network.ts'
 
 const PROGRAM = join(import.meta.dirname, '../../../packages/node/cli/bin/hivemind.js')

@@ -10,11 +10,11 @@ import { createServer, request, type Server } from 'node:https'
 import { join } from 'node:path'
 import { push, type Registry, startRegistry } from '../../../packages/roles/hypervisor/test/support/registry.ts'
 import { FakeProvider } from '../../../packages/sdk/clouds/test/fake-provider.ts'
-import { buildImage } from '../fixtures/images/debian-images.ts'
 import { runSystem } from '../cleanup.ts'
+import { buildImage } from '../fixtures/images/debian-images.ts'
+import { writeNginxImage } from '../fixtures/images/nginx-image.ts'
 import { createLan, GATEWAY } from '../hosts/network.ts'
 import { Pebble } from './pebble.ts'
-import { writeNginxImage } from '../fixtures/images/nginx-image.ts'
 
 const HOSTS = {
   registry: 'registry-1.docker.io',

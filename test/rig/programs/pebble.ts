@@ -8,8 +8,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer, request, type Server } from 'node:https'
 import { join } from 'node:path'
 import { buffer, json } from 'node:stream/consumers'
-import { until } from '../fleet.ts'
 import { freePort } from '../ports.ts'
+import { until } from '../until.ts'
 
 export const hasPebble = spawnSync('pebble', ['-version']).error === undefined
 

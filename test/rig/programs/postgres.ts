@@ -6,7 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
-import { until } from '../fleet.ts'
+import { freePort } from '../ports.ts'
+import type { Site } from '../site.ts'
+import { until } from '../until.ts'
 
 const VERSIONS = '/usr/lib/postgresql'
 export const POSTGRES_BIN = join(
@@ -50,11 +52,30 @@ export function openSession(host: string, port: number) {
   }
 }
 
+/** Start a server on a free port of 127.0.0.1, which ends with the site. */
+export async function startPostgres(site: Site): Promise<Postgres> {
+  const postgres = new Postgres(await freePort())
+  site.cleanup.add(() => postgres.end())
+  await postgres.start(['127.0.0.1'])
+  return postgres
+}
+
 export class Postgres {
+  readonly port: number
   readonly #directory = mkdtempSync(join(tmpdir(), 'hm-postgres-'))
   #child: ChildProcess | null = null
 
-  /** It trusts all of 127.0.0.0/8, on its usual port: so start it in a network namespace. */
+  /** @param port - the usual one is free only in a network namespace */
+  constructor(port = 5_432) {
+    this.port = port
+  }
+
+  /** @returns the result of one statement, sent to 127.0.0.1 */
+  async query(sql: string): Promise<string> {
+    return await query('127.0.0.1', this.port, sql)
+  }
+
+  /** It trusts all of 127.0.0.0/8. */
   async start(hosts: readonly [string, ...string[]]): Promise<void> {
     const options = { cwd: this.#directory }
     await run('chown', ['postgres', this.#directory])
@@ -69,9 +90,9 @@ export class Postgres {
 
   /** Start the server on the data that it has. */
   async serve(hosts: readonly [string, ...string[]]): Promise<void> {
-    const server = [join(POSTGRES_BIN, 'postgres'), '-D', 'data', '-k', '', '-p', '5432', '-h', hosts.join()]
+    const server = [join(POSTGRES_BIN, 'postgres'), '-D', 'data', '-k', '', '-p', `${this.port}`, '-h', hosts.join()]
     this.#child = spawn('setpriv', [...AS_POSTGRES, ...server], { cwd: this.#directory, stdio: 'ignore' })
-    await until('PostgreSQL', async () => await query(hosts[0], 5_432, 'select 1'))
+    await until('PostgreSQL', async () => await query(hosts[0], this.port, 'select 1'))
   }
 
   /** Refuse that user without TLS. @returns the file with the certificate of a new, private authority */
@@ -86,9 +107,9 @@ export class Postgres {
     await create('server', '-CA', 'ca.crt', '-CAkey', 'ca.key', '-addext', `subjectAltName=IP:${host}`)
     const rules = join(cwd, 'pg_hba.conf')
     writeFileSync(rules, `hostnossl all ${user} all reject\n${readFileSync(rules, 'utf8')}`)
-    await query(host, 5_432, 'ALTER SYSTEM SET ssl = on')
-    await query(host, 5_432, 'SELECT pg_reload_conf()')
-    await until('TLS', async () => (await query(host, 5_432, 'SHOW ssl')) === 'on')
+    await query(host, this.port, 'ALTER SYSTEM SET ssl = on')
+    await query(host, this.port, 'SELECT pg_reload_conf()')
+    await until('TLS', async () => (await query(host, this.port, 'SHOW ssl')) === 'on')
     return join(cwd, 'ca.crt')
   }
 
@@ -99,10 +120,12 @@ export class Postgres {
 
   async stop(): Promise<void> {
     if (this.#child?.kill('SIGINT') === true) await once(this.#child, 'exit')
-    this.removeData()
+    this.end()
   }
 
-  removeData(): void {
+  /** Without waiting, for exit handlers. */
+  end(): void {
+    this.#child?.kill('SIGQUIT')
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 10 })
   }
 }

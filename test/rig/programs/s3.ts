@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { run } from '@hivemind/system'
 import { WEED } from '../../../scripts/setup/conda.js'
 import type { Cleanup } from '../cleanup.ts'
-import { until } from '../fleet.ts'
 import { freePort } from '../ports.ts'
+import { until } from '../until.ts'
 
 export const s3Unavailable = (): string | false =>
   !existsSync(WEED) && 'needs SeaweedFS, which npm run test:long installs with micromamba'

@@ -2,11 +2,14 @@
 import { readFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
-import { type Agent, expectOk, type Fleet, until } from '../fleet.ts'
+import { expectOk } from '../commands.ts'
+import type { Node } from '../node.ts'
 import { freePort } from '../ports.ts'
+import type { Site } from '../site.ts'
+import { until } from '../until.ts'
 
 export interface Balancer {
-  readonly agent: Agent
+  readonly agent: Node
   readonly host: string
   readonly port: number
   /** Used when there are certificates. */
@@ -14,15 +17,15 @@ export interface Balancer {
 }
 
 /** Voters a, b, c ..., whose nginx listens at 127.0.0.1, 127.0.0.2, 127.0.0.3 ... */
-export async function startBalancers(fleet: Fleet, count: number): Promise<readonly Balancer[]> {
-  const agents = await fleet.voters(count)
+export async function startBalancers(site: Site, count: number): Promise<readonly Balancer[]> {
+  const agents = await site.voters(count)
   const port = await freePort()
   const httpsPort = await freePort()
   const balancers = agents.map((agent, at) => ({ agent, host: `127.0.0.${at + 1}`, port, httpsPort }))
   const address = Object.fromEntries(balancers.map(({ agent, host }) => [agent.name, host]))
   const config = { port, httpsPort, address }
   const enable = async (...words: readonly string[]): Promise<void> =>
-    void expectOk(await fleet.run('a', ['role', 'enable', ...words, '--timeout', '60s']))
+    void expectOk(await site.a.try('role enable', ...words, '--timeout', '60s'))
   await enable('host')
   await enable('certificates')
   await enable('nginx', '--config', JSON.stringify(config))
@@ -49,8 +52,8 @@ export const askStatus = async (
   })
 
 /** End each nginx without waiting, for exit handlers: it outlives an agent that is killed. */
-export function endPrograms(fleet: Fleet): void {
-  for (const { dataDir } of fleet.agents.values()) {
+export function endPrograms(site: Site): void {
+  for (const { dataDir } of site.nodes.values()) {
     const path = join(dataDir, 'roles/nginx/nginx.pid')
     try {
       process.kill(Number(readFileSync(path, 'utf8')), 'SIGTERM')
@@ -60,8 +63,7 @@ export function endPrograms(fleet: Fleet): void {
   }
 }
 
-export async function stopBalancers(fleet: Fleet): Promise<void> {
-  for (const { name, pid } of fleet.agents.values())
-    if (pid !== 0) await fleet.run(name, ['agent', 'stop', '--processes'])
-  await fleet.stop()
+export async function stopBalancers(site: Site): Promise<void> {
+  for (const { name, pid } of site.nodes.values()) if (pid !== 0) await site.node(name).try('agent stop --processes')
+  await site.stop()
 }

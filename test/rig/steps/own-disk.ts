@@ -2,33 +2,33 @@
 import { mkdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { dockerArchive } from '../../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import type { AppHosts } from './applications.ts'
 import { runSystem } from '../cleanup.ts'
+import type { Site } from '../site.ts'
 
 /**
  * Start the node with its data directory on a sparse loop disk, which takes only the space that is written.
  *
  * @param rootPercent - what ext4 keeps for root; servers usually have 5
  */
-export async function initOnDisk({ fleet }: AppHosts, size: string, rootPercent = 0): Promise<void> {
-  const disk = join(fleet.directory, 'disk')
-  const point = join(fleet.directory, 'a')
+export async function initOnDisk(site: Site, size: string, rootPercent = 0): Promise<void> {
+  const disk = site.path('disk')
+  const point = site.path('a')
   mkdirSync(point)
   runSystem('truncate', '--size', size, disk)
   runSystem('mkfs.ext4', '-q', '-m', String(rootPercent), disk)
   runSystem('mount', '-o', 'loop,noinit_itable', disk, point)
   runSystem('rmdir', join(point, 'lost+found'))
-  await fleet.init('a')
+  await site.init('a')
 }
 
-export function freeMiBOf({ fleet }: AppHosts): number {
-  const { bavail, bsize } = statfsSync(join(fleet.directory, 'a'))
+export function freeMiBOf(site: Site): number {
+  const { bavail, bsize } = statfsSync(site.path('a'))
   return Math.floor((bavail * bsize) / 1_048_576)
 }
 
 /** Import BusyBox as the image `tools`. */
-export async function importTools(cluster: AppHosts): Promise<void> {
-  const archive = join(cluster.fleet.directory, 'tools.tar')
+export async function importTools(site: Site): Promise<void> {
+  const archive = site.path('tools.tar')
   writeFileSync(
     archive,
     dockerArchive({}, [
@@ -38,5 +38,5 @@ export async function importTools(cluster: AppHosts): Promise<void> {
       ]
     ])
   )
-  await cluster.hivemind('image', 'import', 'tools', archive)
+  await site.run('image import tools', archive)
 }

@@ -2,17 +2,17 @@
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { Cleanup } from '../cleanup.ts'
-import { Fleet } from '../fleet.ts'
 import { Image } from '../hosts/disk-image.ts'
+import { Site } from '../site.ts'
 
-export function fleetWithSmallDisk(t: Test): { readonly fleet: Fleet; readonly image: Image } {
+export function fleetWithSmallDisk(t: Test): { readonly site: Site; readonly image: Image } {
   const cleanup = new Cleanup()
   const image = new Image(cleanup, 'ext4', 400)
-  const fleet = new Fleet({}, name => (name === 'b' ? { dataDir: join(image.path, 'b') } : {}))
+  const site = new Site({ each: name => (name === 'b' ? { dataDir: join(image.path, 'b') } : {}) })
   t.teardown(async () => {
-    for (const name of fleet.agents.keys()) await fleet.run(name, ['agent', 'stop', '--processes'])
-    await fleet.stop()
+    await site.stopProcesses()
+    await site.stop()
     cleanup.run()
   })
-  return { fleet, image }
+  return { site, image }
 }

@@ -1,10 +1,9 @@
-/** One real node, with the few commands that scenarios about a small server share. */
-import { mkdirSync, writeFileSync } from 'node:fs'
+/** The few commands that scenarios about a small server share. They take an `appSite`. */
+import { mkdirSync } from 'node:fs'
 import { totalmem } from 'node:os'
-import { join } from 'node:path'
 import { sharedCgroupOf } from '../../../packages/roles/hypervisor/src/hypervisor/drivers/container/cgroup-paths.ts'
-import { AppHosts, type Applied } from './applications.ts'
-import { expectOk, run } from '../fleet.ts'
+import type { Site } from '../site.ts'
+import { type Applied, applyFile, containersOf } from './applications.ts'
 
 /** The setting of the hypervisor that leaves this much memory to guests. */
 export const offering = (mib: number): string => `reservedMiB=${Math.floor(totalmem() / 2 ** 20) - mib}`
@@ -21,35 +20,20 @@ export const shellService = (script: string, more: object = {}): object => ({
   ...more
 })
 
-export class SmallServer extends AppHosts {
-  /** The control group of the replicas that share memory. A container must be running. */
-  get sharedGroup(): string {
-    return sharedCgroupOf(/.*\/guests/.exec(this.containers()[0] ?? '')?.[0] ?? '')
-  }
+/** The control group of the replicas that share memory. A container must be running. */
+export const sharedGroupOf = (site: Site): string =>
+  sharedCgroupOf(/.*\/guests/.exec(containersOf(site)[0] ?? '')?.[0] ?? '')
 
-  async type(line: string): Promise<string> {
-    return await this.hivemind(...line.split(' '))
-  }
+export async function deployProject(site: Site, name: string, project: object): Promise<Applied> {
+  return await applyFile(site, site.write(`${name}.yaml`, JSON.stringify({ name, ...project })), ['--yes'])
+}
 
-  async deploy(name: string, project: object): Promise<Applied> {
-    const file = join(this.fleet.directory, `${name}.yaml`)
-    writeFileSync(file, JSON.stringify({ name, ...project }))
-    return await this.apply(file, ['--yes'])
-  }
+export async function execInside(site: Site, app: string, service: string, script: string): Promise<string> {
+  return (await site.run(`app exec ${app} ${service} -- sh -c`, script)).trim()
+}
 
-  async inside(app: string, service: string, script: string): Promise<string> {
-    const words = ['app', 'exec', app, service, '--data-dir', this.living.dataDir, '--', 'sh', '-c', script]
-    return expectOk(await run(words)).stdout.trim()
-  }
-
-  async problemsOf(type: string) {
-    return (await this.living.client.call('problem-list', {})).items.filter(one => one.type === type)
-  }
-
-  async enableBackups(): Promise<void> {
-    const { recoveryKey } = JSON.parse(await this.type('secret rotate -o json')).item
-    const repository = join(this.fleet.directory, 'repository')
-    mkdirSync(repository)
-    expectOk(await this.run(['backup', 'enable', repository, '--recovery-key-file', '-'], 'a', recoveryKey))
-  }
+export async function enableBackups(site: Site): Promise<void> {
+  const { recoveryKey } = (await site.json('secret rotate')).item
+  mkdirSync(site.path('repository'))
+  await site.run('backup enable --recovery-key-file -', site.path('repository'), { input: recoveryKey })
 }

@@ -1,6 +1,8 @@
 /** Imports of many users into three voters, and what became of the lease of `accounts` meanwhile. */
 import { randomBytes } from 'node:crypto'
-import { type CommandResult, expectOk, type Fleet, until } from '../fleet.ts'
+import type { CommandResult } from '../commands.ts'
+import type { Site } from '../site.ts'
+import { until } from '../until.ts'
 
 /** The name of the type and the length of the key, as RFC 8709 4 encodes them. */
 const KEY_HEADER = Buffer.from('\0\0\0\x0bssh-ed25519\0\0\0\x20')
@@ -29,20 +31,20 @@ interface Counts {
 export const countsOf = ({ stdout }: CommandResult): Counts => (JSON.parse(stdout) as { item: Counts }).item
 
 export class UserImports {
-  readonly #fleet: Fleet
+  readonly #site: Site
 
-  constructor(fleet: Fleet) {
-    this.#fleet = fleet
+  constructor(site: Site) {
+    this.#site = site
   }
 
   async start(): Promise<void> {
-    await this.#fleet.voters(3)
-    expectOk(await this.#fleet.run('a', ['role', 'enable', 'accounts']))
+    await this.#site.voters(3)
+    await this.#site.a.run('role enable accounts')
   }
 
   async holder(): Promise<Holder> {
     return await until('a holder of accounts', async () => {
-      for (const { name: node, client } of this.#fleet.agents.values()) {
+      for (const { name: node, client } of this.#site.nodes.values()) {
         const {
           item: { here }
         } = await client.call('role-show', { params: { name: 'accounts' } })
@@ -53,7 +55,7 @@ export class UserImports {
   }
 
   async send(node: string, table: string): Promise<CommandResult> {
-    return await this.#fleet.run(node, ['user', 'import', '-', '-o', 'json'], { input: table })
+    return await this.#site.node(node).try('user import - -o json', { input: table })
   }
 
   /** Import new users. An import that had to continue counts as a violation. @returns one sentence for each */

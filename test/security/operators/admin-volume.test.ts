@@ -4,18 +4,14 @@
  *
  * Roles: deployer, host, hypervisor.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { type Client, connect } from '@hivemind/api'
 import { sendSignal } from '@hivemind/system'
 import t from 'tap'
 import { dockerArchive } from '../../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { AppHosts, appsUnavailable } from '../../rig/steps/applications.ts'
-import { Cleanup } from '../../rig/cleanup.ts'
-import { until } from '../../rig/fleet.ts'
-import { enterOwnNetwork } from '../../rig/hosts/network.ts'
-import { freePort } from '../../rig/ports.ts'
-import { codeOf } from '../permission-cluster.ts'
+import { codeOf } from '../../rig/clients/calls.ts'
+import { Cleanup, enterOwnNetwork, freePort, until } from '../../rig/index.ts'
+import { applyFile, appSite, appsUnavailable } from '../../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -25,7 +21,7 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const cleanup = new Cleanup()
-const cluster = new AppHosts(cleanup, 'a')
+const site = appSite({ cleanup, own: 'a' })
 const VOLUME = { params: { name: 'vm/volume.bank_data' } }
 const PATIENT = { deadlineMs: 60_000 }
 let operator: Client
@@ -34,10 +30,9 @@ t.teardown(() => {
   cleanup.run()
 })
 
-const hivemind = async (line: string): Promise<string> => await cluster.hivemind(...line.split(' '))
 const write = (name: string, content: string | Buffer): string => {
-  writeFileSync(join(cluster.fleet.directory, name), content)
-  return join(cluster.fleet.directory, name)
+  site.write(name, content)
+  return site.path(name)
 }
 const reader = (name: string, volume: string) => ({
   kind: 'vm',
@@ -47,16 +42,16 @@ const reader = (name: string, volume: string) => ({
 
 /** Start a guest. @returns what it finds in the marker file */
 async function readBy(guest: string): Promise<string> {
-  await hivemind(`vm start ${guest}`)
-  return await until(`the output of ${guest}`, async () => /found (\w+)/.exec(await hivemind(`vm logs ${guest}`))?.[1])
+  await site.run(`vm start ${guest}`)
+  return await until(`the output of ${guest}`, async () => /found (\w+)/.exec(await site.run(`vm logs ${guest}`))?.[1])
 }
 
 t.test('an admin-only application writes a marker into its volume', async t => {
-  await cluster.fleet.init('a')
-  await hivemind('role enable hypervisor --set reservedMiB=0')
-  await until('the hypervisor', async () => /container/.test(await hivemind('role facts hypervisor -o json')))
+  await site.init('a')
+  await site.run('role enable hypervisor --set reservedMiB=0')
+  await until('the hypervisor', async () => /container/.test(await site.run('role facts hypervisor -o json')))
   const script = 'echo found $(/bin/busybox cat /data/marker || echo nothing); exec /bin/busybox sleep 999'
-  await hivemind(
+  await site.run(
     `image import box ${write(
       'box.tar',
       dockerArchive({ Cmd: ['/bin/busybox', 'sh', '-c', script] }, [
@@ -64,9 +59,10 @@ t.test('an admin-only application writes a marker into its volume', async t => {
       ])
     )}`
   )
-  const { client } = cluster.living
+  const { client } = site.living
   const { item: box } = await client.call('resource-show', { params: { name: 'image/box' } })
-  const { code } = await cluster.apply(
+  const { code } = await applyFile(
+    site,
     write(
       'compose.yaml',
       `name: bank
@@ -87,12 +83,12 @@ volumes:
   )
   t.equal(code, 0)
   const { item } = await client.call('https-set', { body: { on: true, listen: `127.0.0.1:${await freePort()}` } })
-  const token = (await hivemind('access-token create o --permission operator')).trim()
+  const token = (await site.run('access-token create o --permission operator')).trim()
   operator = connect({ addr: item.url, certificate: item.certificate, token })
 })
 
 t.test('an operator does not mount it while the queue of placement is full', async t => {
-  const { client } = cluster.living
+  const { client } = site.living
   const query = { role: 'placement', ask: 'vm-disks', reads: true, ...PATIENT }
   await client.askRole(query)
   const pid = Number((await client.call('role-show', { params: { name: 'placement' } })).item.here?.pid ?? NaN)
@@ -121,12 +117,12 @@ async function discardAsOperator(name: string): Promise<string> {
 }
 
 t.test('an operator does not discard the disk that an admin needs to undo a restore', async t => {
-  await hivemind('app restore bank --empty data --yes')
-  await until('the kept disk', async () => /bank_data/.test(await hivemind('volume disks')))
+  await site.run('app restore bank --empty data --yes')
+  await until('the kept disk', async () => /bank_data/.test(await site.run('volume disks')))
   t.match(await discardAsOperator('bank_data'), /only an admin may discard its kept disks/)
-  await hivemind('app restore bank --undo --yes')
-  await until('the empty disk', async () => /bank_data/.test(await hivemind('volume disks')))
-  await t.resolves(hivemind('volume discard bank_data --yes'), 'an admin discards it')
+  await site.run('app restore bank --undo --yes')
+  await until('the empty disk', async () => /bank_data/.test(await site.run('volume disks')))
+  await t.resolves(site.run('volume discard bank_data --yes'), 'an admin discards it')
 })
 
 t.test('an operator does not get its disk by removing the resource and creating it again', async t => {
@@ -134,24 +130,24 @@ t.test('an operator does not get its disk by removing the resource and creating 
     item: { id, parent, definition }
   } = await operator.call('resource-show', VOLUME)
   t.equal(await codeOf(operator.call('resource-remove', VOLUME, PATIENT)), 'HIVE_ROLE_DECLINED')
-  await hivemind('app remove bank --yes')
-  await hivemind('volume remove bank_data')
-  await until('the kept disk', async () => /bank_data/.test(await hivemind('volume disks')))
+  await site.run('app remove bank --yes')
+  await site.run('volume remove bank_data')
+  await until('the kept disk', async () => /bank_data/.test(await site.run('volume disks')))
   t.match(await discardAsOperator('bank_data'), /only an admin may discard its kept disks/)
   const body = { id, parent, kind: 'vm', name: 'volume.mine', definition: { ...definition, adopted: 'x' } }
   t.equal(await codeOf(operator.call('resource-create', { body }, PATIENT)), 'HIVE_API_FORBIDDEN')
-  await hivemind('volume define mine --size 64M')
+  await site.run('volume define mine --size 64M')
   await operator.call('resource-create', { body: reader('thief', 'mine') }, PATIENT)
   t.equal(await readBy('thief'), 'nothing')
 })
 
 t.test('a guest that has named the volume while it did not exist does not get it', async t => {
   await operator.call('resource-create', { body: reader('patient', 'bank_data') }, PATIENT)
-  await hivemind('vm adopt volume.bank_data')
-  t.match(await cluster.run(['vm', 'start', 'patient']), { code: 1, stderr: /the volume bank_data is admin-only/ })
+  await site.run('vm adopt volume.bank_data')
+  t.match(await site.try('vm start patient'), { code: 1, stderr: /the volume bank_data is admin-only/ })
 })
 
 t.test('an admin still finds the marker', async t => {
-  await hivemind('vm define heir --driver container --image box --memory 32M --volume bank_data:/data')
+  await site.run('vm define heir --driver container --image box --memory 32M --volume bank_data:/data')
   t.equal(await readBy('heir'), 'gold')
 })

@@ -10,8 +10,9 @@ import * as contracts from '@hivemind/contracts'
 import { sendSignal } from '@hivemind/system'
 import t from 'tap'
 import { kinds as guestKinds } from '../../../packages/roles/hypervisor/src/placement/index.ts'
-import { until } from '../../rig/fleet.ts'
-import { codeOf, PermissionCluster } from '../permission-cluster.ts'
+import { codeOf } from '../../rig/clients/calls.ts'
+import { until } from '../../rig/until.ts'
+import { PermissionCluster } from '../permission-cluster.ts'
 
 /** The decisions against operators. A new field goes here, or into `operator-rights.ts` of the catalogue. */
 const CLOSED_FIELDS: Readonly<Record<string, string>> = {

@@ -12,8 +12,7 @@ import { BACKUP_ROLE, type BackupEntry } from '@hivemind/contracts'
 import { commandLineOf, processIds, sendSignal } from '@hivemind/system'
 import { Backups } from '../../rig/fixtures/database/backups.ts'
 import { Bank, serviceText } from '../../rig/fixtures/database/bank.ts'
-import { Cleanup, runSystem } from '../../rig/cleanup.ts'
-import { until } from '../../rig/fleet.ts'
+import { Cleanup, runSystem, until } from '../../rig/index.ts'
 import type { Cycle } from '../fault.ts'
 
 /** How long full disks and wrong keys last. */
@@ -37,9 +36,9 @@ interface Target {
   readonly restic: number
 }
 
-async function restartAgent({ cluster: { fleet } }: Bank, host: string): Promise<void> {
-  await fleet.kill(host)
-  await fleet.start(host)
+async function restartAgent({ cluster: site }: Bank, host: string): Promise<void> {
+  await site.node(host).kill()
+  await site.node(host).start()
 }
 
 async function restartServer({ s3 }: Backups, secretKey?: string): Promise<void> {
@@ -87,11 +86,11 @@ function useOwnDisk(cleanup: Cleanup): void {
 }
 
 /** `until` looks too seldom for a program that runs for half a second. @returns its pid */
-async function awaitRestic({ cluster: { fleet } }: Bank, { name, role, command }: Step): Promise<number> {
+async function awaitRestic({ cluster: site }: Bank, { name, role, command }: Step): Promise<number> {
   for (const endMs = performance.now() + STEP_MS; performance.now() < endMs; await delay(LOOK_MS)) {
     const found = processIds().find(pid => {
       const [program, ...words] = commandLineOf(pid)
-      const isOfRole = (cache: string): boolean => cache.startsWith(fleet.directory) && cache.includes(`/${role}/`)
+      const isOfRole = (cache: string): boolean => cache.startsWith(site.directory) && cache.includes(`/${role}/`)
       return program === 'restic' && words.includes(command) && words.some(isOfRole)
     })
     if (found !== undefined) return found
@@ -122,10 +121,9 @@ class Cycles {
   /** The command may fail, but the cluster must finish the restore. The service stops for the switch. */
   async duringRestore(hurt: () => Promise<unknown>): Promise<Cycle> {
     const bank = this.#bank
-    const volume = async (): Promise<string> =>
-      JSON.parse(await bank.cluster.hivemind('volume', 'show', 'bank_data', '-o', 'json')).item.id
+    const volume = async (): Promise<string> => (await bank.cluster.json('volume show bank_data')).item.id
     const old = await volume()
-    await Promise.all([bank.cluster.run(['app', 'restore', 'bank', '--yes']), hurt()])
+    await Promise.all([bank.cluster.try('app restore bank --yes'), hurt()])
     await until('the restored volume', async () => (await volume()) !== old)
     await bank.served()
     const errors = await bank.audit(this.#lastGood.at)
@@ -133,12 +131,12 @@ class Cycles {
   }
 
   async lastingFailure(): Promise<Cycle> {
-    const { cluster } = this.#bank
+    const { cluster: site } = this.#bank
     await restartServer(this.#backups, 'another key')
     const service = await this.#bank.underLoad(async () => {
-      await cluster.run(['app', 'backup', 'bank'])
+      await site.try('app backup bank')
       await until('the problem', async () =>
-        (await cluster.living.client.call('problem-list')).items.some(({ type }) => type === 'backup-failed')
+        (await site.living.client.call('problem-list')).items.some(({ type }) => type === 'backup-failed')
       )
     })
     return { summary: `it is a problem; ${serviceText(service)}`, errors: service.failures }

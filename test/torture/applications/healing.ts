@@ -5,8 +5,8 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { ReplicaStatus } from '@hivemind/contracts'
 import { get, Load } from '../../rig/clients/load.ts'
 import type { Shop } from '../../rig/fixtures/shop.ts'
-import { type AppHosts, HOSTS } from '../../rig/steps/applications.ts'
-import { expectOk, until } from '../../rig/fleet.ts'
+import { expectOk, type Site, until } from '../../rig/index.ts'
+import { applyFile, appStatus, balancersOf, bringBack, HOSTS, loseNode } from '../../rig/steps/applications.ts'
 import type { Cycle } from '../fault.ts'
 
 const APP = 'clinic'
@@ -55,18 +55,18 @@ volumes: { data: { x-hivemind: { size: 64m } } }
 const secondsSince = (ms: number): number => Math.round((Date.now() - ms) / 100) / 10
 const unless = (isGood: boolean, error: string): readonly string[] => (isGood ? [] : [error])
 
-const replicasOf = async (cluster: AppHosts): Promise<readonly ReplicaStatus[]> =>
-  (await cluster.status(APP)).replicas.filter(({ service }) => service === 'web')
+const replicasOf = async (cluster: Site): Promise<readonly ReplicaStatus[]> =>
+  (await appStatus(cluster, APP)).replicas.filter(({ service }) => service === 'web')
 
-const awaitUnhealthy = async (cluster: AppHosts): Promise<ReplicaStatus> =>
+const awaitUnhealthy = async (cluster: Site): Promise<ReplicaStatus> =>
   await until('an unhealthy replica', async () => (await replicasOf(cluster)).find(({ state }) => state !== 'serving'))
 
 /** @param nodes - on how many the replicas must be at least */
-const awaitServing = async (cluster: AppHosts, nodes = 1): Promise<readonly ReplicaStatus[]> =>
+const awaitServing = async (cluster: Site, nodes = 1): Promise<readonly ReplicaStatus[]> =>
   await until(
     `${REPLICAS} serving replicas on ${nodes} or more nodes`,
     async () => {
-      const replicas = (await replicasOf(cluster)).filter(({ node }) => cluster.fleet.agents.get(node ?? '')?.pid !== 0)
+      const replicas = (await replicasOf(cluster)).filter(({ node }) => cluster.nodes.get(node ?? '')?.pid !== 0)
       return (
         replicas.length === REPLICAS &&
         replicas.every(({ state }) => state === 'serving') &&
@@ -78,10 +78,10 @@ const awaitServing = async (cluster: AppHosts, nodes = 1): Promise<readonly Repl
   )
 
 /** No balancer repeats a POST, so the fault reaches one replica. */
-const inject = async (cluster: AppHosts, host: string, fault: string): Promise<unknown> =>
+const inject = async (cluster: Site, host: string, fault: string): Promise<unknown> =>
   await get(cluster.network.ip('a'), host, `/cgi-bin/${fault}`, 'POST')
 
-async function hang(cluster: AppHosts): Promise<Cycle> {
+async function hang(cluster: Site): Promise<Cycle> {
   await inject(cluster, WEB, 'hang')
   const { name, restarts } = await awaitUnhealthy(cluster)
   const unhealthyMs = Date.now()
@@ -96,7 +96,7 @@ async function hang(cluster: AppHosts): Promise<Cycle> {
   }
 }
 
-async function breakFiles(cluster: AppHosts, load: Load): Promise<Cycle> {
+async function breakFiles(cluster: Site, load: Load): Promise<Cycle> {
   await inject(cluster, WEB, 'break')
   const { name, node } = await awaitUnhealthy(cluster)
   const unhealthyMs = Date.now()
@@ -117,7 +117,7 @@ async function breakFiles(cluster: AppHosts, load: Load): Promise<Cycle> {
   }
 }
 
-async function loseDatabase(cluster: AppHosts): Promise<Cycle> {
+async function loseDatabase(cluster: Site): Promise<Cycle> {
   const offMs = Date.now()
   const backMs = offMs + OUTAGE_SECONDS * 1_000
   const findRuns = async (): Promise<readonly string[]> =>
@@ -132,7 +132,7 @@ async function loseDatabase(cluster: AppHosts): Promise<Cycle> {
     }
   }
   await awaitServing(cluster)
-  for (const address of cluster.addresses)
+  for (const address of balancersOf(cluster))
     await until(`an answer at ${address}`, async () => (await get(address, WEB)).status === 200)
   const seconds = secondsSince(backMs)
   return {
@@ -147,15 +147,15 @@ async function loseDatabase(cluster: AppHosts): Promise<Cycle> {
 }
 
 /** @param booting - the nodes that come back */
-async function cutPower(cluster: AppHosts, booting: readonly string[]): Promise<Cycle> {
-  for (const host of HOSTS) await cluster.lose(host)
+async function cutPower(cluster: Site, booting: readonly string[]): Promise<Cycle> {
+  for (const host of HOSTS) await loseNode(cluster, host)
   for (const host of HOSTS) cluster.network.replaceHost(host)
   // Earlier clients may still read an answer of a replica from before the cut.
-  const load = new Load(cluster.addresses, WEB)
+  const load = new Load(balancersOf(cluster), WEB)
   const served = (): number => (load.answers.get('up') ?? 0) + (load.answers.get('down') ?? 0)
   try {
     const bootMs = Date.now()
-    await Promise.all(booting.map(async host => await cluster.bringBack(host)))
+    await Promise.all(booting.map(async host => await bringBack(cluster, host)))
     await until('the first answer', async () => served() > 0)
     await awaitServing(cluster)
     const seconds = secondsSince(bootMs)
@@ -170,31 +170,31 @@ async function cutPower(cluster: AppHosts, booting: readonly string[]): Promise<
   }
 }
 
-const losePower = async (cluster: AppHosts): Promise<Cycle> => await cutPower(cluster, HOSTS)
+const losePower = async (cluster: Site): Promise<Cycle> => await cutPower(cluster, HOSTS)
 
 /** The replica of the node that stays off gets a successor while the database still recovers. */
-async function losePowerAndNode(cluster: AppHosts): Promise<Cycle> {
-  const database = (await cluster.status(APP)).replicas.find(({ service }) => service === 'db')
+async function losePowerAndNode(cluster: Site): Promise<Cycle> {
+  const database = (await appStatus(cluster, APP)).replicas.find(({ service }) => service === 'db')
   const lost = database?.node === 'c' ? 'b' : 'c'
   await inject(cluster, DB, `off?${Math.floor(Date.now() / 1_000) + RECOVERY_SECONDS}`)
   const cycle = await cutPower(
     cluster,
     HOSTS.filter(host => host !== lost)
   )
-  await cluster.bringBack(lost)
+  await bringBack(cluster, lost)
   return cycle
 }
 
 /** @param shop - has the image */
-export async function* hurtReplicas(cluster: AppHosts, shop: Shop): AsyncGenerator<Cycle> {
+export async function* hurtReplicas(cluster: Site, shop: Shop): AsyncGenerator<Cycle> {
   const site = join(dirname(shop.file), APP)
   mkdirSync(join(site, 'cgi-bin'), { recursive: true })
   for (const [name, text] of Object.entries(FILES)) writeFileSync(join(site, name), text, { mode: 0o755 })
   writeFileSync(`${site}.yaml`, COMPOSE)
-  expectOk(await cluster.apply(`${site}.yaml`, ['--yes']))
+  expectOk(await applyFile(cluster, `${site}.yaml`, ['--yes']))
   for (const fault of [hang, loseDatabase, breakFiles, losePower, losePowerAndNode]) {
     await awaitServing(cluster, HOSTS.length)
-    const load = new Load(cluster.addresses, WEB)
+    const load = new Load(balancersOf(cluster), WEB)
     const outcome = fault(cluster, load)
     await Promise.allSettled([outcome])
     await load.stop()

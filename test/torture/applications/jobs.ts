@@ -11,8 +11,8 @@ import { sendSignal } from '@hivemind/system'
 import { hostNameOf } from '../../../packages/roles/hypervisor/src/hypervisor/networks/resolver/records.ts'
 import { Load } from '../../rig/clients/load.ts'
 import { type Shop, WEB } from '../../rig/fixtures/shop.ts'
-import { type AppHosts, HOSTS } from '../../rig/steps/applications.ts'
-import { expectOk, until } from '../../rig/fleet.ts'
+import { expectOk, type Site, until } from '../../rig/index.ts'
+import { applyFile, balancersOf, bringBack, HOSTS, jobRuns, loseNode } from '../../rig/steps/applications.ts'
 import type { Cycle } from '../fault.ts'
 
 const APP = 'clock'
@@ -22,27 +22,27 @@ const DOWN_MS = 15_000
 /** A run gets its record, its guest and its start within this time around the full minute. */
 const WINDOW_MS = { before: 300, length: 1_500 }
 
-async function cutPower(cluster: AppHosts, node: string): Promise<string> {
-  await cluster.lose(node)
+async function cutPower(site: Site, node: string): Promise<string> {
+  await loseNode(site, node)
   await pause(DOWN_MS)
-  await cluster.bringBack(node)
+  await bringBack(site, node)
   return node
 }
 
-async function killAgents({ fleet }: AppHosts, nodes: readonly string[], downMs: number): Promise<string> {
-  for (const node of nodes) await fleet.kill(node)
+async function killAgents(site: Site, nodes: readonly string[], downMs: number): Promise<string> {
+  for (const node of nodes) await site.node(node).kill()
   await pause(downMs)
-  await Promise.all(nodes.map(async node => await fleet.start(node)))
+  await Promise.all(nodes.map(async node => await site.node(node).start()))
   return nodes.join(', ')
 }
 
 /** Each returns the nodes that it has hit. */
-const KILLS: ReadonlyArray<readonly [victim: string, kill: (cluster: AppHosts) => Promise<string>]> = [
-  ['the leader', async cluster => await killAgents(cluster, [(await cluster.fleet.leader()).name], DOWN_MS)],
+const KILLS: ReadonlyArray<readonly [victim: string, kill: (site: Site) => Promise<string>]> = [
+  ['the leader', async site => await killAgents(site, [(await site.leader()).name], DOWN_MS)],
   [
     'the deployer',
-    async cluster => {
-      const { name, client } = await cluster.holder(DEPLOYER)
+    async site => {
+      const { name, client } = await site.holder(DEPLOYER)
       sendSignal(
         await until(
           'its process',
@@ -53,17 +53,17 @@ const KILLS: ReadonlyArray<readonly [victim: string, kill: (cluster: AppHosts) =
       return name
     }
   ],
-  ['the node of the deployer', async cluster => await cutPower(cluster, (await cluster.holder(DEPLOYER)).name)],
+  ['the node of the deployer', async site => await cutPower(site, (await site.holder(DEPLOYER)).name)],
   [
     'the node of the job',
-    async cluster => {
+    async site => {
       const { node } = await until('a run', async () =>
-        (await cluster.runs(APP, JOB)).find(run => isOpenRun(run) && run.guest !== undefined)
+        (await jobRuns(site, APP, JOB)).find(run => isOpenRun(run) && run.guest !== undefined)
       )
-      return await cutPower(cluster, node)
+      return await cutPower(site, node)
     }
   ],
-  ['the quorum for two minutes', async cluster => await killAgents(cluster, HOSTS.slice(1), 2 * MINUTE_MS + 5_000)]
+  ['the quorum for two minutes', async site => await killAgents(site, HOSTS.slice(1), 2 * MINUTE_MS + 5_000)]
 ]
 
 function writeClock(shop: Shop, witness: string): string {
@@ -107,9 +107,9 @@ function violationsOf(runs: readonly RunStatus[], events: readonly string[]): st
   ]
 }
 
-async function unreported(cluster: AppHosts, { run, state }: RunStatus): Promise<string[]> {
+async function unreported(site: Site, { run, state }: RunStatus): Promise<string[]> {
   const isReported = async (): Promise<boolean> =>
-    state === 'succeeded' || (await cluster.run(['problems', '--json'])).stdout.includes(`job-${state}`)
+    state === 'succeeded' || (await site.try('problems --json')).stdout.includes(`job-${state}`)
   return await until('the problem', isReported, MINUTE_MS).then(
     () => [],
     () => [`run ${run} is no problem`]
@@ -117,26 +117,26 @@ async function unreported(cluster: AppHosts, { run, state }: RunStatus): Promise
 }
 
 export async function* killDuringJobs(
-  cluster: AppHosts,
+  site: Site,
   shop: Shop,
   kills: number,
   chance: RandomSource
 ): AsyncGenerator<Cycle> {
-  const witness = join(cluster.fleet.directory, 'witness')
-  expectOk(await cluster.apply(shop.write('beside-jobs'), ['--yes']))
-  expectOk(await cluster.apply(writeClock(shop, witness), ['--yes']))
+  const witness = site.path('witness')
+  expectOk(await applyFile(site, shop.write('beside-jobs'), ['--yes']))
+  expectOk(await applyFile(site, writeClock(shop, witness), ['--yes']))
   const history: RunStatus[] = []
-  const load = new Load(cluster.addresses, WEB)
+  const load = new Load(balancersOf(site), WEB)
   try {
     for (const [victim, kill] of Array.from({ length: kills }, () => KILLS)
       .flat()
       .slice(0, kills)) {
       const dueAt = MINUTE_MS * Math.ceil((Date.now() + WINDOW_MS.before) / MINUTE_MS)
       await pause(dueAt - WINDOW_MS.before + draw(chance, WINDOW_MS.length) - Date.now())
-      const nodes = await kill(cluster)
+      const nodes = await kill(site)
       const { runs, events } = await until('the result of the last minute', async () => {
         const events = readFileSync(join(witness, 'events'), 'utf8').split('\n').filter(Boolean)
-        const runs = await cluster.runs(APP, JOB)
+        const runs = await jobRuns(site, APP, JOB)
         const isCurrent = Date.parse(runs[0]?.at ?? '') >= Math.max(dueAt, Date.now() - MINUTE_MS)
         const isQuiet = readFileSync(join(witness, 'events'), 'utf8').split('\n').length === events.length + 1
         return isCurrent && isQuiet && !runs.some(isOpenRun) && { runs, events }
@@ -144,7 +144,7 @@ export async function* killDuringJobs(
       const added = runs.filter(({ run }) => run > history.length).toReversed()
       history.push(...added)
       const results = added.map(({ run, state, note }) => `run ${run} ${state}${note && ` (${note})`}`)
-      const silent = await Promise.all(added.map(async run => await unreported(cluster, run)))
+      const silent = await Promise.all(added.map(async run => await unreported(site, run)))
       yield {
         summary: `killed ${victim} (${nodes}): ${results.join(', ')}`,
         errors: [...violationsOf(history, events), ...silent.flat()]

@@ -5,8 +5,15 @@ import { type AppStatus, DEPLOYER } from '@hivemind/contracts'
 import { sendSignal } from '@hivemind/system'
 import { get } from '../../rig/clients/load.ts'
 import { APP, migrationsAt, type Shop, WEB } from '../../rig/fixtures/shop.ts'
-import { type AppHosts, HOSTS } from '../../rig/steps/applications.ts'
-import { type RunningCommand, startCommand, until } from '../../rig/fleet.ts'
+import { type RunningCommand, type Site, startCommand, until } from '../../rig/index.ts'
+import {
+  appStatus,
+  balancersOf,
+  bringBack,
+  containersOf,
+  HOSTS,
+  loseNode as loseNode2
+} from '../../rig/steps/applications.ts'
 import type { Cycle } from '../fault.ts'
 
 const VICTIMS = ['holder', 'leader', 'hypervisor', 'client'] as const
@@ -31,35 +38,27 @@ const STEPS: Readonly<Record<string, (status: AppStatus, old: readonly string[])
 }
 
 export class Kills {
-  readonly #cluster: AppHosts
+  readonly #cluster: Site
   readonly #shop: Shop
   readonly #chance: RandomSource
   #migrations: readonly string[] = []
 
-  constructor(cluster: AppHosts, shop: Shop, chance: RandomSource) {
-    this.#cluster = cluster
+  constructor(site: Site, shop: Shop, chance: RandomSource) {
+    this.#cluster = site
     this.#shop = shop
     this.#chance = chance
   }
 
   async duringRollout(nth: number): Promise<Cycle> {
-    const cluster = this.#cluster
+    const site = this.#cluster
     const version = `kill-${nth}`
     const victim = VICTIMS[nth % VICTIMS.length] ?? 'client'
     const [step = '', isReached = () => true] = Object.entries(STEPS)[nth % Object.keys(STEPS).length] ?? []
-    const before = await cluster.status(APP)
-    const words = [
-      'apply',
-      '-f',
-      this.#shop.write(version),
-      '--builder',
-      'buildah',
-      '--data-dir',
-      cluster.living.dataDir
-    ]
-    const client = startCommand(words, 'pipe', cluster.env)
+    const before = await appStatus(site, APP)
+    const words = ['apply', '-f', this.#shop.write(version), '--builder', 'buildah', '--data-dir', site.living.dataDir]
+    const client = startCommand(words, 'pipe', site.commandEnv)
     await until(step, async () => {
-      const status = await cluster.status(APP)
+      const status = await appStatus(site, APP)
       const old = before.replicas.map(({ name }) => name)
       return status.wanted > before.wanted && (status.state === 'settled' || isReached(status, old))
     })
@@ -80,16 +79,16 @@ export class Kills {
   }
 
   async #kill(victim: (typeof VICTIMS)[number], client: RunningCommand): Promise<string> {
-    const { fleet } = this.#cluster
+    const site = this.#cluster
     if (victim === 'client') {
       client.child.kill('SIGKILL')
       return 'the client'
     }
     const { name, client: api } =
       victim === 'hypervisor'
-        ? fleet.agent(HOSTS[draw(this.#chance, HOSTS.length)] ?? 'a')
+        ? site.node(HOSTS[draw(this.#chance, HOSTS.length)] ?? 'a')
         : victim === 'leader'
-          ? await fleet.leader()
+          ? await site.leader()
           : await this.#cluster.holder(DEPLOYER)
     const role = victim === 'holder' ? DEPLOYER : 'hypervisor'
     const pid = (await api.call('role-show', { params: { name: role } })).item.here?.pid ?? 0
@@ -97,9 +96,9 @@ export class Kills {
       sendSignal(pid, 'SIGKILL')
       return `the role ${role} on ${name}`
     }
-    await fleet.kill(name)
+    await site.node(name).kill()
     await pause(draw(this.#chance, 8_000))
-    await fleet.start(name)
+    await site.node(name).start()
     return `the agent of the ${victim} ${name}`
   }
 
@@ -107,7 +106,7 @@ export class Kills {
     return await until(
       'the end of the rollout',
       async () => {
-        const status = await this.#cluster.status(APP)
+        const status = await appStatus(this.#cluster, APP)
         return status.state === 'settled' && status
       },
       SETTLED_MS
@@ -129,12 +128,12 @@ export class Kills {
   }
 
   async #findErrors(version: string | null): Promise<readonly string[]> {
-    const cluster = this.#cluster
-    const { replicas, releases } = await cluster.status(APP)
+    const site = this.#cluster
+    const { replicas, releases } = await appStatus(site, APP)
     const web = replicas.filter(({ service, name }) => service === 'web' && name !== releases[0]?.replica)
-    const answers = await Promise.all(cluster.addresses.map(async address => (await get(address, WEB)).body))
-    const migrations = await migrationsAt(cluster.network.ip(cluster.living.name))
-    const containers = cluster.containers().length
+    const answers = await Promise.all(balancersOf(site).map(async address => (await get(address, WEB)).body))
+    const migrations = await migrationsAt(site.network.ip(site.living.name))
+    const containers = containersOf(site).length
     const errors = Object.entries({
       [`replicas: ${JSON.stringify(web)}`]:
         web.length === REPLICAS &&
@@ -152,21 +151,21 @@ export class Kills {
 
   /** A node without the volume loses its power, and comes back when its replicas serve elsewhere. */
   async loseNode(): Promise<Cycle> {
-    const cluster = this.#cluster
-    const { replicas } = await cluster.status(APP)
+    const site = this.#cluster
+    const { replicas } = await appStatus(site, APP)
     const kept = replicas.find(({ service }) => service === 'db')?.node
     const lost = replicas.find(({ service, node }) => service === 'web' && node !== kept)?.node ?? ''
     const startedMs = performance.now()
-    await cluster.lose(lost)
+    await loseNode2(site, lost)
     await until(
       'replicas elsewhere',
       async () =>
-        (await cluster.status(APP)).replicas.filter(
+        (await appStatus(site, APP)).replicas.filter(
           one => one.service === 'web' && one.state === 'serving' && one.node !== lost
         ).length === REPLICAS
     )
     const ms = performance.now() - startedMs
-    await cluster.bringBack(lost)
+    await bringBack(site, lost)
     return {
       summary: `node ${lost} lost: its replicas serve elsewhere after ${(ms / 1_000).toFixed(1)} s`,
       errors: [

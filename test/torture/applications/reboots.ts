@@ -5,12 +5,11 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { setTimeout as pause } from 'node:timers/promises'
-import { GALLERY, writeGallery } from '../../rig/fixtures/gallery.ts'
 import { Load } from '../../rig/clients/load.ts'
+import { GALLERY, writeGallery } from '../../rig/fixtures/gallery.ts'
 import { APP, type Shop, WEB } from '../../rig/fixtures/shop.ts'
-import { type AppHosts, HOSTS } from '../../rig/steps/applications.ts'
-import type { Cleanup } from '../../rig/cleanup.ts'
-import { expectOk, until } from '../../rig/fleet.ts'
+import { type Cleanup, expectOk, type Site, until } from '../../rig/index.ts'
+import { applyFile, appStatus, bringBack, HOSTS } from '../../rig/steps/applications.ts'
 import type { Cycle } from '../fault.ts'
 
 const BALANCERS = 'web.service.hive.internal'
@@ -23,13 +22,13 @@ const LOOK_MS = 2_000
 class Observers {
   readonly loads: Load[] = []
   readonly critical = new Set<string>()
-  readonly #cluster: AppHosts
+  readonly #cluster: Site
   readonly #byAddress = new Map<string, readonly Load[]>()
   readonly #looking: Promise<void>
   #isStopped = false
 
-  constructor(cluster: AppHosts) {
-    this.#cluster = cluster
+  constructor(site: Site) {
+    this.#cluster = site
     this.#looking = this.#keepLooking()
   }
 
@@ -79,44 +78,44 @@ interface Notice {
 }
 
 /** @returns a list that gets each notice, except those about the kinds of problems that the cluster has already */
-async function receiveNotices(cluster: AppHosts, cleanup: Cleanup): Promise<string[]> {
+async function receiveNotices(site: Site, cleanup: Cleanup): Promise<string[]> {
   const received: string[] = []
-  const known = new Set((await cluster.living.client.call('problem-list')).items.map(({ type }) => type))
+  const known = new Set((await site.living.client.call('problem-list')).items.map(({ type }) => type))
   const hook = createServer(async (request, response) => {
     for (const { state, type, cause } of ((await json(request)) as { notices: readonly Notice[] }).notices)
       if (!known.has(type)) received.push(`notice: ${state} ${type}: ${cause}`)
     response.writeHead(204, { connection: 'close' }).end()
-  }).listen(0, cluster.network.ip('client'))
+  }).listen(0, site.network.ip('client'))
   cleanup.add(() => hook.close())
   await once(hook, 'listening')
   const { address, port } = hook.address() as AddressInfo
-  await cluster.hivemind('role', 'enable', 'hivemind-notifier')
+  await site.run('role enable hivemind-notifier')
   const words = ['secret', 'set', 'hivemind-webhook', '--roles', 'hivemind-notifier']
-  expectOk(await cluster.run(words, 'a', `http://${address}:${port}/`))
-  await until('a test notice', async () => await cluster.hivemind('notice', 'test'))
+  await site.a.run(words, { input: `http://${address}:${port}/` })
+  await until('a test notice', async () => await site.run('notice test'))
   received.length = 0
   return received
 }
 
-async function reboot(host: string, cluster: AppHosts, observers: Observers): Promise<void> {
-  const forecast = await cluster.hivemind('node', 'drain', host, '--dry-run')
+async function reboot(host: string, site: Site, observers: Observers): Promise<void> {
+  const forecast = await site.run('node drain', host, '--dry-run')
   if (forecast.includes('fits on no other node')) throw new Error(forecast)
-  await cluster.hivemind('node', 'drain', host, '--wait', '1m')
+  await site.run('node drain', host, '--wait', '1m')
   await until(`DNS without ${host}`, async () => !observers.uses(host))
-  expectOk(await cluster.run(['agent', 'stop', '--guests', '--processes'], host))
-  cluster.fleet.agent(host).pid = 0
-  cluster.network.replaceHost(host)
+  await site.node(host).run('agent stop --guests --processes')
+  site.node(host).pid = 0
+  site.network.replaceHost(host)
   await pause(OFF_MS)
-  await cluster.bringBack(host)
-  const { client } = cluster.fleet.agent(HOSTS.find(other => other !== host) ?? host)
+  await bringBack(site, host)
+  const { client } = site.node(HOSTS.find(other => other !== host) ?? host)
   await until(`the return of ${host}`, async () => (await client.status()).members.unreachable === 0)
-  await cluster.hivemind('node', 'drain', host, '--undo')
+  await site.run('node drain', host, '--undo')
   await until(`DNS with ${host}`, async () => observers.uses(host))
 }
 
-const awaitSpread = async (cluster: AppHosts): Promise<unknown> =>
+const awaitSpread = async (site: Site): Promise<unknown> =>
   await until('a replica on each node', async () => {
-    const web = (await cluster.status(APP)).replicas.filter(({ service }) => service === 'web')
+    const web = (await appStatus(site, APP)).replicas.filter(({ service }) => service === 'web')
     return (
       web.every(({ state }) => state === 'serving') &&
       web
@@ -126,12 +125,12 @@ const awaitSpread = async (cluster: AppHosts): Promise<unknown> =>
     )
   })
 
-export async function* rebootNodes(cluster: AppHosts, shop: Shop, cleanup: Cleanup): AsyncGenerator<Cycle> {
-  expectOk(await cluster.apply(shop.write('first'), ['--yes']))
-  expectOk(await cluster.apply(writeGallery(shop, 'first', { isConcurrent: false, startSeconds: 3 })))
-  await cluster.hivemind('role', 'enable', 'dns', '--on', HOSTS.join(), '--set', 'clients=0.0.0.0/0')
-  const notices = await receiveNotices(cluster, cleanup)
-  const observers = new Observers(cluster)
+export async function* rebootNodes(site: Site, shop: Shop, cleanup: Cleanup): AsyncGenerator<Cycle> {
+  expectOk(await applyFile(site, shop.write('first'), ['--yes']))
+  expectOk(await applyFile(site, writeGallery(shop, 'first', { isConcurrent: false, startSeconds: 3 })))
+  await site.run('role enable dns --on', HOSTS.join(), '--set', 'clients=0.0.0.0/0')
+  const notices = await receiveNotices(site, cleanup)
+  const observers = new Observers(site)
   const cycle = (title: string): Cycle => {
     const { loads, critical } = observers
     const failures = loads.flatMap(load => load.failures.splice(0))
@@ -142,8 +141,8 @@ export async function* rebootNodes(cluster: AppHosts, shop: Shop, cleanup: Clean
   }
   try {
     await until('all balancers in DNS', async () => HOSTS.every(host => observers.uses(host)))
-    for (const host of HOSTS) yield await reboot(host, cluster, observers).then(() => cycle(`${host} is rebooted`))
-    await Promise.all([awaitSpread(cluster), pause(OFF_MS)]) // A notice may still be due.
+    for (const host of HOSTS) yield await reboot(host, site, observers).then(() => cycle(`${host} is rebooted`))
+    await Promise.all([awaitSpread(site), pause(OFF_MS)]) // A notice may still be due.
   } finally {
     await observers.stop()
   }

@@ -5,9 +5,8 @@
  */
 import { prng } from '@hivemind/base'
 import { Shop } from '../../rig/fixtures/shop.ts'
-import { AppHosts, appsUnavailable, HOSTS } from '../../rig/steps/applications.ts'
-import { Cleanup } from '../../rig/cleanup.ts'
-import { expectOk } from '../../rig/fleet.ts'
+import { Cleanup, expectOk } from '../../rig/index.ts'
+import { applyFile, appSite, appsUnavailable, HOSTS } from '../../rig/steps/applications.ts'
 import type { Cycle } from '../fault.ts'
 import { hurtReplicas } from './healing.ts'
 import { killDuringJobs } from './jobs.ts'
@@ -40,20 +39,20 @@ export async function tortureApplications(
     violations += errors.length
   }
   try {
-    const cluster = new AppHosts(cleanup)
-    const shop = new Shop(cluster.fleet.directory)
-    await cluster.fleet.voters(HOSTS.length)
-    if (healing) for await (const cycle of hurtReplicas(cluster, shop)) report(cycle)
-    if (reboots) for await (const cycle of rebootNodes(cluster, shop, cleanup)) report(cycle)
-    if (volumeUpdates > 0) for await (const cycle of updateVolumeService(cluster, shop, volumeUpdates)) report(cycle)
-    if (updates + rollouts > 0) expectOk(await cluster.apply(shop.write('first'), ['--yes']))
-    for (let nth = 1; nth <= updates; nth++) report(await update(cluster, shop, `update-${nth}`))
+    const site = appSite({ cleanup })
+    const shop = new Shop(site.directory)
+    await site.voters(HOSTS.length)
+    if (healing) for await (const cycle of hurtReplicas(site, shop)) report(cycle)
+    if (reboots) for await (const cycle of rebootNodes(site, shop, cleanup)) report(cycle)
+    if (volumeUpdates > 0) for await (const cycle of updateVolumeService(site, shop, volumeUpdates)) report(cycle)
+    if (updates + rollouts > 0) expectOk(await applyFile(site, shop.write('first'), ['--yes']))
+    for (let nth = 1; nth <= updates; nth++) report(await update(site, shop, `update-${nth}`))
     if (updates > 0)
-      for (const flaw of ['crash', 'unfit', 'flaky'] as const) report(await applyFlawed(cluster, shop, flaw))
-    const kills = new Kills(cluster, shop, { prng: prng(seed) })
+      for (const flaw of ['crash', 'unfit', 'flaky'] as const) report(await applyFlawed(site, shop, flaw))
+    const kills = new Kills(site, shop, { prng: prng(seed) })
     for (let nth = 0; nth < rollouts; nth++) report(await kills.duringRollout(nth))
     if (rollouts > 0) report(await kills.loseNode())
-    if (jobs > 0) for await (const cycle of killDuringJobs(cluster, shop, jobs, { prng: prng(seed) })) report(cycle)
+    if (jobs > 0) for await (const cycle of killDuringJobs(site, shop, jobs, { prng: prng(seed) })) report(cycle)
     say(`applications, seed ${seed}: ${violations} violations`)
     return violations
   } finally {

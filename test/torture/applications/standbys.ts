@@ -15,8 +15,8 @@ import { commandLineOf, processIds, sendSignal } from '@hivemind/system'
 import { Bank } from '../../rig/fixtures/database/bank.ts'
 import { Standby, VOLUME, type VolumeState } from '../../rig/fixtures/database/standby.ts'
 import { witnessed } from '../../rig/fixtures/database/witness.ts'
-import { Cleanup } from '../../rig/cleanup.ts'
-import { until } from '../../rig/fleet.ts'
+import { Cleanup, until } from '../../rig/index.ts'
+import { isolate } from '../../rig/steps/applications.ts'
 import type { Cycle } from '../fault.ts'
 
 const INTERVAL_SECONDS = 5
@@ -97,7 +97,7 @@ class Cycles {
     const standby = this.#standby
     const isRunning = (pid: number): boolean => {
       const [program, ...words] = commandLineOf(pid)
-      return program === 'btrfs' && btrfs.test(words.join(' ')) && words.join().includes(bank.cluster.fleet.directory)
+      return program === 'btrfs' && btrfs.test(words.join(' ')) && words.join().includes(bank.cluster.directory)
     }
     const killAtStep = async (then = (): void => {}): Promise<string> => {
       const kill = await this.#aim(victim, old)
@@ -121,15 +121,15 @@ class Cycles {
   /** The command may fail, but the cluster must finish the promotion, or give it up and serve as before. */
   async #duringPromotion(victim: Victim, old: VolumeState, step: Exclude<Step, { btrfs: RegExp }>) {
     const bank = this.#bank
-    const cluster = this.#bank.cluster
+    const site = this.#bank.cluster
     const standby = this.#standby
     const sets = async () => replacementSets(await this.#guests())
     if (step.isCutOff) {
-      cluster.partition(old.node)
+      isolate(site, old.node)
       await standby.awaitProblem('volume-lost')
     }
     const kill = await this.#aim(victim, old)
-    const order = cluster.run(['volume', 'promote', VOLUME, '--yes'], bank.entrance)
+    const order = site.node(bank.entrance).try('volume promote', VOLUME, '--yes')
     let hasBegun = false
     await awaitStep(step.name, async () => {
       const [set] = await sets()
@@ -143,7 +143,7 @@ class Cycles {
     if (step.isCutOff) {
       if (!isPromoted) await this.#promote(old)
       await bank.served()
-      cluster.network.cut([])
+      site.network.cut([])
     }
     return {
       summary:
@@ -166,10 +166,7 @@ class Cycles {
 
   /** Find the processes in advance, so that the step does not pass. @returns what kills them and brings them back */
   async #aim(victim: Victim, volume: VolumeState): Promise<(then?: () => void) => Promise<string>> {
-    const {
-      agent,
-      cluster: { fleet }
-    } = this.#bank
+    const { agent, cluster: site } = this.#bank
     const role = victim === 'placement' ? victim : 'hypervisor'
     const shown = async (client = agent) => (await client.call('role-show', { params: { name: role } })).item
     const name = await until(
@@ -184,17 +181,17 @@ class Cycles {
     )
     const pid = await until(
       `the process of ${role}`,
-      async () => (await shown(fleet.agent(name).client)).here?.pid || null
+      async () => (await shown(site.node(name).client)).here?.pid || null
     )
     const isAgentKilled = victim === 'leader' || draw(this.#chance, 3) > 0
     const downMs = draw(this.#chance, DOWN_MS_MAX)
     return async then => {
       if (victim !== 'leader') sendSignal(pid, 'SIGKILL')
-      const ended = isAgentKilled && fleet.kill(name)
+      const ended = isAgentKilled && site.node(name).kill()
       then?.()
       if (!ended) return `the role on ${name}`
       await Promise.all([ended, delay(downMs)])
-      await fleet.start(name)
+      await site.node(name).start()
       return `the agent of ${name} for ${Math.round(downMs / 1_000)} s`
     }
   }
@@ -209,7 +206,7 @@ class Cycles {
       standby: { node }
     } = await this.#standby.volume()
     const { id = '' } = (await this.#guests()).find(({ definition }) => 'follows' in definition) ?? {}
-    const record = join(this.#bank.cluster.fleet.agent(node).dataDir, 'roles/hypervisor/disks', id, 'standby.json')
+    const record = join(this.#bank.cluster.node(node).dataDir, 'roles/hypervisor/disks', id, 'standby.json')
     if (!existsSync(record)) throw new Error(`expected a record at ${record}`)
     let wasMissing = false
     const watch = setInterval(() => {

@@ -2,8 +2,8 @@
 
 import { Load } from '../../rig/clients/load.ts'
 import { type Flaw, type Shop, WEB } from '../../rig/fixtures/shop.ts'
-import type { AppHosts, Applied } from '../../rig/steps/applications.ts'
-import { until } from '../../rig/fleet.ts'
+import { type Site, until } from '../../rig/index.ts'
+import { type Applied, applyFile, balancersOf } from '../../rig/steps/applications.ts'
 import type { Cycle } from '../fault.ts'
 
 const CLIENTS_EACH = 2
@@ -11,21 +11,21 @@ const CLIENTS_EACH = 2
 const BEFORE = 100
 const ROLLBACK_SECONDS_MAX = 60
 
-async function applyUnderLoad(cluster: AppHosts, file: string): Promise<Applied & { readonly load: Load }> {
-  const load = new Load(cluster.addresses, WEB, CLIENTS_EACH)
+async function applyUnderLoad(site: Site, file: string): Promise<Applied & { readonly load: Load }> {
+  const load = new Load(balancersOf(site), WEB, CLIENTS_EACH)
   try {
     await until('the first answers', async () => load.answered >= BEFORE)
-    return { ...(await cluster.apply(file)), load }
+    return { ...(await applyFile(site, file)), load }
   } finally {
     await load.stop()
   }
 }
 
-export async function update(cluster: AppHosts, shop: Shop, version: string): Promise<Cycle> {
+export async function update(site: Site, shop: Shop, version: string): Promise<Cycle> {
   const {
     rollout: { outcome, reason, seconds },
     load
-  } = await applyUnderLoad(cluster, shop.write(version))
+  } = await applyUnderLoad(site, shop.write(version))
   return {
     summary: `${version}: ${outcome} after ${seconds} s; ${load.answered} requests, ${load.failures.length} failed`,
     errors: [
@@ -36,12 +36,12 @@ export async function update(cluster: AppHosts, shop: Shop, version: string): Pr
   }
 }
 
-export async function applyFlawed(cluster: AppHosts, shop: Shop, flaw: Flaw): Promise<Cycle> {
+export async function applyFlawed(site: Site, shop: Shop, flaw: Flaw): Promise<Cycle> {
   const {
     code,
     rollout: { outcome, reason, seconds },
     load
-  } = await applyUnderLoad(cluster, shop.write(flaw, flaw))
+  } = await applyUnderLoad(site, shop.write(flaw, flaw))
   const answers = load.answers.get(flaw) ?? 0
   const harm = [...(answers === 0 ? [] : ['it has got requests']), ...load.failures]
   return {

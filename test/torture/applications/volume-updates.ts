@@ -1,9 +1,10 @@
 /** Updates of a service with an uploads volume and a slow start, in both orders, then a restart and a drain. */
-import { GALLERY, linesOf, writeGallery } from '../../rig/fixtures/gallery.ts'
+
 import { Load } from '../../rig/clients/load.ts'
+import { GALLERY, linesOf, writeGallery } from '../../rig/fixtures/gallery.ts'
 import type { Shop } from '../../rig/fixtures/shop.ts'
-import { type AppHosts, HOSTS } from '../../rig/steps/applications.ts'
-import { expectOk, until } from '../../rig/fleet.ts'
+import { expectOk, type Site, until } from '../../rig/index.ts'
+import { applyFile, balancersOf, containersOf, HOSTS } from '../../rig/steps/applications.ts'
 import type { Cycle } from '../fault.ts'
 
 const START_SECONDS = 3
@@ -41,20 +42,22 @@ async function underLoad(
   }
 }
 
-export async function* updateVolumeService(cluster: AppHosts, shop: Shop, updates: number): AsyncGenerator<Cycle> {
+export async function* updateVolumeService(site: Site, shop: Shop, updates: number): AsyncGenerator<Cycle> {
   const apply = async (version: string, isConcurrent: boolean): Promise<unknown> =>
-    expectOk(await cluster.apply(writeGallery(shop, version, { isConcurrent, startSeconds: START_SECONDS }), ['--yes']))
+    expectOk(
+      await applyFile(site, writeGallery(shop, version, { isConcurrent, startSeconds: START_SECONDS }), ['--yes'])
+    )
   await apply('first', true)
   for (const isConcurrent of [true, false]) {
     for (let nth = 1; nth <= updates; nth++) {
       const [version, order] = isConcurrent ? [`concurrent-${nth}`, 'start, end'] : [`alone-${nth}`, 'end, start']
-      yield await underLoad(cluster.addresses, version, order, async () => await apply(version, isConcurrent))
+      yield await underLoad(balancersOf(site), version, order, async () => await apply(version, isConcurrent))
     }
   }
-  const restart = async (): Promise<string> => await cluster.hivemind('app', 'restart', 'gallery')
-  yield await underLoad(cluster.addresses, 'restart', 'end, start', restart)
-  const home = HOSTS.find(host => cluster.containers(host).length > 0) ?? ''
-  const others = HOSTS.filter(host => host !== home).map(host => cluster.network.ip(host))
-  const drain = async (): Promise<string> => await cluster.hivemind('node', 'drain', home)
+  const restart = async (): Promise<string> => await site.run('app restart gallery')
+  yield await underLoad(balancersOf(site), 'restart', 'end, start', restart)
+  const home = HOSTS.find(host => containersOf(site, host).length > 0) ?? ''
+  const others = HOSTS.filter(host => host !== home).map(host => site.network.ip(host))
+  const drain = async (): Promise<string> => await site.run('node drain', home)
   yield await underLoad(others, 'drain', 'end, start', drain)
 }

@@ -5,8 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { prng } from '@hivemind/base'
-import { Cleanup } from '../../rig/cleanup.ts'
-import { until } from '../../rig/fleet.ts'
+import { Cleanup, until } from '../../rig/index.ts'
 import { Clients, type Outcome } from './clients.ts'
 import { HOST, Site } from './site.ts'
 

@@ -5,9 +5,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { Site as Fleet, freePort, until } from '../../rig/index.ts'
 import { askStatus, endPrograms, stopBalancers } from '../../rig/steps/balancers.ts'
-import { expectOk, Fleet, until } from '../../rig/fleet.ts'
-import { freePort } from '../../rig/ports.ts'
 
 export const HOST = 'shop.test'
 const INSTANCE = fileURLToPath(new URL('./instance.ts', import.meta.url))
@@ -15,7 +14,7 @@ const INSTANCE = fileURLToPath(new URL('./instance.ts', import.meta.url))
 export class Site {
   readonly name: string
   readonly #slots: number
-  readonly #fleet = new Fleet()
+  readonly #site = new Fleet()
   #instance: ChildProcess | null = null
   port = 0
   instancePort = 0
@@ -33,11 +32,11 @@ export class Site {
   }
 
   async run(words: readonly string[], input = ''): Promise<string> {
-    return expectOk(await this.#fleet.run('a', [...words, '--timeout', '60s'], { input })).stdout
+    return await this.#site.a.run(words, '--timeout', '60s', { input })
   }
 
   async start(secret: string): Promise<void> {
-    await this.#fleet.init('a')
+    await this.#site.init('a')
     this.port = await freePort()
     await this.run(['role', 'enable', 'host'])
     await this.run(['role', 'enable', 'nginx', '--set', `port=${this.port}`, '--set', 'address=127.0.0.1'])
@@ -70,18 +69,18 @@ export class Site {
   }
 
   get accessLog(): string {
-    return readFileSync(join(this.#fleet.agent('a').dataDir, 'roles/nginx/access.log'), 'utf8')
+    return readFileSync(join(this.#site.a.dataDir, 'roles/nginx/access.log'), 'utf8')
   }
 
   async stop(): Promise<void> {
     this.killInstance()
-    await stopBalancers(this.#fleet)
+    await stopBalancers(this.#site)
   }
 
   /** Without waiting, for exit handlers. */
   kill(): void {
     this.killInstance()
-    endPrograms(this.#fleet)
-    this.#fleet.killAll()
+    endPrograms(this.#site)
+    this.#site.cleanup.run()
   }
 }

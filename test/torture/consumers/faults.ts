@@ -54,7 +54,7 @@ const ofHolder =
 const ofLeader =
   (outage: Outage): Fault =>
   async ({ site, chance }) => {
-    const { name } = await site.fleet.leader()
+    const { name } = await site.site.leader()
     const witness = site.client(pick(chance, othersThan(name)))
     await outage(site, name, async () => {
       await until('another leader', async () => ((await witness.status()).leader?.name ?? name) !== name)

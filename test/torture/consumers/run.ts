@@ -9,9 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { draw, prng } from '@hivemind/base'
-import { Cleanup } from '../../rig/cleanup.ts'
-import { networkUnavailable } from '../../rig/hosts/network.ts'
-import { until } from '../../rig/until.ts'
+import { Cleanup, networkUnavailable, until } from '../../rig/index.ts'
 import { postgresUnavailable } from '../../rig/programs/postgres.ts'
 import { type TaskRun, taskOrderErrors } from './checker.ts'
 import { auditBooks, auditMeters, auditNodes } from './examples/audit.ts'
@@ -176,7 +174,7 @@ function throwFirst([violation]: readonly string[]): void {
 async function keepEvidence(site: Site, team: Team): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'hivemind-consumers-'))
   const names = [...CONSUMING_ROLES, ...EXAMPLES.flatMap(({ elected, onEveryNode }) => [elected, onEveryNode])]
-  for (const { name, dataDir } of site.fleet.agents.values()) {
+  for (const { name, dataDir } of site.site.nodes.values()) {
     copyFileSync(join(dataDir, 'agent.log'), join(folder, `${name}.log`))
     const roles = await Promise.all(names.map(role => site.role(role, name).catch(String)))
     writeFileSync(join(folder, `${name}-roles.json`), JSON.stringify(roles, null, 2))
@@ -212,7 +210,7 @@ export async function tortureConsumers(say: Say, plan: ConsumerPlan): Promise<re
     run.report()
     await workload.stop()
     await site.postgres.stop()
-    for (const { client } of site.fleet.agents.values()) client.close()
+    for (const { client } of site.site.nodes.values()) client.close()
     cleanup.run()
   }
 }

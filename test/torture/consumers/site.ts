@@ -7,11 +7,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Client, Role } from '@hivemind/api'
-import { setRetention } from '../../rig/steps/retention.ts'
-import type { Cleanup } from '../../rig/cleanup.ts'
-import { Fleet, until } from '../../rig/fleet.ts'
 import { Network } from '../../rig/hosts/network.ts'
+import { type Cleanup, Site as Fleet, until } from '../../rig/index.ts'
 import { Postgres, query } from '../../rig/programs/postgres.ts'
+import { setRetention } from '../../rig/steps/retention.ts'
 import { DatabaseProxy } from './database-proxy.ts'
 import { Session } from './roles/store.ts'
 
@@ -26,7 +25,7 @@ const ROLE_FILES = ['./roles/ledger.ts', './roles/mailer.ts', './roles/cache.ts'
 
 export class Site {
   readonly network: Network
-  readonly fleet: Fleet
+  readonly site: Fleet
   readonly postgres = new Postgres()
   readonly proxy = new DatabaseProxy()
   readonly #session = new Session()
@@ -35,34 +34,36 @@ export class Site {
   constructor(cleanup: Cleanup) {
     const network = new Network(cleanup, [...NODES, 'db', SPARE_HOST], 'db')
     this.network = network
-    this.fleet = new Fleet({}, name => {
-      const host = name.startsWith(SPARE_HOST) ? SPARE_HOST : name
-      return { address: network.address(host), prefix: network.prefix(host) }
+    this.site = new Fleet({
+      each: name => {
+        const host = name.startsWith(SPARE_HOST) ? SPARE_HOST : name
+        return { address: network.address(host), prefix: network.prefix(host) }
+      }
     })
     cleanup.add(() => {
       network.killProcesses()
       this.proxy.close()
-      this.fleet.killAll()
-      this.postgres.removeData()
+      this.site.cleanup.run()
+      this.postgres.end()
     })
   }
 
   async start(): Promise<void> {
-    await Promise.all([this.postgres.start([LOOPBACK]), this.fleet.voters(NODES.length)])
+    await Promise.all([this.postgres.start([LOOPBACK]), this.site.voters(NODES.length)])
     await query(LOOPBACK, 5_432, readFileSync(join(import.meta.dirname, 'schema.sql'), 'utf8'))
     const host = this.network.ip('db')
     await this.proxy.listen(host)
-    await Promise.all(NODES.map(node => setRetention(this.fleet, node, RETAINED_ENTRIES)))
+    await Promise.all(NODES.map(node => setRetention(this.site, node, RETAINED_ENTRIES)))
     for (const file of ROLE_FILES) {
       const source = { type: 'path', at: join(import.meta.dirname, file) } as const
-      const { client } = await this.fleet.leader()
+      const { client } = await this.site.leader()
       const body = { source, members: [...NODES], config: { host } }
       await client.call('role-enable', { body }, { deadlineMs: 60_000 })
     }
   }
 
   client(node: string): Client {
-    return this.fleet.agent(node).client
+    return this.site.node(node).client
   }
 
   /** Ask the database directly, one query at a time. This waits while the database is down. */

@@ -30,10 +30,10 @@ export const othersThan = (node: string): string[] => NODES.filter(other => othe
 export const senderOf = ({ network }: Site, { senderIp }: HeldStatement): string =>
   NODES.find(node => network.ip(node) === senderIp) ?? senderIp
 
-export const killed: Outage = async ({ fleet }, node, meanwhile) => {
-  await fleet.kill(node)
+export const killed: Outage = async ({ site: fleet }, node, meanwhile) => {
+  await fleet.node(node).kill()
   await meanwhile()
-  await fleet.start(node)
+  await fleet.node(node).start()
 }
 
 const cutFrom =

@@ -5,8 +5,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from '@hivemind/api'
 import { HivemindError, LIMITS } from '@hivemind/base'
-import { until } from '../../rig/until.ts'
 import { appendNumbers, newLedger } from '../../rig/clients/writers.ts'
+import { until } from '../../rig/until.ts'
 import { ExpectedEvents } from './checker.ts'
 import { type Deployment, EXAMPLES } from './examples/deployment.ts'
 import { ExampleLaws } from './examples/laws.ts'
@@ -96,7 +96,7 @@ export class Workload {
 
   async readLeadersLog(): Promise<void> {
     await until('the log', async () => {
-      await this.readLog((await this.#site.fleet.leader()).client)
+      await this.readLog((await this.#site.site.leader()).client)
       return true
     })
   }

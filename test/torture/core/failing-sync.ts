@@ -8,10 +8,9 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from '@hivemind/api'
-import { type Cleanup, unavailable } from '../../rig/cleanup.ts'
-import { Fleet } from '../../rig/fleet.ts'
 import { appendNumbers, type Ledger, newLedger } from '../../rig/clients/writers.ts'
 import { Image } from '../../rig/hosts/disk-image.ts'
+import { type Cleanup, Site, unavailable } from '../../rig/index.ts'
 import { clusterErrors } from './power-cut.ts'
 
 const MEGABYTES = 64
@@ -39,34 +38,34 @@ export interface SyncFailureResult {
 /** One disk for many clusters, one after the other. */
 export class SyncFailures {
   readonly #image: Image
-  #fleet: Fleet | null = null
+  #site: Site | null = null
 
   constructor(cleanup: Cleanup) {
     this.#image = new Image(cleanup, 'ext4', MEGABYTES)
-    cleanup.add(() => this.#fleet?.killAll())
+    cleanup.add(() => this.#site?.cleanup.run())
   }
 
   /** Found a cluster with a single voter and append events; its nth sync fails. */
   async fail(call: SyncCall, nth: number): Promise<SyncFailureResult> {
     const dataDir = join(this.#image.path, `${call}-${nth}`)
-    const fleet = new Fleet({}, () => ({ dataDir }))
-    this.#fleet = fleet
+    const site = new Site({ each: () => ({ dataDir }) })
+    this.#site = site
     try {
-      return await this.#fail(fleet, dataDir, call, nth)
+      return await this.#fail(site, dataDir, call, nth)
     } finally {
-      await fleet.stop()
+      await site.stop()
       rmSync(dataDir, { recursive: true, force: true })
     }
   }
 
-  async #fail(fleet: Fleet, dataDir: string, call: SyncCall, nth: number): Promise<SyncFailureResult> {
+  async #fail(site: Site, dataDir: string, call: SyncCall, nth: number): Promise<SyncFailureResult> {
     mkdirSync(dataDir, { mode: 0o700 })
-    const agent = await fleet.addAgent('a')
+    const agent = await site.add('a')
     const start = { type: 'init', cluster: 'test' }
     writeFileSync(join(dataDir, 'agent.json'), JSON.stringify({ name: 'a', listen: [agent.address], start }))
     this.#image.sync()
-    const trace = join(fleet.directory, 'trace')
-    const { ended } = await fleet.launch('a', { prefix: failing(call, nth, trace) })
+    const trace = site.path('trace')
+    const { ended } = site.a.launch({ prefix: failing(call, nth, trace) })
     const ledger = newLedger()
     const appending = new AbortController()
     const appends = appendAll(agent.client, ledger, appending.signal)
@@ -79,10 +78,10 @@ export class SyncFailures {
     const acknowledged = ledger.acknowledged.size
     const wrong = exitErrors(failed, code, readFileSync(join(dataDir, 'agent.log'), 'utf8'))
     this.#image.cutPower()
-    if (code === null) await fleet.kill('a')
+    if (code === null) await site.a.kill()
     else agent.pid = 0
     this.#image.restore()
-    await fleet.start('a')
+    await site.a.start()
     const exitMs = endedMs - Number(failedAt) * 1_000
     return { acknowledged, failed, code, exitMs, wrong: [...wrong, ...(await clusterErrors([agent], ledger))] }
   }

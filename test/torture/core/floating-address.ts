@@ -6,10 +6,8 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { type Cleanup, unavailable } from '../../rig/cleanup.ts'
-import { expectOk, Fleet, isAlive, until } from '../../rig/fleet.ts'
-import { Network, networkUnavailable } from '../../rig/hosts/network.ts'
+import { Network } from '../../rig/hosts/network.ts'
+import { type Cleanup, isAlive, networkUnavailable, Site, unavailable, until } from '../../rig/index.ts'
 import { AddressClient, longestPause } from './address-client.ts'
 
 /** @returns why the address cannot be tested here; false if it can */
@@ -40,7 +38,7 @@ export const ADDRESS_FAULTS = Object.keys(LIMITS_MS) as readonly AddressFault[]
 
 export class FloatingAddress {
   readonly #network: Network
-  readonly fleet: Fleet
+  readonly site: Site
   readonly #cleanup: Cleanup
   readonly #nginx = new Map<string, ChildProcess>()
   /** Asks the IPv4 address. */
@@ -49,15 +47,17 @@ export class FloatingAddress {
   constructor(cleanup: Cleanup) {
     this.#cleanup = cleanup
     this.#network = new Network(cleanup, [...VOTERS, 'client'])
-    this.fleet = new Fleet({}, name => ({ address: this.#network.address(name), prefix: this.#network.prefix(name) }))
+    this.site = new Site({
+      each: name => ({ address: this.#network.address(name), prefix: this.#network.prefix(name) })
+    })
     cleanup.add(() => {
-      this.fleet.killAll()
+      this.site.cleanup.run()
       for (const { pid } of this.#nginx.values()) kill(-(pid ?? 0), 'SIGKILL')
     })
   }
 
   async start(): Promise<void> {
-    await this.fleet.voters(VOTERS.length)
+    await this.site.voters(VOTERS.length)
     for (const [at, name] of [...BALANCERS, 'client'].entries())
       this.#network.configure(name, `address add fd00::${at + 1}/64 dev eth0 nodad`)
     for (const name of BALANCERS) this.#startNginx(name)
@@ -89,13 +89,13 @@ export class FloatingAddress {
   }
 
   async #hivemind(...words: readonly string[]): Promise<string> {
-    return expectOk(await this.fleet.run('c', words)).stdout
+    return await this.site.c.run(words)
   }
 
   #startNginx(name: string): void {
-    const file = join(this.fleet.directory, `nginx-${name}.conf`)
+    const file = this.site.path(`nginx-${name}.conf`)
     const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-      path => `${path}_temp_path ${this.fleet.directory}/${name}-${path};`
+      path => `${path}_temp_path ${this.site.directory}/${name}-${path};`
     )
     writeFileSync(
       file,
@@ -145,9 +145,9 @@ export class FloatingAddress {
 
   /** @returns how to repair it */
   async #disturb(fault: AddressFault, node: string): Promise<() => Promise<void>> {
-    const { pid } = this.fleet.agent(node)
+    const { pid } = this.site.node(node)
     const others = [...VOTERS, 'client'].filter(name => name !== node)
-    const restart = async (): Promise<void> => await this.fleet.start(node)
+    const restart = async (): Promise<void> => await this.site.node(node).start()
     switch (fault) {
       case 'planned move':
         await this.#hivemind('address', 'move', ADDRESS, '--to', other(node))
@@ -167,11 +167,11 @@ export class FloatingAddress {
         return async () => {}
       }
       case 'agent killed':
-        await this.fleet.kill(node)
+        await this.site.node(node).kill()
         return restart
       case 'node killed':
         for (const one of this.#processes(node)) kill(one, 'SIGKILL')
-        this.fleet.agent(node).pid = 0
+        this.site.node(node).pid = 0
         this.#network.configure(node, 'link set eth0 down')
         return async () => {
           this.#network.configure(node, 'link set eth0 up')
@@ -208,7 +208,7 @@ export class FloatingAddress {
   }
 
   async #rolePid(node: string): Promise<number> {
-    const { items } = await this.fleet.agent(node).client.call('role-list')
+    const { items } = await this.site.node(node).client.call('role-list')
     return items.find(({ name }) => name === 'floating-ip')?.here?.pid ?? 0
   }
 

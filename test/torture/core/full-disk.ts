@@ -7,10 +7,9 @@ import { randomUUID } from 'node:crypto'
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
-import type { Cleanup } from '../../rig/cleanup.ts'
-import { type Agent, Fleet, until } from '../../rig/fleet.ts'
 import { appendNumbers, type Ledger, newLedger } from '../../rig/clients/writers.ts'
 import { Image } from '../../rig/hosts/disk-image.ts'
+import { type Cleanup, type Node, Site, until } from '../../rig/index.ts'
 
 const MEGABYTES = { ext4: 20, btrfs: 160 }
 /** Another file takes all but this much, and can be deleted to free space. */
@@ -20,8 +19,8 @@ const BURST = 16
 
 /** The first voter is on the small disk. */
 export interface SmallDiskCluster {
-  readonly fleet: Fleet
-  readonly agents: readonly Agent[]
+  readonly site: Site
+  readonly agents: readonly Node[]
   readonly image: Image
   readonly ledger: Ledger
   /** Delete the other file. */
@@ -37,13 +36,12 @@ export async function smallDiskCluster(
   const makeRoom = image.fill(ROOM_BYTES)
   const dataDir = join(image.path, 'a')
   mkdirSync(dataDir, { mode: 0o700 })
-  const fleet = new Fleet({}, name => (name === 'a' ? { dataDir } : {}))
-  cleanup.add(() => fleet.killAll())
-  return { fleet, agents: await fleet.voters(voters), image, ledger: newLedger(), makeRoom }
+  const site = new Site({ cleanup, each: name => (name === 'a' ? { dataDir } : {}) })
+  return { site, agents: await site.voters(voters), image, ledger: newLedger(), makeRoom }
 }
 
 /** The last space is kept for admins, so a single voter needs their writes to become full. */
-async function writeAsAdmin({ client }: Agent): Promise<void> {
+async function writeAsAdmin({ client }: Node): Promise<void> {
   const definition = { pad: PAD.slice(0, 16_000) }
   await Promise.allSettled(
     Array.from({ length: BURST }, () =>
@@ -53,7 +51,7 @@ async function writeAsAdmin({ client }: Agent): Promise<void> {
 }
 
 /** Write until the disk is full. @returns the number of the next event */
-export async function fillDisk({ ledger }: SmallDiskCluster, agent: Agent, first: number): Promise<number> {
+export async function fillDisk({ ledger }: SmallDiskCluster, agent: Node, first: number): Promise<number> {
   let next = first
   await until('the disk to be full', async () => {
     await appendNumbers([agent.client], ledger, {
@@ -72,7 +70,7 @@ export async function fillDisk({ ledger }: SmallDiskCluster, agent: Agent, first
 }
 
 /** Whether the agent reports a full disk. */
-export async function isFull({ client }: Agent): Promise<boolean> {
+export async function isFull({ client }: Node): Promise<boolean> {
   return (await client.status()).agent.diskNotes.some(note => note.includes('has no room'))
 }
 
@@ -80,7 +78,7 @@ export async function isFull({ client }: Agent): Promise<boolean> {
  * The error code of an append and whether anything changed; null if it succeeds. It makes one attempt: `log.append`
  * would retry until its deadline, and cannot know the outcome of an attempt that the deadline interrupts.
  */
-export async function appendError({ client }: Agent): Promise<readonly [code: string, changed: string] | null> {
+export async function appendError({ client }: Node): Promise<readonly [code: string, changed: string] | null> {
   try {
     await client.call('log-append', { body: { events: [{ type: 'test.refused', payload: {} }] } })
     return null
@@ -90,4 +88,4 @@ export async function appendError({ client }: Agent): Promise<readonly [code: st
   }
 }
 
-export const agentLog = ({ dataDir }: Agent): string => readFileSync(join(dataDir, 'agent.log'), 'utf8')
+export const agentLog = ({ dataDir }: Node): string => readFileSync(join(dataDir, 'agent.log'), 'utf8')

@@ -6,10 +6,9 @@
  * protocols use TCP. A host that cannot reach the leader takes no writes, even if another host could relay them.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Cleanup } from '../../rig/cleanup.ts'
-import { type Agent, Fleet } from '../../rig/fleet.ts'
-import { type Cut, hostsWithMajority, Network } from '../../rig/hosts/network.ts'
 import { appendNumbers, type Ledger, newLedger } from '../../rig/clients/writers.ts'
+import { type Cut, hostsWithMajority, Network } from '../../rig/hosts/network.ts'
+import { type Cleanup, type Node, Site } from '../../rig/index.ts'
 import { clusterErrors } from './power-cut.ts'
 
 const HOSTS = ['a', 'b', 'c'] as const
@@ -23,16 +22,15 @@ const NUMBERS = 300
 /** Three voters on separate hosts. */
 export interface PartitionCluster {
   readonly network: Network
-  readonly fleet: Fleet
-  readonly agents: readonly Agent[]
+  readonly site: Site
+  readonly agents: readonly Node[]
   readonly ledger: Ledger
 }
 
 export async function partitionCluster(cleanup: Cleanup): Promise<PartitionCluster> {
   const network = new Network(cleanup, HOSTS)
-  const fleet = new Fleet({}, name => ({ address: network.address(name), prefix: network.prefix(name) }))
-  cleanup.add(() => fleet.killAll())
-  return { network, fleet, agents: await fleet.voters(HOSTS.length), ledger: newLedger() }
+  const site = new Site({ cleanup, each: name => ({ address: network.address(name), prefix: network.prefix(name) }) })
+  return { network, site, agents: await site.voters(HOSTS.length), ledger: newLedger() }
 }
 
 export interface PartitionResult {
@@ -79,7 +77,7 @@ export async function partition(
 
 /** Append one event after the other through a host. Most may be refused, or have an unknown outcome. */
 async function appendUntil(
-  { client }: Agent,
+  { client }: Node,
   ledger: Ledger,
   first: number,
   over: () => boolean,
@@ -93,6 +91,6 @@ async function appendUntil(
   }
 }
 
-async function highestTerm(agents: readonly Agent[]): Promise<number> {
+async function highestTerm(agents: readonly Node[]): Promise<number> {
   return Math.max(...(await Promise.all(agents.map(async ({ client }) => (await client.status()).term))))
 }

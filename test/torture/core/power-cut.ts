@@ -7,11 +7,10 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { draw, type RandomSource } from '@hivemind/base'
-import type { Cleanup } from '../../rig/cleanup.ts'
-import { type Agent, Fleet } from '../../rig/fleet.ts'
 import { convergedLogs, readLog } from '../../rig/clients/logs.ts'
 import { appendNumbers, firstDifference, type Ledger, logErrors, newLedger } from '../../rig/clients/writers.ts'
 import { type FileSystem, Image } from '../../rig/hosts/disk-image.ts'
+import { type Cleanup, type Node, Site } from '../../rig/index.ts'
 
 /**
  * Free space for a log. It is small, so that segments are small and power cuts also hit their rotation. Events are
@@ -26,24 +25,26 @@ const IN_FLIGHT = 16
 
 /** Voters with separate file systems. */
 export interface PowerCluster {
-  readonly fleet: Fleet
-  readonly agents: readonly Agent[]
+  readonly site: Site
+  readonly agents: readonly Node[]
   readonly images: ReadonlyMap<string, Image>
   readonly ledger: Ledger
 }
 
 export async function powerCluster(cleanup: Cleanup, kind: FileSystem, voters: number): Promise<PowerCluster> {
   const images = new Map<string, Image>()
-  const fleet = new Fleet({}, name => {
-    const image = new Image(cleanup, kind, MEGABYTES[kind])
-    image.fill(ROOM_MEGABYTES[kind] * 1024 * 1024)
-    images.set(name, image)
-    const dataDir = join(image.path, name)
-    mkdirSync(dataDir, { mode: 0o700 })
-    return { dataDir }
+  const site = new Site({
+    each: name => {
+      const image = new Image(cleanup, kind, MEGABYTES[kind])
+      image.fill(ROOM_MEGABYTES[kind] * 1024 * 1024)
+      images.set(name, image)
+      const dataDir = join(image.path, name)
+      mkdirSync(dataDir, { mode: 0o700 })
+      return { dataDir }
+    }
   })
-  cleanup.add(() => fleet.killAll())
-  return { fleet, agents: await fleet.voters(voters), images, ledger: newLedger() }
+  cleanup.add(() => site.cleanup.run())
+  return { site, agents: await site.voters(voters), images, ledger: newLedger() }
 }
 
 /**
@@ -53,8 +54,8 @@ export async function powerCluster(cleanup: Cleanup, kind: FileSystem, voters: n
  * @returns violations, one sentence each
  */
 export async function cutPower(
-  { fleet, agents, images, ledger }: PowerCluster,
-  victims: readonly Agent[],
+  { site, agents, images, ledger }: PowerCluster,
+  victims: readonly Node[],
   first: number,
   chance: RandomSource
 ): Promise<readonly string[]> {
@@ -62,9 +63,9 @@ export async function cutPower(
   let cutting: Promise<void> | null = null
   const cut = async (): Promise<void> => {
     for (const { name } of victims) images.get(name)?.cutPower()
-    await Promise.all(victims.map(({ name }) => fleet.kill(name)))
+    await Promise.all(victims.map(({ name }) => site.node(name).kill()))
     for (const { name } of victims) images.get(name)?.restore()
-    await Promise.all(victims.map(({ name }) => fleet.start(name)))
+    await Promise.all(victims.map(({ name }) => site.node(name).start()))
   }
   await appendNumbers(
     agents.map(({ client }) => client),
@@ -85,12 +86,12 @@ export async function cutPower(
 }
 
 /** The end of the agent's log file, for error messages. */
-function logTail({ name, dataDir }: Agent): string {
+function logTail({ name, dataDir }: Node): string {
   return `${name}: ${readFileSync(join(dataDir, 'agent.log'), 'utf8').slice(-LAST_CHARACTERS)}`
 }
 
 /** Compare all logs with the ledger and with each other. */
-export async function clusterErrors(agents: readonly Agent[], ledger: Ledger): Promise<readonly string[]> {
+export async function clusterErrors(agents: readonly Node[], ledger: Ledger): Promise<readonly string[]> {
   const exports = await convergedLogs(agents, readLog).catch((cause: unknown) => {
     throw new Error(`the logs cannot be compared\n${agents.map(logTail).join('\n')}`, { cause })
   })

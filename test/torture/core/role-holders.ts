@@ -6,8 +6,7 @@
  * Sends signals to agents and to processes of roles.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { type Fleet, until } from '../../rig/fleet.ts'
+import { type Site, until } from '../../rig/index.ts'
 
 /** One outside call. */
 export interface Call {
@@ -47,20 +46,20 @@ export const role = defineRole({
 `
 
 export class RoleHolders {
-  readonly #fleet: Fleet
+  readonly #site: Site
   readonly #calls: string
 
-  constructor(fleet: Fleet) {
-    this.#fleet = fleet
-    this.#calls = join(fleet.directory, 'calls')
+  constructor(site: Site) {
+    this.#site = site
+    this.#calls = site.path('calls')
   }
 
   /** Enable the role, and wait for its first call. */
   async enable(): Promise<void> {
-    const at = join(this.#fleet.directory, 'caller.ts')
+    const at = this.#site.path('caller.ts')
     writeFileSync(this.#calls, '')
     writeFileSync(at, source(this.#calls))
-    const [agent] = this.#fleet.agents.values()
+    const [agent] = this.#site.nodes.values()
     await agent?.client.call('role-enable', { body: { source: { type: 'path', at } } })
     await until('the first call', async () => this.calls().length > 0)
   }

@@ -4,9 +4,8 @@
  * Sends SIGSTOP and SIGCONT to agents. Bug classes RF11, RF12.
  */
 
-import type { Cleanup } from '../../rig/cleanup.ts'
-import { type Agent, Fleet, until } from '../../rig/fleet.ts'
 import { appendNumbers, type Ledger, newLedger } from '../../rig/clients/writers.ts'
+import { type Cleanup, type Node, Site, until } from '../../rig/index.ts'
 import { clusterErrors } from './power-cut.ts'
 
 export interface StopResult {
@@ -17,15 +16,14 @@ export interface StopResult {
 }
 
 export interface VoterCluster {
-  readonly fleet: Fleet
-  readonly agents: readonly Agent[]
+  readonly site: Site
+  readonly agents: readonly Node[]
   readonly ledger: Ledger
 }
 
 export async function threeVoters(cleanup: Cleanup): Promise<VoterCluster> {
-  const fleet = new Fleet()
-  cleanup.add(() => fleet.killAll())
-  return { fleet, agents: await fleet.voters(3), ledger: newLedger() }
+  const site = new Site({ cleanup })
+  return { site, agents: await site.voters(3), ledger: newLedger() }
 }
 
 /**
@@ -33,8 +31,8 @@ export async function threeVoters(cleanup: Cleanup): Promise<VoterCluster> {
  *
  * @param first - number of the first event; at most 1,000 numbers are used
  */
-export async function stopLeader({ fleet, agents, ledger }: VoterCluster, first: number): Promise<StopResult> {
-  const leader = await fleet.leader()
+export async function stopLeader({ site, agents, ledger }: VoterCluster, first: number): Promise<StopResult> {
+  const leader = await site.leader()
   const others = agents.filter(agent => agent !== leader)
   const { term } = await leader.client.status()
   await appendNumbers([leader.client], ledger, { first, count: 20, inFlight: 4, deadlineMs: 10_000 })
@@ -84,7 +82,7 @@ export async function stopLeader({ fleet, agents, ledger }: VoterCluster, first:
 }
 
 /** Last index that a linearizable read sees; null if it was refused. */
-async function readEnd({ client }: Agent): Promise<number | null> {
+async function readEnd({ client }: Node): Promise<number | null> {
   try {
     const { items } = await client.log.read({ tail: 1, consistency: 'linearizable', deadlineMs: 20_000 })
     return items.at(-1)?.index ?? 0

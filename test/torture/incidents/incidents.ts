@@ -1,7 +1,7 @@
 /** What goes wrong at night: how each incident is staged, what the user misses, and what the real cause is. */
 import { readFileSync } from 'node:fs'
 import { runSystem } from '../../rig/cleanup.ts'
-import { expectOk } from '../../rig/fleet.ts'
+import { applyFile, isolate, loseNode } from '../../rig/steps/applications.ts'
 import type { Stage } from './stage.ts'
 
 type Step = (stage: Stage, name: string) => unknown
@@ -160,7 +160,7 @@ const APPLICATIONS: readonly Incident[] = [
     name: 'bad-release',
     prepare: application(),
     strike: async (stage, name) =>
-      await stage.cluster.apply(stage.compose(name, { web: { command: 'sh -c "exit 5"' } }), ['--yes']),
+      await applyFile(stage.cluster, stage.compose(name, { web: { command: 'sh -c "exit 5"' } }), ['--yes']),
     missed: 'app/bad-release',
     cause: /release 2 has failed.*exit code 5/
   }
@@ -198,7 +198,7 @@ const STOPS: readonly Incident[] = [
     name: 'stopped-node',
     prepare: async (stage, name) => await stage.publish(name, 'c'),
     async strike(stage, name) {
-      expectOk(await stage.cluster.run(['agent', 'stop'], 'c'))
+      await stage.cluster.c.run('agent stop')
       stage.listen(name, null)
     },
     cause: /voter c was stopped/,
@@ -210,7 +210,7 @@ const DEAD_NODE: Incident = {
   name: 'dead-node',
   // The file does not say that `web` needs `db`.
   prepare: application({ db: { ...on('c'), volumes: ['data:/data'] }, web: { ...on('a'), ...NEEDS_DB } }),
-  strike: async ({ cluster }) => await cluster.lose('c'),
+  strike: async ({ cluster: site }) => await loseNode(site, 'c'),
   cause: /voter c is unreachable/,
   alarm: 'node/c'
 }
@@ -218,7 +218,7 @@ const DEAD_NODE: Incident = {
 const NO_QUORUM: Incident = {
   name: 'no-quorum',
   prepare: service,
-  strike: ({ cluster }) => cluster.partition('a'),
+  strike: ({ cluster: site }) => isolate(site, 'a'),
   cause: /node b does not answer/,
   alarm: 'cluster'
 }

@@ -5,10 +5,9 @@
  * Uses agents, network namespaces, runc, nginx and sshd. Call `enterOwnNetwork` first.
  */
 import { setTimeout as delay } from 'node:timers/promises'
-import { appsUnavailable } from '../../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../../rig/cleanup.ts'
-import { until } from '../../rig/fleet.ts'
 import { topOf } from '../../rig/clients/why.ts'
+import { Cleanup, unavailable, until } from '../../rig/index.ts'
+import { appsUnavailable } from '../../rig/steps/applications.ts'
 import { type Incident, ROUNDS } from './incidents.ts'
 import { Stage } from './stage.ts'
 
@@ -55,8 +54,8 @@ async function stageRound(say: Say, incidents: readonly Incident[]): Promise<rea
   }
 }
 
-async function isGreen({ cluster }: Stage): Promise<boolean> {
-  const { stdout, stderr } = await cluster.run(['status'])
+async function isGreen({ cluster: site }: Stage): Promise<boolean> {
+  const { stdout, stderr } = await site.try('status')
   if (stdout === '') throw new Error(`status fails: ${stderr}`)
   return stdout.includes('HEALTHY')
 }
@@ -64,7 +63,7 @@ async function isGreen({ cluster }: Stage): Promise<boolean> {
 async function watch(say: Say, stage: Stage, incident: Incident): Promise<boolean> {
   const { name, missed = `${name}.test`, cause } = incident
   const [alarmMs] = await Promise.all([timeToAlarm(stage, incident), delay(LIMIT_MS)])
-  const { stdout, stderr } = await stage.cluster.run(['why', missed])
+  const { stdout, stderr } = await stage.cluster.try('why', missed)
   const violations = [
     ...(alarmMs === null ? [`status does not show it within ${LIMIT_MS / 1_000} s`] : []),
     ...(cause.test(topOf(stdout)) ? [] : [`the first three lines do not match ${cause}`])

@@ -1,12 +1,11 @@
 /** A cluster of three nodes, and the things that incidents break on it. Starts agents, web servers and clients. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { dockerArchive } from '../../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { get } from '../../rig/clients/load.ts'
-import { AppHosts, HOSTS } from '../../rig/steps/applications.ts'
-import type { Cleanup } from '../../rig/cleanup.ts'
-import { expectOk, run, until } from '../../rig/fleet.ts'
+import { type Cleanup, expectOk, run, type Site, until } from '../../rig/index.ts'
+import { applyFile, appSite, HOSTS } from '../../rig/steps/applications.ts'
 
 const REQUEST_MS = 500
 
@@ -18,13 +17,13 @@ const pageOf = (command: string): string =>
 const SERVE = 'test -e /flaw && . /flaw\nhttpd -f -p 8000 -h /site &\nwait $!\n'
 
 export class Stage {
-  readonly cluster: AppHosts
+  readonly cluster: Site
   readonly #hosts = new Set<string>()
   readonly #servers = new Map<string, { node: string; port: number; child?: ChildProcess }>()
   #containers: Promise<void> | undefined
 
   constructor(cleanup: Cleanup) {
-    this.cluster = new AppHosts(cleanup)
+    this.cluster = appSite({ cleanup })
     const clients = setInterval(() => {
       for (const host of this.#hosts) get(this.cluster.network.ip('a'), host).catch(() => {})
     }, REQUEST_MS)
@@ -35,7 +34,7 @@ export class Stage {
   }
 
   async start(): Promise<void> {
-    await this.cluster.fleet.voters(HOSTS.length)
+    await this.cluster.voters(HOSTS.length)
     for (const node of HOSTS) await this.hivemind(`node tag ${node} place=${node}`)
     await this.hivemind('role enable host')
     await this.hivemind('role enable nginx --on a')
@@ -43,11 +42,11 @@ export class Stage {
 
   /** Runs a command on `a`, which no incident harms. @param more - words that may have spaces */
   async hivemind(line: string, ...more: readonly string[]): Promise<string> {
-    return await this.cluster.hivemind(...line.split(' '), ...more)
+    return await this.cluster.run(line, ...more)
   }
 
   path(name: string): string {
-    return join(this.cluster.fleet.directory, name)
+    return this.cluster.path(name)
   }
 
   /** @returns its path */
@@ -63,7 +62,7 @@ export class Stage {
     this.#servers.set(name, { node, port })
     this.setPage(name, 'true')
     this.listen(name, '0.0.0.0')
-    expectOk(await this.cluster.run(['service', 'register', name, '--port', `${port}`, '--check', `tcp:${port}`], node))
+    await this.cluster.node(node).run('service register', name, '--port', `${port}`, '--check', `tcp:${port}`)
     await this.hivemind(`route add ${name}.test --to service:${name}`)
     await this.#visit(name)
   }
@@ -133,7 +132,7 @@ export class Stage {
 
   async deploy(name: string, services: Readonly<Record<string, object>> = { web: {} }): Promise<void> {
     await this.allowContainers()
-    expectOk(await this.cluster.apply(this.compose(name, services), ['--yes']))
+    expectOk(await applyFile(this.cluster, this.compose(name, services), ['--yes']))
     if ('web' in services) await this.#visit(name)
   }
 

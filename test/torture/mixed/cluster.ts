@@ -1,10 +1,9 @@
 /** The three machines of a mixed run, and how they are set up. Call `enterOwnNetwork` first. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { type Cleanup, runSystem } from '../../rig/cleanup.ts'
-import { expectOk } from '../../rig/fleet.ts'
-import { Network } from '../../rig/hosts/network.ts'
 import { Machine } from '../../rig/hosts/machine/machine.ts'
+import { Network } from '../../rig/hosts/network.ts'
+import { type Cleanup, expectOk, runSystem } from '../../rig/index.ts'
 import { NODES } from './steps.ts'
 import { APP, composeFile, DNS_NODE, imageArchive, roleSource, SSH_NODE, USER } from './workload.ts'
 

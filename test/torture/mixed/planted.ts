@@ -9,8 +9,8 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { Cleanup, runSystem } from '../../rig/cleanup.ts'
-import { applyMutant, type Mutation, pathOf } from '../../../scripts/mutants/mutant.ts'
+import { Cleanup, runSystem } from '../../rig/index.ts'
+import { applyMutant, type Mutation, pathOf } from '../../rig/repository.ts'
 
 export interface PlantedBug extends Mutation {
   readonly law: number

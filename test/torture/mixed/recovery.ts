@@ -1,7 +1,7 @@
 /** After the faults, the operator waits until all is well, and types only what the problems advise. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { firstCommandOf } from '../../../packages/node/cli/src/program/catalogue.ts'
-import { commandsOf } from '../../remedies/case.ts'
+import { commandsOf } from '../../rig/clients/remedies.ts'
 import type { Clients } from './clients.ts'
 import { entriesOf, type History } from './history.ts'
 import type { Journal } from './journal.ts'
@@ -26,7 +26,7 @@ const PLACEHOLDER = /[ =][A-Z][A-Z_:]+( |$)/
 
 /** Of several ways one is enough, so this is the last command that changes something and can be typed as it is. */
 export const commandIn = (remedy: string): string | undefined =>
-  commandsOf(remedy, { from: '', raises: [] }).findLast(one => !PLACEHOLDER.test(one) && !ONLY_READS.test(one))
+  commandsOf(remedy).findLast(one => !PLACEHOLDER.test(one) && !ONLY_READS.test(one))
 
 /** A remedy is written for a person, whom a command can ask. The run has no terminal, so it agrees beforehand. */
 export async function confirmedWords(line: string): Promise<readonly string[]> {

@@ -1,6 +1,5 @@
 /** The clients of law 7, which must always fail: a visitor without the password, a disabled user, a revoked token. */
-import { runSystem } from '../../rig/cleanup.ts'
-import { until } from '../../rig/until.ts'
+import { runSystem, until } from '../../rig/index.ts'
 import type { Clients } from './clients.ts'
 import type { Cluster } from './cluster.ts'
 import type { Journal } from './journal.ts'

@@ -3,10 +3,11 @@
  *
  * Uses agents, network namespaces, WireGuard, runc and nginx. Call `enterOwnNetwork` first.
  */
+
+import { Cleanup } from '../../rig/index.ts'
+import type { Cycle } from '../fault.ts'
 import { NatSite, siteUnavailable } from './site.ts'
 import { withKeptPorts, withRandomPorts } from './stages.ts'
-import { Cleanup } from '../../rig/cleanup.ts'
-import type { Cycle } from '../fault.ts'
 
 const KINDS = ['kept-ports', 'random-ports'] as const
 

@@ -5,15 +5,13 @@
  * Starts what `AppHosts` starts. Call `enterOwnNetwork` first.
  */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { APP, commandOf, imageArchive, ROUTE, VOLUME } from '../mixed/workload.ts'
-import type { VolumeState } from '../../rig/fixtures/database/standby.ts'
-import { AppHosts, appsUnavailable } from '../../rig/steps/applications.ts'
-import { type Cleanup, unavailable } from '../../rig/cleanup.ts'
 import { get } from '../../rig/clients/steady-clients.ts'
-import { expectOk, until } from '../../rig/fleet.ts'
+import type { VolumeState } from '../../rig/fixtures/database/standby.ts'
 import type { Router } from '../../rig/hosts/nat-router.ts'
+import { type Cleanup, expectOk, type Site, unavailable, until } from '../../rig/index.ts'
+import { applyFile, appSite, appsUnavailable } from '../../rig/steps/applications.ts'
+import { APP, commandOf, imageArchive, ROUTE, VOLUME } from '../mixed/workload.ts'
 
 export const [PUBLIC, BEHIND_NAT] = ['a', ['b', 'c']] as const
 const ANSWER_MS = 5_000
@@ -48,16 +46,16 @@ const composeFile = (version: string): string =>
   })
 
 export class NatSite {
-  readonly cluster: AppHosts
+  readonly cluster: Site
   readonly #confirmed: number[] = []
   #orders = 0
 
   /** Both homes use the same private addresses, as most homes do. */
   constructor(cleanup: Cleanup, router: Pick<Router, 'kind'>) {
-    this.cluster = AppHosts.behind(
+    this.cluster = appSite({
       cleanup,
-      BEHIND_NAT.map(host => ({ ...router, hosts: [host], subnet: '192.168.1' }))
-    )
+      routers: BEHIND_NAT.map(host => ({ ...router, hosts: [host], subnet: '192.168.1' }))
+    })
   }
 
   get confirmedCount(): number {
@@ -66,16 +64,16 @@ export class NatSite {
 
   /** No command names NAT. */
   async start(): Promise<void> {
-    const { fleet } = this.cluster
-    await fleet.init(PUBLIC)
-    for (const name of BEHIND_NAT) await fleet.join(name, PUBLIC)
-    await this.cluster.hivemind('role', 'enable', 'hypervisor')
-    await this.cluster.hivemind('image', 'import', APP, this.#write('image.tar', imageArchive()))
+    const site = this.cluster
+    await site.init(PUBLIC)
+    for (const name of BEHIND_NAT) await site.join(name, PUBLIC)
+    await this.cluster.run('role enable hypervisor')
+    await this.cluster.run('image import', APP, this.#write('image.tar', imageArchive()))
     await this.release('first')
   }
 
   async release(version: string): Promise<void> {
-    expectOk(await this.cluster.apply(this.#write('compose.yaml', composeFile(version)), ['--yes']))
+    expectOk(await applyFile(this.cluster, this.#write('compose.yaml', composeFile(version)), ['--yes']))
   }
 
   async volume(): Promise<VolumeState> {
@@ -129,7 +127,7 @@ export class NatSite {
 
   /** What any node lists, apart from mere information. */
   async problems(): Promise<readonly string[]> {
-    const agents = [...this.cluster.fleet.agents.values()]
+    const agents = [...this.cluster.nodes.values()]
     const lists = await Promise.all(agents.map(async ({ client }) => (await client.call('problem-list')).items))
     return [
       ...new Set(
@@ -162,7 +160,7 @@ export class NatSite {
   }
 
   #write(name: string, content: string | Uint8Array): string {
-    const path = join(this.cluster.fleet.directory, name)
+    const path = this.cluster.path(name)
     writeFileSync(path, content)
     return path
   }

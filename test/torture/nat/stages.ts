@@ -2,11 +2,11 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { EXIT } from '@hivemind/base'
 import type { DrainForecast } from '../../../packages/sdk/command/src/clients/extensions.ts'
+import { IDLE_FLOW_SECONDS } from '../../rig/hosts/nat-router.ts'
+import { containersOf, HOSTS } from '../../rig/steps/applications.ts'
+import { until } from '../../rig/until.ts'
 import type { Cycle } from '../fault.ts'
 import { APP } from '../mixed/workload.ts'
-import { HOSTS } from '../../rig/steps/applications.ts'
-import { until } from '../../rig/fleet.ts'
-import { IDLE_FLOW_SECONDS } from '../../rig/hosts/nat-router.ts'
 import { BEHIND_NAT, type NatSite, PUBLIC } from './site.ts'
 
 /** Long enough for a router to forget every flow that nothing keeps alive. */
@@ -28,7 +28,7 @@ export async function* withKeptPorts(site: NatSite, quietMs: number): AsyncItera
     if (to !== BEHIND_NAT[1]) continue
     // The tunnel between the routers is proven by now, so a release uses all nodes.
     yield await update(site)
-    const idle = HOSTS.filter(host => site.cluster.containers(host).length === 0)
+    const idle = HOSTS.filter(host => containersOf(site.cluster, host).length === 0)
     yield { summary: 'every node runs a replica', errors: idle.map(host => `${host} runs none`) }
     yield await recover(site)
     yield await stayQuiet(site, quietMs)
@@ -46,7 +46,7 @@ export async function* withRandomPorts(site: NatSite, quietMs: number): AsyncIte
   yield { summary: 'the public node is drained', errors: await drain(site, PUBLIC) }
   yield await reachFromEveryNode(site)
   yield await refuseDrain(site, (await site.volume()).node)
-  await site.cluster.hivemind('node', 'drain', PUBLIC, '--undo')
+  await site.cluster.run('node drain', PUBLIC, '--undo')
   yield await moveDatabase(site, PUBLIC)
 }
 
@@ -92,11 +92,11 @@ const update = async (site: NatSite): Promise<Cycle> => ({
 
 /** Through a node that does not vote, `exec` needs a token. */
 async function reachFromEveryNode({ cluster }: NatSite): Promise<Cycle> {
-  const token = await cluster.hivemind('access-token', 'create', 'ann', '--permission', 'admin')
+  const token = await cluster.run('access-token create ann --permission admin')
   const env = { HIVEMIND_TOKEN: token.trim() }
   const errors = [] as string[]
   for (const node of HOSTS) {
-    const type = async (line: string) => await cluster.fleet.run(node, `--timeout 60s ${line}`.split(' '), { env })
+    const type = async (line: string) => await cluster.node(node).try(`--timeout 60s ${line}`, { env })
     const exec = await type(`app exec ${APP} db -- busybox ls /data/orders`)
     const logs = await type(`app logs ${APP}`)
     errors.push(...unless(exec.stdout === '/data/orders\n', `exec on ${node}: exit ${exec.code}: ${exec.stderr}`))
@@ -116,16 +116,16 @@ async function moveDatabase(site: NatSite, to: string): Promise<Cycle> {
   }
   const { node } = await site.volume()
   errors.push(...unless(node === to, `it is on ${node}`), ...(await site.losses()))
-  for (const one of drained) await site.cluster.hivemind('node', 'drain', one, '--undo')
+  for (const one of drained) await site.cluster.run('node drain', one, '--undo')
   await site.awaitStandby()
   return { summary: `a drain moves the database from ${from} to ${to}`, errors }
 }
 
 /** The only voter keeps the roles that need a voter, which its drain reports with exit code 10. */
 async function drain({ cluster }: NatSite, node: string): Promise<readonly string[]> {
-  const { code, stdout, stderr } = await cluster.run(['node', 'drain', node, '--yes', '--wait-guests', '3m'])
+  const { code, stdout, stderr } = await cluster.try('node drain', node, '--yes', '--wait-guests', '3m')
   const isDone =
-    (code === EXIT.ok || (code === EXIT.partial && node === PUBLIC)) && cluster.containers(node).length === 0
+    (code === EXIT.ok || (code === EXIT.partial && node === PUBLIC)) && containersOf(cluster, node).length === 0
   return unless(isDone, `the drain of ${node} ends with ${code}: ${stdout}${stderr}`)
 }
 
@@ -146,15 +146,15 @@ async function renumberRouter(site: NatSite, node: string): Promise<Cycle> {
 /** While the public node is drained, the database could only move between the routers. */
 async function refuseDrain(site: NatSite, node: string): Promise<Cycle> {
   const { cluster } = site
-  const dryRun = await cluster.hivemind('node', 'drain', node, '--dry-run', '-o', 'json')
+  const dryRun = await cluster.run('node drain', node, '--dry-run', '-o', 'json')
   const { item } = JSON.parse(dryRun) as { item: DrainForecast }
   const isRefused = item.interrupted.length === 0 && item.stranded.some(({ reason }) => /\bNAT\b/.test(reason))
   const errors = [...unless(isRefused, `its dry run says ${JSON.stringify(item)}`)]
   const failures = await site.failuresDuring(async () => {
-    const { code } = await cluster.run(['node', 'drain', node, '--yes', '--wait-guests', '1s'])
+    const { code } = await cluster.try('node drain', node, '--yes', '--wait-guests', '1s')
     errors.push(...unless(code === EXIT.partial, `it ends with ${code}`))
     await delay(UNMOVED_MS)
-    await cluster.hivemind('node', 'drain', node, '--undo')
+    await cluster.run('node drain', node, '--undo')
   })
   return { summary: `the impossible drain of ${node} names NAT, and stops nothing`, errors: [...errors, ...failures] }
 }

@@ -2,9 +2,8 @@
 import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { runSystem } from '../../rig/cleanup.ts'
 import { SteadyClient } from '../../rig/clients/steady-clients.ts'
-import { until } from '../../rig/fleet.ts'
+import { runSystem, until } from '../../rig/index.ts'
 import type { OldRelease } from '../../rig/old-release.ts'
 import { type Site, visit } from './site.ts'
 

@@ -2,12 +2,12 @@
 import { equal, match } from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { stepsOf } from '../../rig/fixtures/manual-page.ts'
 import { get } from '../../rig/clients/steady-clients.ts'
+import { stepsOf } from '../../rig/fixtures/manual-page.ts'
 import type { Suite } from '../../rig/hosts/container.ts'
-import { expectOk } from '../../rig/fleet.ts'
 import { GATEWAY } from '../../rig/hosts/network.ts'
 import { addressOf, prepareSshRoot, SshMachines } from '../../rig/hosts/ssh-machines.ts'
+import { expectOk } from '../../rig/index.ts'
 
 export const siteRoot = (suite: Suite): string => prepareSshRoot(suite, ['sudo', 'ufw', 'docker.io'])
 

@@ -4,12 +4,10 @@
  * Creates network namespaces as root, and starts agents.
  */
 import { rmSync, symlinkSync } from 'node:fs'
-import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { runSync, usageOf } from '@hivemind/system'
-import type { Cleanup } from '../../rig/cleanup.ts'
-import { type Agent, expectOk, Fleet, until } from '../../rig/fleet.ts'
 import { Network } from '../../rig/hosts/network.ts'
+import { type Cleanup, type Node, Site, until } from '../../rig/index.ts'
 import { Installations, type Release } from '../../rig/installations.ts'
 
 export const VOTERS = 3
@@ -40,23 +38,25 @@ export class LargeCluster {
   /** The voters come first. */
   readonly names: readonly string[]
   readonly network: Network
-  readonly fleet: Fleet
+  readonly site: Site
   readonly programs: Installations
 
   constructor(cleanup: Cleanup, size: number) {
     this.names = Array.from({ length: size }, (_, at) => `n${at + 1}`)
     this.network = new Network(cleanup, this.names)
-    this.fleet = new Fleet({}, name => ({
-      address: this.network.address(name),
-      prefix: this.network.prefix(name),
-      hivemind: this.#programOf(name)
-    }))
-    this.programs = new Installations(this.fleet.directory)
-    process.env['NODE_COMPILE_CACHE'] = join(this.fleet.directory, 'compile-cache')
+    this.site = new Site({
+      each: name => ({
+        address: this.network.address(name),
+        prefix: this.network.prefix(name),
+        hivemind: this.#programOf(name)
+      })
+    })
+    this.programs = new Installations(this.site.directory)
+    process.env['NODE_COMPILE_CACHE'] = this.site.path('compile-cache')
     cleanup.add(() => {
-      for (const { client } of this.fleet.agents.values()) client.close()
+      for (const { client } of this.site.nodes.values()) client.close()
       this.network.killProcesses()
-      this.fleet.killAll()
+      this.site.cleanup.run()
     })
     this.#pinNeighbours()
   }
@@ -75,7 +75,7 @@ export class LargeCluster {
   }
 
   #programOf(name: string): string {
-    return join(this.fleet.directory, `hivemind-${name}`)
+    return this.site.path(`hivemind-${name}`)
   }
 
   /** The nodes share the files of a release, so that its code is compiled only once. */
@@ -86,12 +86,12 @@ export class LargeCluster {
 
   /** Run a command on a node. @returns its output */
   async hivemind(name: string, ...words: readonly string[]): Promise<string> {
-    return expectOk(await this.fleet.run(name, words, { prefix: this.network.prefix(name) })).stdout
+    return await this.site.node(name).run(words, { prefix: this.network.prefix(name) })
   }
 
   async startVoters(release: Release): Promise<void> {
     this.#install('n1', release)
-    await this.fleet.init('n1')
+    await this.site.init('n1')
     await this.hivemind('n1', 'role', 'enable', 'host')
     await this.register('n1', 'web')
     for (const name of this.names.slice(1, VOTERS)) await this.join([name], release, ['--voter'])
@@ -101,13 +101,13 @@ export class LargeCluster {
     const token = await this.hivemind('n1', 'join-token', 'create', '--uses', String(names.length), ...words)
     await fewAtOnce(names, async name => {
       this.#install(name, release)
-      await this.fleet.join(name, 'n1', ['--token', token.trim(), ...words])
+      await this.site.join(name, 'n1', ['--token', token.trim(), ...words])
       await this.register(name, 'web')
     })
   }
 
   async register(name: string, service: string): Promise<void> {
-    const { client } = this.fleet.agent(name)
+    const { client } = this.site.node(name)
     await until(
       `the role on ${name}`,
       async () => await client.askRole({ role: 'host', ask: 'register', input: { name: service, port: 80 } })
@@ -123,13 +123,13 @@ export class LargeCluster {
 
   async start(name: string): Promise<void> {
     await this.hivemind(name, 'agent', 'start')
-    this.fleet.started(name)
+    this.site.node(name).adoptAgent()
   }
 
   /** Wait until exactly these nodes count as unreachable, and all others follow the log and run their role. */
   async settle(away: readonly string[] = []): Promise<void> {
-    const present = [...this.fleet.agents.values()].filter(({ name }) => !away.includes(name))
-    const { client } = present[0] as Agent
+    const present = [...this.site.nodes.values()].filter(({ name }) => !away.includes(name))
+    const { client } = present[0] as Node
     const { index } = await until('a write', async () => await client.log.append({ type: 'test.mark', payload: {} }))
     await untilNone('the right list of members', async () => {
       const { items } = await client.call('member-list')
@@ -156,7 +156,7 @@ export class LargeCluster {
   async awaitService(service: string, names: readonly string[]): Promise<void> {
     for (const voter of this.names.slice(0, VOTERS)) {
       await untilNone(`${voter} to know the service ${service}`, async () => {
-        const { items } = await this.fleet.agent(voter).client.call('service-list')
+        const { items } = await this.site.node(voter).client.call('service-list')
         return names.filter(name => !items.some(one => one.node === name && one.service === service))
       })
     }
@@ -164,7 +164,7 @@ export class LargeCluster {
 
   /** Wait until no problem is critical. @returns the types of the others */
   async awaitHealth(): Promise<readonly string[]> {
-    const list = async () => (await this.fleet.agent('n1').client.call('problem-list')).items
+    const list = async () => (await this.site.node('n1').client.call('problem-list')).items
     await untilNone('the end of the critical problems', async () =>
       (await list()).filter(({ severity }) => severity === 'critical').map(problem => JSON.stringify(problem))
     )
@@ -173,6 +173,6 @@ export class LargeCluster {
 
   /** The resident memory of the largest of these agents. */
   memoryMiB(names: readonly string[]): number {
-    return Math.round(Math.max(...names.map(name => usageOf(this.fleet.agent(name).pid)?.memoryBytes ?? 0)) / 2 ** 20)
+    return Math.round(Math.max(...names.map(name => usageOf(this.site.node(name).pid)?.memoryBytes ?? 0)) / 2 ** 20)
   }
 }

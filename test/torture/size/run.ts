@@ -6,13 +6,12 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { ROOT } from '../../../packaging/assemble.ts'
-import { Cleanup } from '../../rig/cleanup.ts'
-import { until } from '../../rig/fleet.ts'
-import { type Cut, networkUnavailable } from '../../rig/hosts/network.ts'
 import { convergedLogs, type Row, readLog } from '../../rig/clients/logs.ts'
-import { oldRelease } from '../../rig/old-release.ts'
 import { appendNumbers, type Ledger, logErrors, newLedger } from '../../rig/clients/writers.ts'
+import type { Cut } from '../../rig/hosts/network.ts'
+import { Cleanup, networkUnavailable, until } from '../../rig/index.ts'
 import type { Release } from '../../rig/installations.ts'
+import { oldRelease } from '../../rig/old-release.ts'
 import { fewAtOnce, LargeCluster, VOTERS } from './large-cluster.ts'
 
 /** Each side of the partition needs a member, and all nodes share a network of 254 addresses. */
@@ -33,7 +32,7 @@ export async function tortureSize(say: Say, size: number, commit?: string): Prom
   try {
     const cluster = new LargeCluster(cleanup, size)
     const stages = new Stages(say, cluster)
-    say(`${size} agents in ${cluster.fleet.directory}`)
+    say(`${size} agents in ${cluster.site.directory}`)
     await cluster.programs.assemble('new', ROOT)
     if (old === undefined) {
       await stages.join(size, 'new')
@@ -66,16 +65,16 @@ class Stages {
   /** @param size - of the cluster afterwards */
   async join(size: number, release: Release): Promise<void> {
     const cluster = this.#cluster
-    if (cluster.fleet.agents.size === 0) await cluster.startVoters(release)
+    if (cluster.site.nodes.size === 0) await cluster.startVoters(release)
     await this.#underWrites(`nodes of the ${release} release join, up to ${size}`, 'n1', async () => {
-      await cluster.join(cluster.names.slice(cluster.fleet.agents.size, size), release)
+      await cluster.join(cluster.names.slice(cluster.site.nodes.size, size), release)
       await cluster.settle()
     })
   }
 
   async upgrade(): Promise<void> {
     const cluster = this.#cluster
-    const members = cluster.names.slice(VOTERS, cluster.fleet.agents.size)
+    const members = cluster.names.slice(VOTERS, cluster.site.nodes.size)
     const [member = ''] = members
     await this.#underWrites(`${members.length} members are upgraded`, 'n1', async () => {
       await fewAtOnce(members, async name => await cluster.upgrade(name))
@@ -100,8 +99,8 @@ class Stages {
 
   async killLeader(): Promise<void> {
     const cluster = this.#cluster
-    const [{ name }, member = ''] = [await cluster.fleet.leader(), cluster.names.at(-1)]
-    await cluster.fleet.kill(name)
+    const [{ name }, member = ''] = [await cluster.site.leader(), cluster.names.at(-1)]
+    await cluster.site.node(name).kill()
     await this.#underWrites(`the leader ${name} is killed`, member, async () => await cluster.settle([name]))
     await this.#underWrites(`${name} returns`, member, async () => {
       await cluster.start(name)
@@ -112,8 +111,8 @@ class Stages {
   /** The leader and a third of the members are cut off. They must commit nothing, and their roles must go on. */
   async partition(): Promise<void> {
     const cluster = this.#cluster
-    const { names, network, fleet } = cluster
-    const [leader, member = ''] = [await fleet.leader(), names.at(-1)]
+    const { names, network, site } = cluster
+    const [leader, member = ''] = [await site.leader(), names.at(-1)]
     const away = [leader.name, ...names.slice(VOTERS, VOTERS + Math.ceil((names.length - VOTERS) / 3))]
     const others = names.filter(name => !away.includes(name))
     network.cut(
@@ -143,7 +142,7 @@ class Stages {
   /** @returns the number of violations */
   async check(): Promise<number> {
     const cluster = this.#cluster
-    const { names, fleet } = cluster
+    const { names, site } = cluster
     await cluster.awaitService('web', names)
     const warnings = await cluster.awaitHealth()
     this.#say(
@@ -153,7 +152,7 @@ class Stages {
     // All exports at once would starve the voters, which share the machine's cores.
     let last: Promise<readonly Row[]> = Promise.resolve([])
     const logs = await convergedLogs(
-      names.map(name => fleet.agent(name)),
+      names.map(name => site.node(name)),
       agent => {
         last = last.then(async () => await until(`the log of ${agent.name}`, async () => await readLog(agent)))
         return last
@@ -169,7 +168,7 @@ class Stages {
 
   /** Do some work while a client writes through a node, and print what the client and the log have seen. */
   async #underWrites(title: string, through: string, work: () => Promise<void>): Promise<void> {
-    const agent = this.#cluster.fleet.agent(through)
+    const agent = this.#cluster.site.node(through)
     const startMs = performance.now()
     let isDone = false
     let slowestMs = 0
@@ -196,7 +195,7 @@ class Stages {
 
   /** @returns whether it was acknowledged */
   async #write(through: string, deadlineMs: number): Promise<boolean> {
-    const { client } = this.#cluster.fleet.agent(through)
+    const { client } = this.#cluster.site.node(through)
     const first = ++this.#writes
     await appendNumbers([client], this.#ledger, { first, count: 1, inFlight: 1, deadlineMs, whileDegraded: 'wait' })
     return this.#ledger.acknowledged.has(first)

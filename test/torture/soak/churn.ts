@@ -2,8 +2,8 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { APP, Shop } from '../../rig/fixtures/shop.ts'
-import type { AppHosts } from '../../rig/steps/applications.ts'
-import { expectOk, until } from '../../rig/fleet.ts'
+import { expectOk, type Site, until } from '../../rig/index.ts'
+import { applyFile } from '../../rig/steps/applications.ts'
 import type { Steps, Workload } from './workload.ts'
 
 const AT_ONCE_MAX = 25
@@ -21,12 +21,12 @@ services:
 export class Churn implements Workload {
   readonly nodes = 1
   readonly failures: string[] = []
-  readonly #cluster: AppHosts
+  readonly #cluster: Site
   readonly #perRound: number
   #replicas = 0
 
-  constructor(cluster: AppHosts, replicasPerRound: number) {
-    this.#cluster = cluster
+  constructor(site: Site, replicasPerRound: number) {
+    this.#cluster = site
     this.#perRound = replicasPerRound
   }
 
@@ -35,9 +35,9 @@ export class Churn implements Workload {
   }
 
   async start(): Promise<void> {
-    const { file } = new Shop(this.#cluster.fleet.directory)
+    const { file } = new Shop(this.#cluster.directory)
     writeFileSync(file, COMPOSE)
-    expectOk(await this.#cluster.apply(file, ['--yes']))
+    expectOk(await applyFile(this.#cluster, file, ['--yes']))
   }
 
   steps(): Steps {
@@ -50,7 +50,7 @@ export class Churn implements Workload {
 
   /** One replica stays, so that the hypervisor never sleeps, which would end its process. */
   async #pass(count: number): Promise<void> {
-    for (const wanted of [1 + count, 1]) await this.#cluster.hivemind('app', 'scale', APP, `web=${wanted}`, '--yes')
+    for (const wanted of [1 + count, 1]) await this.#cluster.run('app scale', APP, `web=${wanted}`, '--yes')
     const guests = join(this.#cluster.living.dataDir, 'roles/hypervisor/guests')
     await until('the removal of the replicas', () => readdirSync(guests).length === 1)
     this.#replicas += count

@@ -4,10 +4,9 @@
  * Uses what `AppHosts` and the workloads use. Call `enterOwnNetwork` first.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { AppHosts, appsUnavailable } from '../../rig/steps/applications.ts'
-import { Cleanup, unavailable } from '../../rig/cleanup.ts'
-import { until } from '../../rig/fleet.ts'
 import { Heaps } from '../../rig/hosts/heaps.ts'
+import { Cleanup, type Site, unavailable, until } from '../../rig/index.ts'
+import { appSite, appsUnavailable } from '../../rig/steps/applications.ts'
 import { Churn } from './churn.ts'
 import { judgeGrowth, ROUNDS_MIN } from './growth.ts'
 import { type Quantity, type Reading, TOLERANCES, takeSample } from './samples.ts'
@@ -17,7 +16,7 @@ export interface Plan {
   readonly rounds: number
   /** The time over which the rounds are spread. Without it, they follow each other at once. */
   readonly minutes?: number
-  readonly workloadOf: (cluster: AppHosts) => Workload
+  readonly workloadOf: (site: Site) => Workload
   readonly limits?: typeof LIMITS
 }
 type Say = (line: string) => void
@@ -40,12 +39,12 @@ const LIMITS: Readonly<Record<string, string>> = {
 export const teamPlan = (minutes: number, rounds: number): Plan => ({
   minutes,
   rounds,
-  workloadOf: cluster => new Team(cluster)
+  workloadOf: site => new Team(site)
 })
 
 export const churnPlan = (replicas: number): Plan => ({
   rounds: ROUNDS_MIN,
-  workloadOf: cluster => new Churn(cluster, Math.ceil(replicas / ROUNDS_MIN)),
+  workloadOf: site => new Churn(site, Math.ceil(replicas / ROUNDS_MIN)),
   // Without pauses, their size depends on when a sample is taken. The other plan judges them.
   limits: { ...LIMITS, 'the firewalls': 'the rules of former replicas stay for up to 30 seconds' }
 })
@@ -58,11 +57,11 @@ export async function soak(say: Say, { minutes, rounds, workloadOf, limits }: Pl
   const ending = new AbortController()
   try {
     const heaps = new Heaps(cleanup)
-    const cluster = new AppHosts(cleanup)
-    const workload = workloadOf(cluster)
-    const agents = await heaps.probing(async () => await cluster.fleet.voters(workload.nodes))
+    const site = appSite({ cleanup })
+    const workload = workloadOf(site)
+    const agents = await heaps.probing(async () => await site.voters(workload.nodes))
     await workload.start(ending.signal)
-    say(`soak in ${cluster.fleet.directory}: up to ${rounds} rounds${minutes ? ` in ${minutes} minutes` : ''}`)
+    say(`soak in ${site.directory}: up to ${rounds} rounds${minutes ? ` in ${minutes} minutes` : ''}`)
     const samples: Array<readonly Reading[]> = []
     const startMs = performance.now()
     const lengthMs = (minutes ?? Infinity) * 60_000

@@ -7,8 +7,8 @@
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
 import { processIds, run } from '@hivemind/system'
-import type { Agent } from '../../rig/fleet.ts'
 import type { Heap, Heaps } from '../../rig/hosts/heaps.ts'
+import type { Node } from '../../rig/index.ts'
 
 /** For each quantity, the rise from one period to the next that counts as noise. */
 export const TOLERANCES = {
@@ -28,7 +28,7 @@ export type Quantity = keyof typeof TOLERANCES
 /** The owner is a program on a node, a folder, or a kind. Readings of the same quantity and owner add up. */
 export type Reading = readonly [quantity: Quantity, owner: string, value: number]
 
-export type SampledAgent = Pick<Agent, 'name' | 'client' | 'dataDir' | 'prefix' | 'pid'>
+export type SampledAgent = Pick<Node, 'name' | 'client' | 'dataDir' | 'prefix' | 'pid'>
 
 const MIB = 2 ** 20
 const linesOf = (text: string): string[] => text.split('\n').filter(line => line !== '')

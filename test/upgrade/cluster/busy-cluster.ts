@@ -8,13 +8,10 @@ import { execFileSync, spawn } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, createServer, type Server } from 'node:net'
-import { join } from 'node:path'
 import { FakeProvider, type Machine, TOKEN } from '../../../packages/sdk/clouds/test/fake-provider.ts'
-import type { Cleanup } from '../../rig/cleanup.ts'
-import { expectOk, type Fleet, until } from '../../rig/fleet.ts'
-import { freePort } from '../../rig/ports.ts'
-import { HOSTS, VmHosts } from '../../rig/steps/guests.ts'
+import { type Cleanup, expectOk, freePort, type Site, until } from '../../rig/index.ts'
 import { Installations, type Release } from '../../rig/installations.ts'
+import { guestSite, HOSTS, startGuestHosts } from '../../rig/steps/guests.ts'
 
 export const APP_TOKEN = 'a secret of the team'
 export const POOL = {
@@ -64,8 +61,8 @@ export const role = defineRole({
 `
 
 export class BusyCluster {
-  readonly hosts: VmHosts
-  readonly fleet: Fleet
+  readonly hosts: Site
+  readonly site: Site
   readonly programs: Installations
   readonly provider = new FakeProvider('hetzner')
   /** What new machines of the pool install. */
@@ -78,17 +75,18 @@ export class BusyCluster {
   readonly #machinePorts = new Map<string, number>()
 
   constructor(cleanup: Cleanup) {
-    this.hosts = new VmHosts(cleanup, {
+    this.hosts = guestSite({
+      cleanup,
       own: 'a',
-      placeOf: name => {
+      each: name => {
         const port = this.#machinePorts.get(name)
         const besideA = port === undefined ? {} : { address: `${this.ip('a')}:${port}`, prefix: [] }
         return { hivemind: this.programs.hivemind(name), ...besideA }
       }
     })
     cleanup.add(() => this.hosts.network.killProcesses()) // After a failure, nginx and sshd outlive their agents.
-    this.fleet = this.hosts.fleet
-    this.programs = new Installations(this.fleet.directory)
+    this.site = this.hosts
+    this.programs = new Installations(this.site.directory)
     this.provider.changed = (machine, exists) => {
       if (exists) void this.#boot(machine)
     }
@@ -99,12 +97,12 @@ export class BusyCluster {
   }
 
   path(name: string): string {
-    return join(this.fleet.directory, name)
+    return this.site.path(name)
   }
 
   async start(): Promise<void> {
     for (const node of HOSTS) this.programs.install(node, 'old')
-    await this.hosts.start()
+    await startGuestHosts(this.hosts)
     await this.#addGuests()
     await this.#addWebSites()
     await this.#addUsers()
@@ -117,33 +115,32 @@ export class BusyCluster {
     await until(
       `${count} ready machines`,
       async () => {
-        const { items } = await this.fleet.agent('a').client.call('resource-list', { query: { kind: 'machine' } })
+        const { items } = await this.site.a.client.call('resource-list', { query: { kind: 'machine' } })
         return items.length === count && items.every(({ definition }) => definition['state'] === 'ready')
       },
       300_000
     )
-    for (const name of this.#machinePorts.keys()) this.fleet.started(name)
+    for (const name of this.#machinePorts.keys()) this.site.node(name).adoptAgent()
   }
 
   async stop(): Promise<void> {
-    for (const name of ['web', 'box']) await this.fleet.run('a', ['vm', 'stop', name])
-    for (const name of [...this.fleet.agents.keys()].reverse())
-      await this.fleet.run(name, ['agent', 'stop', '--processes'])
+    for (const name of ['web', 'box']) await this.site.a.try('vm stop', name)
+    for (const name of [...this.site.nodes.keys()].reverse()) await this.site.node(name).try('agent stop --processes')
     for (const server of this.#servers) server.close()
     await this.provider[Symbol.asyncDispose]()
-    await this.fleet.stop()
+    await this.site.stop()
   }
 
   async #addGuests(): Promise<void> {
-    const { hosts } = this
+    const { hosts: site } = this
     const small = ['--memory', '96M', '--network', 'lan']
-    await hosts.hivemind('vm', 'define', 'web', '--image', 'demo', '--disk', '64M', '--hint', 'b', ...small)
-    await hosts.hivemind('vm', 'define', 'box', '--image', 'box', '--driver', 'container', ...small)
-    await hosts.hivemind('vm', 'start', '*', '--detach')
+    await site.run('vm define web --image demo --disk 64M --hint b', ...small)
+    await site.run('vm define box --image box --driver container', ...small)
+    await site.run('vm start * --detach')
   }
 
   async #addWebSites(): Promise<void> {
-    const { hosts } = this
+    const { hosts: site } = this
     await this.#enable('host', HOSTS, {})
     await this.#enable('dns', ['a', 'b'], { zone: 'hive.test', listen: '0.0.0.0:7453', clients: ['198.18.0.0/24'] })
     await this.#enable('certificates', ['c'], {})
@@ -181,7 +178,7 @@ export class BusyCluster {
     )
     await this.#whenReady('a', ['certificate', 'import', certificate, '--key', key])
     await this.#whenReady('a', ['route', 'add', 'shop.test', '--to', 'service:shop'])
-    await hosts.hivemind('route', 'add', 'plain.test/api', '--to', 'service:shop', '--timeoutSeconds', '120')
+    await site.run('route add plain.test/api --to service:shop --timeoutSeconds 120')
   }
 
   async #addUsers(): Promise<void> {
@@ -196,8 +193,8 @@ export class BusyCluster {
       execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', this.path(user)])
       await this.#whenReady('a', ['user', 'add', user, readFileSync(this.path(`${user}.pub`), 'utf8')])
     }
-    await this.hosts.hivemind('user', 'quota', 'ada', '50GB/month')
-    await this.hosts.hivemind('user', 'disable', 'bob', '--reason', 'left')
+    await this.hosts.run('user quota ada 50GB/month')
+    await this.hosts.run('user disable bob --reason left')
   }
 
   async #addPool(): Promise<void> {
@@ -205,32 +202,32 @@ export class BusyCluster {
     await this.#setSecret('hetzner-token', 'fleet', TOKEN)
     await this.#setSecret('fleet-user-data', 'fleet', USER_DATA)
     await this.#enable('fleet', ['a'], { providers: { hetzner: { url } } })
-    await this.hosts.hivemind('resource', 'create', 'pool', 'px', '-d', JSON.stringify(POOL))
+    await this.hosts.run('resource create pool px -d', JSON.stringify(POOL))
   }
 
   async #addTeam(): Promise<void> {
-    const { hosts } = this
-    await hosts.hivemind('person', 'add', 'ann', '--permission', 'admin')
+    const { hosts: site } = this
+    await site.run('person add ann --permission admin')
     const token = ['access-token', 'create', 'laptop', '--person', 'ann', '--permission', 'admin']
-    this.accessToken = (await hosts.hivemind(...token)).trim()
+    this.accessToken = (await site.run(token)).trim()
     await this.#setSecret('app-token', 'app', APP_TOKEN)
     mkdirSync(this.path('app'))
     writeFileSync(this.path('app/index.ts'), APP_ROLE)
-    await hosts.hivemind('role', 'enable', this.path('app'))
-    await hosts.hivemind('resource', 'create', 'app', 'shop', '-d', '{"replicas":3}')
+    await site.run('role enable', this.path('app'))
+    await site.run('resource create app shop -d {"replicas":3}')
   }
 
   async #enable(role: string, nodes: readonly string[], config: object): Promise<void> {
-    await this.hosts.hivemind('role', 'enable', role, '--on', nodes.join(), '--config', JSON.stringify(config))
+    await this.hosts.run('role enable', role, '--on', nodes.join(), '--config', JSON.stringify(config))
   }
 
   /** `role enable` of 0.1.1 returns before the role is ready. */
   async #whenReady(node: string, words: readonly string[]): Promise<void> {
-    await until(words.join(' '), async () => expectOk(await this.fleet.run(node, words)), 300_000)
+    await until(words.join(' '), async () => expectOk(await this.site.node(node).try(words)), 300_000)
   }
 
   async #setSecret(name: string, role: string, input: string): Promise<void> {
-    expectOk(await this.fleet.run('a', ['secret', 'set', name, '--roles', role, '--timeout', '60s'], { input }))
+    await this.site.a.run('secret set', name, '--roles', role, '--timeout', '60s', { input })
   }
 
   async #listen(server: Server): Promise<number> {
@@ -243,7 +240,7 @@ export class BusyCluster {
     const name = String(body['name'])
     this.#machinePorts.set(name, await freePort())
     this.programs.install(name, this.machineRelease)
-    const { address, dataDir, hivemind } = await this.fleet.addAgent(name)
+    const { address, dataDir, hivemind } = await this.site.add(name)
     const env = { ...process.env, NODE: process.execPath, HIVEMIND: hivemind, LISTEN: address, DATA: dataDir }
     spawn('sh', ['-c', String(body['user_data'])], { stdio: 'ignore', env })
   }

@@ -6,14 +6,14 @@
  */
 import type { Test } from 'tap'
 import { Recorder } from '../../rig/fixtures/roles/recorder.ts'
-import { until } from '../../rig/fleet.ts'
-import { HOSTS } from '../../rig/steps/guests.ts'
 import type { Release } from '../../rig/installations.ts'
+import { HOSTS } from '../../rig/steps/guests.ts'
+import { until } from '../../rig/until.ts'
 import { cluster, hivemind, json } from './upgrade-steps.ts'
 
-const { fleet } = cluster
+const { site } = cluster
 
-const billing = new Recorder(fleet, 'billing', {
+const billing = new Recorder(site, 'billing', {
   events: '[USED]',
   handler: 'context.append(BILLED, event.payload, { after: event })',
   definition: `events: [USED, BILLED, WANTED],
@@ -27,7 +27,7 @@ const billing = new Recorder(fleet, 'billing', {
     }
   }`
 })
-const mailer = new Recorder(fleet, 'mailer', { events: '[BILLED]' })
+const mailer = new Recorder(site, 'mailer', { events: '[BILLED]' })
 
 /** The names of the events that clients have appended. */
 const orders: string[] = []

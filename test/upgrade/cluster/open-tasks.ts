@@ -7,7 +7,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import { until } from '../../rig/fleet.ts'
+import { until } from '../../rig/until.ts'
 import { cluster, hivemind } from './upgrade-steps.ts'
 
 const BOOKS = cluster.path('books')
@@ -48,7 +48,7 @@ const TASKS = [
 ] as const
 
 async function stateOf(id: string): Promise<string> {
-  const { item } = await cluster.fleet.agent('a').client.call('task-show', { params: { id } })
+  const { item } = await cluster.site.a.client.call('task-show', { params: { id } })
   return item.ledger.map(({ state }) => state).join()
 }
 

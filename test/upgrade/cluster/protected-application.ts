@@ -6,9 +6,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import type { Test } from 'tap'
 import { get } from '../../rig/clients/steady-clients.ts'
-import { expectOk, run, until } from '../../rig/fleet.ts'
-import type { OldRelease, Version } from '../../rig/old-release.ts'
+import { expectOk, run, until } from '../../rig/index.ts'
 import type { Release } from '../../rig/installations.ts'
+import type { OldRelease, Version } from '../../rig/old-release.ts'
 import * as upgrade from './upgrade-steps.ts'
 
 const { cluster, hivemind, json, step } = upgrade
@@ -48,7 +48,7 @@ export const type = async (release: Release, line: string): Promise<string> =>
   await hivemind(release, 'a', line.split(' '))
 
 async function write(release: Release, note: string): Promise<void> {
-  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.fleet.agent('a').dataDir]
+  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.site.a.dataDir]
   const command = ['/bin/busybox', 'sh', '-c', `echo ${note} > /data/index.html`]
   expectOk(await run([...exec, '--', ...command], cluster.programs.hivemind(release)))
 }

@@ -1,7 +1,6 @@
 /** The first call of a test that upgrades a busy cluster. */
 import t from 'tap'
-import { unavailable } from '../../rig/cleanup.ts'
-import { enterOwnNetwork } from '../../rig/hosts/network.ts'
+import { enterOwnNetwork, unavailable } from '../../rig/index.ts'
 import { type OldRelease, oldRelease, RELEASES, type Version } from '../../rig/old-release.ts'
 import { guestsUnavailable } from '../../rig/steps/guests.ts'
 

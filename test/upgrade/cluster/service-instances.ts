@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
-import { until } from '../../rig/fleet.ts'
+import { until } from '../../rig/until.ts'
 import { request, type } from './protected-application.ts'
 import { addClient, cluster, hivemind } from './upgrade-steps.ts'
 

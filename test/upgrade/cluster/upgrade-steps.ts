@@ -9,13 +9,12 @@ import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import { ROOT } from '../../../packaging/assemble.ts'
 import { readManifest } from '../../../packaging/dependencies.ts'
-import { Cleanup } from '../../rig/cleanup.ts'
 import { get, SteadyClient, Tunnel } from '../../rig/clients/steady-clients.ts'
-import { expectOk, run, until } from '../../rig/fleet.ts'
-import type { OldRelease, Version } from '../../rig/old-release.ts'
-import { HOSTS } from '../../rig/steps/guests.ts'
-import { APP_TOKEN, BusyCluster, POOL } from './busy-cluster.ts'
+import { Cleanup, expectOk, run, until } from '../../rig/index.ts'
 import type { Release } from '../../rig/installations.ts'
+import type { OldRelease, Version } from '../../rig/old-release.ts'
+import { askGuest, awaitAnswer, guestOf, HOSTS } from '../../rig/steps/guests.ts'
+import { APP_TOKEN, BusyCluster, POOL } from './busy-cluster.ts'
 import { ADDED_SECRETS, KINDS, LISTS, type Lists } from './stored-data.ts'
 
 type Row = Readonly<Record<string, unknown>>
@@ -25,7 +24,7 @@ const READY_MS = 300_000
 
 const cleanup = new Cleanup()
 export const cluster = new BusyCluster(cleanup)
-const { fleet, hosts, programs } = cluster
+const { site, programs } = cluster
 const clients: SteadyClient[] = []
 const tunnels: Tunnel[] = []
 /** What the old release has shown of its data. */
@@ -40,7 +39,7 @@ t.teardown(async () => {
 
 /** Run a command with the program of a release, whichever the agent of the node has. */
 export async function hivemind(release: Release, node: string, words: readonly string[], env = {}): Promise<string> {
-  const where = ['--data-dir', fleet.agent(node).dataDir, '--timeout', '60s']
+  const where = ['--data-dir', site.node(node).dataDir, '--timeout', '60s']
   return expectOk(await run([...words, ...where], programs.hivemind(release), { env })).stdout
 }
 
@@ -68,7 +67,7 @@ async function shownBy(release: Release, node: string): Promise<Row> {
 
 /** Wait until every role is ready wherever it should run. */
 async function rolesReady(): Promise<void> {
-  for (const { name, client } of fleet.agents.values()) {
+  for (const { name, client } of site.nodes.values()) {
     await until(
       `the roles of ${name}`,
       async () => {
@@ -114,7 +113,7 @@ export async function startClients(): Promise<void> {
     )
     await addClient(`ssh through ${node}`, async () => await tunnel.echo(), /^echoed$/)
   }
-  const { address: guestAddress } = await hosts.guest('web')
+  const { address: guestAddress } = await guestOf(site, 'web')
   // Its page is a script, which would keep an emulated guest busy. `clientsGoOn` asks for that.
   await addClient('the guest', async () => await get({ host: guestAddress, path: '/no-page' }), /^404 /)
 }
@@ -136,9 +135,9 @@ export function stopClients(): void {
 /** Replace the files, and restart the agent, as the Debian package does. */
 async function upgrade(t: Test, node: string): Promise<void> {
   programs.install(node, 'new')
-  expectOk(await fleet.run(node, ['agent', 'stop']))
-  expectOk(await fleet.run(node, ['agent', 'start'], { prefix: fleet.agent(node).prefix }))
-  fleet.started(node)
+  await site.node(node).run('agent stop')
+  await site.node(node).run('agent start', { prefix: site.node(node).prefix })
+  site.node(node).adoptAgent()
   await clientsGoOn(t, `the upgrade of ${node}`)
 }
 
@@ -148,8 +147,8 @@ export async function clientsGoOn(t: Test, during: string): Promise<void> {
     await client.served()
     t.same(client.failures.splice(0), [], `${client.name} goes on during ${during}`)
   }
-  const { address } = await hosts.guest('web')
-  t.match(await hosts.answer('a', address, /boots/), /"boots":1,"writes":1/, 'the guest has not been restarted')
+  const { address } = await guestOf(site, 'web')
+  t.match(await awaitAnswer(site, 'a', address, /boots/), /"boots":1,"writes":1/, 'the guest has not been restarted')
 }
 
 /** Upgrade the node that `upgrade status` names. @returns its name */
@@ -179,10 +178,10 @@ export async function startCluster(old: OldRelease): Promise<void> {
   await cluster.start()
   await cluster.machinesReady(1)
   await rolesReady()
-  const { address } = await hosts.guest('web')
-  await hosts.answer('a', address, /"boots":1/)
-  await hosts.ask('a', address, 'one write')
-  await until('both guests', async () => (await hosts.guest('box')).state === 'running', READY_MS)
+  const { address } = await guestOf(site, 'web')
+  await awaitAnswer(site, 'a', address, /"boots":1/)
+  await askGuest(site, 'a', address, 'one write')
+  await until('both guests', async () => (await guestOf(site, 'box')).state === 'running', READY_MS)
 }
 
 /** Note what the old release shows, for `showsAll`. @param more - lists that only later releases have */
@@ -210,14 +209,14 @@ export async function upgradeTwoNodes(t: Test, from: Version): Promise<void> {
   for (const node of [upgraded, waiting]) {
     // A holder of 0.1.1 knows no dry run: it must be refused then, and never carried out.
     await hivemind('new', node, ['vm', 'define', 'tried', '--dry-run']).catch(() => {})
-    await t.rejects(hosts.guest('tried'), /is not listed/, `a dry run through ${node} changes nothing`)
+    await t.rejects(guestOf(site, 'tried'), /is not listed/, `a dry run through ${node} changes nothing`)
   }
   await t.rejects(hivemind('new', upgraded, ['upgrade', 'finish']), { message: `release ${from} still runs on ` })
-  const { address, node } = await hosts.guest('box')
+  const { address, node } = await guestOf(site, 'box')
   for (const to of node === upgraded ? [waiting, upgraded] : [upgraded, waiting]) {
     await hivemind(to === upgraded ? 'old' : 'new', to, ['vm', 'migrate', 'box', '--to', to])
-    t.equal((await hosts.guest('box')).node, to, 'a container moves between the releases')
-    await hosts.answer('a', address, /hello from a container/)
+    t.equal((await guestOf(site, 'box')).node, to, 'a container moves between the releases')
+    await awaitAnswer(site, 'a', address, /hello from a container/)
   }
 }
 
@@ -227,7 +226,7 @@ export async function upgradeOtherNodes(t: Test): Promise<void> {
   const { items = [] } = await json('new', 'a', 'member list')
   t.same(
     items.map(({ version }) => version),
-    Array.from(fleet.agents, () => VERSION)
+    Array.from(site.nodes, () => VERSION)
   )
   for (const release of ['old', 'new'] as const) await showsAll(t, release, 'c', `the ${release} program shows it`)
   t.equal(cluster.provider.machines.size, 1, 'the pool has kept its machine')
@@ -235,7 +234,7 @@ export async function upgradeOtherNodes(t: Test): Promise<void> {
 
 export async function useSecretsAndUsers(t: Test): Promise<void> {
   t.equal((await json('new', 'b', 'app token')).item, APP_TOKEN)
-  const [, , , machine = ''] = fleet.agents.keys() // On a voter, root needs no token.
+  const [, , , machine = ''] = site.nodes.keys() // On a voter, root needs no token.
   await hivemind('new', machine, ['node', 'tag', 'a', 'zone=ams'], { HIVEMIND_TOKEN: cluster.accessToken })
   await until('the change of ann', async () =>
     /member-tagged/.test(await hivemind('new', 'a', ['log', 'search', '--actor', 'person:ann', '-o', 'json']))
@@ -255,7 +254,7 @@ export async function raiseProblem(t: Test): Promise<void> {
   await until('the problem', async () =>
     /route\/empty.test.*no-instance/.test(await hivemind('new', 'c', ['problems']))
   )
-  t.match(await fleet.agent('a').client.call('metrics'), /^hivemind_nginx_requests_total\{route="shop.test"\} [1-9]/m)
+  t.match(await site.a.client.call('metrics'), /^hivemind_nginx_requests_total\{route="shop.test"\} [1-9]/m)
   await hivemind('new', 'a', ['route', 'remove', 'empty.test'])
 }
 
@@ -281,5 +280,5 @@ export async function changeWithOldProgram(t: Test): Promise<void> {
   await hivemind('old', 'a', ['resource', 'change', 'pool/px', '-d', larger])
   await cluster.machinesReady(2)
   await hivemind('old', 'a', ['vm', 'stop', 'box'])
-  t.equal((await hosts.guest('box')).state, 'stopped')
+  t.equal((await guestOf(site, 'box')).state, 'stopped')
 }

@@ -9,7 +9,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expectOk, until } from '../../rig/fleet.ts'
+import { expectOk, until } from '../../rig/index.ts'
 import { oldRelease, RELEASES, type Version } from '../../rig/old-release.ts'
 import { archiveOf, HOME, hasAccessControl, RECORDED, type Recorded, SECRET, StoredNode } from './stored-node.ts'
 

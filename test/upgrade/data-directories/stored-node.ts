@@ -6,7 +6,7 @@
  * on every machine. That needs root.
  */
 import { join } from 'node:path'
-import { type CommandResult, expectOk, type RunOptions, run } from '../../rig/fleet.ts'
+import { type CommandResult, expectOk, type RunOptions, run } from '../../rig/index.ts'
 import type { Version } from '../../rig/old-release.ts'
 
 export const RECORDED: readonly Version[] = ['0.1.0', '0.1.1', '0.1.2', '0.1.3', '0.1.4', '0.1.5']

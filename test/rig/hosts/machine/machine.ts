@@ -11,11 +11,12 @@ import { join } from 'node:path'
 import { type Client, connect } from '@hivemind/api'
 import { commandLineOf, processIds, readIfAny, sendSignal, statOf } from '@hivemind/system'
 import { removeGroup } from '../../../../packages/roles/hypervisor/src/hypervisor/os/cgroups.ts'
-import { Image } from '../disk-image.ts'
 import { type Cleanup, runSystem } from '../../cleanup.ts'
-import { type CommandResult, run, until } from '../../fleet.ts'
+import { type CommandResult, run } from '../../commands.ts'
+import type { Node } from '../../node.ts'
+import { until } from '../../until.ts'
+import { Image } from '../disk-image.ts'
 import type { Network } from '../network.ts'
-import type { SampledAgent } from '../../../torture/soak/samples.ts'
 
 const HIVEMIND = join(import.meta.dirname, '../../../../packages/node/cli/bin/hivemind.js')
 const UNSHARE = ['unshare', '--pid', '--uts', '--mount-proc', '--kill-child']
@@ -69,7 +70,7 @@ export class Machine {
   }
 
   /** Its running agent, as this process sees it. */
-  get agent(): SampledAgent {
+  get agent(): Pick<Node, 'name' | 'client' | 'dataDir' | 'prefix' | 'pid'> {
     const inner = readFileSync(`/proc/${this.#init}/root/run/agent.pid`, 'utf8').trim()
     const isAgent = new RegExp(`^NSpid:.*\\t${inner}$`, 'm')
     const pid = this.#processes().find(pid => isAgent.test(readIfAny(`/proc/${pid}/status`) ?? ''))

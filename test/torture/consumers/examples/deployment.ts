@@ -4,9 +4,8 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { runSystem } from '../../../rig/cleanup.ts'
-import { expectOk } from '../../../rig/fleet.ts'
-import { copyExample } from '../../../../scripts/testing/example-projects.ts'
+import { expectOk, runSystem } from '../../../rig/index.ts'
+import { copyExample } from '../../../rig/repository.ts'
 import { NODES, type Site, SPARE_HOST } from '../site.ts'
 import { Database } from './database.ts'
 import type { Books, Charge, NodeChange } from './laws.ts'
@@ -36,9 +35,9 @@ export class Deployment {
   }
 
   async start(): Promise<void> {
-    const { fleet, network } = this.#site
+    const { site: fleet, network } = this.#site
     const type = async (words: readonly string[], input = ''): Promise<unknown> =>
-      expectOk(await fleet.run(NODES[0], words, { input }))
+      expectOk(await fleet.node(NODES[0]).try(words, { input }))
     for (const { name, elected, onEveryNode } of EXAMPLES) {
       copyExample(name, fleet.directory)
       const database = [this.billing, this.inventory].find(one => one.name === elected)
@@ -56,7 +55,7 @@ export class Deployment {
 
   /** The copy of a role's source from which it was enabled. */
   folderOf(example: string, role: string): string {
-    return join(this.#site.fleet.directory, example, role)
+    return join(this.#site.site.directory, example, role)
   }
 
   /** Give each meter a connection to count. */
@@ -83,7 +82,7 @@ export class Deployment {
 
   /** How many connections the kernel has accepted in the network namespace of a node. */
   acceptedBy(node: string): number {
-    const counters = readFileSync(`/proc/${this.#site.fleet.agent(node).pid}/net/snmp`, 'utf8')
+    const counters = readFileSync(`/proc/${this.#site.site.node(node).pid}/net/snmp`, 'utf8')
     return Number(/^Tcp:(?: -?\d+){5} (\d+)/m.exec(counters)?.[1])
   }
 
@@ -103,6 +102,6 @@ export class Deployment {
 
   /** @param path - `ROLE/FILE` */
   fileOn(node: string, path: string): string {
-    return readFileSync(join(this.#site.fleet.agent(node).dataDir, 'roles', path), 'utf8')
+    return readFileSync(join(this.#site.site.node(node).dataDir, 'roles', path), 'utf8')
   }
 }

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { expectOk } from '../../../rig/fleet.ts'
+
 import { until } from '../../../rig/until.ts'
 import { NODES, SPARE_HOST } from '../site.ts'
 import { type Fault, killed, move, othersThan, pick, type Stage, senderOf, successorOf, unplugged } from '../stage.ts'
@@ -49,7 +49,7 @@ const rewindIdle: Fault = stage =>
     const events = (): number => workload.laws.charges.length + workload.laws.history.length
     // A meter counts from its first reading, so one that began while the nodes are idle would never report.
     await untilLogged(stage, 'a report of each meter', () => NODES.every(node => workload.laws.totals.has(node)))
-    await whileFailed(stage, pick(chance, othersThan((await site.fleet.leader()).name)), async () => {
+    await whileFailed(stage, pick(chance, othersThan((await site.site.leader()).name)), async () => {
       await auditBooks(stage)
       for (const database of [billing, inventory]) await database.copy()
     })
@@ -103,7 +103,7 @@ const moveExamples: Fault = async ({ site, chance }) => {
 const joinLate: Fault = async stage => {
   const {
     site,
-    site: { fleet },
+    site: { site: fleet },
     workload,
     chance
   } = stage
@@ -120,14 +120,14 @@ const joinLate: Fault = async stage => {
   await auditNodes(stage, [...NODES, name])
   await auditMeters(stage, [name])
   const leaves = pick(chance, [true, false])
-  if (leaves) expectOk(await fleet.run(name, ['leave', '--yes']))
+  if (leaves) await fleet.node(name).run('leave --yes')
   else {
-    await fleet.kill(name)
+    await fleet.node(name).kill()
     rmSync(join(dataDir, 'agent.pid')) // The cleanup would kill whichever process has that ID by then.
-    expectOk(await fleet.run(NODES[0], ['node', 'remove', name, '--yes']))
+    await fleet.node(NODES[0]).run('node remove', name, '--yes')
   }
   client.close()
-  fleet.agents.delete(name)
+  fleet.nodes.delete(name)
   return `${name} joined, failed, returned and ${leaves ? 'left' : 'was removed'}`
 }
 

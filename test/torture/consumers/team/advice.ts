@@ -1,5 +1,5 @@
 /** Reads warnings, errors and problems as a user does: only from their words. Pure. */
-import { commandsOf } from '../../../remedies/case.ts'
+import { commandsOf } from '../../../rig/clients/remedies.ts'
 import type { NamedEntries } from '../examples/excuses.ts'
 
 const SPAN = String.raw`entr(?:y|ies) (\d+)(?: to (\d+))?\)?`
@@ -18,7 +18,7 @@ export const namedEntriesIn = (text: string): NamedEntries[] =>
 export const seeksIn = (text: string): string[] =>
   text
     .split('\n')
-    .flatMap(line => commandsOf(line, { from: '', raises: [] }))
+    .flatMap(line => commandsOf(line))
     .filter(command => /^role seek .* --to /.test(command))
 
 /** The entries that the first seek of the advice would apply, unless the team has made up for them. */
