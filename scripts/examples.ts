@@ -12,6 +12,7 @@ import { buildPackages } from './testing/build.ts'
 
 const root = join(import.meta.dirname, '..')
 const hivemind = join(root, 'packages', 'node', 'cli', 'bin', 'hivemind.js')
+const PROGRAMS = 'examples/programs'
 const LAB_MS = 60_000
 /** Limit for an example that hangs. One of them starts a cluster of its own. */
 const EXAMPLE_MS = 120_000
@@ -47,16 +48,16 @@ function startLab(dir: string): string {
 
 /** @returns what is wrong with an example, or undefined */
 function tryOut(name: string, addr: string): string | undefined {
-  const expectation = join(root, 'examples', name.replace(/\.ts$/, '.expected.txt'))
-  const { code, out, talk } = run(EXAMPLE_MS, { HIVEMIND_ADDR: addr }, join('examples', name))
+  const expectation = join(root, PROGRAMS, name.replace(/\.ts$/, '.expected.txt'))
+  const { code, out, talk } = run(EXAMPLE_MS, { HIVEMIND_ADDR: addr }, join(PROGRAMS, name))
   if (code !== 0) return `failed with exit code ${code}\n${out}${talk}`
   if (values.rewrite) writeFileSync(expectation, out)
   const expected = existsSync(expectation) ? readFileSync(expectation, 'utf8') : '(there is no expected output)\n'
   return out === expected ? undefined : `printed\n${out}expected\n${expected}`
 }
 
-const names = readdirSync(join(root, 'examples'))
-  .filter(name => name.endsWith('.ts') && !name.endsWith('.d.ts'))
+const names = readdirSync(join(root, PROGRAMS))
+  .filter(name => name.endsWith('.ts'))
   .filter(name => positionals.length === 0 || positionals.some(word => name.includes(word)))
   .sort()
 buildPackages(root)

@@ -1,8 +1,8 @@
 /** Client process for `comparison.ts`: gets load requests from its parent and replies with the results. */
 
+import { type LoadResult, runLoad } from './load-generator.ts'
 import type { Load } from './loads.ts'
 import { createClient, type MemberAddress, type OperationType } from './operations.ts'
-import { type LoadResult, runLoad } from './traffic/load-generator.ts'
 
 export interface LoadRequest {
   readonly member: MemberAddress

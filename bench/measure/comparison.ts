@@ -13,11 +13,11 @@ import { fileURLToPath } from 'node:url'
 import { until } from '../../test/rig/until.ts'
 import type { LoadReply, LoadRequest } from './client-process.ts'
 import type { Cluster } from './clusters.ts'
+import type { LoadResult } from './load-generator.ts'
 import type { Load } from './loads.ts'
 import { type OperationType, writeValues } from './operations.ts'
 import { cpuMs, plainEnvironment, residentBytes } from './processes.ts'
 import type { EventLoopDelay } from './profiling/event-loop-monitor.ts'
-import type { LoadResult } from './traffic/load-generator.ts'
 
 const CLIENT_PROCESS = fileURLToPath(new URL('./client-process.ts', import.meta.url))
 

@@ -61,7 +61,9 @@ function strings(value: unknown): string[] {
 
 function started(paths: readonly string[], packageJson: string): string[] {
   const scripts = [...packageJson.matchAll(/[\w./-]+\.[cm]?[jt]s\b/g)].map(([path]) => path)
-  const programs = paths.filter(path => /^(examples|examples\/providers|examples\/roles|bench)\/[^/]+\.ts$/.test(path))
+  const programs = paths.filter(path =>
+    /^(examples\/(programs|providers|roles)|bench\/(?!measure\/)[^/]+)\/[^/]+\.ts$/.test(path)
+  )
   const declarations = paths.filter(path => path.endsWith('.d.ts'))
   return [...scripts, CONSOLE_ENTRY, ...programs, ...declarations]
 }

@@ -10,7 +10,7 @@ import t from 'tap'
 import { convergedLogs } from '../rig/clients/logs.ts'
 import { run, Site, startCommand, until } from '../rig/index.ts'
 
-const CHECKER = fileURLToPath(new URL('../../examples/02-check-election-safety.ts', import.meta.url))
+const CHECKER = fileURLToPath(new URL('../../examples/programs/02-check-election-safety.ts', import.meta.url))
 const site = new Site({ t })
 
 interface Row {

@@ -11,7 +11,7 @@ import { runSync } from '@hivemind/system'
 import t from 'tap'
 import { freePort, expectOk as ok, run, Site, until } from '../rig/index.ts'
 
-const CHECKER = fileURLToPath(new URL('../../examples/02-check-election-safety.ts', import.meta.url))
+const CHECKER = fileURLToPath(new URL('../../examples/programs/02-check-election-safety.ts', import.meta.url))
 const site = new Site()
 t.teardown(async () => {
   await site.c.try('agent stop --processes')

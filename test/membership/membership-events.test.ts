@@ -4,8 +4,8 @@
  * `npm run bench -- membership` does the same with more agents.
  */
 import t from 'tap'
-import { startHivemindGroup } from '../../bench/measure/membership/hivemind-group.ts'
-import { runScenarios, SCENARIOS } from '../../bench/measure/membership/membership-scenarios.ts'
+import { startHivemindGroup } from '../../bench/membership/groups/hivemind-group.ts'
+import { runScenarios, SCENARIOS } from '../../bench/membership/groups/membership-scenarios.ts'
 
 const RUNS = 2
 

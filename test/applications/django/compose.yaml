@@ -1,4 +1,4 @@
-# bench/django.ts puts the files of Debian's packages into packages/, and writes .env.
+# bench/applications/django.ts puts the files of Debian's packages into packages/, and writes .env.
 name: shop
 
 x-django: &django

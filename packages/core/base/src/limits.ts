@@ -10,7 +10,7 @@ export const LIMITS = {
   votersMax: 7,
   /** Nodes that a member asks to sign a relayed log: the voters, outgoing ones, and their successors. */
   signersMax: 32,
-  /** The supported size of a cluster, which `npm run sim -- size` and bench/cluster-size.ts show. More is a warning. */
+  /** The supported size of a cluster, which `npm run sim -- size` and a bench of that size show. More is a warning. */
   membersSupported: 500,
   /** Members that the log accepts: it bounds the lists in entries and snapshots, and is the same in all releases. */
   membersMax: 10_000,

@@ -1,4 +1,4 @@
-/** The real nginx beside instances that fail, hang or lead back into it. `bench/bad-instance.ts` runs for a minute. */
+/** The real nginx beside instances that fail, hang or lead back into it. The `bad-instance` bench takes longer. */
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
