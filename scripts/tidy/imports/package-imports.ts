@@ -25,13 +25,13 @@ export function importProblems(source: Source, manifests: readonly Manifest[]): 
   })
 }
 
-/** The one helper that the tests of all packages share. It imports none of them. */
-const SHARED_BY_TESTS = 'test/rig/until.ts'
+/** The helpers that the tests of all packages share. They import no package. */
+const SHARED_BY_TESTS = ['test/rig/until.ts', 'test/rig/fixtures/text-tests.ts']
 
 function leavesPackage({ path, packageName, folder }: Source, { specifier }: Import): string | undefined {
   if (packageName === undefined) return undefined
   const target = posix.join(posix.dirname(path), specifier)
-  const stays = workspaceAt(target)?.name === packageName || (folder === 'test' && target === SHARED_BY_TESTS)
+  const stays = workspaceAt(target)?.name === packageName || (folder === 'test' && SHARED_BY_TESTS.includes(target))
   return stays ? undefined : `${specifier} is in another package; import that package by its name`
 }
 

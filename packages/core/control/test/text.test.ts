@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { runFile } from './fixtures/data-driven.ts'
+import { runFile } from '../../../../test/rig/fixtures/text-tests.ts'
 import { Harness } from './fixtures/harness.ts'
 
 const folder = join(import.meta.dirname, 'text')

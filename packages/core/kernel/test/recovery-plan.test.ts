@@ -2,8 +2,8 @@
 import { join } from 'node:path'
 import { index, nodeId, term } from '@hivemind/base'
 import t from 'tap'
+import { type Command, runFile } from '../../../../test/rig/fixtures/text-tests.ts'
 import { planRecovery, type RecoveryPlan, type SurvivorReport } from '../src/index.ts'
-import { type Command, runFile } from './fixtures/datadriven.ts'
 
 const survivors: SurvivorReport[] = []
 
@@ -12,7 +12,7 @@ const survivors: SurvivorReport[] = []
  * `outgoing=a,b,c` are the previous voters of a joint configuration; with `before=a,b,c` the last entry changed the
  * voters.
  */
-function reportOf({ args: [name = ''], settings }: Command): SurvivorReport {
+function reportOf({ words: [name = ''], settings }: Command): SurvivorReport {
   const terms = (settings['terms'] ?? '1').split(',').map(Number)
   const fork = Number(settings['fork'] ?? Number.POSITIVE_INFINITY)
   const rows = terms.map((at, place) => ({
@@ -97,7 +97,7 @@ t.test("a plan follows from the survivors' logs", async t => {
 
 t.test('a plan does not depend on the order of the survivors', async t => {
   const read = (terms: string, name = 'a'): SurvivorReport =>
-    reportOf({ name: 'log', args: [name], settings: { terms, voters: 'a,b,c,d,e' } })
+    reportOf({ name: 'log', words: [name], settings: { terms, voters: 'a,b,c,d,e' } })
   const one = read('1,1,2')
   const other = read('1,1', 'b')
   t.same(planRecovery([one, other]), planRecovery([other, one]))

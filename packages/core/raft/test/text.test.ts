@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
-import { runFile } from './fixtures/datadriven.ts'
+import { runFile } from '../../../../test/rig/fixtures/text-tests.ts'
 import { Harness } from './fixtures/harness.ts'
 
 const folder = fileURLToPath(new URL('text/', import.meta.url))
