@@ -26,7 +26,9 @@ export interface NetworkOptions {
   readonly routers?: readonly Router[] | undefined
 }
 
-export interface SiteOptions {
+type NodeClass<Kind> = new (...given: ConstructorParameters<typeof Node>) => Kind
+
+export interface SiteOptions<Kind extends Node = Node> {
   /** The site ends with this test. */
   readonly t?: { teardown: (step: () => unknown) => unknown }
   /** The site ends at this step of a longer run. */
@@ -39,6 +41,10 @@ export interface SiteOptions {
   readonly env?: NodeJS.ProcessEnv
   /** The `--timeout` of each command that has none. */
   readonly timeout?: string
+  /** The class of its nodes, such as `Machine`. */
+  readonly kind?: NodeClass<Kind>
+  /** Use this directory, and leave it in place for whoever looks into a failure. */
+  readonly directory?: string
 }
 
 export interface StartOptions extends SiteOptions {
@@ -60,9 +66,9 @@ export async function startSite({ nodes = 'a', roles = [], ...options }: StartOp
   return site
 }
 
-export class Site implements AsyncDisposable {
-  readonly directory = mkdtempSync(join(tmpdir(), 'hm-'))
-  readonly nodes = new Map<string, Node>()
+export class Site<Kind extends Node = Node> implements AsyncDisposable {
+  readonly directory: string
+  readonly nodes = new Map<string, Kind>()
   /** Its steps run when the site ends, and on Ctrl-C. */
   readonly cleanup: Cleanup
   /** For disks, which can be unmounted only after the processes of the nodes have ended. */
@@ -74,11 +80,16 @@ export class Site implements AsyncDisposable {
   /** The one that `init` has shown; empty if its release shows none. */
   recoveryKey = ''
   readonly #each: (name: string) => NodeOptions
+  readonly #kind: NodeClass<Kind>
+  readonly #keepsDirectory: boolean
   readonly #network: Network | undefined
   /** Also those that are still starting, or have failed to join. */
-  readonly #created: Node[] = []
+  readonly #created: Kind[] = []
 
-  constructor({ t, cleanup, each = () => ({}), network, env = {}, timeout }: SiteOptions = {}) {
+  constructor({ t, cleanup, each = () => ({}), network, env = {}, timeout, kind, directory }: SiteOptions<Kind> = {}) {
+    this.directory = directory ?? mkdtempSync(join(tmpdir(), 'hm-'))
+    this.#keepsDirectory = directory !== undefined
+    this.#kind = kind ?? (Node as NodeClass<Kind>)
     this.env = env
     this.timeout = timeout
     this.#each = each
@@ -98,30 +109,30 @@ export class Site implements AsyncDisposable {
     return this.#network
   }
 
-  node(name: string): Node {
+  node(name: string): Kind {
     const found = this.nodes.get(name)
     if (found === undefined) throw new Error(`the site has no node "${name}"`)
     return found
   }
 
-  get a(): Node {
+  get a(): Kind {
     return this.node('a')
   }
 
-  get b(): Node {
+  get b(): Kind {
     return this.node('b')
   }
 
-  get c(): Node {
+  get c(): Kind {
     return this.node('c')
   }
 
-  get d(): Node {
+  get d(): Kind {
     return this.node('d')
   }
 
   /** The first node whose agent runs. `try`, `run` and `json` of the site type their commands there. */
-  get living(): Node {
+  get living(): Kind {
     const found = [...this.nodes.values()].find(({ pid }) => pid !== 0)
     if (found === undefined) throw new Error('no agent runs')
     return found
@@ -140,7 +151,7 @@ export class Site implements AsyncDisposable {
   }
 
   /** Wait until all running agents agree on a leader. */
-  async leader(): Promise<Node> {
+  async leader(): Promise<Kind> {
     return await until('a leader that all living voters agree on', async () => {
       const alive = [...this.nodes.values()].filter(({ pid }) => pid !== 0)
       const seen = await Promise.all(alive.map(({ client }) => client.status({ deadlineMs: 2_000 })))
@@ -152,7 +163,7 @@ export class Site implements AsyncDisposable {
   }
 
   /** Wait until a node whose agent runs holds the lease of a role. */
-  async holder(role: string): Promise<Node> {
+  async holder(role: string): Promise<Kind> {
     return await until(`a holder of ${role}`, async () => {
       const { item } = await this.living.client.call('role-show', { params: { name: role } })
       return item.holding.map(({ name }) => this.node(name)).find(({ pid }) => pid !== 0)
@@ -164,18 +175,18 @@ export class Site implements AsyncDisposable {
   }
 
   /** Write a file below the directory of the site. @returns its path */
-  write(name: string, content: string | Uint8Array): string {
+  write(name: string, content: string | Uint8Array, mode = 0o666): string {
     mkdirSync(dirname(this.path(name)), { recursive: true })
-    writeFileSync(this.path(name), content)
+    writeFileSync(this.path(name), content, { mode })
     return this.path(name)
   }
 
   /** Add a node that belongs to no cluster yet, and runs no agent. */
-  async add(name: string): Promise<Node> {
+  async add(name: string): Promise<Kind> {
     return this.#keep(await this.#create(name))
   }
 
-  async init(name = 'a'): Promise<Node> {
+  async init(name = 'a'): Promise<Kind> {
     const node = await this.#create(name)
     const { stdout } = expectOk(await this.#startWith(node, ['init'], ['--cluster', 'test']))
     this.recoveryKey = /hmr_\S+/.exec(stdout)?.[0] ?? ''
@@ -190,7 +201,7 @@ export class Site implements AsyncDisposable {
   }
 
   /** Join through a member. @param words - arguments such as `--voter`; without a token one is created */
-  async join(name: string, via: string, words: readonly string[] = []): Promise<Node> {
+  async join(name: string, via: string, words: readonly string[] = []): Promise<Kind> {
     const voter = words.filter(word => word === '--voter')
     const token = words.includes('--token') ? [] : ['--token', await this.token(voter)]
     const { node, result } = await this.tryJoin(name, via, [...words, ...token])
@@ -203,7 +214,7 @@ export class Site implements AsyncDisposable {
     name: string,
     via: string,
     words: readonly string[]
-  ): Promise<{ readonly node: Node; readonly result: CommandResult }> {
+  ): Promise<{ readonly node: Kind; readonly result: CommandResult }> {
     const node = await this.#create(name)
     const result = await this.#startWith(node, ['join', this.node(via).address], words)
     if (result.code === 0) this.#keep(node.adoptAgent())
@@ -211,7 +222,7 @@ export class Site implements AsyncDisposable {
   }
 
   /** Form a cluster of the voters a, b, c ... */
-  async voters(count: number): Promise<readonly Node[]> {
+  async voters(count: number): Promise<readonly Kind[]> {
     const names = Array.from({ length: count }, (_, at) => String.fromCharCode(97 + at))
     await this.init(names[0])
     for (const name of names.slice(1)) await this.join(name, 'a', ['--voter'])
@@ -234,15 +245,15 @@ export class Site implements AsyncDisposable {
     await this.stop()
   }
 
-  async #create(name: string): Promise<Node> {
+  async #create(name: string): Promise<Kind> {
     const options = this.#each(name)
     const address = options.address ?? this.#network?.address(options.host ?? name) ?? `127.0.0.1:${await freePort()}`
-    const node = new Node(this, name, { ...options, address })
+    const node = new this.#kind(this, name, { ...options, address })
     this.#created.push(node)
     return node
   }
 
-  #keep(node: Node): Node {
+  #keep(node: Kind): Kind {
     this.nodes.set(node.name, node)
     return node
   }
@@ -267,7 +278,7 @@ export class Site implements AsyncDisposable {
     }
     this.#reportRoles()
     // The roles of a killed agent may write a last time.
-    rmSync(this.directory, { recursive: true, force: true, maxRetries: 10 })
+    if (!this.#keepsDirectory) rmSync(this.directory, { recursive: true, force: true, maxRetries: 10 })
   }
 
   /** The runner compares the roles that have run with those that the test declares. Each has left its home. */

@@ -6,10 +6,10 @@ import { generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypt
 import { readFileSync } from 'node:fs'
 import { runSystem } from '../../rig/cleanup.ts'
 import { Pebble } from '../../rig/programs/pebble.ts'
-import { OWN } from '../mixed/cluster.ts'
+import { OWN } from '../mixed/site.ts'
 import { NODES } from '../mixed/steps.ts'
 import { DAY_MS, HOUR_MS } from './dates.ts'
-import type { Site } from './site.ts'
+import type { World } from './world.ts'
 
 export const LIFETIME_DAYS = 90
 const WHOLE_RUN_DAYS = 1_000
@@ -19,14 +19,14 @@ const opensslAt = (ms: number, line: string, ...more: readonly string[]): string
 
 export class Authority {
   readonly root: X509Certificate
-  readonly #site: Site
+  readonly #world: World
   readonly #files: { readonly root: string; readonly key: string }
 
-  constructor(site: Site) {
-    this.#site = site
-    this.#files = { root: site.cluster.path('root.crt'), key: site.cluster.path('root.key') }
+  constructor(world: World) {
+    this.#world = world
+    this.#files = { root: world.site.path('root.crt'), key: world.site.path('root.key') }
     opensslAt(
-      site.now - LIFETIME_DAYS * DAY_MS,
+      world.now - LIFETIME_DAYS * DAY_MS,
       `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=calendar -days ${WHOLE_RUN_DAYS}`,
       '-keyout',
       this.#files.key,
@@ -38,19 +38,19 @@ export class Authority {
 
   /** Begin to take orders. @returns the settings with which the role `certificates` places them */
   async start(): Promise<object> {
-    const { cleanup, cluster } = this.#site
-    const address = cluster.network.ip(OWN)
-    const pebble = new Pebble(cluster.path(''), {
+    const { site } = this.#world
+    const address = site.network.ip(OWN)
+    const pebble = new Pebble(site.path(''), {
       address,
-      balancer: cluster.network.ip(NODES[0]),
-      credentials: this.issue(`IP:${address}`, this.#site.now - HOUR_MS, WHOLE_RUN_DAYS),
+      balancer: site.network.ip(NODES[0]),
+      credentials: this.issue(`IP:${address}`, this.#world.now - HOUR_MS, WHOLE_RUN_DAYS),
       reissue: chain => {
         const { publicKey, subjectAltName = '' } = new X509Certificate(chain)
-        this.#site.journal.note(`the CA issues a certificate for ${subjectAltName}`)
-        return this.#sign(publicKey, subjectAltName, this.#site.now - HOUR_MS, LIFETIME_DAYS)
+        this.#world.journal.note(`the CA issues a certificate for ${subjectAltName}`)
+        return this.#sign(publicKey, subjectAltName, this.#world.now - HOUR_MS, LIFETIME_DAYS)
       }
     })
-    cleanup.add(() => void pebble.close())
+    site.cleanup.add(() => void pebble.close())
     await pebble.start(80)
     return { agreed: true, directory: pebble.url, caFile: this.#files.root, resolvers: [pebble.nameServer] }
   }
@@ -63,7 +63,7 @@ export class Authority {
   }
 
   #sign(key: KeyObject, names: string, fromMs: number, days: number): string {
-    const { cluster } = this.#site
+    const { site } = this.#world
     const leaf = opensslAt(
       fromMs,
       `x509 -new -subj /O=customer -days ${days}`,
@@ -72,9 +72,9 @@ export class Authority {
       '-CAkey',
       this.#files.key,
       '-force_pubkey',
-      cluster.write('leaf.pub', key.export({ type: 'spki', format: 'pem' })),
+      site.write('leaf.pub', key.export({ type: 'spki', format: 'pem' })),
       '-extfile',
-      cluster.write('leaf.ext', `subjectAltName=${names}`)
+      site.write('leaf.ext', `subjectAltName=${names}`)
     )
     return leaf + String(this.root)
   }

@@ -1,7 +1,7 @@
 /** What the voters hold at each stop, measured and judged as in a soak. */
+import type { MachineSite } from '../mixed/site.ts'
 import { NODES } from '../mixed/steps.ts'
 import { type Reading, takeSample } from '../soak/samples.ts'
-import type { Site } from './site.ts'
 
 const RESTIC_CACHE = 'it keeps up to 768 folders for each repository, and begins anew at each boot'
 
@@ -21,10 +21,10 @@ export const HISTORIES: Readonly<Record<string, string>> = {
 }
 
 /** Memory and descriptors are left to the soak. Here they follow the restarts, and how long connections were idle. */
-export async function sampleOf({ cluster, client }: Site): Promise<readonly Reading[]> {
-  const ofNodes = await takeSample(NODES.map(node => cluster.machine(node).agent))
+export async function sampleOf(site: MachineSite): Promise<readonly Reading[]> {
+  const ofNodes = await takeSample(NODES.map(node => site.node(node).agent))
   return [
     ...ofNodes.filter(([quantity]) => !/memory|heap|descriptors/.test(quantity)),
-    ['resources', 'join-token', (await client.call('join-token-list')).items.length]
+    ['resources', 'join-token', (await site.a.client.call('join-token-list')).items.length]
   ]
 }

@@ -15,6 +15,7 @@ import { timeOf } from '../mixed/history.ts'
 import { Journal } from '../mixed/journal.ts'
 import { RECOVERY_MS } from '../mixed/laws.ts'
 import { mixedUnavailable } from '../mixed/run.ts'
+import { enableContainers, formCluster, machineSite } from '../mixed/site.ts'
 import { NODES } from '../mixed/steps.ts'
 import { APP, commandOf, containerOf, ROUTE } from '../mixed/workload.ts'
 import { reportGrowth } from '../soak/run.ts'
@@ -22,7 +23,6 @@ import type { Reading } from '../soak/samples.ts'
 import { type Calendar, type Disturbance, drawCalendar, firstWeeksOf, minuteOf, type Stop } from './dates.ts'
 import { HISTORIES, sampleOf } from './growth.ts'
 import { expectAsleep } from './rest.ts'
-import { Site, type Subject } from './site.ts'
 import { Backups } from './subjects/backups.ts'
 import { Certificates, MOVED_HOST } from './subjects/certificates.ts'
 import { Jobs } from './subjects/jobs.ts'
@@ -31,6 +31,7 @@ import { Pool } from './subjects/pool.ts'
 import { Previews } from './subjects/previews.ts'
 import { Tokens } from './subjects/tokens.ts'
 import { Usage } from './subjects/usage.ts'
+import { apply, POOL_HOSTS, type Subject, type, World } from './world.ts'
 
 type Say = (line: string) => void
 
@@ -53,7 +54,7 @@ async function complaintsOf(subject: Subject): Promise<readonly string[]> {
 class CalendarRun {
   readonly violations: string[] = []
   readonly #say: Say
-  readonly #site: Site
+  readonly #world: World
   readonly #person: Person
   readonly #pool: Pool
   readonly #jobs: Jobs
@@ -64,16 +65,16 @@ class CalendarRun {
   /** A subject leaves after its first violation, which each later stop would only repeat. */
   readonly #subjects: Set<Subject>
 
-  constructor(say: Say, site: Site) {
+  constructor(say: Say, world: World) {
     this.#say = say
-    this.#site = site
-    this.#person = new Person(site)
-    this.#pool = new Pool(site)
-    this.#jobs = new Jobs(site)
-    this.#certificates = new Certificates(site, this.#person)
-    this.#usage = new Usage(site, this.#pool)
-    this.#tokens = new Tokens(site, this.#person)
-    this.#backups = new Backups(site)
+    this.#world = world
+    this.#person = new Person(world)
+    this.#pool = new Pool(world)
+    this.#jobs = new Jobs(world)
+    this.#certificates = new Certificates(world, this.#person)
+    this.#usage = new Usage(world, this.#pool)
+    this.#tokens = new Tokens(world, this.#person)
+    this.#backups = new Backups(world)
     this.#subjects = new Set([
       this.#person,
       this.#pool,
@@ -82,17 +83,17 @@ class CalendarRun {
       this.#usage,
       this.#tokens,
       this.#backups,
-      new Previews(site)
+      new Previews(world)
     ])
   }
 
   async follow(): Promise<void> {
     await this.#setUp()
     const samples: Array<readonly Reading[]> = []
-    for (const stop of this.#site.calendar.stops) {
+    for (const stop of this.#world.calendar.stops) {
       await this.#visit(stop)
-      samples.push(await until('a sample', async () => await sampleOf(this.#site)))
-      this.#site.cluster.write('samples.json', JSON.stringify(samples))
+      samples.push(await until('a sample', async () => await sampleOf(this.#world.site)))
+      this.#world.site.write('samples.json', JSON.stringify(samples))
       if (stop.rests) await this.#rest()
       if (stop.disturbance !== undefined) await this.#disturb(stop.disturbance)
     }
@@ -102,19 +103,19 @@ class CalendarRun {
   }
 
   async #setUp(): Promise<void> {
-    const { cluster } = this.#site
-    await cluster.form()
+    const { site } = this.#world
+    await formCluster(site)
     const deploy = async (): Promise<void> => {
       // The imported certificate is there before its route, as when a site moves in.
       await Promise.all([
-        cluster.enableContainers('--on', NODES.join()),
-        this.#site.type(`role enable nginx --on ${NODES.join()}`),
+        enableContainers(site, '--on', NODES.join()),
+        type(this.#world, `role enable nginx --on ${NODES.join()}`),
         this.#certificates.setUp()
       ])
       const route = { route: [ROUTE, MOVED_HOST], port: 8_000, test: 'GET /cgi-bin/orders' }
       const db = { ...containerOf(commandOf('db')), volumes: ['data:/data'], 'x-hivemind': route }
       const volumes = { data: { 'x-hivemind': { size: '64M', backup: 'hourly' } } }
-      await this.#site.apply(APP, { services: { db, ...this.#jobs.services }, volumes })
+      await apply(this.#world, APP, { services: { db, ...this.#jobs.services }, volumes })
     }
     await Promise.all([
       deploy(),
@@ -125,14 +126,14 @@ class CalendarRun {
 
   async #visit(stop: Stop): Promise<void> {
     this.#announce(minuteOf(stop.atMs))
-    if (stop.atMs > this.#site.now) await this.#step(stop.atMs)
+    if (stop.atMs > this.#world.now) await this.#step(stop.atMs)
     await this.#settle()
     await this.#forEachSubject(subject => subject.use?.(stop))
     await this.#settle()
   }
 
   async #step(toMs: number): Promise<void> {
-    this.#site.moveTo(toMs)
+    this.#world.moveTo(toMs)
     await until('the agents to follow the clock', async () => {
       const all = await Promise.all(this.#clients.map(client => client.status()))
       return all.every(
@@ -155,7 +156,7 @@ class CalendarRun {
         return
       }
       const state = open.flatMap(({ texts }) => texts).join('\n')
-      if (state !== noted && state !== '') this.#site.journal.note(`not settled: ${state}`)
+      if (state !== noted && state !== '') this.#world.journal.note(`not settled: ${state}`)
       noted = state
       asked = open.length === 0 ? [...this.#subjects] : open.map(({ subject }) => subject)
       if (open.length > 0) await delay(LOOK_MS)
@@ -164,7 +165,7 @@ class CalendarRun {
 
   /** With the machines of the pool, to which a role may move too. */
   get #clients(): readonly Client[] {
-    return [...NODES, ...this.#pool.hosts].map(host => this.#site.cluster.machine(host).client)
+    return [...NODES, ...this.#pool.hosts].map(host => this.#world.site.node(host).client)
   }
 
   async #rest(): Promise<void> {
@@ -175,15 +176,15 @@ class CalendarRun {
   }
 
   async #disturb({ name, node }: Disturbance): Promise<void> {
-    const { cluster } = this.#site
-    const machine = cluster.machine(node)
+    const { site } = this.#world
+    const machine = site.node(node)
     this.#announce(name === 'transfer' ? '  the leader changes' : `  ${name} ${node}`)
-    if (name === 'transfer') await cluster.prepare(node, 'cp transfer')
+    if (name === 'transfer') await machine.run('cp transfer')
     else if (name === 'restart') {
-      await cluster.prepare(node, 'agent stop')
+      await machine.run('agent stop')
       machine.startAgent()
     } else {
-      machine.cutPower()
+      await machine.cutPower()
       await machine.boot()
     }
     await this.#settle()
@@ -196,19 +197,19 @@ class CalendarRun {
   }
 
   #violate(text: string, subject?: Subject): void {
-    const line = `VIOLATION on ${minuteOf(this.#site.now)}: ${text}`
+    const line = `VIOLATION on ${minuteOf(this.#world.now)}: ${text}`
     if (subject !== undefined) this.#subjects.delete(subject)
     this.violations.push(line)
     this.#tell(line)
   }
 
   #tell(line: string): void {
-    this.#site.journal.note(line)
+    this.#world.journal.note(line)
     this.#say(line)
   }
 
   #announce(text: string): void {
-    this.#site.journal.note(`STEP ${text}`)
+    this.#world.journal.note(`STEP ${text}`)
     this.#say(`${timeOf(Date.now())} ${text}`)
   }
 }
@@ -230,7 +231,9 @@ export async function tortureCalendar(say: Say, seed: number | 'short'): Promise
   const journal = new Journal(join(folder, 'timeline.txt'))
   const failures: string[] = []
   try {
-    const run = new CalendarRun(say, new Site(cleanup, folder, calendar, journal))
+    const site = machineSite({ cleanup, directory: folder, each: () => ({ clock: world.clock }) }, POOL_HOSTS)
+    const world: World = new World(site, calendar, journal)
+    const run = new CalendarRun(say, world)
     await run.follow().finally(() => failures.push(...run.violations))
   } catch (error) {
     failures.push(`ABORTED: ${error instanceof Error ? error.stack : error}`)

@@ -11,11 +11,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { verdictOf } from '@hivemind/api/health'
 import { run } from '@hivemind/system'
 import { Knot } from '../../../packages/roles/dns/test/knot.ts'
-import type { Cleanup } from '../../rig/cleanup.ts'
 import { get } from '../../rig/clients/steady-clients.ts'
-import { type Cluster, OUTSIDE_PORT, OWN, SECONDARY_PORT } from './cluster.ts'
 import type { ClientProfile, SeenProblem } from './history.ts'
 import type { Journal } from './journal.ts'
+import { type MachineSite, OUTSIDE_PORT, OWN, outsideOf, SECONDARY_PORT } from './site.ts'
 import { NODES } from './steps.ts'
 import { APP, DNS_NODE, OFFICE, ROLE, ROUTE, SSH_NODE, USER, VOLUME } from './workload.ts'
 
@@ -72,7 +71,7 @@ async function resolveAt(server: string): Promise<readonly string[]> {
 }
 
 /** They connect a user to the server outside, through the proxy on a host. */
-export function sshArguments(cluster: Cluster, user: string, host: string): readonly string[] {
+export function sshArguments(site: MachineSite, user: string, host: string): readonly string[] {
   const options = [
     'IdentitiesOnly=yes',
     'IdentityAgent=none',
@@ -86,11 +85,11 @@ export function sshArguments(cluster: Cluster, user: string, host: string): read
     '-F',
     'none',
     '-i',
-    cluster.path(user),
+    site.path(user),
     ...options.map(option => `-o${option}`),
     '-W',
-    cluster.outside,
-    `ssh://nobody@${cluster.network.ip(host)}:2222`
+    outsideOf(site),
+    `ssh://nobody@${site.network.ip(host)}:2222`
   ]
 }
 
@@ -103,7 +102,7 @@ export class Clients {
   takesNotices = false
   /** The leader that an agent has named last. */
   leader = ''
-  readonly #cluster: Cluster
+  readonly #site: MachineSite
   readonly #journal: Journal
   readonly #acts: number
   readonly #attempts: Array<() => Promise<void>> = []
@@ -113,17 +112,17 @@ export class Clients {
   #writes = 0
   #isStopped = false
 
-  constructor(cleanup: Cleanup, cluster: Cluster, journal: Journal) {
-    this.#cluster = cluster
+  constructor(site: MachineSite, journal: Journal) {
+    this.#site = site
     this.#journal = journal
-    this.#acts = openSync(cluster.write('acts', ''), 'r')
+    this.#acts = openSync(site.write('acts', ''), 'r')
     const server = createServer((request, response) => {
       this.#receive(request).then(
         () => response.end('received'),
         () => response.destroy()
       )
     }).listen(OUTSIDE_PORT)
-    cleanup.add(() => {
+    site.cleanup.add(() => {
       this.#isStopped = true
       server.close().closeAllConnections()
       closeSync(this.#acts)
@@ -184,7 +183,7 @@ export class Clients {
   /** @returns the body @throws unless the status is 200 */
   async request(node: string, options: RequestOptions): Promise<string> {
     const signal = AbortSignal.timeout(ANSWER_MS)
-    const answer = await get({ ...options, host: this.#cluster.network.ip(node), signal })
+    const answer = await get({ ...options, host: this.#site.network.ip(node), signal })
     if (!answer.startsWith('200 ')) throw new Error(answer.replace(/<.*/s, ''))
     return answer.slice('200 '.length).trim()
   }
@@ -197,7 +196,7 @@ export class Clients {
 
   async logIn(user: string): Promise<void> {
     const request = { input: 'GET / HTTP/1.0\r\n\r\n', timeoutMs: ANSWER_MS }
-    const { stdout } = await run('ssh', sshArguments(this.#cluster, user, SSH_NODE), request)
+    const { stdout } = await run('ssh', sshArguments(this.#site, user, SSH_NODE), request)
     if (!stdout.endsWith('received')) throw new Error('the target has not answered')
   }
 
@@ -222,7 +221,7 @@ export class Clients {
   }
 
   async #look(node: string): Promise<void> {
-    const { client } = this.#cluster.machine(node)
+    const { client } = this.#site.node(node)
     const startMs = Date.now()
     const limit = { deadlineMs: ANSWER_MS }
     const seen = await Promise.all([client.call('status', {}, limit), client.call('problem-list', {}, limit)]).then(
@@ -252,7 +251,7 @@ export class Clients {
 
   /** The secondary has its own copy of the zone, so no command about its primary may interrupt it. */
   #startResolvers(): ReadonlyArray<Promise<void>> {
-    const hosts = { own: this.#cluster.network.ip(OWN), primary: this.#cluster.network.ip(DNS_NODE) }
+    const hosts = { own: this.#site.network.ip(OWN), primary: this.#site.network.ip(DNS_NODE) }
     this.#secondary = new Knot({ hosts, port: SECONDARY_PORT, primary: DNS_PORT, zones: [ZONE] })
     return [
       this.#probe(profileOf('the resolver', NAME_SERVER), () => resolveAt(`${hosts.primary}:${DNS_PORT}`)),

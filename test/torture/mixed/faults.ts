@@ -1,14 +1,11 @@
 /** Begins and ends the faults of a mixed run. They touch only its own machines and its own folder. */
 import { existsSync, renameSync } from 'node:fs'
 import { runSystem } from '../../rig/cleanup.ts'
-import type { Cut } from '../../rig/hosts/network.ts'
+import { type Cut, cutsBetween } from '../../rig/hosts/network.ts'
 import type { Clients } from './clients.ts'
-import type { Cluster } from './cluster.ts'
 import type { Journal } from './journal.ts'
+import type { MachineSite } from './site.ts'
 import { type FaultName, isOneWay, NODES } from './steps.ts'
-
-const HOUR_SECONDS = 3_600
-const YEAR_SECONDS = 365 * 86_400
 
 /** The packets that get lost on the links of a fault. TCP passes a small MTU, as if a router clamped its MSS. */
 const DROPPED: Partial<Record<FaultName, string>> = {
@@ -32,23 +29,18 @@ function linksOf(name: FaultName, node: string, leader: string): readonly Cut[] 
   const peer = others.find(other => other === leader) ?? others[0] ?? ''
   if (name === 'inbound') return [[peer, node]]
   if (name === 'outbound') return [[node, peer]]
-  return name in DROPPED
-    ? others.flatMap(other => [
-        [node, other],
-        [other, node]
-      ])
-    : []
+  return name in DROPPED ? cutsBetween([node], NODES) : []
 }
 
 export class Faults {
   /** By the words of their steps. */
   readonly #active = new Map<string, ActiveFault>()
-  readonly #cluster: Cluster
+  readonly #site: MachineSite
   readonly #clients: Clients
   readonly #journal: Journal
 
-  constructor(cluster: Cluster, clients: Clients, journal: Journal) {
-    this.#cluster = cluster
+  constructor(site: MachineSite, clients: Clients, journal: Journal) {
+    this.#site = site
     this.#clients = clients
     this.#journal = journal
   }
@@ -61,12 +53,12 @@ export class Faults {
     return NODES.filter(name => ![...this.#active.values()].some(({ node }) => node === name))
   }
 
-  begin(key: string, name: FaultName, node: string): void {
+  async begin(key: string, name: FaultName, node: string): Promise<void> {
     if (this.#active.has(key)) return
     this.#journal.record({ type: 'fault', name: `${name} ${node}` })
     const links = linksOf(name, node, this.#clients.leader)
     if (isOneWay(name)) this.#journal.note(`the packets from ${links.flat().join(' to ')} are lost`)
-    this.#active.set(key, { name, node, links, end: this.#strike(name, node) })
+    this.#active.set(key, { name, node, links, end: await this.#strike(name, node) })
     this.#filterPackets()
   }
 
@@ -86,7 +78,7 @@ export class Faults {
 
   /** Write the rules of all faults anew, since a flush or a power cut takes them along. */
   #filterPackets(): void {
-    const { network } = this.#cluster
+    const { network } = this.#site
     for (const host of NODES) {
       const drops = [...this.#active.values()].flatMap(({ name, links }) =>
         links
@@ -101,9 +93,9 @@ export class Faults {
   }
 
   /** @returns what ends the fault */
-  #strike(name: FaultName, node: string): () => unknown {
+  async #strike(name: FaultName, node: string): Promise<() => unknown> {
     if (name === 'repository') {
-      const path = this.#cluster.path(name)
+      const path = this.#site.path(name)
       renameSync(path, `${path}.away`)
       return () => {
         // A disk that is mounted again hides what was written in its place.
@@ -111,10 +103,10 @@ export class Faults {
         renameSync(`${path}.away`, path)
       }
     }
-    const machine = this.#cluster.machine(node)
+    const machine = this.#site.node(node)
     switch (name) {
       case 'kill':
-        machine.killAgent()
+        await machine.kill()
         return () => machine.releaseAgent()
       case 'freeze':
         machine.freeze()
@@ -124,16 +116,16 @@ export class Faults {
           machine.thaw()
         }
       case 'power':
-        machine.cutPower()
-        return async () => await this.#cluster.machine(node).boot()
+        await machine.cutPower()
+        return async () => await this.#site.node(node).boot()
       case 'full':
         return machine.fillDisk()
       case 'ahead':
       case 'behind':
-        machine.setClock(name === 'ahead' ? YEAR_SECONDS : -HOUR_SECONDS)
-        return () => machine.setClock(0)
+        machine.setClock(name === 'ahead' ? '+1y' : '-1h')
+        return () => machine.setClock('+0')
       case 'flush':
-        runSystem(...this.#cluster.network.prefix(node), 'nft', 'flush ruleset')
+        runSystem(...this.#site.network.prefix(node), 'nft', 'flush ruleset')
         return () => {}
       default:
         return () => {}

@@ -5,11 +5,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type AppStatus, DEPLOYER } from '@hivemind/contracts'
 import { until } from '../../rig/until.ts'
 import type { Clients } from './clients.ts'
-import type { Cluster } from './cluster.ts'
 import type { Faults } from './faults.ts'
 import { type Effect, entriesOf, type Facts, isDisturbed } from './history.ts'
 import type { Journal } from './journal.ts'
 import { Repository } from './repository.ts'
+import { addMachine, invite, type MachineSite, outsideOf, writeRelease, writeRole } from './site.ts'
 import { type CommandName, NODES, parseSteps, SETTINGS } from './steps.ts'
 import { APP, commandOf, ROLE, VOLUME, variableOf } from './workload.ts'
 
@@ -23,7 +23,7 @@ const PAUSE_MS = 3_000
 const lasting = (fact: string, becomes: string): Effect => ({ fact, becomes, lasts: true })
 
 export class Operator {
-  readonly #cluster: Cluster
+  readonly #site: MachineSite
   readonly #clients: Clients
   readonly #faults: Faults
   readonly #journal: Journal
@@ -37,12 +37,12 @@ export class Operator {
   /** A write that is newer than all backups, so that a restore must take it away. */
   #marker = 0
 
-  constructor(cluster: Cluster, clients: Clients, faults: Faults, journal: Journal) {
-    this.#cluster = cluster
+  constructor(site: MachineSite, clients: Clients, faults: Faults, journal: Journal) {
+    this.#site = site
     this.#clients = clients
     this.#faults = faults
     this.#journal = journal
-    this.#repository = new Repository(cluster.path('repository'))
+    this.#repository = new Repository(site.path('repository'))
   }
 
   /** The nodes without a fault take turns. */
@@ -56,14 +56,14 @@ export class Operator {
     if (word === 'holder') return this.#clients.readActs().node
     if (word === 'db') return await until('a database', () => this.#nodesOf('db')[0])
     if (word !== 'leader') return word
-    return await until('a leader', async () => (await this.#cluster.machine(this.#node).client.status()).leader?.name)
+    return await until('a leader', async () => (await this.#site.node(this.#node).client.status()).leader?.name)
   }
 
   async perform(name: CommandName, operand = ''): Promise<unknown> {
     switch (name) {
       case 'apply': {
         const version = `1.0.${++this.#versions}`
-        return await this.#release(['apply', '--yes', '-f', this.#cluster.writeRelease(operand, version)], version)
+        return await this.#release(['apply', '--yes', '-f', writeRelease(this.#site, operand, version)], version)
       }
       case 'rollback': {
         const { number = '1', version = FIRST_VERSION } = this.#releases.at(-2) ?? {}
@@ -77,7 +77,7 @@ export class Operator {
       case 'restart':
         return await this.type(['app', 'restart', APP, operand])
       case 'variable': {
-        const file = this.#cluster.write('variables', `${variableOf(operand)}=value-${++this.#versions}\n`)
+        const file = this.#site.write('variables', `${variableOf(operand)}=value-${++this.#versions}\n`)
         return await this.type(['app', 'env', 'set', APP, '--file', file])
       }
       case 'configure':
@@ -97,7 +97,7 @@ export class Operator {
       case 'migrate':
         return await this.#migrate()
       case 'fetch': {
-        const to = dirname(this.#cluster.write(`fetched/${this.#commands}/.keep`, ''))
+        const to = dirname(this.#site.write(`fetched/${this.#commands}/.keep`, ''))
         return await this.type(
           ['app', 'restore', APP, '--volume', 'data', '--path', 'orders', '--to', to],
           [{ fact: 'the number of fetched files' }]
@@ -116,10 +116,7 @@ export class Operator {
         return await this.#replace(await this.resolve(operand))
       case 'update-role': {
         const version = `1.0.${++this.#versions}`
-        return await this.type(
-          ['role', 'update', ROLE, this.#cluster.writeRole(version)],
-          [lasting('the role', version)]
-        )
+        return await this.type(['role', 'update', ROLE, writeRole(this.#site, version)], [lasting('the role', version)])
       }
     }
   }
@@ -131,7 +128,7 @@ export class Operator {
     const node = on ?? this.#node
     const startMs = Date.now()
     const patience = PATIENCE_SECONDS[this.#faults.areActive ? 'duringFault' : 'usual']
-    const { code, stdout, stderr } = await this.#cluster.machine(node).type(words, patience)
+    const { code, stdout, stderr } = await this.#site.node(node).type(words, patience)
     const endMs = Date.now()
     if (!isDisturbed(this.#journal.history)) this.#clients.tryNow()
     const after = await this.observe()
@@ -161,14 +158,13 @@ export class Operator {
       'the node of db': this.#nodesOf('db').join(),
       'the list of snapshots': this.#repository.snapshots.join(),
       'the repository': this.#repository.isWhole ? 'whole' : 'damaged',
-      'the number of fetched files': String(globSync(this.#cluster.path('fetched/*/orders')).length)
+      'the number of fetched files': String(globSync(this.#site.path('fetched/*/orders')).length)
     }
-    for (const node of NODES)
-      facts[`the load of ${node}`] = `${this.#cluster.machine(node).countContainers()} containers`
+    for (const node of NODES) facts[`the load of ${node}`] = `${this.#site.node(node).countContainers()} containers`
     const [orders, scale, members] = await Promise.all([
       this.#read(async () => await this.#clients.read(this.#node)),
       this.#read(async () => (await this.#status()).services.find(({ service }) => service === 'web')?.wanted),
-      this.#read(async () => await this.#cluster.machine(this.#node).client.members())
+      this.#read(async () => await this.#site.node(this.#node).client.members())
     ])
     if (orders !== null) facts['the last write'] = orders.includes(this.#marker) ? 'served' : 'gone'
     facts['the scale'] = String(scale)
@@ -183,18 +179,18 @@ export class Operator {
   /** Replace those placeholders of a remedy that have only one possible value. */
   fillIn(remedy: string): string {
     return remedy
-      .replaceAll('REPOSITORY', this.#cluster.path('repository'))
-      .replaceAll('--recovery-key-file FILE', `--recovery-key-file ${this.#cluster.path('recovery.key')}`)
+      .replaceAll('REPOSITORY', this.#site.path('repository'))
+      .replaceAll('--recovery-key-file FILE', `--recovery-key-file ${this.#site.path('recovery.key')}`)
   }
 
   /** Let the notifier send to the server of this process, with its default settings. */
   async enableNotices(): Promise<void> {
-    const type = this.#cluster.prepare.bind(this.#cluster, this.#node)
-    const file = this.#cluster.write('webhook', `http://${this.#cluster.outside}/notices`)
-    await type(`node add ${NODES[0]} --role ssh-proxy`) // The drain of the only proxy would deserve a notice.
-    await type('role enable hivemind-notifier')
-    await type('secret set hivemind-webhook --roles hivemind-notifier --file', file)
-    await type('notice test')
+    const node = this.#site.node(this.#node)
+    const file = this.#site.write('webhook', `http://${outsideOf(this.#site)}/notices`)
+    await node.run(`node add ${NODES[0]} --role ssh-proxy`) // The drain of the only proxy would deserve a notice.
+    await node.run('role enable hivemind-notifier')
+    await node.run('secret set hivemind-webhook --roles hivemind-notifier --file', file)
+    await node.run('notice test')
     this.#clients.takesNotices = true
   }
 
@@ -209,14 +205,14 @@ export class Operator {
 
   async #status(): Promise<AppStatus> {
     const ask = { role: DEPLOYER, ask: 'app-show', input: { name: APP }, reads: true }
-    const reply = await this.#cluster.machine(this.#node).client.askRole(ask)
+    const reply = await this.#site.node(this.#node).client.askRole(ask)
     if (reply.type !== 'reply') throw new Error('the deployer does not answer')
     return reply.reply.item.answer as unknown as AppStatus
   }
 
   /** The node of each container of a service. */
   #nodesOf(service: string): readonly string[] {
-    return NODES.flatMap(node => Array(this.#cluster.machine(node).countContainers(commandOf(service))).fill(node))
+    return NODES.flatMap(node => Array(this.#site.node(node).countContainers(commandOf(service))).fill(node))
   }
 
   async #release(words: readonly string[], version: string): Promise<void> {
@@ -260,7 +256,7 @@ export class Operator {
   }
 
   async #restartAgent(node: string): Promise<void> {
-    const machine = this.#cluster.machine(node)
+    const machine = this.#site.node(node)
     await this.type(['agent', 'stop'], [], node)
     machine.startAgent()
     await until(`${node} to know the leader`, async () => (await machine.client.status()).leader?.name)
@@ -296,15 +292,15 @@ export class Operator {
 
   /** The machine is lost with its disk, and a new one takes its name. */
   async #replace(node: string): Promise<void> {
-    this.#faults.begin('replace', 'power', node)
+    await this.#faults.begin('replace', 'power', node)
     const via = this.#node
-    await this.#cluster.addMachine(node)
+    await addMachine(this.#site, node)
     await until(`${via} to miss ${node}`, async () =>
-      (await this.#cluster.machine(via).client.members()).some(
+      (await this.#site.node(via).client.members()).some(
         ({ name, condition }) => name === node && condition === 'unreachable'
       )
     )
-    const words = await this.#cluster.invite(node, via, '--replace', node)
+    const words = await invite(this.#site, node, via, '--replace', node)
     await this.#faults.end('replace')
     await this.type(['join', ...words], [lasting(`the rank of ${node}`, 'voter'), { fact: `node ${node}` }], node)
   }

@@ -4,7 +4,7 @@
  *
  * Creates namespaces and disk images as root, and a folder that stays after a failure. Call `enterOwnNetwork` first.
  */
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -13,13 +13,13 @@ import { buildClock } from '../../rig/hosts/machine/machine.ts'
 import { Cleanup, unavailable } from '../../rig/index.ts'
 import { appsUnavailable } from '../../rig/steps/applications.ts'
 import { Clients } from './clients.ts'
-import { Cluster } from './cluster.ts'
 import { Faults } from './faults.ts'
 import { timeOf } from './history.ts'
 import { Journal } from './journal.ts'
 import { type Violation, violationsOf } from './laws.ts'
 import { FIRST_VERSION, Operator } from './operator.ts'
 import { settle } from './recovery.ts'
+import { formCluster, type MachineSite, machineSite, startWorkload } from './site.ts'
 import { drawRounds, type FaultName, type Step } from './steps.ts'
 import { shutOutStrangers } from './strangers.ts'
 
@@ -54,7 +54,7 @@ class MixedRun {
   readonly taken: string[] = []
   readonly #say: Say
   readonly #journal: Journal
-  readonly #cluster: Cluster
+  readonly #site: MachineSite
   readonly #clients: Clients
   readonly #faults: Faults
   readonly #operator: Operator
@@ -62,28 +62,29 @@ class MixedRun {
   #command: Promise<unknown> = Promise.resolve()
   #printedMs = 0
 
-  constructor(say: Say, cleanup: Cleanup, folder: string, program?: string) {
+  constructor(say: Say, site: MachineSite) {
     this.#say = say
-    this.#journal = new Journal(join(folder, 'timeline.txt'))
-    this.#cluster = new Cluster(cleanup, folder, program)
-    this.#clients = new Clients(cleanup, this.#cluster, this.#journal)
-    this.#faults = new Faults(this.#cluster, this.#clients, this.#journal)
-    this.#operator = new Operator(this.#cluster, this.#clients, this.#faults, this.#journal)
-    cleanup.add(() => {
+    this.#journal = new Journal(site.path('timeline.txt'))
+    this.#site = site
+    this.#clients = new Clients(site, this.#journal)
+    this.#faults = new Faults(this.#site, this.#clients, this.#journal)
+    this.#operator = new Operator(this.#site, this.#clients, this.#faults, this.#journal)
+    site.cleanup.add(() => {
       this.#journal.close()
-      writeFileSync(join(folder, 'history.json'), JSON.stringify(this.#journal.history))
+      site.write('history.json', JSON.stringify(this.#journal.history))
     })
   }
 
   async follow(steps: Iterable<Step>): Promise<void> {
-    await this.#cluster.start(FIRST_VERSION)
+    await formCluster(this.#site)
+    await startWorkload(this.#site, FIRST_VERSION)
     await this.#clients.start()
     await this.#take({ type: 'settle', text: '' })
     for (const step of steps) {
       // All that follows a failed recovery or a loss would only repeat it.
       if ([...this.violations.values()].some(({ law }) => law === 2 || law === 4)) break
       this.taken.push(step.text)
-      appendFileSync(this.#cluster.path('steps.txt'), `${step.text}\n`)
+      appendFileSync(this.#site.path('steps.txt'), `${step.text}\n`)
       this.#say(`${timeOf(Date.now())} ${step.text}`)
       this.#journal.note(`STEP ${step.text} (load ${loadavg()[0]})`)
       await this.#take(step)
@@ -112,7 +113,7 @@ class MixedRun {
         this.#command.catch(() => {}) // The next step that waits for it throws.
         return step.isDetached || (await this.#command)
       case 'fault':
-        return this.#faults.begin(`${step.name} ${step.node}`, step.name, await this.#operator.resolve(step.node))
+        return await this.#faults.begin(`${step.name} ${step.node}`, step.name, await this.#operator.resolve(step.node))
       case 'heal':
         return await this.#faults.end(`${step.name} ${step.node}`)
       case 'wait':
@@ -120,7 +121,7 @@ class MixedRun {
       case 'notices':
         return await this.#operator.enableNotices()
       case 'close':
-        return await shutOutStrangers(this.#cluster, this.#clients, this.#journal)
+        return await shutOutStrangers(this.#site, this.#clients, this.#journal)
       case 'settle':
         await this.#faults.endAll()
         await this.#command
@@ -154,7 +155,7 @@ export async function tortureMixed(say: Say, plan: Plan, program?: string): Prom
     say(`  npm run torture -- --mixed --steps ${join(folder, 'steps.txt')}`)
   })
   try {
-    run = new MixedRun(say, cleanup, folder, program)
+    run = new MixedRun(say, machineSite({ cleanup, directory: folder, each: () => ({ hivemind: program }) }))
     cleanup.add(() => run?.check())
     await run.follow(stepsOf(plan))
   } catch (error) {

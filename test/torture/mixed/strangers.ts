@@ -1,8 +1,8 @@
 /** The clients of law 7, which must always fail: a visitor without the password, a disabled user, a revoked token. */
 import { runSystem, until } from '../../rig/index.ts'
 import type { Clients } from './clients.ts'
-import type { Cluster } from './cluster.ts'
 import type { Journal } from './journal.ts'
+import { addUser, type MachineSite } from './site.ts'
 import { NODES } from './steps.ts'
 import { OFFICE, SSH_NODE } from './workload.ts'
 
@@ -32,14 +32,13 @@ const visitorsOf = (clients: Clients, host: string): readonly Stranger[] =>
   }))
 
 /** Each stranger gets in before its access is closed, so that a client that can never succeed is noticed. */
-export async function shutOutStrangers(cluster: Cluster, clients: Clients, journal: Journal): Promise<void> {
-  const type = cluster.prepare.bind(cluster, NODES[0])
+export async function shutOutStrangers(site: MachineSite, clients: Clients, journal: Journal): Promise<void> {
   const users = `${OFFICE.user}:${runSystem('openssl', 'passwd', '-6', OFFICE.password)}`
   const [token] = await Promise.all([
-    type(`access-token create ${TOKEN}`),
-    type(`secret set ${SECRET} --roles nginx --file`, cluster.write('htpasswd', users)),
-    cluster.addUser(FORMER_USER),
-    ...NODES.map(node => cluster.prepare(node, 'agent https on'))
+    site.a.run(`access-token create ${TOKEN}`),
+    site.a.run(`secret set ${SECRET} --roles nginx --file`, site.write('htpasswd', users)),
+    addUser(site, FORMER_USER),
+    ...NODES.map(node => site.node(node).run('agent https on'))
   ])
   const strangers: readonly Stranger[] = [
     ...visitorsOf(clients, OFFICE.host),
@@ -49,9 +48,9 @@ export async function shutOutStrangers(cluster: Cluster, clients: Clients, journ
   for (const one of strangers)
     await until(`${one.client} to get in`, async () => (await admittingNodes(one)).length === one.nodes.length)
   await Promise.all([
-    type(`route change ${OFFICE.host} --auth ${SECRET}`),
-    type(`user disable ${FORMER_USER}`),
-    type(`access-token revoke ${TOKEN}`)
+    site.a.run(`route change ${OFFICE.host} --auth ${SECRET}`),
+    site.a.run(`user disable ${FORMER_USER}`),
+    site.a.run(`access-token revoke ${TOKEN}`)
   ])
   await Promise.all(
     [...strangers, ...visitorsOf(clients, OFFICE.otherHost)].map(one =>

@@ -1,6 +1,7 @@
 /**
  * A node with its own disk, processes, mounts, boot ID and clock, so that it can lose its power or freeze as a whole.
- * Its agent's log is outside the disk, and survives every fault.
+ * Its agent's log is outside the disk, and survives every fault. A site with `kind: Machine` and a network has such
+ * nodes: `add` one, `bootFirst`, and type `init` or `join` on it.
  *
  * Creates namespaces and a disk image as root.
  */
@@ -8,20 +9,20 @@ import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Client, connect } from '@hivemind/api'
 import { commandLineOf, processIds, readIfAny, sendSignal, statOf } from '@hivemind/system'
 import { removeGroup } from '../../../../packages/roles/hypervisor/src/hypervisor/os/cgroups.ts'
-import { type Cleanup, runSystem } from '../../cleanup.ts'
-import { type CommandResult, run } from '../../commands.ts'
-import type { Node } from '../../node.ts'
+import { runSystem } from '../../cleanup.ts'
+import { type Command, type CommandResult, parse, run } from '../../commands.ts'
+import { Node, type NodeOptions } from '../../node.ts'
+import type { Site } from '../../site.ts'
 import { until } from '../../until.ts'
-import { Image } from '../disk-image.ts'
 import type { Network } from '../network.ts'
 
-const HIVEMIND = join(import.meta.dirname, '../../../../packages/node/cli/bin/hivemind.js')
 const UNSHARE = ['unshare', '--pid', '--uts', '--mount-proc', '--kill-child']
 /** Most of it is only reserved, which takes no room in the image. */
 const DISK_MIB = 16_384
+const PATIENCE_SECONDS = 300
+const UNIT_SECONDS: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400, y: 365 * 86_400 }
 
 /** Machines that boot after this have a clock that can be set. */
 export function buildClock(folder: string): void {
@@ -43,43 +44,36 @@ function containerOf(pid: number): string | undefined {
   }
 }
 
-export class Machine {
-  readonly name: string
-  readonly client: Client
-  readonly #program: string
+/** Its `pid` is that of its first process, which starts the agent as systemd would, and 0 while it is off. */
+export class Machine extends Node {
   readonly #folder: string
   readonly #network: Network
-  readonly #disk: Image
-  readonly #dataDir: string
-  /** Its first process; null while it is off. */
-  #init: number | null = null
 
-  constructor(cleanup: Cleanup, network: Network, folder: string, name: string, program = HIVEMIND) {
-    this.name = name
-    this.#program = program
-    this.#folder = folder
-    this.#network = network
-    this.#disk = new Image(cleanup, 'ext4', DISK_MIB)
-    this.#dataDir = join(this.#disk.path, 'data')
-    this.client = connect({ dataDirectory: this.#dataDir })
-    writeFileSync(this.#file('clock'), BigInt64Array.of(0n))
-    cleanup.add(() => {
-      this.client.close()
-      this.#halt()
-    })
+  constructor(site: Site, name: string, { clock = '+0', ...options }: NodeOptions & { readonly address: string }) {
+    super(site, name, { ...options, diskMiB: DISK_MIB })
+    this.#folder = site.directory
+    this.#network = site.network
+    writeFileSync(this.#file('clock'), '')
+    this.setClock(clock)
+    site.cleanup.add(() => this.#halt())
+  }
+
+  override get prefix(): readonly string[] {
+    if (this.pid === 0) throw new Error(`${this.name} is off`)
+    return ['nsenter', `--target=${this.pid}`, '--pid', '--mount', '--net', '--uts']
   }
 
   /** Its running agent, as this process sees it. */
   get agent(): Pick<Node, 'name' | 'client' | 'dataDir' | 'prefix' | 'pid'> {
-    const inner = readFileSync(`/proc/${this.#init}/root/run/agent.pid`, 'utf8').trim()
+    const inner = readFileSync(`/proc/${this.pid}/root/run/agent.pid`, 'utf8').trim()
     const isAgent = new RegExp(`^NSpid:.*\\t${inner}$`, 'm')
     const pid = this.#processes().find(pid => isAgent.test(readIfAny(`/proc/${pid}/status`) ?? ''))
     if (pid === undefined) throw new Error(`the agent of ${this.name} does not run`)
-    return { name: this.name, client: this.client, dataDir: this.#dataDir, prefix: this.#inside(), pid }
+    return { name: this.name, client: this.client, dataDir: this.dataDir, prefix: this.prefix, pid }
   }
 
   async boot(): Promise<void> {
-    if (this.#init !== null) return
+    if (this.pid !== 0) return
     this.#network.configure(this.name, 'link set eth0 up')
     const [command = '', ...words] = [
       ...this.#network.prefix(this.name),
@@ -88,33 +82,38 @@ export class Machine {
       join(import.meta.dirname, 'boot.sh'),
       this.name,
       this.#folder,
-      this.#disk.path,
+      this.disk.path,
       process.execPath,
-      this.#program,
+      this.hivemind,
       'agent',
       'run',
       '--standby',
       '--data-dir',
-      this.#dataDir
+      this.dataDir
     ]
     const log = openSync(this.#file('log'), 'a')
     const child = spawn(command, words, { stdio: ['pipe', 'pipe', log], detached: true })
     closeSync(log)
     await Promise.race([child.stdout && once(child.stdout, 'data'), once(child, 'exit')])
-    this.#init = descendantsOf(child.pid ?? -1)[0] ?? null
-    if (this.#init === null) throw new Error(`${this.name} does not boot: see ${this.#file('log')}`)
+    this.pid = descendantsOf(child.pid ?? -1)[0] ?? 0
+    if (this.pid === 0) throw new Error(`${this.name} does not boot: see ${this.#file('log')}`)
   }
 
   /** Boot with an empty disk, and wait until the agent is ready for `init` or `join`. */
   async bootFirst(): Promise<void> {
     await this.boot()
-    await until(`the agent of ${this.name}`, () => existsSync(join(this.#dataDir, 'agent.pid')))
+    await until(`the agent of ${this.name}`, () => existsSync(join(this.dataDir, 'agent.pid')))
   }
 
-  /** Type a command of hivemind, and press Ctrl-C if it takes too long. */
+  override try(...command: Command): Promise<CommandResult> {
+    const { words, options } = parse(command)
+    return super.try(words, { ...options, prefix: this.#interruptAfter(PATIENCE_SECONDS) })
+  }
+
+  /** Type exactly these words, without the `timeout` of the site, and press Ctrl-C if the command takes too long. */
   async type(words: readonly string[], patienceSeconds: number): Promise<CommandResult> {
-    const prefix = [...this.#inside(), 'timeout', '--signal=INT', '--kill-after=10', String(patienceSeconds)]
-    return await run([...words, '--data-dir', this.#dataDir], this.#program, { prefix })
+    const prefix = this.#interruptAfter(patienceSeconds)
+    return await run([...words, '--data-dir', this.dataDir], this.hivemind, { prefix })
   }
 
   /** How many containers have a process whose command line begins so. */
@@ -123,10 +122,16 @@ export class Machine {
     return new Set(processes.flatMap(pid => containerOf(pid) ?? [])).size
   }
 
-  /** It stays down until `releaseAgent`. */
-  killAgent(): void {
+  /** The agent stays down until `releaseAgent` or `start`. */
+  override async kill(): Promise<void> {
     writeFileSync(this.#file('held'), '')
-    if (this.#init !== null) runSystem(...this.#inside(), 'sh', '-c', 'kill -KILL $(cat /run/agent.pid) || true')
+    if (this.pid !== 0) runSystem(...this.prefix, 'sh', '-c', 'kill -KILL $(cat /run/agent.pid) || true')
+  }
+
+  override async start(): Promise<void> {
+    this.releaseAgent()
+    await this.boot()
+    await until(`${this.name} to answer`, () => this.client.status({ deadlineMs: 1_000 }))
   }
 
   releaseAgent(): void {
@@ -135,10 +140,10 @@ export class Machine {
 
   /** Start an agent that was told to stop. */
   startAgent(): void {
-    runSystem(...this.#inside(), 'timeout', '60', 'sh', '-c', 'echo > /run/start')
+    runSystem(...this.prefix, 'timeout', '60', 'sh', '-c', 'echo > /run/start')
   }
 
-  freeze(): void {
+  override freeze(): void {
     const stopped = new Set<number>()
     // A process may have started another since it was listed.
     for (let found = this.#processes(); found.length > 0; found = this.#processes().filter(pid => !stopped.has(pid))) {
@@ -149,35 +154,40 @@ export class Machine {
     }
   }
 
-  thaw(): void {
+  override thaw(): void {
     for (const pid of this.#processes()) sendSignal(pid, 'SIGCONT')
   }
 
   /** Unsynced writes are lost, and no peer is told that a connection has ended. */
-  cutPower(): void {
+  override async cutPower(): Promise<void> {
     this.freeze()
     this.#network.configure(this.name, 'link set eth0 down')
-    this.#disk.cutPower()
+    this.disk.cutPower()
     this.#halt()
-    this.#disk.mount()
+    this.disk.mount()
     this.#network.replaceHost(this.name)
     this.#network.configure(this.name, 'link set eth0 down')
   }
 
   /** @returns a function that frees the space */
-  fillDisk(): () => void {
-    const path = join(this.#disk.path, 'filler')
+  override fillDisk(): () => void {
+    const path = join(this.disk.path, 'filler')
     spawnSync('fallocate', ['--length', `${DISK_MIB}M`, path]) // It fails, and keeps what it got.
-    const freeRest = this.#disk.fill(0)
+    const freeRest = this.disk.fill(0)
     return () => {
       rmSync(path, { force: true })
       freeRest()
     }
   }
 
-  /** The file is written in place, because processes have mapped it. */
-  setClock(offsetSeconds: number): void {
-    writeFileSync(this.#file('clock'), BigInt64Array.of(BigInt(offsetSeconds)), { flag: 'r+' })
+  /** The file is written in place, because processes have mapped it. @param offset - seconds, or such as `+1h` */
+  override setClock(offset: string): void {
+    const seconds = Number.parseInt(offset, 10) * (UNIT_SECONDS[offset.slice(-1)] ?? 1)
+    writeFileSync(this.#file('clock'), BigInt64Array.of(BigInt(seconds)), { flag: 'r+' })
+  }
+
+  #interruptAfter(seconds: number): readonly string[] {
+    return [...this.prefix, 'timeout', '--signal=INT', '--kill-after=10', String(seconds)]
   }
 
   #file(extension: string): string {
@@ -185,20 +195,15 @@ export class Machine {
   }
 
   #processes(): readonly number[] {
-    return this.#init === null ? [] : descendantsOf(this.#init)
-  }
-
-  #inside(): readonly string[] {
-    if (this.#init === null) throw new Error(`${this.name} is off`)
-    return ['nsenter', `--target=${this.#init}`, '--pid', '--mount', '--net', '--uts']
+    return this.pid === 0 ? [] : descendantsOf(this.pid)
   }
 
   /** The disk is free only when all processes have ended, and their control groups are empty then. */
   #halt(): void {
     const groups = new Set(this.#processes().flatMap(pid => containerOf(pid) ?? []))
-    if (this.#init !== null) sendSignal(this.#init, 'SIGKILL')
-    this.#init = null
-    this.#disk.unmount()
+    if (this.pid !== 0) sendSignal(this.pid, 'SIGKILL')
+    this.pid = 0
+    this.disk.unmount()
     for (const group of groups) removeGroup(group)
   }
 }

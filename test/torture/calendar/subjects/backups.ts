@@ -5,9 +5,10 @@
 import { globSync } from 'node:fs'
 import type { BackupEntry } from '@hivemind/contracts'
 import { monthOf } from '@hivemind/system'
+import { enableBackups } from '../../mixed/site.ts'
 import { APP, ROUTE } from '../../mixed/workload.ts'
 import { DAY_MS, dayOf, HOUR_MS, type Stop } from '../dates.ts'
-import type { Site, Subject } from '../site.ts'
+import { ask, type Subject, type, visit, type World } from '../world.ts'
 
 const MONTHS_KEPT = 6
 /** Only hours and days with a backup count, so with the defaults they would keep more than the months do. */
@@ -20,16 +21,16 @@ const UNPRUNED_MS_MAX = 60 * DAY_MS
 const SNAPSHOTS_MAX = 45
 
 export class Backups implements Subject {
-  readonly #site: Site
+  readonly #world: World
   readonly #stopsMs: number[] = []
 
-  constructor(site: Site) {
-    this.#site = site
+  constructor(world: World) {
+    this.#world = world
   }
 
   async setUp(): Promise<void> {
-    await this.#site.cluster.enableBackups()
-    await this.#site.type(['role update hivemind-backup', ...RETENTION, READ_BACK].join(' --set '))
+    await enableBackups(this.#world.site)
+    await type(this.#world, ['role update hivemind-backup', ...RETENTION, READ_BACK].join(' --set '))
   }
 
   /** The backup of this stop exists by now, so it is the last one without this write. */
@@ -39,10 +40,10 @@ export class Backups implements Subject {
   }
 
   async *complaints(): AsyncIterable<string> {
-    const { client, cluster, now } = this.#site
+    const { site, now } = this.#world
     const promised = this.#promised()
     for (const name of [APP, 'cluster']) {
-      const times = (await this.#site.ask<readonly BackupEntry[]>('hivemind-backup', 'backup-list', { name }))
+      const times = (await ask<readonly BackupEntry[]>(this.#world.site, 'hivemind-backup', 'backup-list', { name }))
         .filter(({ parts }) => parts.some(({ type }) => type !== 'image'))
         .map(({ at }) => at)
       for (const atMs of promised)
@@ -50,19 +51,19 @@ export class Backups implements Subject {
       for (const at of times)
         if (monthOf(at) < monthOf(Math.min(...promised))) yield `${name} still has its backup of ${dayOf(at)}`
     }
-    const { items } = await client.call('resource-list', { query: { kind: 'hivemind-backup-repository' } })
+    const { items } = await site.a.client.call('resource-list', { query: { kind: 'hivemind-backup-repository' } })
     for (const {
       name,
       definition: { prunedAt }
     } of items)
       if (!(now - Number(prunedAt) < UNPRUNED_MS_MAX)) yield `the repository ${name} is not pruned`
-    const { length } = globSync('*/*/snapshots/*', { cwd: cluster.path('repository') })
+    const { length } = globSync('*/*/snapshots/*', { cwd: site.path('repository') })
     if (length === 0 || length > SNAPSHOTS_MAX) yield `the repositories have ${length} snapshots`
   }
 
   async finish(): Promise<void> {
     const oldestMs = Math.min(...this.#promised())
-    await this.#site.type(`app restore ${APP} --yes --at`, new Date(oldestMs + HOUR_MS).toISOString())
+    await type(this.#world, `app restore ${APP} --yes --at`, new Date(oldestMs + HOUR_MS).toISOString())
     const found = await this.#query('all')
     const expected = this.#stopsMs.filter(atMs => atMs < oldestMs)
     if (found.join() !== expected.join())
@@ -71,12 +72,12 @@ export class Backups implements Subject {
 
   /** The last stop of each of the last months. */
   #promised(): readonly number[] {
-    const months = Map.groupBy([...this.#stopsMs, this.#site.now], monthOf)
+    const months = Map.groupBy([...this.#stopsMs, this.#world.now], monthOf)
     return [...months.values()].slice(-MONTHS_KEPT).map(times => Math.max(...times))
   }
 
   async #query(query: string): Promise<readonly number[]> {
-    const answer = await this.#site.visit(ROUTE, `/cgi-bin/orders?${query}`)
+    const answer = await visit(this.#world.site, ROUTE, `/cgi-bin/orders?${query}`)
     if (!answer.startsWith('200 ')) throw new Error(`the shop answers ${answer.slice(0, 3)}`)
     return (answer.match(/^\d+$/gm) ?? []).map(Number)
   }

@@ -5,30 +5,31 @@
 import type { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { connect } from 'node:tls'
+import { PRIVATE } from '../../mixed/site.ts'
 import { NODES } from '../../mixed/steps.ts'
 import { ROUTE } from '../../mixed/workload.ts'
 import { Authority, LIFETIME_DAYS } from '../authority.ts'
 import { DAY_MS, dayOf } from '../dates.ts'
-import { ANSWER_MS, type Site, type Subject } from '../site.ts'
+import { ANSWER_MS, type Subject, type, type World } from '../world.ts'
 import type { Expiring, Person } from './person.ts'
 
 export const MOVED_HOST = 'moved.test'
 const MANUAL_HOST = 'mail.test'
 
 export class Certificates implements Subject {
-  readonly #site: Site
+  readonly #world: World
   readonly #person: Person
   readonly #authority: Authority
 
-  constructor(site: Site, person: Person) {
-    this.#site = site
+  constructor(world: World, person: Person) {
+    this.#world = world
     this.#person = person
-    this.#authority = new Authority(site)
+    this.#authority = new Authority(world)
   }
 
   async setUp(): Promise<void> {
-    const { expiryMs } = this.#site.calendar
-    await this.#site.type('role enable certificates --config', JSON.stringify(await this.#authority.start()))
+    const { expiryMs } = this.#world.calendar
+    await type(this.#world, 'role enable certificates --config', JSON.stringify(await this.#authority.start()))
     await this.#import(MOVED_HOST, expiryMs)
     this.#person.owns(await this.#import(MANUAL_HOST, expiryMs))
   }
@@ -45,7 +46,7 @@ export class Certificates implements Subject {
   #flawOf(certificate: X509Certificate | undefined, host: string): string | null {
     if (certificate?.checkHost(host) === undefined) return 'is for another host'
     if (!certificate.verify(this.#authority.root.publicKey)) return 'is not from the CA'
-    const { now } = this.#site
+    const { now } = this.#world
     const endMs = certificate.validToDate.getTime()
     if (now < certificate.validFromDate.getTime()) return 'is not valid yet'
     if (now >= endMs) return `has expired on ${dayOf(endMs)}`
@@ -54,7 +55,7 @@ export class Certificates implements Subject {
 
   /** TLS would check the dates by the true time, so `#flawOf` does the client's checks. */
   async #shakeHands(node: string, servername: string): Promise<X509Certificate | undefined> {
-    const host = this.#site.cluster.network.ip(node)
+    const host = this.#world.site.network.ip(node)
     const socket = connect({ host, port: 443, servername, rejectUnauthorized: false })
     try {
       await once(socket, 'secureConnect', { signal: AbortSignal.timeout(ANSWER_MS) })
@@ -65,11 +66,11 @@ export class Certificates implements Subject {
   }
 
   async #import(host: string, expiresMs: number): Promise<Expiring> {
-    const site = this.#site
+    const world = this.#world
     const { key, cert } = this.#authority.issue(`DNS:${host}`, expiresMs - LIFETIME_DAYS * DAY_MS)
-    const chainFile = site.cluster.write('own.crt', cert)
-    const keyFile = site.cluster.write('own.key', key)
-    await site.type('certificate import', chainFile, '--key', keyFile)
-    return { name: host, expiresMs, renew: () => this.#import(host, site.now + (LIFETIME_DAYS - 1) * DAY_MS) }
+    const chainFile = world.site.write('own.crt', cert)
+    const keyFile = world.site.write('own.key', key, PRIVATE)
+    await type(world, 'certificate import', chainFile, '--key', keyFile)
+    return { name: host, expiresMs, renew: () => this.#import(host, world.now + (LIFETIME_DAYS - 1) * DAY_MS) }
   }
 }

@@ -5,7 +5,7 @@
 import { dirname } from 'node:path'
 import { containerOf } from '../../mixed/workload.ts'
 import { dayOf, nightsBetween, ZONE } from '../dates.ts'
-import type { Site, Subject } from '../site.ts'
+import { type Subject, type, type World } from '../world.ts'
 
 /** A cron expression, and the days that it means. */
 type Schedule = readonly [cron: string, days: RegExp]
@@ -33,15 +33,15 @@ export const role = defineRole({
 `
 
 export class Jobs implements Subject {
-  readonly #site: Site
+  readonly #world: World
   readonly #services: Readonly<Record<string, Schedule>>
   readonly #runs: string[] = []
   readonly #url: string
 
-  constructor(site: Site) {
-    const { springMs, autumnMs } = site.calendar
-    this.#site = site
-    this.#url = site.serve('runs', job => void this.#runs.push(job))
+  constructor(world: World) {
+    const { springMs, autumnMs } = world.calendar
+    this.#world = world
+    this.#url = world.serve('runs', job => void this.#runs.push(job))
     this.#services = {
       invoices: TWICE_A_MONTH,
       spring: yearly(springMs),
@@ -64,25 +64,25 @@ export class Jobs implements Subject {
   }
 
   async setUp(): Promise<void> {
-    const site = this.#site
-    await site.type('role enable', dirname(site.cluster.write('clerk/index.ts', roleSource(this.#url))))
-    await site.type(`cron add --zone ${ZONE} --catch-up all --overlap --any nightly`, NIGHTLY[0], 'clerk', 'sweep')
+    const world = this.#world
+    await type(world, 'role enable', dirname(world.site.write('clerk/index.ts', roleSource(this.#url))))
+    await type(world, `cron add --zone ${ZONE} --catch-up all --overlap --any nightly`, NIGHTLY[0], 'clerk', 'sweep')
   }
 
   async *complaints(): AsyncIterable<string> {
-    const nights = nightsBetween(this.#site.calendar.startMs, this.#site.now)
+    const nights = nightsBetween(this.#world.calendar.startMs, this.#world.now)
     for (const [job, [, days]] of Object.entries({ ...this.#services, task: NIGHTLY, role: TWICE_A_MONTH })) {
       const due = nights.filter(day => days.test(day)).length
       const runs = this.#runs.filter(one => one === job).length
       if (runs !== due) yield `the job ${job} was due ${due} times, and has run ${runs} times`
     }
-    const { items } = await this.#site.client.call('resource-list', { query: { kind: 'hivemind-run' } })
+    const { items } = await this.#world.site.a.client.call('resource-list', { query: { kind: 'hivemind-run' } })
     for (const {
       name,
       definition: { state }
     } of items)
       if (state !== 'succeeded') yield `${name} is ${state}`
-    const tasks = await this.#site.client.call('task-list')
+    const tasks = await this.#world.site.a.client.call('task-list')
     if (tasks.items.length > TASKS_MAX) yield `${tasks.items.length} tasks are kept`
   }
 }

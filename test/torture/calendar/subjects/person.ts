@@ -2,7 +2,7 @@
 import type { SeenProblem } from '../../mixed/history.ts'
 import { NODES } from '../../mixed/steps.ts'
 import { DAY_MS, dayOf } from '../dates.ts'
-import type { Site, Subject } from '../site.ts'
+import { type Subject, type, type World } from '../world.ts'
 
 /** The manual promises an alert so long before the end, but not before the last quarter of a token's life. */
 const WARNING_MS = 14 * DAY_MS
@@ -17,14 +17,14 @@ export interface Expiring {
 }
 
 export class Person implements Subject {
-  readonly #site: Site
+  readonly #world: World
   readonly #expiring = new Set<Expiring>()
   readonly #unread: SeenProblem[] = []
   /** When the alert about an object was answered. Its problem stays listed for a while, which need not be awaited. */
   readonly #answeredMs = new Map<string, number>()
 
-  constructor(site: Site) {
-    this.#site = site
+  constructor(world: World) {
+    this.#world = world
   }
 
   owns(one: Expiring): void {
@@ -32,16 +32,16 @@ export class Person implements Subject {
   }
 
   async setUp(): Promise<void> {
-    const site = this.#site
-    const url = site.serve('notices', (_, body) => {
+    const world = this.#world
+    const url = world.serve('notices', (_, body) => {
       for (const notice of JSON.parse(body).notices as ReadonlyArray<SeenProblem & { state: string }>) {
-        site.journal.note(`notice: ${notice.type} ${notice.object} ${notice.state}: ${notice.cause}`)
+        world.journal.note(`notice: ${notice.type} ${notice.object} ${notice.state}: ${notice.cause}`)
         if (notice.state === 'began' && notice.type === 'expires-soon') this.#unread.push(notice)
       }
       return 'received'
     })
-    await site.type('secret set hivemind-webhook --roles hivemind-notifier --file', site.cluster.write('webhook', url))
-    await site.type('role enable hivemind-notifier --set afterSeconds=0')
+    await type(world, 'secret set hivemind-webhook --roles hivemind-notifier --file', world.site.write('webhook', url))
+    await type(world, 'role enable hivemind-notifier --set afterSeconds=0')
   }
 
   async answerAlerts(): Promise<void> {
@@ -50,16 +50,16 @@ export class Person implements Subject {
       if (named === undefined) continue
       this.#expiring.delete(named)
       this.#expiring.add(await named.renew())
-      this.#answeredMs.set(object, this.#site.now)
+      this.#answeredMs.set(object, this.#world.now)
     }
   }
 
   async *complaints(): AsyncIterable<string> {
-    const { cluster, now } = this.#site
+    const { site, now } = this.#world
     for (const { name, expiresMs } of this.#expiring)
       if (expiresMs - now < WARNING_MS) yield `no alert says that ${name} expires on ${dayOf(expiresMs)}`
     for (const node of NODES) {
-      for (const { severity, type, object, cause } of (await cluster.machine(node).client.call('problem-list')).items) {
+      for (const { severity, type, object, cause } of (await site.node(node).client.call('problem-list')).items) {
         const isAnswered = type === 'expires-soon' && now - (this.#answeredMs.get(object) ?? 0) < WARNING_MS
         if (severity !== 'info' && !isAnswered) yield `${type} ${object}: ${cause}`
       }

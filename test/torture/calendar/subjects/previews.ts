@@ -1,7 +1,7 @@
 /** CI opens previews, which must get a certificate, serve until they expire, and then leave nothing behind. */
 import { commandOf, containerOf } from '../../mixed/workload.ts'
 import { DAY_MS, HOUR_MS, PREVIEW_DAYS, type Stop } from '../dates.ts'
-import type { Site, Subject } from '../site.ts'
+import { apply, type Subject, visit, type World } from '../world.ts'
 
 /** Stops are at full hours, so a preview does not expire during one. */
 const LIFETIME_MS = PREVIEW_DAYS * DAY_MS - HOUR_MS / 2
@@ -13,11 +13,11 @@ const KEPT_MS: Readonly<Record<string, number>> = {
 }
 
 export class Previews implements Subject {
-  readonly #site: Site
+  readonly #world: World
   readonly #openedMs = new Map<string, number>()
 
-  constructor(site: Site) {
-    this.#site = site
+  constructor(world: World) {
+    this.#world = world
   }
 
   async use({ opensPreview }: Stop): Promise<void> {
@@ -26,16 +26,16 @@ export class Previews implements Subject {
     const route = { route: `${name}.test`, port: 8_000 }
     const web = { ...containerOf(commandOf('web')), volumes: ['files:/data'], 'x-hivemind': route }
     const file = { services: { web }, volumes: { files: { 'x-hivemind': { size: '64M' } } } }
-    await this.#site.apply(name, file, '--expires', `${LIFETIME_MS / 1_000}s`)
-    this.#openedMs.set(name, this.#site.now)
+    await apply(this.#world, name, file, '--expires', `${LIFETIME_MS / 1_000}s`)
+    this.#openedMs.set(name, this.#world.now)
   }
 
   async *complaints(): AsyncIterable<string> {
-    const { client, now } = this.#site
-    const { items } = await client.call('resource-list')
+    const { site, now } = this.#world
+    const { items } = await site.a.client.call('resource-list')
     for (const [name, openedMs] of this.#openedMs) {
       const isOpen = now < openedMs + LIFETIME_MS
-      const status = (await this.#site.visit(`${name}.test`)).slice(0, 3)
+      const status = (await visit(site, `${name}.test`)).slice(0, 3)
       if (isOpen !== (status === '200')) yield `${name} ${isOpen ? 'is open' : 'has expired'}, and answers ${status}`
       // A refused first order is only a note for the person, but keeps the role awake for minutes.
       const { fingerprint, problem } =

@@ -3,7 +3,7 @@ import { get } from '../../../rig/clients/steady-clients.ts'
 import { API_PORT } from '../../mixed/clients.ts'
 import { NODES } from '../../mixed/steps.ts'
 import { DAY_MS } from '../dates.ts'
-import { ANSWER_MS, type Site, type Subject } from '../site.ts'
+import { ANSWER_MS, type Subject, type, type World } from '../world.ts'
 import type { Expiring, Person } from './person.ts'
 
 /** A token for a week is meant to expire, and raises no alert. */
@@ -11,17 +11,17 @@ const USUAL_DAYS = 90
 const SHORT_DAYS = 7
 
 export class Tokens implements Subject {
-  readonly #site: Site
+  readonly #world: World
   readonly #person: Person
   readonly #tokens = new Map<string, { readonly secret: string; readonly expiresMs: number }>()
 
-  constructor(site: Site, person: Person) {
-    this.#site = site
+  constructor(world: World, person: Person) {
+    this.#world = world
     this.#person = person
   }
 
   async setUp(): Promise<void> {
-    await this.#site.type('agent https on')
+    await type(this.#world, 'agent https on')
     await this.#create('visitor', SHORT_DAYS)
     this.#person.owns(await this.#createAccessToken(1))
     this.#person.owns(await this.#createJoinToken())
@@ -30,7 +30,7 @@ export class Tokens implements Subject {
   async *complaints(): AsyncIterable<string> {
     for (const [name, { secret, expiresMs }] of this.#tokens) {
       const answer = await get({
-        host: this.#site.cluster.network.ip(NODES[0]),
+        host: this.#world.site.network.ip(NODES[0]),
         port: API_PORT,
         path: '/v1/epoch',
         ca: [],
@@ -38,15 +38,15 @@ export class Tokens implements Subject {
         headers: { authorization: `Bearer ${secret}` },
         signal: AbortSignal.timeout(ANSWER_MS)
       })
-      const expected = this.#site.now < expiresMs ? '200' : '401'
+      const expected = this.#world.now < expiresMs ? '200' : '401'
       if (!answer.startsWith(expected)) yield `the token ${name} gets ${answer.slice(0, 3)}, and not ${expected}`
     }
   }
 
   /** @returns when it expires */
   async #create(name: string, days: number): Promise<number> {
-    const secret = (await this.#site.type(`access-token create ${name} --ttl ${days}d`)).trim()
-    const expiresMs = this.#site.now + days * DAY_MS
+    const secret = (await type(this.#world, `access-token create ${name} --ttl ${days}d`)).trim()
+    const expiresMs = this.#world.now + days * DAY_MS
     this.#tokens.set(name, { secret, expiresMs })
     return expiresMs
   }
@@ -54,7 +54,7 @@ export class Tokens implements Subject {
   async #createAccessToken(number: number): Promise<Expiring> {
     const name = `program-${number}`
     const renew = async (): Promise<Expiring> => {
-      await this.#site.type(`access-token revoke ${name}`)
+      await type(this.#world, `access-token revoke ${name}`)
       this.#tokens.delete(name)
       return await this.#createAccessToken(number + 1)
     }
@@ -62,11 +62,11 @@ export class Tokens implements Subject {
   }
 
   async #createJoinToken(): Promise<Expiring> {
-    const { id } = JSON.parse(await this.#site.type(`join-token create --ttl ${USUAL_DAYS}d -o json`)).item
+    const { id } = JSON.parse(await type(this.#world, `join-token create --ttl ${USUAL_DAYS}d -o json`)).item
     const renew = async (): Promise<Expiring> => {
-      await this.#site.type(`join-token revoke ${id} --yes`)
+      await type(this.#world, `join-token revoke ${id} --yes`)
       return await this.#createJoinToken()
     }
-    return { name: id, expiresMs: this.#site.now + USUAL_DAYS * DAY_MS, renew }
+    return { name: id, expiresMs: this.#world.now + USUAL_DAYS * DAY_MS, renew }
   }
 }

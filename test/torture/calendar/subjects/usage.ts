@@ -6,8 +6,9 @@ import { spawn } from 'node:child_process'
 import { buffer } from 'node:stream/consumers'
 import { monthOf } from '@hivemind/system'
 import { sshArguments } from '../../mixed/clients.ts'
+import { addUser, outsideOf } from '../../mixed/site.ts'
 import { dayOf } from '../dates.ts'
-import { ANSWER_MS, type Site, type Subject } from '../site.ts'
+import { ANSWER_MS, ask, type Subject, type, type World } from '../world.ts'
 import type { Pool } from './pool.ts'
 
 /** The handshakes of ssh count too, and must be far below 1 % of this. */
@@ -25,39 +26,39 @@ interface ReportRow {
 }
 
 export class Usage implements Subject {
-  readonly #site: Site
+  readonly #world: World
   readonly #pool: Pool
   readonly #downloads: Array<{ readonly month: string; readonly user: string; readonly bytes: number }> = []
   /** The logins that have gone as expected on a day. Repeating them would add traffic. */
   readonly #confirmed = new Set<string>()
 
-  constructor(site: Site, pool: Pool) {
-    this.#site = site
+  constructor(world: World, pool: Pool) {
+    this.#world = world
     this.#pool = pool
   }
 
   async setUp(): Promise<void> {
-    const site = this.#site
-    const { cluster } = this.#site
-    site.serve('file', bytes => Buffer.alloc(Number(bytes)))
-    await site.type(`role enable ssh-proxy -l pool=px --set targets=${cluster.outside}`)
-    await cluster.addUser(USERS.regular)
-    await cluster.addUser(USERS.limited, '--quota', `${QUOTA_BYTES / 1e6}MB/month`)
-    await cluster.addUser(USERS.guest, '--expires', dayOf(site.calendar.expiryMs))
+    const world = this.#world
+    const { site } = this.#world
+    world.serve('file', bytes => Buffer.alloc(Number(bytes)))
+    await type(world, `role enable ssh-proxy -l pool=px --set targets=${outsideOf(site)}`)
+    await addUser(site, USERS.regular)
+    await addUser(site, USERS.limited, '--quota', `${QUOTA_BYTES / 1e6}MB/month`)
+    await addUser(site, USERS.guest, '--expires', dayOf(world.calendar.expiryMs))
   }
 
   async *complaints(): AsyncIterable<string> {
     for (const user of Object.values(USERS)) {
       for (const host of this.#pool.hosts) {
         const mayLogIn = this.#mayLogIn(user)
-        const login = [dayOf(this.#site.now), user, host, mayLogIn].join()
+        const login = [dayOf(this.#world.now), user, host, mayLogIn].join()
         if (this.#confirmed.has(login)) continue
         const isAdmitted = (await this.#download(user, host, 0)) > 0
         if (isAdmitted === mayLogIn) this.#confirmed.add(login)
         else yield `${user} is ${mayLogIn ? 'refused' : 'admitted'} at ${host}`
       }
     }
-    for (const month of this.#site.months) yield* this.#checkReport(month)
+    for (const month of this.#world.months) yield* this.#checkReport(month)
   }
 
   async use(): Promise<void> {
@@ -74,13 +75,13 @@ export class Usage implements Subject {
 
   async #countedDownload(user: string, host: string, size: number): Promise<number> {
     const bytes = await this.#download(user, host, size)
-    this.#downloads.push({ month: monthOf(this.#site.now), user, bytes })
+    this.#downloads.push({ month: monthOf(this.#world.now), user, bytes })
     return bytes
   }
 
   async *#checkReport(month: string): AsyncIterable<string> {
-    const rows = await this.#site.ask<readonly ReportRow[]>('accounts', 'user-usage', { month })
-    const hasEnded = month < monthOf(this.#site.now)
+    const rows = await ask<readonly ReportRow[]>(this.#world.site, 'accounts', 'user-usage', { month })
+    const hasEnded = month < monthOf(this.#world.now)
     if (hasEnded && !rows.every(({ complete }) => complete)) yield `the report of ${month} is incomplete`
     for (const user of Object.values(USERS)) {
       const moved = this.#movedBy(user, month)
@@ -96,14 +97,14 @@ export class Usage implements Subject {
   }
 
   #mayLogIn(user: string): boolean {
-    const { now, calendar } = this.#site
+    const { now, calendar } = this.#world
     if (user === USERS.limited) return this.#movedBy(user, monthOf(now)) < 2 * FILE_BYTES
     return user !== USERS.guest || now < calendar.expiryMs
   }
 
   /** @returns the bytes that have arrived, with the head of the answer; 0 for a user who is refused */
   async #download(user: string, host: string, bytes: number): Promise<number> {
-    const words = sshArguments(this.#site.cluster, user, host)
+    const words = sshArguments(this.#world.site, user, host)
     const ssh = spawn('ssh', words, { stdio: ['pipe', 'pipe', 'ignore'], timeout: 6 * ANSWER_MS })
     ssh.stdin.on('error', () => {}).write(`GET /file/${bytes} HTTP/1.0\r\n\r\n`)
     const { length } = await buffer(ssh.stdout)

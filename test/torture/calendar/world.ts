@@ -1,13 +1,11 @@
-/** What the subjects of a calendar share: the machines of the mixed run, their date, and a server outside. */
+/** What the subjects of a calendar share: the date of the site, a server outside, and the steps that they take. */
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
-import type { Client } from '@hivemind/api'
 import { monthOf } from '@hivemind/system'
-import type { Cleanup } from '../../rig/cleanup.ts'
 import { get } from '../../rig/clients/steady-clients.ts'
-import { Cluster, OUTSIDE_PORT, OWN } from '../mixed/cluster.ts'
+import type { Site } from '../../rig/index.ts'
 import type { Journal } from '../mixed/journal.ts'
-import { NODES } from '../mixed/steps.ts'
+import { type MachineSite, OUTSIDE_PORT, outsideOf } from '../mixed/site.ts'
 import type { Calendar, Stop } from './dates.ts'
 
 /** A feature that depends on the date, with its clients and with what they expect. */
@@ -29,19 +27,18 @@ const CLOCK_WAIT_MS = 1_000
 /** @param operand - the second part of the path */
 type Handler = (operand: string, body: string) => string | Buffer | undefined
 
-export class Site {
+/** The world around the site: it sets the clocks, and answers the requests of the nodes. */
+export class World {
   readonly calendar: Calendar
-  readonly cleanup: Cleanup
-  readonly cluster: Cluster
+  readonly site: MachineSite
   readonly journal: Journal
   readonly #handlers = new Map<string, Handler>()
   #offsetSeconds = 0
 
-  constructor(cleanup: Cleanup, folder: string, calendar: Calendar, journal: Journal) {
+  constructor(site: MachineSite, calendar: Calendar, journal: Journal) {
     process.env['HIVEMIND_TEST_CLOCK_WAIT_MS'] = String(CLOCK_WAIT_MS)
     this.calendar = calendar
-    this.cleanup = cleanup
-    this.cluster = new Cluster(cleanup, folder, undefined, POOL_HOSTS)
+    this.site = site
     this.journal = journal
     const server = createServer((request, response) => {
       const [, name = '', operand = ''] = request.url?.split('/') ?? []
@@ -49,10 +46,7 @@ export class Site {
         .then(body => response.end(this.#handlers.get(name)?.(operand, body)))
         .catch(() => response.destroy())
     }).listen(OUTSIDE_PORT)
-    cleanup.add(() => {
-      server.close().closeAllConnections()
-      this.cluster.network.killProcesses([OWN])
-    })
+    site.cleanup.add(() => server.close().closeAllConnections())
     this.moveTo(calendar.startMs)
   }
 
@@ -66,43 +60,44 @@ export class Site {
     return new Set(this.calendar.stops.map(({ atMs }) => monthOf(Math.min(atMs, this.now))))
   }
 
-  get client(): Client {
-    return this.cluster.machine(NODES[0]).client
+  /** How far the clocks of the nodes are off, in seconds. */
+  get clock(): string {
+    return String(this.#offsetSeconds)
   }
 
   moveTo(atMs: number): void {
     this.#offsetSeconds = Math.ceil((atMs - Date.now()) / 1_000)
-    this.cluster.setClocks(this.#offsetSeconds)
+    for (const node of this.site.nodes.values()) node.setClock(this.clock)
   }
 
   /** Answer requests below a path of the server outside. @returns its URL */
   serve(name: string, handler: Handler): string {
     this.#handlers.set(name, handler)
-    return `http://${this.cluster.outside}/${name}`
+    return `http://${outsideOf(this.site)}/${name}`
   }
+}
 
-  /** @returns its output @throws when it fails */
-  async type(line: string, ...more: readonly string[]): Promise<string> {
-    const output = await this.cluster.prepare(NODES[0], line, ...more)
-    this.journal.note(`typed: hivemind ${line}`)
-    return output
-  }
+/** Type a command, and note it in the timeline. @returns its output @throws when it fails */
+export async function type({ site, journal }: World, line: string, ...more: readonly string[]): Promise<string> {
+  const output = await site.a.run(line, ...more)
+  journal.note(`typed: hivemind ${line}`)
+  return output
+}
 
-  /** What a command that only reads would print as JSON, without the cost of its process. */
-  async ask<Answer>(name: string, ask: string, input: object = {}): Promise<Answer> {
-    const request = { params: { name, ask }, query: { input: JSON.stringify(input) } }
-    return (await this.client.call('role-look', request)).item.answer as Answer
-  }
+export async function apply(world: World, app: string, file: object, ...options: readonly string[]): Promise<void> {
+  const path = world.site.write(`${app}/compose.yaml`, JSON.stringify(file))
+  await type(world, `apply --yes -p ${app} -f`, path, ...options)
+}
 
-  /** A request over HTTPS, whose certificate is not judged here. @returns status and body */
-  async visit(host: string, path = '/'): Promise<string> {
-    const tls = { servername: host, ca: [], rejectUnauthorized: false }
-    const signal = AbortSignal.timeout(ANSWER_MS)
-    return await get({ ...tls, host: this.cluster.network.ip(NODES[0]), path, headers: { host }, signal })
-  }
+/** What a command that only reads would print as JSON, without the cost of its process. */
+export async function ask<Answer>(site: Site, name: string, ask: string, input: object = {}): Promise<Answer> {
+  const request = { params: { name, ask }, query: { input: JSON.stringify(input) } }
+  return (await site.a.client.call('role-look', request)).item.answer as Answer
+}
 
-  async apply(app: string, file: object, ...options: readonly string[]): Promise<void> {
-    const path = this.cluster.write(`${app}/compose.yaml`, JSON.stringify(file))
-    await this.type(`apply --yes -p ${app}`, '-f', path, ...options)
-  }
+/** A request over HTTPS, whose certificate is not judged here. @returns status and body */
+export async function visit(site: Site, host: string, path = '/'): Promise<string> {
+  const tls = { servername: host, ca: [], rejectUnauthorized: false }
+  const signal = AbortSignal.timeout(ANSWER_MS)
+  return await get({ ...tls, host: site.network.ip('a'), path, headers: { host }, signal })
 }
