@@ -1,9 +1,10 @@
 /** The faults of the run. Each lasts until its effect is seen, is then ended, and says what it has done. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { draw } from '@hivemind/base'
+import { sendSignal } from '@hivemind/system'
 import { until } from '../../rig/until.ts'
 import { EXAMPLE_FAULTS } from './examples/faults.ts'
-import { CONSUMING_ROLES, NODES } from './site.ts'
+import { CONSUMING_ROLES, NODES, roleOn, workingHolder } from './site.ts'
 import {
   cutOff,
   type Fault,
@@ -25,28 +26,21 @@ const MAILING = "select deliver('mailer'"
 const SLOW_APPLY_MS = 7_000
 const TILL_EVENTS = 200
 
-function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
-  for (const pid of pids) {
-    try {
-      process.kill(pid, signal)
-    } catch {
-      /* It has ended since it was listed. */
-    }
-  }
-}
-
 /** The roles and their watchdogs are frozen too, as in a suspended machine. */
 const frozen: Outage = async ({ network }, node, meanwhile) => {
   const pids = network.processesOf(node)
-  signalAll(pids, 'SIGSTOP')
-  await meanwhile().finally(() => signalAll(pids, 'SIGCONT'))
+  const signalAll = (signal: NodeJS.Signals): void => {
+    for (const pid of pids) sendSignal(pid, signal)
+  }
+  signalAll('SIGSTOP')
+  await meanwhile().finally(() => signalAll('SIGCONT'))
 }
 
 const ofHolder =
   (outage: Outage): Fault =>
   async ({ site, chance }) => {
     const role = pick(chance, ELECTED_ROLES)
-    const node = await site.holder(role)
+    const node = await workingHolder(site, role)
     await outage(site, node, () => successorOf(site, role, node))
     return `${role} on ${node}`
   }
@@ -54,8 +48,8 @@ const ofHolder =
 const ofLeader =
   (outage: Outage): Fault =>
   async ({ site, chance }) => {
-    const { name } = await site.site.leader()
-    const witness = site.client(pick(chance, othersThan(name)))
+    const { name } = await site.leader()
+    const witness = site.node(pick(chance, othersThan(name))).client
     await outage(site, name, async () => {
       await until('another leader', async () => ((await witness.status()).leader?.name ?? name) !== name)
       await pause(draw(chance, 3_000))
@@ -65,7 +59,7 @@ const ofLeader =
 
 const moveRole: Fault = async ({ site, chance }) => {
   const role = pick(chance, ELECTED_ROLES)
-  const from = await site.holder(role)
+  const from = await workingHolder(site, role)
   await move(site, role, pick(chance, othersThan(from)))
   return `${role} from ${from} to ${await successorOf(site, role, from)}`
 }
@@ -73,42 +67,42 @@ const moveRole: Fault = async ({ site, chance }) => {
 const updateRole: Fault = async ({ site, chance }) => {
   const name = pick(chance, CONSUMING_ROLES)
   const node = pick(chance, NODES)
-  const { config, revision: generation } = await site.role(name, node)
+  const { config, revision: generation } = await roleOn(site, name, node)
   await until(`the update of ${name}`, async () => {
-    const { update, config: present } = await site.role(name, node)
+    const { update, config: present } = await roleOn(site, name, node)
     if (update !== null) throw new Error(`it is at ${JSON.stringify(update)}`)
     if (present['generation'] === generation) return true
-    await site.client(node).call('role-update', { params: { name }, body: { config: { ...config, generation } } })
+    await site.node(node).client.call('role-update', { params: { name }, body: { config: { ...config, generation } } })
     return false
   })
   return name
 }
 
-const loseAnswer: Fault = async ({ site }) => {
-  const booking = await site.proxy.hold(BOOKING)
+const loseAnswer: Fault = async ({ site, server }) => {
+  const booking = await server.proxy.hold(BOOKING)
   const isCommitted = (await booking.run()).includes('SELECT 1')
   return isCommitted ? `to a commit of ${senderOf(site, booking)}` : null
 }
 
 /** A booking reaches the database after the next holder has booked the same events. Only the fence stops it. */
-const delayBooking: Fault = async ({ site, chance }) => {
-  const booking = await site.proxy.hold(BOOKING)
+const delayBooking: Fault = async ({ site, server, chance }) => {
+  const booking = await server.proxy.hold(BOOKING)
   const from = senderOf(site, booking)
   const to = pick(chance, othersThan(from))
-  const before = await site.lastApplied('ledger')
+  const before = await server.lastApplied('ledger')
   await until('a booking of the next holder', async () => {
     await move(site, 'ledger', to)
     await pause(300)
-    return (await site.lastApplied('ledger')) !== before
+    return (await server.lastApplied('ledger')) !== before
   })
   return (await booking.run()).includes('fenced out') ? `${from} was fenced out` : null
 }
 
 /** Two batches are never applied, although there was time to write a checkpoint for them. */
-const killDuringApply: Fault = async ({ site }) => {
-  const mailing = await site.proxy.hold(MAILING)
+const killDuringApply: Fault = async ({ site, server }) => {
+  const mailing = await server.proxy.hold(MAILING)
   const node = senderOf(site, mailing)
-  const caching = await site.proxy.hold(`cache on ${node}`)
+  const caching = await server.proxy.hold(`cache on ${node}`)
   await pause(SLOW_APPLY_MS)
   await killed(site, node, async () => {
     mailing.drop()
@@ -120,15 +114,15 @@ const killDuringApply: Fault = async ({ site }) => {
 const refuseEntries: Fault = async ({ site, workload, chance }) => {
   const { refused } = workload.expected
   const before = refused.size
-  const from = await site.holder('till')
+  const from = await workingHolder(site, 'till')
   const to = pick(chance, othersThan(from))
   await until('the till to write', () => {
     const input = { first: workload.takeNumbers(TILL_EVENTS), count: TILL_EVENTS }
-    return site.client(from).call('role-ask', { params: { name: 'till', ask: 'ring' }, body: { input } })
+    return site.node(from).client.call('role-ask', { params: { name: 'till', ask: 'ring' }, body: { input } })
   })
   await move(site, 'till', to)
   await successorOf(site, 'till', from)
-  await until('the log', () => workload.readLog(site.client(to)).then(() => true))
+  await until('the log', () => workload.readLog(site.node(to).client).then(() => true))
   return refused.size > before ? `${refused.size - before} events of ${from}` : null
 }
 

@@ -9,13 +9,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { draw, prng } from '@hivemind/base'
-import { Cleanup, networkUnavailable, until } from '../../rig/index.ts'
+import { networkUnavailable, type Site, until } from '../../rig/index.ts'
 import { postgresUnavailable } from '../../rig/programs/postgres.ts'
 import { type TaskRun, taskOrderErrors } from './checker.ts'
 import { auditBooks, auditMeters, auditNodes } from './examples/audit.ts'
 import { Deployment, EXAMPLES } from './examples/deployment.ts'
 import { type ConsumerFault, FAULT_BY_NAME } from './faults.ts'
-import { CONSUMERS, CONSUMING_ROLES, NODES, Site } from './site.ts'
+import { CONSUMERS, CONSUMING_ROLES, consumerSite, DatabaseServer, enableRoles, NODES, roleOn } from './site.ts'
 import type { Stage } from './stage.ts'
 import { Team } from './team/team.ts'
 import { Workload } from './workload.ts'
@@ -81,7 +81,7 @@ class ConsumerRun {
       'all tasks to be done',
       async () => {
         await pause(POLL_MS)
-        const client = site.client(NODES[0])
+        const client = site.a.client
         await workload.readLog(client) // The node then has every accepted task.
         const { items } = await client.call('task-list', { query: { limit: 5_000 } })
         const task = items.find(({ state }) => state !== 'done')
@@ -140,8 +140,8 @@ class ConsumerRun {
   }
 
   async #check(): Promise<void> {
-    const { site, workload } = this.#stage
-    const deliveries = await site.query<{ consumer: string; numbers: number[] }>(
+    const { server, workload } = this.#stage
+    const deliveries = await server.query<{ consumer: string; numbers: number[] }>(
       'select consumer, json_agg(number order by id) as numbers from deliveries group by consumer'
     )
     await workload.readLeadersLog() // After the query, so that it has every event that was delivered.
@@ -153,14 +153,14 @@ class ConsumerRun {
   }
 
   #taskRuns(): Promise<TaskRun[]> {
-    return this.#stage.site.query<TaskRun>('select fence, number from task_runs order by id')
+    return this.#stage.server.query<TaskRun>('select fence, number from task_runs order by id')
   }
 
   async #noteCompactions(): Promise<void> {
     const { site, workload } = this.#stage
     const [firstEventIndex = Infinity] = workload.expected.indexes.values()
     for (const [node, starts] of this.#logStarts) {
-      const { firstIndex } = await until(`the status of ${node}`, () => site.client(node).status())
+      const { firstIndex } = await until(`the status of ${node}`, () => site.node(node).client.status())
       if (firstIndex > firstEventIndex) starts.add(firstIndex)
     }
   }
@@ -174,9 +174,9 @@ function throwFirst([violation]: readonly string[]): void {
 async function keepEvidence(site: Site, team: Team): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'hivemind-consumers-'))
   const names = [...CONSUMING_ROLES, ...EXAMPLES.flatMap(({ elected, onEveryNode }) => [elected, onEveryNode])]
-  for (const { name, dataDir } of site.site.nodes.values()) {
+  for (const { name, dataDir } of site.nodes.values()) {
     copyFileSync(join(dataDir, 'agent.log'), join(folder, `${name}.log`))
-    const roles = await Promise.all(names.map(role => site.role(role, name).catch(String)))
+    const roles = await Promise.all(names.map(role => roleOn(site, role, name).catch(String)))
     writeFileSync(join(folder, `${name}-roles.json`), JSON.stringify(roles, null, 2))
   }
   writeFileSync(join(folder, 'team.log'), team.transcript.join('\n'))
@@ -187,14 +187,15 @@ async function keepEvidence(site: Site, team: Team): Promise<string> {
 export async function tortureConsumers(say: Say, plan: ConsumerPlan): Promise<readonly string[]> {
   const missing = consumersUnavailable()
   if (missing !== false) throw new Error(`--consumers ${missing}`)
-  const cleanup = new Cleanup()
-  const site = new Site(cleanup)
-  const workload = new Workload(site)
-  const examples = new Deployment(site)
+  const site = consumerSite()
+  const server = new DatabaseServer()
+  const workload = new Workload(site, server)
+  const examples = new Deployment(site, server)
   const team = new Team(site, examples, workload.laws)
-  const run = new ConsumerRun(say, { site, examples, workload, team, chance: { prng: prng(plan.seed) } })
+  const run = new ConsumerRun(say, { site, server, examples, workload, team, chance: { prng: prng(plan.seed) } })
   try {
-    await site.start()
+    await Promise.all([server.start(site), site.voters(NODES.length)])
+    await enableRoles(site)
     await examples.start()
     await workload.start(examples)
     await run.injectFaults(plan)
@@ -209,8 +210,7 @@ export async function tortureConsumers(say: Say, plan: ConsumerPlan): Promise<re
   } finally {
     run.report()
     await workload.stop()
-    await site.postgres.stop()
-    for (const { client } of site.site.nodes.values()) client.close()
-    cleanup.run()
+    await server.postgres.stop()
+    await site.stop()
   }
 }

@@ -6,10 +6,9 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Client, Role } from '@hivemind/api'
-import { Network } from '../../rig/hosts/network.ts'
-import { type Cleanup, Site as Fleet, until } from '../../rig/index.ts'
-import { Postgres, query } from '../../rig/programs/postgres.ts'
+import type { Role } from '@hivemind/api'
+import { Site, until } from '../../rig/index.ts'
+import { Postgres } from '../../rig/programs/postgres.ts'
 import { setRetention } from '../../rig/steps/retention.ts'
 import { DatabaseProxy } from './database-proxy.ts'
 import { Session } from './roles/store.ts'
@@ -23,47 +22,52 @@ export const RETAINED_ENTRIES = 6_000
 export const LOOPBACK = '127.0.0.1'
 const ROLE_FILES = ['./roles/ledger.ts', './roles/mailer.ts', './roles/cache.ts', './roles/till.ts']
 
-export class Site {
-  readonly network: Network
-  readonly site: Fleet
+/** It has no nodes yet. */
+export const consumerSite = (): Site =>
+  new Site({
+    network: { hosts: [...NODES, 'db', SPARE_HOST], own: 'db' },
+    each: name => (name.startsWith(SPARE_HOST) ? { host: SPARE_HOST } : {})
+  })
+
+export async function enableRoles(site: Site): Promise<void> {
+  await Promise.all(NODES.map(node => setRetention(site, node, RETAINED_ENTRIES)))
+  for (const file of ROLE_FILES) {
+    const source = { type: 'path', at: join(import.meta.dirname, file) } as const
+    const { client } = await site.leader()
+    const body = { source, members: [...NODES], config: { host: site.network.ip('db') } }
+    await client.call('role-enable', { body }, { deadlineMs: 60_000 })
+  }
+}
+
+export async function roleOn(site: Site, name: string, node: string): Promise<Role> {
+  return (await site.node(node).client.call('role-show', { params: { name } })).item
+}
+
+/** Wait until a role with one holder works. @returns its node */
+export async function workingHolder(site: Site, role: string): Promise<string> {
+  return await until(`a holder of ${role}`, async () => {
+    const [holder] = (await roleOn(site, role, NODES[0])).holding
+    if (holder === undefined) return null
+    const { here } = await roleOn(site, role, holder.name)
+    return here?.state === 'ready' && here.fence === holder.fence && holder.name
+  })
+}
+
+export class DatabaseServer {
   readonly postgres = new Postgres()
   readonly proxy = new DatabaseProxy()
   readonly #session = new Session()
   #lastQuery: Promise<unknown> = Promise.resolve()
 
-  constructor(cleanup: Cleanup) {
-    const network = new Network(cleanup, [...NODES, 'db', SPARE_HOST], 'db')
-    this.network = network
-    this.site = new Fleet({
-      each: name => {
-        const host = name.startsWith(SPARE_HOST) ? SPARE_HOST : name
-        return { address: network.address(host), prefix: network.prefix(host) }
-      }
-    })
+  async start({ cleanup, network }: Site): Promise<void> {
     cleanup.add(() => {
       network.killProcesses()
       this.proxy.close()
-      this.site.cleanup.run()
       this.postgres.end()
     })
-  }
-
-  async start(): Promise<void> {
-    await Promise.all([this.postgres.start([LOOPBACK]), this.site.voters(NODES.length)])
-    await query(LOOPBACK, 5_432, readFileSync(join(import.meta.dirname, 'schema.sql'), 'utf8'))
-    const host = this.network.ip('db')
-    await this.proxy.listen(host)
-    await Promise.all(NODES.map(node => setRetention(this.site, node, RETAINED_ENTRIES)))
-    for (const file of ROLE_FILES) {
-      const source = { type: 'path', at: join(import.meta.dirname, file) } as const
-      const { client } = await this.site.leader()
-      const body = { source, members: [...NODES], config: { host } }
-      await client.call('role-enable', { body }, { deadlineMs: 60_000 })
-    }
-  }
-
-  client(node: string): Client {
-    return this.site.node(node).client
+    await this.postgres.start([LOOPBACK])
+    await this.postgres.query(readFileSync(join(import.meta.dirname, 'schema.sql'), 'utf8'))
+    await this.proxy.listen(network.ip('db'))
   }
 
   /** Ask the database directly, one query at a time. This waits while the database is down. */
@@ -79,19 +83,5 @@ export class Site {
     const text = 'select number from deliveries where consumer = $1 order by id desc limit 1'
     const [row] = await this.query<{ number: number }>(text, [consumer])
     return row?.number ?? 0
-  }
-
-  async role(name: string, node: string): Promise<Role> {
-    return (await this.client(node).call('role-show', { params: { name } })).item
-  }
-
-  /** Wait until a role with one holder works. @returns its node */
-  async holder(role: string): Promise<string> {
-    return await until(`a holder of ${role}`, async () => {
-      const [holder] = (await this.role(role, NODES[0])).holding
-      if (holder === undefined) return null
-      const { here } = await this.role(role, holder.name)
-      return here?.state === 'ready' && here.fence === holder.fence && holder.name
-    })
   }
 }

@@ -1,15 +1,18 @@
 /** What the faults of the run act on, and the steps that they share. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { draw, type RandomSource } from '@hivemind/base'
+import { cutsBetween } from '../../rig/hosts/network.ts'
+import type { Site } from '../../rig/index.ts'
 import { until } from '../../rig/until.ts'
 import type { HeldStatement } from './database-proxy.ts'
 import type { Deployment } from './examples/deployment.ts'
-import { LOOPBACK, NODES, type Site } from './site.ts'
+import { type DatabaseServer, LOOPBACK, NODES, roleOn } from './site.ts'
 import type { Team } from './team/team.ts'
 import type { Workload } from './workload.ts'
 
 export interface Stage {
   readonly site: Site
+  readonly server: DatabaseServer
   readonly examples: Deployment
   readonly workload: Workload
   readonly team: Team
@@ -30,24 +33,16 @@ export const othersThan = (node: string): string[] => NODES.filter(other => othe
 export const senderOf = ({ network }: Site, { senderIp }: HeldStatement): string =>
   NODES.find(node => network.ip(node) === senderIp) ?? senderIp
 
-export const killed: Outage = async ({ site: fleet }, node, meanwhile) => {
-  await fleet.node(node).kill()
+export const killed: Outage = async (site, node, meanwhile) => {
+  await site.node(node).kill()
   await meanwhile()
-  await fleet.node(node).start()
+  await site.node(node).start()
 }
 
 const cutFrom =
   (hostsOf: (node: string) => readonly string[]): Outage =>
   async ({ network }, node, meanwhile) => {
-    network.cut(
-      hostsOf(node).flatMap(
-        other =>
-          [
-            [node, other],
-            [other, node]
-          ] as const
-      )
-    )
+    network.cut(cutsBetween([node], hostsOf(node)))
     await meanwhile().finally(() => network.cut([]))
   }
 
@@ -55,11 +50,11 @@ const cutFrom =
 export const cutOff = cutFrom(othersThan)
 export const unplugged = cutFrom(node => [...othersThan(node), 'db'])
 
-export const restartDatabase: Fault = async ({ site, chance }) => {
+export const restartDatabase: Fault = async ({ server, chance }) => {
   const downMs = draw(chance, 2_000)
-  await site.postgres.crash()
+  await server.postgres.crash()
   await pause(downMs)
-  await site.postgres.serve([LOOPBACK])
+  await server.postgres.serve([LOOPBACK])
   return `after ${downMs} ms`
 }
 
@@ -67,11 +62,13 @@ export const restartDatabase: Fault = async ({ site, chance }) => {
 export const successorOf = (site: Site, role: string, node: string): Promise<string> =>
   until(`a successor of ${node} for ${role}`, async () => {
     await pause(200)
-    for (const other of othersThan(node)) if ((await site.role(role, other)).here?.state === 'ready') return other
+    for (const other of othersThan(node)) if ((await roleOn(site, role, other)).here?.state === 'ready') return other
     return null
   })
 
 /** An election or a node that has only just returned may refuse the move, so it is asked for until it holds. */
 export async function move(site: Site, name: string, to: string): Promise<void> {
-  await until(`${name} to move to ${to}`, () => site.client(to).call('role-move', { params: { name }, body: { to } }))
+  await until(`${name} to move to ${to}`, () =>
+    site.node(to).client.call('role-move', { params: { name }, body: { to } })
+  )
 }

@@ -6,11 +6,12 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from '@hivemind/api'
 import { HivemindError, LIMITS } from '@hivemind/base'
 import { appendNumbers, newLedger } from '../../rig/clients/writers.ts'
+import type { Site } from '../../rig/index.ts'
 import { until } from '../../rig/until.ts'
 import { ExpectedEvents } from './checker.ts'
 import { type Deployment, EXAMPLES } from './examples/deployment.ts'
 import { ExampleLaws } from './examples/laws.ts'
-import { CONSUMERS, NODES, RETAINED_ENTRIES, type Site } from './site.ts'
+import { CONSUMERS, type DatabaseServer, NODES, RETAINED_ENTRIES } from './site.ts'
 
 const DEADLINE = { deadlineMs: 3_000 }
 /** The mean time between two steps of a client. */
@@ -36,6 +37,7 @@ export class Workload {
   /** The entry of a user who is never changed again. */
   firstUserIndex = 0
   readonly #site: Site
+  readonly #server: DatabaseServer
   readonly #paused = new Set<Activity>()
   /** How far the consumer of each role has scanned the log. */
   readonly #checkpoints = new Map<string, number>()
@@ -44,15 +46,16 @@ export class Workload {
   #userChanges = 0
   #isStopped = false
 
-  constructor(site: Site) {
+  constructor(site: Site, server: DatabaseServer) {
+    this.#server = server
     this.#site = site
   }
 
   async start(examples: Deployment): Promise<void> {
     const firstUser = { type: 'account.set', payload: { name: 'first', publicKey: 'first' } }
-    this.firstUserIndex = (await this.#site.client(NODES[0]).log.append(firstUser)).index
+    this.firstUserIndex = (await this.#site.a.client.log.append(firstUser)).index
     this.#loops.push(
-      ...NODES.map(node => this.#repeat(() => this.#append(this.#site.client(node)))),
+      ...NODES.map(node => this.#repeat(() => this.#append(this.#site.node(node).client))),
       this.#repeat(client => this.#addTask(client)),
       this.#repeat(client => this.#changeUser(client)),
       this.#repeat(() => examples.visitHosts()),
@@ -96,7 +99,7 @@ export class Workload {
 
   async readLeadersLog(): Promise<void> {
     await until('the log', async () => {
-      await this.readLog((await this.#site.site.leader()).client)
+      await this.readLog((await this.#site.leader()).client)
       return true
     })
   }
@@ -108,7 +111,7 @@ export class Workload {
 
   /** The index through which all consumers have applied their events. */
   async slowestIndex(): Promise<number> {
-    const numbers = await Promise.all(CONSUMERS.map(consumer => this.#site.lastApplied(consumer)))
+    const numbers = await Promise.all(CONSUMERS.map(consumer => this.#server.lastApplied(consumer)))
     const indexOf = (number: number): number =>
       this.answers.acknowledged.get(number) ?? this.expected.indexes.get(number) ?? 0
     return Math.min(...numbers.map(indexOf))
@@ -117,7 +120,7 @@ export class Workload {
   /** Take a step through each node in turn. */
   async #repeat(step: (client: Client) => Promise<void>): Promise<void> {
     for (let turn = 0; !this.#isStopped; turn++) {
-      await step(this.#site.client(NODES[turn % NODES.length] ?? NODES[0])).catch((error: unknown) => {
+      await step(this.#site.node(NODES[turn % NODES.length] ?? NODES[0]).client).catch((error: unknown) => {
         if (!(error instanceof HivemindError)) this.failures.push(`a client failed: ${String(error)}`)
       })
       await pause(PAUSE_MS * (0.5 + Math.random()))

@@ -57,7 +57,7 @@ export async function auditNodes(stage: Stage, nodes: readonly string[] = NODES)
         listed.map(({ name, state }) => [name, state]),
         nodes.map(name => [name, 'up'])
       )
-      const { items: hosts } = await site.client(NODES[0]).call('resource-list', { query: { kind: 'host' } })
+      const { items: hosts } = await site.a.client.call('resource-list', { query: { kind: 'host' } })
       const files = new Map(listed.map(({ id, name }) => [id, examples.fileOn(name, 'host-setup/host.env')]))
       deepStrictEqual(
         files,

@@ -1,29 +1,28 @@
-/** The database of one example, which can be copied and later replaced by that copy. */
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import pg from 'pg'
 import { until } from '../../../rig/until.ts'
-import { LOOPBACK, type Site } from '../site.ts'
+import { type DatabaseServer, LOOPBACK } from '../site.ts'
 
 export class Database {
   /** Also the name of its owner and of its role. */
   readonly name: string
   readonly password = randomBytes(12).toString('hex')
-  readonly #site: Site
+  readonly #server: DatabaseServer
 
-  constructor(site: Site, name: string) {
-    this.#site = site
+  constructor(server: DatabaseServer, name: string) {
+    this.#server = server
     this.name = name
   }
 
   /** The server trusts all other users, but asks this one for its password. */
   async create(): Promise<void> {
     const { name, password } = this
-    await this.#site.query(`create user ${name} password '${password}'`)
-    await this.#site.query(`create database ${name} owner ${name}`)
-    for (const { hba_file: file } of await this.#site.query<{ hba_file: string }>('show hba_file'))
+    await this.#server.query(`create user ${name} password '${password}'`)
+    await this.#server.query(`create database ${name} owner ${name}`)
+    for (const { hba_file: file } of await this.#server.query<{ hba_file: string }>('show hba_file'))
       writeFileSync(file, `host all ${name} all scram-sha-256\n${readFileSync(file, 'utf8')}`)
-    await this.#site.query('select pg_reload_conf()')
+    await this.#server.query('select pg_reload_conf()')
   }
 
   async query<Row extends object>(text: string, database = this.name): Promise<Row[]> {
@@ -40,14 +39,16 @@ export class Database {
   async replaceByCopy(): Promise<void> {
     const { name } = this
     await this.#withoutSessions(`alter database ${name} rename to lost; alter database ${name}_copy rename to ${name}`)
-    await this.#site.query('drop database lost')
+    await this.#server.query('drop database lost')
   }
 
   /** New connections wait, as behind a pooler during a failover. An error would make the consumer call `resume`. */
   async #withoutSessions(statement: string): Promise<void> {
-    await this.#site.proxy.delayConnections(() =>
+    await this.#server.proxy.delayConnections(() =>
       until(statement, async () => {
-        await this.#site.query('select pg_terminate_backend(pid) from pg_stat_activity where datname = $1', [this.name])
+        await this.#server.query('select pg_terminate_backend(pid) from pg_stat_activity where datname = $1', [
+          this.name
+        ])
         await this.query(statement, 'postgres') // It fails if a session was just logging in.
         return true
       })

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { expectOk, runSystem } from '../../../rig/index.ts'
+import { runSystem, type Site } from '../../../rig/index.ts'
 import { copyExample } from '../../../rig/repository.ts'
-import { NODES, type Site, SPARE_HOST } from '../site.ts'
+import { type DatabaseServer, NODES, SPARE_HOST } from '../site.ts'
 import { Database } from './database.ts'
 import type { Books, Charge, NodeChange } from './laws.ts'
 
@@ -28,26 +28,25 @@ export class Deployment {
   readonly inventory: Database
   readonly #site: Site
 
-  constructor(site: Site) {
+  constructor(site: Site, server: DatabaseServer) {
     this.#site = site
-    this.billing = new Database(site, 'billing')
-    this.inventory = new Database(site, 'inventory')
+    this.billing = new Database(server, 'billing')
+    this.inventory = new Database(server, 'inventory')
   }
 
   async start(): Promise<void> {
-    const { site: fleet, network } = this.#site
-    const type = async (words: readonly string[], input = ''): Promise<unknown> =>
-      expectOk(await fleet.node(NODES[0]).try(words, { input }))
+    const site = this.#site
+    const { network } = site
     for (const { name, elected, onEveryNode } of EXAMPLES) {
-      copyExample(name, fleet.directory)
+      copyExample(name, site.directory)
       const database = [this.billing, this.inventory].find(one => one.name === elected)
       if (database !== undefined) {
         await database.create()
-        await type(['secret', 'set', `${elected}-password`, '--roles', elected], database.password)
+        await site.a.run(`secret set ${elected}-password --roles ${elected}`, { input: database.password })
       }
       const settings = database === undefined ? [] : ['--set', `host=${network.ip('db')}`]
-      await type(['role', 'enable', this.folderOf(name, elected), '--on', NODES.join(), ...settings])
-      await type(['role', 'enable', this.folderOf(name, onEveryNode)])
+      await site.a.run('role enable', this.folderOf(name, elected), '--on', NODES.join(), ...settings)
+      await site.a.run('role enable', this.folderOf(name, onEveryNode))
     }
     for (const [command = '', ...words] of HOSTS.map(host => network.prefix(host)))
       spawn(command, [...words, process.execPath, '-e', SERVICE], { stdio: 'ignore' }).unref() // It ends with its host.
@@ -55,7 +54,7 @@ export class Deployment {
 
   /** The copy of a role's source from which it was enabled. */
   folderOf(example: string, role: string): string {
-    return join(this.#site.site.directory, example, role)
+    return join(this.#site.directory, example, role)
   }
 
   /** Give each meter a connection to count. */
@@ -82,7 +81,7 @@ export class Deployment {
 
   /** How many connections the kernel has accepted in the network namespace of a node. */
   acceptedBy(node: string): number {
-    const counters = readFileSync(`/proc/${this.#site.site.node(node).pid}/net/snmp`, 'utf8')
+    const counters = readFileSync(`/proc/${this.#site.node(node).pid}/net/snmp`, 'utf8')
     return Number(/^Tcp:(?: -?\d+){5} (\d+)/m.exec(counters)?.[1])
   }
 
@@ -102,6 +101,6 @@ export class Deployment {
 
   /** @param path - `ROLE/FILE` */
   fileOn(node: string, path: string): string {
-    return readFileSync(join(this.#site.site.node(node).dataDir, 'roles', path), 'utf8')
+    return readFileSync(join(this.#site.node(node).dataDir, 'roles', path), 'utf8')
   }
 }

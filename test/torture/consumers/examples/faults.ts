@@ -1,10 +1,7 @@
-/** The faults that aim at the examples: databases that go back, broken transactions, and nodes that come and go. */
-import { rmSync } from 'node:fs'
-import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 
 import { until } from '../../../rig/until.ts'
-import { NODES, SPARE_HOST } from '../site.ts'
+import { NODES, SPARE_HOST, workingHolder } from '../site.ts'
 import { type Fault, killed, move, othersThan, pick, type Stage, senderOf, successorOf, unplugged } from '../stage.ts'
 import { auditBooks, auditMeters, auditNodes, billAnotherReport, untilLogged } from './audit.ts'
 import { EXAMPLES } from './deployment.ts'
@@ -18,7 +15,7 @@ async function whileFailed(stage: Stage, name: string, work?: () => Promise<void
     site,
     workload: { laws }
   } = stage
-  const { id } = await site.client(name).status()
+  const { id } = await site.node(name).client.status()
   const logged = (event: string): Promise<void> =>
     untilLogged(stage, `${event} of ${name}`, () => laws.history.findLast(({ node }) => node === id)?.event === event)
   await killed(site, name, () => logged('node:failed').then(work))
@@ -49,7 +46,7 @@ const rewindIdle: Fault = stage =>
     const events = (): number => workload.laws.charges.length + workload.laws.history.length
     // A meter counts from its first reading, so one that began while the nodes are idle would never report.
     await untilLogged(stage, 'a report of each meter', () => NODES.every(node => workload.laws.totals.has(node)))
-    await whileFailed(stage, pick(chance, othersThan((await site.site.leader()).name)), async () => {
+    await whileFailed(stage, pick(chance, othersThan((await site.leader()).name)), async () => {
       await auditBooks(stage)
       for (const database of [billing, inventory]) await database.copy()
     })
@@ -66,11 +63,11 @@ const rewindIdle: Fault = stage =>
   })
 
 /** The server hears nothing more, not even that the connection has ended, so only its own timeout frees the lock. */
-const loseLink: Fault = async ({ site, examples }) => {
-  const statement = await site.proxy.hold(ADVANCE, 'billing')
+const loseLink: Fault = async ({ site, server, examples }) => {
+  const statement = await server.proxy.hold(ADVANCE, 'billing')
   const node = senderOf(site, statement)
   const startMs = performance.now()
-  const locking = await site.query(`select from pg_stat_activity
+  const locking = await server.query(`select from pg_stat_activity
     where datname = 'billing' and state = 'idle in transaction' and backend_xid is not null`)
   const before = (await examples.books()).charges.length
   await unplugged(site, node, () =>
@@ -84,15 +81,15 @@ const loseLink: Fault = async ({ site, examples }) => {
   return locking.length > 0 ? `billing went on without ${node} after ${seconds} s` : null
 }
 
-const loseCommitAnswer: Fault = async ({ site }) => {
-  const commit = await site.proxy.hold('COMMIT', 'billing')
+const loseCommitAnswer: Fault = async ({ site, server }) => {
+  const commit = await server.proxy.hold('COMMIT', 'billing')
   return (await commit.run()).includes('COMMIT') ? `billing on ${senderOf(site, commit)}` : null
 }
 
 const moveExamples: Fault = async ({ site, chance }) => {
   const moves = []
   for (const { elected } of EXAMPLES) {
-    const from = await site.holder(elected)
+    const from = await workingHolder(site, elected)
     await move(site, elected, pick(chance, othersThan(from)))
     moves.push(`${elected} to ${await successorOf(site, elected, from)}`)
   }
@@ -101,33 +98,27 @@ const moveExamples: Fault = async ({ site, chance }) => {
 
 /** No log has the event that created the first user, so the node can get that user only from a resource. */
 const joinLate: Fault = async stage => {
-  const {
-    site,
-    site: { site: fleet },
-    workload,
-    chance
-  } = stage
+  const { site, workload, chance } = stage
   for (const node of NODES) {
     await untilLogged(
       stage,
       `${node} to compact its log`,
-      async () => (await site.client(node).status()).firstIndex > workload.firstUserIndex
+      async () => (await site.node(node).client.status()).firstIndex > workload.firstUserIndex
     )
   }
-  const { name, client, dataDir } = await fleet.join(`${SPARE_HOST}-${workload.readIndex}`, NODES[0])
+  const { name, client } = await site.join(`${SPARE_HOST}-${workload.readIndex}`, NODES[0])
   await auditNodes(stage, [...NODES, name])
   await whileFailed(stage, name)
   await auditNodes(stage, [...NODES, name])
   await auditMeters(stage, [name])
   const leaves = pick(chance, [true, false])
-  if (leaves) await fleet.node(name).run('leave --yes')
+  if (leaves) await site.node(name).run('leave --yes')
   else {
-    await fleet.node(name).kill()
-    rmSync(join(dataDir, 'agent.pid')) // The cleanup would kill whichever process has that ID by then.
-    await fleet.node(NODES[0]).run('node remove', name, '--yes')
+    await site.node(name).kill()
+    await site.a.run('node remove', name, '--yes')
   }
   client.close()
-  fleet.nodes.delete(name)
+  site.nodes.delete(name)
   return `${name} joined, failed, returned and ${leaves ? 'left' : 'was removed'}`
 }
 

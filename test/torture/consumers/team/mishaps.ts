@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { draw } from '@hivemind/base'
 import { ADVANCE } from '../examples/faults.ts'
+import { workingHolder } from '../site.ts'
 import { killed, othersThan, pick, restartDatabase, type Stage, senderOf, successorOf, unplugged } from '../stage.ts'
 
 export type Mishap = (stage: Stage, work: () => Promise<void>) => Promise<string>
@@ -18,15 +19,15 @@ async function interrupt({ chance }: Stage, work: () => Promise<void>, fault: ()
 
 const killHolder: Mishap = async (stage, work) => {
   const { site, team, chance } = stage
-  const node = await site.holder('billing')
+  const node = await workingHolder(site, 'billing')
   team.terminal = pick(chance, othersThan(node))
   await interrupt(stage, work, () => killed(site, node, () => successorOf(site, 'billing', node)))
   return `${node} was killed`
 }
 
 /** The holder keeps its locks, and has appended invoices for charges that it never commits. */
-const loseLink: Mishap = async ({ site, team, chance }, work) => {
-  const statement = await site.proxy.hold(team.running.sql === 'failing' ? 'INSERT INTO charges' : ADVANCE, 'billing')
+const loseLink: Mishap = async ({ site, server, team, chance }, work) => {
+  const statement = await server.proxy.hold(team.running.sql === 'failing' ? 'INSERT INTO charges' : ADVANCE, 'billing')
   const node = senderOf(site, statement)
   team.terminal = pick(chance, othersThan(node))
   await unplugged(site, node, () => work().then(() => successorOf(site, 'billing', node))).finally(statement.drop)

@@ -8,11 +8,11 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { ClusterProblem, Role } from '@hivemind/api'
 import { EXIT } from '@hivemind/base'
 import pg from 'pg'
-import { expectOk, until } from '../../../rig/index.ts'
+import { type Site, until } from '../../../rig/index.ts'
 import type { Deployment } from '../examples/deployment.ts'
 import type { NamedEntries } from '../examples/excuses.ts'
 import type { ExampleLaws } from '../examples/laws.ts'
-import { NODES, type Site } from '../site.ts'
+import { NODES } from '../site.ts'
 import { leftEntriesIn, namedEntriesIn, replayAdviceIn, schemaToOpenIn, seeksIn } from './advice.ts'
 import { FIRST_RELEASE, type Release, sourceOf } from './release.ts'
 
@@ -105,7 +105,7 @@ export class Team {
 
   /** Read the problems of `billing`, and follow the advice that leaves nothing to decide. @returns their types */
   async attend(): Promise<string[]> {
-    const { stdout } = await this.#site.site.node(this.terminal).try('problems -o json')
+    const { stdout } = await this.#site.node(this.terminal).try('problems -o json')
     const { items = [] } = JSON.parse(stdout || '{}') as { items?: ClusterProblem[] }
     const problems = items.filter(({ object }) => object === `role/billing/${this.running.consumer}`)
     for (const { type, cause, remedy } of problems) {
@@ -134,8 +134,7 @@ export class Team {
   async #settledRole(): Promise<Role> {
     return await until('the update of billing to end', async () => {
       await pause(RETRY_MS)
-      const { stdout } = expectOk(await this.#site.site.node(this.terminal).try('role show billing -o json'))
-      const { item } = JSON.parse(stdout) as { item: Role }
+      const { item } = await this.#site.node(this.terminal).json<{ item: Role }>('role show billing')
       if (item.update !== null) throw new Error(JSON.stringify(item.update))
       return item
     })
@@ -169,7 +168,7 @@ export class Team {
 
   async #type(words: readonly string[]): Promise<Answer> {
     this.#note(`${this.terminal}$ hivemind ${words.join(' ')}`)
-    const { code, stdout, stderr } = await this.#site.site.node(this.terminal).try(words)
+    const { code, stdout, stderr } = await this.#site.node(this.terminal).try(words)
     const text = `${stdout}${stderr}`
     this.#read(`${text}exit code ${code}`)
     return { code, text }
