@@ -6,18 +6,20 @@
  * Roles: floating-ip.
  */
 import t from 'tap'
-import { Cleanup } from '../rig/index.ts'
-import { type AddressFault, addressUnavailable, FloatingAddress } from '../torture/core/floating-address.ts'
+import {
+  type AddressFault,
+  addressUnavailable,
+  FloatingAddress,
+  startAddressSite
+} from '../torture/core/floating-address.ts'
 
 const FAULTS: readonly AddressFault[] = ['node cut off', 'planned move', 'nginx killed', 'role killed', 'node frozen']
 
 t.test('an address moves when its node fails', { skip: addressUnavailable() }, async t => {
-  const cleanup = new Cleanup()
-  t.teardown(() => cleanup.run())
-  const cluster = new FloatingAddress(cleanup)
-  await cluster.start()
-  t.comment(`IPv6, planned move: ${await cluster.moveIpv6()} ms without an answer`)
-  for (const fault of FAULTS) t.comment(`${fault}: ${await cluster.inject(fault)} ms without an answer`)
-  t.same(cluster.client.overlaps, [], 'no two nodes had it at the same time')
-  await t.test('nothing is left when the role is disabled', async () => await cluster.disable())
+  const floating = new FloatingAddress(await startAddressSite({ t }))
+  await floating.start()
+  t.comment(`IPv6, planned move: ${await floating.moveIpv6()} ms without an answer`)
+  for (const fault of FAULTS) t.comment(`${fault}: ${await floating.inject(fault)} ms without an answer`)
+  t.same(floating.client.overlaps, [], 'no two nodes had it at the same time')
+  await t.test('nothing is left when the role is disabled', async () => await floating.disable())
 })

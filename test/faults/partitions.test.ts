@@ -62,7 +62,8 @@ t.test('a cluster under partitions', { skip: networkUnavailable() }, async t => 
 t.test('connections that stalled during a partition are replaced', { skip: networkUnavailable() }, async t => {
   const cleanup = new Cleanup()
   t.teardown(() => cleanup.run())
-  const { network, site, agents } = await partitionCluster(cleanup)
+  const { site, agents } = await partitionCluster(cleanup)
+  const { network } = site
   t.teardown(() => site.stop())
   for (const { name } of agents) network.stallAfterLoss(name)
   const leader = await site.leader()

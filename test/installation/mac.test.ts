@@ -11,11 +11,11 @@ import { newAccessToken } from '@hivemind/api'
 import t from 'tap'
 import { prepareContainers } from '../rig/hosts/container.ts'
 import { ROOT } from '../rig/hosts/installation.ts'
-import { prepareSshRoot } from '../rig/hosts/ssh-machines.ts'
+import { prepareSshRoot, SshMachines } from '../rig/hosts/ssh-machines.ts'
 import { enterOwnNetwork, expectOk, runSystem, until } from '../rig/index.ts'
 import { Internet } from '../rig/programs/internet.ts'
-import { visit } from '../torture/setup/site.ts'
-import { SiteWithMac } from './mac.ts'
+import { deploy, startMachines, type, visit } from '../torture/setup/machines.ts'
+import { Mac } from './mac.ts'
 
 const problem = prepareContainers()
 if (problem !== false) {
@@ -28,15 +28,16 @@ const folder = mkdtempSync(join(tmpdir(), 'hm-'))
 const built = runSystem(process.execPath, join(ROOT, 'scripts/package.ts'), '--to', join(folder, 'release'))
 const internet = new Internet(folder)
 await internet.start()
-const mac = new SiteWithMac(internet.trusted)
+const machines = new SshMachines()
+const mac = new Mac(machines.home)
 t.teardown(async () => {
-  await mac.remove()
+  await machines.remove()
   await internet.stop()
   rmSync(folder, { recursive: true })
 })
 t.before(async () => {
   await internet.offerImages('nginx:alpine')
-  await mac.start({ a: 'bookworm' }, () => root)
+  await startMachines(machines, internet.trusted, { a: 'bookworm' }, () => root)
 })
 
 t.test('npm installs the tarball, whose command refuses to make a node of the Mac', async t => {
@@ -47,18 +48,18 @@ t.test('npm installs the tarball, whose command refuses to make a node of the Ma
 
 t.test('setup makes a cluster, and a context for both programs', async t => {
   const [debian = ''] = /.*\.deb$/m.exec(built) ?? []
-  t.match(await mac.type(`setup root@a --package ${debian} --yes`), /^recovery key /m)
+  t.match(await type(mac, `setup root@a --package ${debian} --yes`), /^recovery key /m)
   t.match(expectOk(await mac.run('hivemind-lite', 'nodes')).stdout, /^a /m)
 })
 
 t.test('apply deploys the files of the Mac, and app logs shows a request for them', async t => {
-  await mac.deploy(['a'])
+  await deploy(machines, ['a'], mac)
   t.match(await visit('a'), /^200 version 1/)
-  t.match(await mac.type('app logs shop'), /"GET \/ HTTP\/1\.\d" 200/)
+  t.match(await type(mac, 'app logs shop'), /"GET \/ HTTP\/1\.\d" 200/)
 })
 
 t.test('backup save checks its file without native code', async t => {
-  t.match(await mac.type('backup save a.hivebak'), /^checked +all sections/m)
+  t.match(await type(mac, 'backup save a.hivebak'), /^checked +all sections/m)
 })
 
 t.test('ui gives open a link that signs in to the console', async t => {

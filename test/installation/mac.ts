@@ -9,7 +9,6 @@ import { join } from 'node:path'
 import { findProgram } from '@hivemind/system'
 import { quoted } from '../../packages/sdk/installer/src/machine/ssh.ts'
 import type { CommandResult } from '../rig/index.ts'
-import { Site } from '../torture/setup/site.ts'
 
 /** Root would otherwise look for an agent in /var/lib/hivemind of this machine. */
 const HIDE_LINUX = 'mount -t tmpfs none /var/lib && mount -t tmpfs none /proc && exec env -i "$@"'
@@ -19,13 +18,17 @@ interface Running {
   readonly ended: Promise<CommandResult>
 }
 
-export class SiteWithMac extends Site {
+export class Mac {
+  readonly home: string
   /** Another name of the file that `open` was given. */
-  readonly opened = join(this.home, 'opened.html')
-  readonly #preload = join(this.home, 'darwin.cjs')
+  readonly opened: string
+  readonly #preload: string
 
-  constructor(trusted: string) {
-    super(trusted)
+  /** @param home - that of `SshMachines`, which has the admin's key and ssh */
+  constructor(home: string) {
+    this.home = home
+    this.opened = join(home, 'opened.html')
+    this.#preload = join(home, 'darwin.cjs')
     writeFileSync(this.#preload, "Object.defineProperty(process, 'platform', { value: 'darwin' })\n")
     // Without /proc, Node knows its own path only if it is started by that path.
     this.#addProgram('node', `exec ${quoted(process.execPath)} "$@"`)
@@ -44,7 +47,7 @@ export class SiteWithMac extends Site {
     return this.#start(['script', '--quiet', '--return', '--command', line, '/dev/null'])
   }
 
-  override async hivemind(words: readonly string[]): Promise<CommandResult> {
+  async hivemind(words: readonly string[]): Promise<CommandResult> {
     return await this.run('hivemind', '--timeout', '60s', ...words)
   }
 

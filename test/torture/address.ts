@@ -6,7 +6,13 @@
  */
 
 import { newLedger } from '../rig/clients/writers.ts'
-import { ADDRESS_FAULTS, addressUnavailable, FloatingAddress, LIMITS_MS } from './core/floating-address.ts'
+import {
+  ADDRESS_FAULTS,
+  addressUnavailable,
+  FloatingAddress,
+  LIMITS_MS,
+  startAddressSite
+} from './core/floating-address.ts'
 import type { Fault } from './fault.ts'
 import { pauseFigures } from './roles.ts'
 
@@ -15,21 +21,22 @@ export const address: Fault = {
   unavailable: addressUnavailable,
   cyclesMax: 200,
   async start(cleanup) {
-    const cluster = new FloatingAddress(cleanup)
-    await cluster.start()
+    const site = await startAddressSite({ cleanup })
+    const floating = new FloatingAddress(site)
+    await floating.start()
     const pauses = new Map<string, number[]>()
     return {
       ledger: newLedger(),
       async cycle(nth) {
         const fault = ADDRESS_FAULTS[nth % ADDRESS_FAULTS.length] ?? 'planned move'
-        const ms = await cluster.inject(fault)
+        const ms = await floating.inject(fault)
         pauses.set(fault, [...(pauses.get(fault) ?? []), ms])
         const late = ms > LIMITS_MS[fault] ? [`no answer for ${ms} ms, expected at most ${LIMITS_MS[fault]} ms`] : []
-        const overlaps = cluster.client.overlaps.splice(0).map(nodes => `${nodes} had the address at the same time`)
+        const overlaps = floating.client.overlaps.splice(0).map(nodes => `${nodes} had the address at the same time`)
         return { summary: `${fault}: ${ms} ms without an answer`, errors: [...late, ...new Set(overlaps)] }
       },
       figures: () => pauseFigures(pauses, 'an answer'),
-      stop: () => cluster.site.stop()
+      stop: () => site.stop()
     }
   }
 }

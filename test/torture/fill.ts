@@ -5,7 +5,7 @@
  */
 
 import { appendNumbers, newLedger } from '../rig/clients/writers.ts'
-import { Cleanup, Site, until } from '../rig/index.ts'
+import { Site, until } from '../rig/index.ts'
 import { setRetention } from '../rig/steps/retention.ts'
 
 const PAYLOAD_PAD = 'x'.repeat(220)
@@ -13,8 +13,6 @@ const PAYLOAD_PAD = 'x'.repeat(220)
 /** @returns the number of appends that were not acknowledged */
 export async function fillLog(say: (line: string) => void, entries: number): Promise<number> {
   const site = new Site()
-  const cleanup = new Cleanup()
-  cleanup.add(() => site.cleanup.run())
   try {
     const [a, b, c] = await site.voters(3)
     if (a === undefined || b === undefined || c === undefined) throw new Error('three voters were started')
@@ -49,6 +47,5 @@ export async function fillLog(say: (line: string) => void, entries: number): Pro
     return ledger.refused.size + ledger.unknown.size
   } finally {
     await site.stop()
-    cleanup.run()
   }
 }

@@ -50,7 +50,7 @@ export const guests: Fault = {
 }
 
 class GuestTrial {
-  readonly #cluster: Site
+  readonly #site: Site
   readonly #chance: RandomSource
   /** What the virtual machine has written to its disk, since its last installation. */
   #writes = 0
@@ -59,7 +59,7 @@ class GuestTrial {
   readonly #running = new Set<string>()
 
   constructor(site: Site, chance: RandomSource) {
-    this.#cluster = site
+    this.#site = site
     this.#chance = chance
   }
 
@@ -84,15 +84,15 @@ class GuestTrial {
     const confirmed = order === 'provision' ? ['--name', name] : []
     await until(
       `the order to ${order} ${name}`,
-      async () => await this.#cluster.run('vm', order, name, ...confirmed, '--detach')
+      async () => await this.#site.run('vm', order, name, ...confirmed, '--detach')
     )
   }
 
   async #kill(victim: (typeof VICTIMS)[number], name: string): Promise<string> {
-    const site = this.#cluster
+    const site = this.#site
     const { items } = await site.a.client.call('role-list')
     const holder = items.find(one => one.name === 'placement')?.holding[0]?.name ?? 'a'
-    const host = (await guestOf(this.#cluster, name)).node || HOSTS[draw(this.#chance, HOSTS.length)] || 'a'
+    const host = (await guestOf(this.#site, name)).node || HOSTS[draw(this.#chance, HOSTS.length)] || 'a'
     if (victim === 'role') {
       const pid = await this.#rolePid(host)
       if (pid > 0) process.kill(pid, 'SIGKILL')
@@ -104,7 +104,7 @@ class GuestTrial {
   }
 
   async #rolePid(host: string): Promise<number> {
-    const { items } = await this.#cluster.node(host).client.call('role-list')
+    const { items } = await this.#site.node(host).client.call('role-list')
     const pid = items.find(({ name }) => name === 'hypervisor')?.here?.pid ?? 0
     return pid !== 0 && isAlive(pid) ? pid : 0
   }
@@ -117,14 +117,14 @@ class GuestTrial {
     const { address } = await until(
       `${name} to be ${expected}`,
       async () => {
-        const found = await guestOf(this.#cluster, name)
+        const found = await guestOf(this.#site, name)
         return found.state === expected && found
       },
       SETTLED_MS
     )
     await until(
       `one process for each of ${this.#running.size} guests`,
-      async () => guestProcesses(this.#cluster).length === this.#running.size
+      async () => guestProcesses(this.#site).length === this.#running.size
     )
     const before = this.#addresses.get(name) ?? address
     this.#addresses.set(name, address)
@@ -133,12 +133,12 @@ class GuestTrial {
   }
 
   async #checkAnswer(address: string, name: string, order: string): Promise<readonly string[]> {
-    const text = await awaitAnswer(this.#cluster, 'a', address, name === 'web' ? /"name":"web"/ : /hello/)
+    const text = await awaitAnswer(this.#site, 'a', address, name === 'web' ? /"name":"web"/ : /hello/)
     if (name !== 'web') return []
     if (order === 'provision') this.#writes = 0
     const { writes } = JSON.parse(text) as { readonly writes: number }
     const wrong = writes === this.#writes ? [] : [`web has ${writes} writes on its disk, expected ${this.#writes}`]
-    await askGuest(this.#cluster, 'a', address, 'x')
+    await askGuest(this.#site, 'a', address, 'x')
     this.#writes = writes + 1
     return wrong
   }

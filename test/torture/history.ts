@@ -52,19 +52,19 @@ export const history: Fault = {
 }
 
 class HistoryTrial {
-  readonly #cluster: Site
+  readonly #site: Site
   readonly #chance: RandomSource
   /** What each guest has written since its last installation. */
   readonly #writes = new Map<string, number>()
   readonly #addresses = new Map<string, string>()
 
   constructor(site: Site, chance: RandomSource) {
-    this.#cluster = site
+    this.#site = site
     this.#chance = chance
   }
 
   async start(): Promise<void> {
-    const image = this.#cluster.path('counter.tar')
+    const image = this.#site.path('counter.tar')
     writeFileSync(
       image,
       dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-p', '80', '-h', '/srv'] }, [
@@ -80,7 +80,7 @@ class HistoryTrial {
   }
 
   async cycle(nth: number): Promise<Cycle> {
-    const site = this.#cluster
+    const site = this.#site
     const disaster = DISASTERS[nth % DISASTERS.length] ?? 'restore'
     const backup = site.path(`${nth}.hivebak`)
     if (disaster === 'restore') await this.#run('a', `backup save ${backup}`)
@@ -94,7 +94,7 @@ class HistoryTrial {
   }
 
   async #run(node: string, line: string): Promise<string> {
-    return await this.#cluster.node(node).run(line)
+    return await this.#site.node(node).run(line)
   }
 
   /** A role may be on its way to another node. */
@@ -106,17 +106,17 @@ class HistoryTrial {
     await this.#repeat(`vm define ${name} ${options} --network lan --hint a`)
     await this.#repeat(`vm start ${name}`)
     this.#writes.set(name, 0)
-    this.#addresses.set(name, (await guestOf(this.#cluster, name)).address)
+    this.#addresses.set(name, (await guestOf(this.#site, name)).address)
     await this.#write(name)
   }
 
   /** What the log will forget. */
   async #change(nth: number): Promise<readonly string[]> {
-    const site = this.#cluster
+    const site = this.#site
     const living = HOSTS.filter(host => site.node(host).pid !== 0)
     const changes: string[] = []
     for (const name of [...this.#writes.keys()]) {
-      const { node } = await until(`the state of ${name}`, async () => await guestOf(this.#cluster, name))
+      const { node } = await until(`the state of ${name}`, async () => await guestOf(this.#site, name))
       const others = living.filter(host => host !== node)
       const orders = [
         `migrate ${name} --to ${others[draw(this.#chance, others.length)]}`,
@@ -135,7 +135,7 @@ class HistoryTrial {
   }
 
   async #reset(node: string): Promise<void> {
-    if (this.#cluster.node(node).pid !== 0) await this.#cluster.node(node).kill()
+    if (this.#site.node(node).pid !== 0) await this.#site.node(node).kill()
     await this.#run(node, 'agent reset --yes')
   }
 
@@ -144,14 +144,14 @@ class HistoryTrial {
     const {
       item: { token }
     } = JSON.parse(created) as { readonly item: { readonly token: string } }
-    await this.#cluster.join(node, via, ['--voter', '--token', token])
+    await this.#site.join(node, via, ['--voter', '--token', token])
   }
 
   async #rejoin(node: string): Promise<void> {
     await this.#run('a', `cp remove ${node} --yes`)
     await this.#repeat(`node remove ${node} --yes --force --reason torture`)
     // It ends by itself, so there may be nothing to kill.
-    const agent = this.#cluster.node(node)
+    const agent = this.#site.node(node)
     await until(`the end of ${node}`, async () => !isAlive(agent.pid))
     agent.pid = 0
     await this.#reset(node)
@@ -159,7 +159,7 @@ class HistoryTrial {
   }
 
   async #replaceLog(disaster: 'restore' | 'recover' | 'lose', backup: string): Promise<void> {
-    const site = this.#cluster
+    const site = this.#site
     const first = disaster === 'recover' ? 'c' : 'a'
     const lost = HOSTS.filter(node => node !== 'c' || disaster !== 'recover')
     await Promise.all(lost.map(async node => await this.#reset(node)))
@@ -202,11 +202,11 @@ class HistoryTrial {
   /** Check what it has, and add to it. @returns violations */
   async #write(name: string): Promise<readonly string[]> {
     const address = this.#addresses.get(name) ?? ''
-    const { writes } = JSON.parse(await awaitAnswer(this.#cluster, 'a', address, /"writes"/)) as {
+    const { writes } = JSON.parse(await awaitAnswer(this.#site, 'a', address, /"writes"/)) as {
       readonly writes: number
     }
     const expected = this.#writes.get(name)
-    await askGuest(this.#cluster, 'a', address, 'x')
+    await askGuest(this.#site, 'a', address, 'x')
     this.#writes.set(name, (expected ?? 0) + 1)
     return writes === expected ? [] : [`${name} has ${writes} writes on its disk, expected ${expected}`]
   }

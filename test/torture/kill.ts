@@ -6,7 +6,7 @@
 
 import { convergedLogs, type Row, readLog } from '../rig/clients/logs.ts'
 import { appendNumbers, firstDifference, type Ledger, logErrors, newLedger } from '../rig/clients/writers.ts'
-import { Cleanup, type Node, Site } from '../rig/index.ts'
+import { type Node, Site } from '../rig/index.ts'
 
 const IN_FLIGHT = 32
 
@@ -26,8 +26,6 @@ interface TestedCluster {
 /** @returns the number of violations */
 export async function killCycles(say: Say, count: number, appends: number): Promise<number> {
   const site = new Site()
-  const cleanup = new Cleanup()
-  cleanup.add(() => site.cleanup.run())
   let broken = 0
   try {
     await site.voters(3)
@@ -47,7 +45,6 @@ export async function killCycles(say: Say, count: number, appends: number): Prom
     )
   } finally {
     await site.stop()
-    cleanup.run()
   }
   return broken
 }

@@ -7,7 +7,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { newLedger } from '../rig/clients/writers.ts'
 import { clocksUnavailable } from '../rig/hosts/clock.ts'
-import { type Cleanup, networkUnavailable, Site, until } from '../rig/index.ts'
+import { cutsBetween } from '../rig/hosts/network.ts'
+import { networkUnavailable, Site, until } from '../rig/index.ts'
 import { type Call, overlaps, RoleHolders } from './core/role-holders.ts'
 import type { Fault } from './fault.ts'
 
@@ -33,83 +34,65 @@ const FAULTS = [
 /** Calls of a holder before the next fault. */
 const STEADY_CALLS = 50
 
-class HeldRole {
-  readonly #holders: RoleHolders
-  readonly site: Site
+/** Inject a fault until the role works again, and wait for a healthy cluster. @returns all calls since then */
+async function inject(site: Site, holders: RoleHolders, fault: (typeof FAULTS)[number]): Promise<readonly Call[]> {
+  const { length } = holders.calls()
+  const last = holders.calls().at(-1)
+  if (last === undefined) throw new Error('the role never worked')
+  await disturb(site, holders, fault, last)
+  await until('a healthy cluster', async () => {
+    const seen = await Promise.all(HOSTS.map(name => site.node(name).client.status({ deadlineMs: 2_000 })))
+    return seen.every(({ health }) => health === 'healthy')
+  })
+  const present = holders.calls().length
+  await until('more calls', async () => holders.calls().length > present + STEADY_CALLS)
+  return holders.calls().slice(length - 1)
+}
 
-  constructor(cleanup: Cleanup) {
-    this.site = new Site({ cleanup, network: { hosts: HOSTS }, each: () => ({ clock: '+0' }) })
-    this.#holders = new RoleHolders(this.site)
-  }
-
-  async start(): Promise<void> {
-    await this.site.voters(HOSTS.length)
-    await this.#holders.enable()
-  }
-
-  /** Inject a fault until the role works again, and wait for a healthy cluster. @returns all calls since then */
-  async inject(fault: (typeof FAULTS)[number]): Promise<readonly Call[]> {
-    const { length } = this.#holders.calls()
-    const last = this.#holders.calls().at(-1)
-    if (last === undefined) throw new Error('the role never worked')
-    await this.#disturb(fault, last)
-    await until('a healthy cluster', async () => {
-      const seen = await Promise.all(HOSTS.map(name => this.site.node(name).client.status({ deadlineMs: 2_000 })))
-      return seen.every(({ health }) => health === 'healthy')
-    })
-    const present = this.#holders.calls().length
-    await until('more calls', async () => this.#holders.calls().length > present + STEADY_CALLS)
-    return this.#holders.calls().slice(length - 1)
-  }
-
-  async #disturb(fault: (typeof FAULTS)[number], last: Call): Promise<void> {
-    const { node, pid } = last
-    switch (fault) {
-      case 'host cut off':
-      case 'host cut off, role frozen':
-        if (fault !== 'host cut off') process.kill(pid, 'SIGSTOP')
-        this.site.network.cut(
-          HOSTS.filter(host => host !== node).flatMap(
-            host =>
-              [
-                [host, node],
-                [node, host]
-              ] as const
-          )
-        )
-        try {
-          await this.#holders.nextHolder()
-        } finally {
-          this.site.network.cut([])
-        }
-        return
-      case 'clocks stepped':
-        for (const host of HOSTS) this.site.node(host).setClock('+1h')
-        await pause(2_000)
-        for (const host of HOSTS) this.site.node(host).setClock('+0')
-        return
-      default:
-        return await this.#signal(SIGNALS[fault], last)
-    }
-  }
-
-  async #signal([toAgent, toRole]: (typeof SIGNALS)[keyof typeof SIGNALS], { node, pid }: Call): Promise<void> {
-    const agent = this.site.node(node)
-    if (toAgent !== null) process.kill(agent.pid, 'SIGSTOP') // It must not react to what happens to the role.
-    if (toRole !== null) process.kill(pid, toRole)
-    if (toAgent === null) {
-      await until('another process of the role', async () => this.#holders.calls().at(-1)?.pid !== pid)
-    } else if (toAgent === 'SIGSTOP') {
+async function disturb(site: Site, holders: RoleHolders, fault: (typeof FAULTS)[number], last: Call): Promise<void> {
+  const { node, pid } = last
+  switch (fault) {
+    case 'host cut off':
+    case 'host cut off, role frozen':
+      if (fault !== 'host cut off') process.kill(pid, 'SIGSTOP')
+      site.network.cut(cutsBetween([node], HOSTS))
       try {
-        await this.#holders.nextHolder()
+        await holders.nextHolder()
       } finally {
-        process.kill(agent.pid, 'SIGCONT')
+        site.network.cut([])
       }
-    } else {
-      await this.site.node(node).kill()
-      await this.#holders.nextHolder()
-      await this.site.node(node).start()
+      return
+    case 'clocks stepped':
+      for (const host of HOSTS) site.node(host).setClock('+1h')
+      await pause(2_000)
+      for (const host of HOSTS) site.node(host).setClock('+0')
+      return
+    default:
+      return await signal(site, holders, SIGNALS[fault], last)
+  }
+}
+
+async function signal(
+  site: Site,
+  holders: RoleHolders,
+  [toAgent, toRole]: (typeof SIGNALS)[keyof typeof SIGNALS],
+  { node, pid }: Call
+): Promise<void> {
+  const agent = site.node(node)
+  if (toAgent !== null) agent.freeze() // It must not react to what happens to the role.
+  if (toRole !== null) process.kill(pid, toRole)
+  if (toAgent === null) {
+    await until('another process of the role', async () => holders.calls().at(-1)?.pid !== pid)
+  } else if (toAgent === 'SIGSTOP') {
+    try {
+      await holders.nextHolder()
+    } finally {
+      agent.thaw()
     }
+  } else {
+    await agent.kill()
+    await holders.nextHolder()
+    await agent.start()
   }
 }
 
@@ -134,20 +117,22 @@ export const roles: Fault = {
   unavailable: () => networkUnavailable() || clocksUnavailable(),
   cyclesMax: 200,
   async start(cleanup) {
-    const held = new HeldRole(cleanup)
-    await held.start()
+    const site = new Site({ cleanup, network: { hosts: HOSTS }, each: () => ({ clock: '+0' }) })
+    const holders = new RoleHolders(site)
+    await site.voters(HOSTS.length)
+    await holders.enable()
     const pauses = new Map<string, number[]>()
     return {
       ledger: newLedger(),
       async cycle(nth) {
         const fault = FAULTS[nth % FAULTS.length] ?? FAULTS[0]
-        const calls = await held.inject(fault)
+        const calls = await inject(site, holders, fault)
         const ms = longestPause(calls)
         pauses.set(fault, [...(pauses.get(fault) ?? []), ms])
         return { summary: `${fault}: ${ms} ms without a call, ${calls.length} calls`, errors: overlaps(calls) }
       },
       figures: () => pauseFigures(pauses, 'a call'),
-      stop: () => held.site.stop()
+      stop: () => site.stop()
     }
   }
 }

@@ -14,7 +14,7 @@ import {
   numberedLines,
   taskErrors
 } from '../rig/fixtures/roles/recording-role.ts'
-import { Cleanup, type Node, Site, until } from '../rig/index.ts'
+import { type Node, Site, until } from '../rig/index.ts'
 
 export interface TaskOptions {
   readonly tasks: number
@@ -38,8 +38,6 @@ type Say = (line: string) => void
 /** @returns the number of violations */
 export async function tortureTasks(say: Say, { tasks, targets, seed }: TaskOptions): Promise<number> {
   const site = new Site()
-  const cleanup = new Cleanup()
-  cleanup.add(() => site.cleanup.run())
   try {
     const room = site.path('room')
     mkdirSync(room)
@@ -75,7 +73,6 @@ export async function tortureTasks(say: Say, { tasks, targets, seed }: TaskOptio
     return wrong.length
   } finally {
     await site.stop()
-    cleanup.run()
   }
 }
 

@@ -10,7 +10,7 @@ import { Agent as HttpAgent } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import { join } from 'node:path'
 import { draw, prng, type RandomSource } from '@hivemind/base'
-import { Cleanup, Site, until } from '../rig/index.ts'
+import { Site, until } from '../rig/index.ts'
 import { type Balancer, endPrograms, startBalancers, stopBalancers } from '../rig/steps/balancers.ts'
 import { WebChanges } from './web-changes.ts'
 import { answerError, randomRequest, send } from './web-requests.ts'
@@ -40,16 +40,12 @@ interface Counts {
 /** @returns the number of violations */
 export async function tortureTraffic(say: (line: string) => void, { requests, seed }: TrafficOptions): Promise<number> {
   const site = new Site()
-  const cleanup = new Cleanup()
-  cleanup.add(() => {
-    endPrograms(site)
-    site.cleanup.run()
-  })
+  site.cleanup.add(() => endPrograms(site))
   const counts: Counts = { sent: 0, repeated: 0, wrong: 0, failed: new Map() }
   try {
     const balancers = await startBalancers(site, BALANCERS)
     const changes = new WebChanges(balancers, SERVICES, { prng: prng(seed + 1) })
-    cleanup.add(() => changes.killInstances())
+    site.cleanup.add(() => changes.killInstances())
     await changes.start()
     const startedAt = performance.now()
     const ending = new AbortController()
@@ -61,7 +57,6 @@ export async function tortureTraffic(say: (line: string) => void, { requests, se
     return counts.wrong
   } finally {
     await stopBalancers(site)
-    cleanup.run()
   }
 }
 

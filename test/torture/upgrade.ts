@@ -1,19 +1,8 @@
-/**
- * Upgrades a cluster of an earlier release node by node while clients write, and takes each node back once.
- *
- * Builds the earlier release from the history (needs npm), and starts agents in a temporary directory.
- */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { connect } from '@hivemind/api'
 import type { Row } from '../rig/clients/logs.ts'
 import { keepAppending, type Ledger, logErrors, newLedger } from '../rig/clients/writers.ts'
-import { expectOk, freePort, run, until } from '../rig/index.ts'
+import { expectOk, HIVEMIND, type Node, run, Site, until } from '../rig/index.ts'
 import { oldRelease } from '../rig/old-release.ts'
 
-const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const VOTERS = ['a', 'b', 'c'] as const
 /** A client waits this long for one write, so that a pause is measured and no write given up. */
 const DEADLINE_MS = 60_000
@@ -22,18 +11,16 @@ const DEADLINE_MS = 60_000
 export async function upgradeCluster(say: (line: string) => void, commit: string): Promise<number> {
   const old = oldRelease(commit)
   if (old === null) throw new Error(`the history does not contain ${commit}; fetch all of it (git fetch --unshallow)`)
-  const directory = mkdtempSync(join(tmpdir(), 'hm-upgrade-'))
-  const dataDir = (name: string): string => join(directory, name)
-  const on = async (program: string, name: string, ...words: readonly string[]): Promise<string> =>
-    expectOk(await run([...words, '--data-dir', dataDir(name)], program)).stdout
+  const site = new Site({ each: () => ({ hivemind: old.hivemind }) })
   const restart = async (name: string, from: string, to: string): Promise<void> => {
-    await on(from, name, 'agent', 'stop')
-    await on(to, name, 'agent', 'start')
+    await runWith(from, site.node(name), 'agent stop')
+    await runWith(to, site.node(name), 'agent start')
+    site.node(name).adoptAgent()
   }
   try {
-    await startVoters((name, ...words) => on(old.hivemind, name, ...words))
+    await startVoters(site)
     const ledger = newLedger()
-    const clients = VOTERS.map(name => connect({ addr: `unix://${join(dataDir(name), 'agent.sock')}` }))
+    const clients = VOTERS.map(name => site.node(name).client)
     const stopWriting = keepAppending(clients, ledger, DEADLINE_MS)
     for (const name of VOTERS.toReversed()) {
       await restart(name, old.hivemind, HIVEMIND)
@@ -42,8 +29,7 @@ export async function upgradeCluster(say: (line: string) => void, commit: string
       say(`${name} was upgraded, taken back, and upgraded again; ${ledger.acknowledged.size} writes so far`)
     }
     const pauseMs = await stopWriting()
-    for (const client of clients) client.close()
-    const errors = await errorsIn(name => on(HIVEMIND, name, 'log', 'export'), ledger)
+    const errors = await errorsIn(name => runWith(HIVEMIND, site.node(name), 'log export'), ledger)
     for (const error of errors) say(error)
     say(`longest pause of all writes: ${pauseMs.toFixed(0)} ms`)
     say(
@@ -52,8 +38,7 @@ export async function upgradeCluster(say: (line: string) => void, commit: string
     )
     return errors.length
   } finally {
-    for (const name of VOTERS) await run(['agent', 'stop', '--data-dir', dataDir(name)], HIVEMIND)
-    rmSync(directory, { recursive: true, force: true })
+    await site.stop()
   }
 }
 
@@ -74,15 +59,15 @@ async function errorsIn(exportLog: (name: string) => Promise<string>, ledger: Le
   return errors
 }
 
-async function startVoters(on: (name: string, ...words: readonly string[]) => Promise<string>): Promise<void> {
-  const [first, ...others] = VOTERS
-  const address = `127.0.0.1:${await freePort()}`
-  await on(first, 'init', '--name', first, '--listen', address, '--cluster', 'upgraded')
-  for (const name of others) {
-    const made = JSON.parse(await on(first, 'join-token', 'create', '--voter', '-o', 'json')) as {
-      readonly item: { readonly token: string }
-    }
-    const listen = `127.0.0.1:${await freePort()}`
-    await on(name, 'join', address, '--name', name, '--listen', listen, '--voter', '--token', made.item.token)
+async function runWith(program: string, { dataDir }: Node, line: string): Promise<string> {
+  return expectOk(await run([...line.split(' '), '--data-dir', dataDir], program)).stdout
+}
+
+/** The earlier release also creates the tokens. */
+async function startVoters(site: Site): Promise<void> {
+  await site.init('a')
+  for (const name of VOTERS.slice(1)) {
+    const { token } = (await site.a.json('join-token create --voter')).item
+    await site.join(name, 'a', ['--voter', '--token', token])
   }
 }

@@ -55,18 +55,18 @@ volumes: { data: { x-hivemind: { size: 64m } } }
 const secondsSince = (ms: number): number => Math.round((Date.now() - ms) / 100) / 10
 const unless = (isGood: boolean, error: string): readonly string[] => (isGood ? [] : [error])
 
-const replicasOf = async (cluster: Site): Promise<readonly ReplicaStatus[]> =>
-  (await appStatus(cluster, APP)).replicas.filter(({ service }) => service === 'web')
+const replicasOf = async (site: Site): Promise<readonly ReplicaStatus[]> =>
+  (await appStatus(site, APP)).replicas.filter(({ service }) => service === 'web')
 
-const awaitUnhealthy = async (cluster: Site): Promise<ReplicaStatus> =>
-  await until('an unhealthy replica', async () => (await replicasOf(cluster)).find(({ state }) => state !== 'serving'))
+const awaitUnhealthy = async (site: Site): Promise<ReplicaStatus> =>
+  await until('an unhealthy replica', async () => (await replicasOf(site)).find(({ state }) => state !== 'serving'))
 
 /** @param nodes - on how many the replicas must be at least */
-const awaitServing = async (cluster: Site, nodes = 1): Promise<readonly ReplicaStatus[]> =>
+const awaitServing = async (site: Site, nodes = 1): Promise<readonly ReplicaStatus[]> =>
   await until(
     `${REPLICAS} serving replicas on ${nodes} or more nodes`,
     async () => {
-      const replicas = (await replicasOf(cluster)).filter(({ node }) => cluster.nodes.get(node ?? '')?.pid !== 0)
+      const replicas = (await replicasOf(site)).filter(({ node }) => site.nodes.get(node ?? '')?.pid !== 0)
       return (
         replicas.length === REPLICAS &&
         replicas.every(({ state }) => state === 'serving') &&
@@ -78,14 +78,14 @@ const awaitServing = async (cluster: Site, nodes = 1): Promise<readonly ReplicaS
   )
 
 /** No balancer repeats a POST, so the fault reaches one replica. */
-const inject = async (cluster: Site, host: string, fault: string): Promise<unknown> =>
-  await get(cluster.network.ip('a'), host, `/cgi-bin/${fault}`, 'POST')
+const inject = async (site: Site, host: string, fault: string): Promise<unknown> =>
+  await get(site.network.ip('a'), host, `/cgi-bin/${fault}`, 'POST')
 
-async function hang(cluster: Site): Promise<Cycle> {
-  await inject(cluster, WEB, 'hang')
-  const { name, restarts } = await awaitUnhealthy(cluster)
+async function hang(site: Site): Promise<Cycle> {
+  await inject(site, WEB, 'hang')
+  const { name, restarts } = await awaitUnhealthy(site)
   const unhealthyMs = Date.now()
-  const after = (await awaitServing(cluster)).find(replica => replica.name === name)
+  const after = (await awaitServing(site)).find(replica => replica.name === name)
   const seconds = secondsSince(unhealthyMs)
   return {
     summary: `hang: ${name} serves again ${seconds} s after it became unhealthy`,
@@ -96,13 +96,13 @@ async function hang(cluster: Site): Promise<Cycle> {
   }
 }
 
-async function breakFiles(cluster: Site, load: Load): Promise<Cycle> {
-  await inject(cluster, WEB, 'break')
-  const { name, node } = await awaitUnhealthy(cluster)
+async function breakFiles(site: Site, load: Load): Promise<Cycle> {
+  await inject(site, WEB, 'break')
+  const { name, node } = await awaitUnhealthy(site)
   const unhealthyMs = Date.now()
-  const replicas = await awaitServing(cluster)
+  const replicas = await awaitServing(site)
   const seconds = secondsSince(unhealthyMs)
-  await awaitServing(cluster, HOSTS.length)
+  await awaitServing(site, HOSTS.length)
   return {
     summary:
       `broken files: ${name} is replaced after ${seconds} s, and the replicas are spread again after ` +
@@ -117,22 +117,22 @@ async function breakFiles(cluster: Site, load: Load): Promise<Cycle> {
   }
 }
 
-async function loseDatabase(cluster: Site): Promise<Cycle> {
+async function loseDatabase(site: Site): Promise<Cycle> {
   const offMs = Date.now()
   const backMs = offMs + OUTAGE_SECONDS * 1_000
   const findRuns = async (): Promise<readonly string[]> =>
-    (await replicasOf(cluster)).map(({ name, restarts }) => `${name} ${restarts}`)
+    (await replicasOf(site)).map(({ name, restarts }) => `${name} ${restarts}`)
   const runs = new Set(await findRuns())
   const starts: number[] = []
-  await inject(cluster, DB, `off?${Math.floor(backMs / 1_000)}`)
+  await inject(site, DB, `off?${Math.floor(backMs / 1_000)}`)
   for (; Date.now() < backMs; await pause(2_000)) {
     for (const run of (await findRuns()).filter(run => !runs.has(run))) {
       runs.add(run)
       starts.push(secondsSince(offMs))
     }
   }
-  await awaitServing(cluster)
-  for (const address of balancersOf(cluster))
+  await awaitServing(site)
+  for (const address of balancersOf(site))
     await until(`an answer at ${address}`, async () => (await get(address, WEB)).status === 200)
   const seconds = secondsSince(backMs)
   return {
@@ -147,17 +147,17 @@ async function loseDatabase(cluster: Site): Promise<Cycle> {
 }
 
 /** @param booting - the nodes that come back */
-async function cutPower(cluster: Site, booting: readonly string[]): Promise<Cycle> {
-  for (const host of HOSTS) await loseNode(cluster, host)
-  for (const host of HOSTS) cluster.network.replaceHost(host)
+async function cutPower(site: Site, booting: readonly string[]): Promise<Cycle> {
+  for (const host of HOSTS) await loseNode(site, host)
+  for (const host of HOSTS) site.network.replaceHost(host)
   // Earlier clients may still read an answer of a replica from before the cut.
-  const load = new Load(balancersOf(cluster), WEB)
+  const load = new Load(balancersOf(site), WEB)
   const served = (): number => (load.answers.get('up') ?? 0) + (load.answers.get('down') ?? 0)
   try {
     const bootMs = Date.now()
-    await Promise.all(booting.map(async host => await bringBack(cluster, host)))
+    await Promise.all(booting.map(async host => await bringBack(site, host)))
     await until('the first answer', async () => served() > 0)
-    await awaitServing(cluster)
+    await awaitServing(site)
     const seconds = secondsSince(bootMs)
     const before = served()
     await until('answers of all replicas', async () => served() > before + 20 * REPLICAS)
@@ -170,32 +170,32 @@ async function cutPower(cluster: Site, booting: readonly string[]): Promise<Cycl
   }
 }
 
-const losePower = async (cluster: Site): Promise<Cycle> => await cutPower(cluster, HOSTS)
+const losePower = async (site: Site): Promise<Cycle> => await cutPower(site, HOSTS)
 
 /** The replica of the node that stays off gets a successor while the database still recovers. */
-async function losePowerAndNode(cluster: Site): Promise<Cycle> {
-  const database = (await appStatus(cluster, APP)).replicas.find(({ service }) => service === 'db')
+async function losePowerAndNode(site: Site): Promise<Cycle> {
+  const database = (await appStatus(site, APP)).replicas.find(({ service }) => service === 'db')
   const lost = database?.node === 'c' ? 'b' : 'c'
-  await inject(cluster, DB, `off?${Math.floor(Date.now() / 1_000) + RECOVERY_SECONDS}`)
+  await inject(site, DB, `off?${Math.floor(Date.now() / 1_000) + RECOVERY_SECONDS}`)
   const cycle = await cutPower(
-    cluster,
+    site,
     HOSTS.filter(host => host !== lost)
   )
-  await bringBack(cluster, lost)
+  await bringBack(site, lost)
   return cycle
 }
 
 /** @param shop - has the image */
-export async function* hurtReplicas(cluster: Site, shop: Shop): AsyncGenerator<Cycle> {
-  const site = join(dirname(shop.file), APP)
-  mkdirSync(join(site, 'cgi-bin'), { recursive: true })
-  for (const [name, text] of Object.entries(FILES)) writeFileSync(join(site, name), text, { mode: 0o755 })
-  writeFileSync(`${site}.yaml`, COMPOSE)
-  expectOk(await applyFile(cluster, `${site}.yaml`, ['--yes']))
+export async function* hurtReplicas(site: Site, shop: Shop): AsyncGenerator<Cycle> {
+  const folder = join(dirname(shop.file), APP)
+  mkdirSync(join(folder, 'cgi-bin'), { recursive: true })
+  for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), text, { mode: 0o755 })
+  writeFileSync(`${folder}.yaml`, COMPOSE)
+  expectOk(await applyFile(site, `${folder}.yaml`, ['--yes']))
   for (const fault of [hang, loseDatabase, breakFiles, losePower, losePowerAndNode]) {
-    await awaitServing(cluster, HOSTS.length)
-    const load = new Load(balancersOf(cluster), WEB)
-    const outcome = fault(cluster, load)
+    await awaitServing(site, HOSTS.length)
+    const load = new Load(balancersOf(site), WEB)
+    const outcome = fault(site, load)
     await Promise.allSettled([outcome])
     await load.stop()
     const { summary, errors } = await outcome

@@ -6,14 +6,7 @@ import { sendSignal } from '@hivemind/system'
 import { get } from '../../rig/clients/load.ts'
 import { APP, migrationsAt, type Shop, WEB } from '../../rig/fixtures/shop.ts'
 import { type RunningCommand, type Site, startCommand, until } from '../../rig/index.ts'
-import {
-  appStatus,
-  balancersOf,
-  bringBack,
-  containersOf,
-  HOSTS,
-  loseNode as loseNode2
-} from '../../rig/steps/applications.ts'
+import { appStatus, balancersOf, bringBack, containersOf, HOSTS, loseNode } from '../../rig/steps/applications.ts'
 import type { Cycle } from '../fault.ts'
 
 const VICTIMS = ['holder', 'leader', 'hypervisor', 'client'] as const
@@ -38,19 +31,19 @@ const STEPS: Readonly<Record<string, (status: AppStatus, old: readonly string[])
 }
 
 export class Kills {
-  readonly #cluster: Site
+  readonly #site: Site
   readonly #shop: Shop
   readonly #chance: RandomSource
   #migrations: readonly string[] = []
 
   constructor(site: Site, shop: Shop, chance: RandomSource) {
-    this.#cluster = site
+    this.#site = site
     this.#shop = shop
     this.#chance = chance
   }
 
   async duringRollout(nth: number): Promise<Cycle> {
-    const site = this.#cluster
+    const site = this.#site
     const version = `kill-${nth}`
     const victim = VICTIMS[nth % VICTIMS.length] ?? 'client'
     const [step = '', isReached = () => true] = Object.entries(STEPS)[nth % Object.keys(STEPS).length] ?? []
@@ -79,7 +72,7 @@ export class Kills {
   }
 
   async #kill(victim: (typeof VICTIMS)[number], client: RunningCommand): Promise<string> {
-    const site = this.#cluster
+    const site = this.#site
     if (victim === 'client') {
       client.child.kill('SIGKILL')
       return 'the client'
@@ -89,7 +82,7 @@ export class Kills {
         ? site.node(HOSTS[draw(this.#chance, HOSTS.length)] ?? 'a')
         : victim === 'leader'
           ? await site.leader()
-          : await this.#cluster.holder(DEPLOYER)
+          : await this.#site.holder(DEPLOYER)
     const role = victim === 'holder' ? DEPLOYER : 'hypervisor'
     const pid = (await api.call('role-show', { params: { name: role } })).item.here?.pid ?? 0
     if (victim !== 'leader' && pid > 1 && draw(this.#chance, 2) === 0) {
@@ -106,7 +99,7 @@ export class Kills {
     return await until(
       'the end of the rollout',
       async () => {
-        const status = await appStatus(this.#cluster, APP)
+        const status = await appStatus(this.#site, APP)
         return status.state === 'settled' && status
       },
       SETTLED_MS
@@ -128,7 +121,7 @@ export class Kills {
   }
 
   async #findErrors(version: string | null): Promise<readonly string[]> {
-    const site = this.#cluster
+    const site = this.#site
     const { replicas, releases } = await appStatus(site, APP)
     const web = replicas.filter(({ service, name }) => service === 'web' && name !== releases[0]?.replica)
     const answers = await Promise.all(balancersOf(site).map(async address => (await get(address, WEB)).body))
@@ -151,12 +144,12 @@ export class Kills {
 
   /** A node without the volume loses its power, and comes back when its replicas serve elsewhere. */
   async loseNode(): Promise<Cycle> {
-    const site = this.#cluster
+    const site = this.#site
     const { replicas } = await appStatus(site, APP)
     const kept = replicas.find(({ service }) => service === 'db')?.node
     const lost = replicas.find(({ service, node }) => service === 'web' && node !== kept)?.node ?? ''
     const startedMs = performance.now()
-    await loseNode2(site, lost)
+    await loseNode(site, lost)
     await until(
       'replicas elsewhere',
       async () =>

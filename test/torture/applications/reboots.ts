@@ -22,18 +22,18 @@ const LOOK_MS = 2_000
 class Observers {
   readonly loads: Load[] = []
   readonly critical = new Set<string>()
-  readonly #cluster: Site
+  readonly #site: Site
   readonly #byAddress = new Map<string, readonly Load[]>()
   readonly #looking: Promise<void>
   #isStopped = false
 
   constructor(site: Site) {
-    this.#cluster = site
+    this.#site = site
     this.#looking = this.#keepLooking()
   }
 
   uses(host: string): boolean {
-    return this.#byAddress.has(this.#cluster.network.ip(host))
+    return this.#byAddress.has(this.#site.network.ip(host))
   }
 
   async #keepLooking(): Promise<void> {
@@ -43,7 +43,7 @@ class Observers {
 
   async #followDns(): Promise<void> {
     const resolver = new Resolver({ timeout: LOOK_MS, tries: 1 })
-    resolver.setServers([`${this.#cluster.network.ip(this.#cluster.living.name)}:${DNS_PORT}`])
+    resolver.setServers([`${this.#site.network.ip(this.#site.living.name)}:${DNS_PORT}`])
     await this.#use(await resolver.resolve4(BALANCERS))
   }
 
@@ -60,7 +60,7 @@ class Observers {
   }
 
   async #readProblems(): Promise<void> {
-    for (const { severity, type, cause } of (await this.#cluster.living.client.call('problem-list')).items)
+    for (const { severity, type, cause } of (await this.#site.living.client.call('problem-list')).items)
       if (severity === 'critical') this.critical.add(`critical: ${type}: ${cause}`)
   }
 

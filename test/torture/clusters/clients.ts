@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { draw, type RandomSource } from '@hivemind/base'
-import { HOST, type Site } from './site.ts'
+import { HOST, type Shop } from './shop.ts'
 
 /** No balancer has this address. */
 const CLIENT = '127.0.0.77'
@@ -32,19 +32,19 @@ export class Clients {
   }
 
   /** @param goesOn - is told the seconds since the start */
-  async load(site: Site, perSecond: number, goesOn: (seconds: number) => boolean): Promise<readonly Outcome[]> {
+  async load(shop: Shop, perSecond: number, goesOn: (seconds: number) => boolean): Promise<readonly Outcome[]> {
     const agent = new Agent({ keepAlive: true })
     const startedAt = performance.now()
     const sent = [] as Array<Promise<Outcome>>
     for (let at = 0; goesOn(at); at -= Math.log((1 + draw(this.#chance, STEPS)) / STEPS) / perSecond) {
       const waitMs = startedAt + at * 1_000 - performance.now()
       if (waitMs > 0) await delay(waitMs)
-      sent.push(this.#send(site, agent, Math.floor(at)))
+      sent.push(this.#send(shop, agent, Math.floor(at)))
     }
     return await Promise.all(sent).finally(() => agent.destroy())
   }
 
-  async #send({ name, port }: Site, agent: Agent, second: number): Promise<Outcome> {
+  async #send({ name, port }: Shop, agent: Agent, second: number): Promise<Outcome> {
     const path = `/orders/${++this.#count}`
     const startedAt = performance.now()
     const [method, body] = this.#count % 2 === 0 ? ['POST', path.repeat(100)] : ['GET', '']

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { prng } from '@hivemind/base'
 import { Cleanup, until } from '../../rig/index.ts'
 import { Clients, type Outcome } from './clients.ts'
-import { HOST, Site } from './site.ts'
+import { HOST, type Shop, startShop } from './shop.ts'
 
 /** Seconds after a change of the load that are not judged. */
 const SETTLING = 3
@@ -44,32 +44,32 @@ function timesOf(outcomes: readonly Outcome[]): string {
 }
 
 class Trial {
-  readonly eu = new Site('eu', 4)
-  readonly us = new Site('us', 10)
+  readonly eu: Shop
+  readonly us: Shop
   readonly #clients: Clients
   readonly #say: (line: string) => void
   readonly #outcomes: Outcome[] = []
   #killedAt = 0
   violations = 0
 
-  constructor(say: (line: string) => void, seed: number) {
+  constructor(say: (line: string) => void, seed: number, eu: Shop, us: Shop) {
+    this.eu = eu
+    this.us = us
     this.#say = say
     this.#clients = new Clients({ prng: prng(seed) })
   }
 
   async run(): Promise<void> {
     const { eu, us } = this
-    const secret = randomBytes(32).toString('hex')
-    for (const site of [eu, us]) await site.start(secret)
-    for (const site of [eu, us])
-      await site.run(['route', 'add', HOST, '--to', 'service:shop', '--clusters', `${eu.url},${us.url}`])
-    for (const site of [eu, us]) await site.isReady()
+    for (const { site } of [eu, us])
+      await site.run(`route add ${HOST} --to service:shop --clusters ${eu.url},${us.url}`)
+    for (const shop of [eu, us]) await shop.isReady()
     for (const phase of PHASES) await this.#phase(phase)
     const killed = eu.instancePort
     await this.#during('the instance of eu is killed, and another one starts', async () => await this.#outage())
     await this.#phase({ ...CALM, name: 'eu has an instance again' })
     this.#checkAnswers(killed)
-    this.#say((await eu.run(['route', 'stats'])).trimEnd())
+    this.#say((await eu.site.run('route stats')).trimEnd())
   }
 
   #expect(holds: boolean, what: string): void {
@@ -126,7 +126,7 @@ class Trial {
     this.#killedAt = performance.now()
     this.eu.killInstance()
     const problem = await until('the problem', async () =>
-      /^.*sends its requests to.*$/m.exec(await this.eu.run(['problems']))
+      /^.*sends its requests to.*$/m.exec(await this.eu.site.run('problems'))
     )
     this.#say(`  ${problem[0].trim()}`)
     await this.eu.startInstance()
@@ -157,14 +157,16 @@ class Trial {
 
 /** @returns the number of violations */
 export async function tortureClusters(say: (line: string) => void, seed: number): Promise<number> {
-  const trial = new Trial(say, seed)
   const cleanup = new Cleanup()
-  for (const site of [trial.eu, trial.us]) cleanup.add(() => site.kill())
   try {
+    const secret = randomBytes(32).toString('hex')
+    const eu = await startShop(cleanup, 'eu', 4, secret)
+    const us = await startShop(cleanup, 'us', 10, secret)
+    const trial = new Trial(say, seed, eu, us)
     await trial.run()
+    for (const { site } of [eu, us]) await site.stopProcesses()
     return trial.violations
   } finally {
-    for (const site of [trial.eu, trial.us]) await site.stop()
     cleanup.run()
   }
 }

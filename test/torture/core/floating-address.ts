@@ -5,9 +5,11 @@
  * Uses network namespaces, and sends signals to agents, roles and nginx.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs'
-import { Network } from '../../rig/hosts/network.ts'
-import { type Cleanup, isAlive, networkUnavailable, Site, unavailable, until } from '../../rig/index.ts'
+import { writeFileSync } from 'node:fs'
+import { commandLineOf } from '@hivemind/system'
+import { cutsBetween } from '../../rig/hosts/network.ts'
+import { isAlive, networkUnavailable, type Site, startSite, unavailable, until } from '../../rig/index.ts'
+import type { SiteOptions } from '../../rig/site.ts'
 import { AddressClient, longestPause } from './address-client.ts'
 
 /** @returns why the address cannot be tested here; false if it can */
@@ -36,33 +38,26 @@ export const LIMITS_MS = {
 export type AddressFault = keyof typeof LIMITS_MS
 export const ADDRESS_FAULTS = Object.keys(LIMITS_MS) as readonly AddressFault[]
 
+export const startAddressSite = (options: SiteOptions): Promise<Site> =>
+  startSite({ ...options, nodes: VOTERS.join(''), network: { hosts: [...VOTERS, 'client'] } })
+
+/** The two nginx and the client, and the faults between them. */
 export class FloatingAddress {
-  readonly #network: Network
-  readonly site: Site
-  readonly #cleanup: Cleanup
+  readonly #site: Site
   readonly #nginx = new Map<string, ChildProcess>()
   /** Asks the IPv4 address. */
   #client: AddressClient | null = null
 
-  constructor(cleanup: Cleanup) {
-    this.#cleanup = cleanup
-    this.#network = new Network(cleanup, [...VOTERS, 'client'])
-    this.site = new Site({
-      each: name => ({ address: this.#network.address(name), prefix: this.#network.prefix(name) })
-    })
-    cleanup.add(() => {
-      this.site.cleanup.run()
-      for (const { pid } of this.#nginx.values()) kill(-(pid ?? 0), 'SIGKILL')
-    })
+  constructor(site: Site) {
+    this.#site = site
   }
 
   async start(): Promise<void> {
-    await this.site.voters(VOTERS.length)
     for (const [at, name] of [...BALANCERS, 'client'].entries())
-      this.#network.configure(name, `address add fd00::${at + 1}/64 dev eth0 nodad`)
+      this.#site.network.configure(name, `address add fd00::${at + 1}/64 dev eth0 nodad`)
     for (const name of BALANCERS) this.#startNginx(name)
-    await this.#hivemind('role', 'enable', 'floating-ip', '--on', BALANCERS.join())
-    await this.#hivemind('address', 'add', `${ADDRESS}/24`, '--check', 'http://127.0.0.1:80/')
+    await this.#site.c.run('role enable floating-ip --on', BALANCERS.join())
+    await this.#site.c.run('address add', `${ADDRESS}/24`, '--check', 'http://127.0.0.1:80/')
     this.#client = await this.#ask(ADDRESS)
   }
 
@@ -72,30 +67,26 @@ export class FloatingAddress {
   }
 
   async #ask(ip: string): Promise<AddressClient> {
-    const client = new AddressClient(this.#cleanup, this.#network, ip, BALANCERS)
+    const client = new AddressClient(this.#site.cleanup, this.#site.network, ip, BALANCERS)
     await until('the first answer', async () => client.answers.length > 0)
     return client
   }
 
   /** Add an IPv6 address, and move it. @returns the longest time without an answer */
   async moveIpv6(): Promise<number> {
-    await this.#hivemind('address', 'add', `${ADDRESS_6}/64`, '--name', 'six')
+    await this.#site.c.run('address add', `${ADDRESS_6}/64`, '--name', 'six')
     const client = await this.#ask(ADDRESS_6)
     const from = client.answers.length - 1
     const to = other(client.answers[from]?.node ?? '')
-    await this.#hivemind('address', 'move', 'six', '--to', to)
+    await this.#site.c.run('address move six --to', to)
     await until('an answer of the other node', async () => client.answers.at(-1)?.node === to)
     return longestPause(client.answers.slice(from))
   }
 
-  async #hivemind(...words: readonly string[]): Promise<string> {
-    return await this.site.c.run(words)
-  }
-
   #startNginx(name: string): void {
-    const file = this.site.path(`nginx-${name}.conf`)
+    const file = this.#site.path(`nginx-${name}.conf`)
     const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-      path => `${path}_temp_path ${this.site.directory}/${name}-${path};`
+      path => `${path}_temp_path ${this.#site.directory}/${name}-${path};`
     )
     writeFileSync(
       file,
@@ -103,7 +94,7 @@ export class FloatingAddress {
       http { access_log off; ${paths.join(' ')}
         server { listen 80; listen [::]:80; location / { return 200 ${name}; } } }`
     )
-    const [command = '', ...rest] = [...this.#network.prefix(name), 'nginx', '-c', file, '-e', 'stderr']
+    const [command = '', ...rest] = [...this.#site.network.prefix(name), 'nginx', '-c', file, '-e', 'stderr']
     this.#nginx.set(name, spawn(command, rest, { stdio: 'ignore', detached: true }))
   }
 
@@ -132,8 +123,7 @@ export class FloatingAddress {
   /** Wait until both balancers are ready, and the address has answered without a pause. */
   async #steady(): Promise<void> {
     await until('two balancers that are ready', async () => {
-      const shown = await this.#hivemind('address', 'show', ADDRESS, '-o', 'json')
-      const { item: nodes } = JSON.parse(shown) as { readonly item: ReadonlyArray<{ readonly ready: boolean }> }
+      const { item: nodes } = await this.#site.c.json<{ item: Array<{ ready: boolean }> }>('address show', ADDRESS)
       return nodes.filter(({ ready }) => ready).length === BALANCERS.length
     })
     await until('steady answers', async () => {
@@ -145,12 +135,10 @@ export class FloatingAddress {
 
   /** @returns how to repair it */
   async #disturb(fault: AddressFault, node: string): Promise<() => Promise<void>> {
-    const { pid } = this.site.node(node)
-    const others = [...VOTERS, 'client'].filter(name => name !== node)
-    const restart = async (): Promise<void> => await this.site.node(node).start()
+    const agent = this.#site.node(node)
     switch (fault) {
       case 'planned move':
-        await this.#hivemind('address', 'move', ADDRESS, '--to', other(node))
+        await this.#site.c.run('address move', ADDRESS, '--to', other(node))
         return async () => {}
       case 'nginx killed':
         kill(-(this.#nginx.get(node)?.pid ?? 0), 'SIGKILL')
@@ -167,31 +155,23 @@ export class FloatingAddress {
         return async () => {}
       }
       case 'agent killed':
-        await this.site.node(node).kill()
-        return restart
+        await agent.kill()
+        return () => agent.start()
       case 'node killed':
         for (const one of this.#processes(node)) kill(one, 'SIGKILL')
-        this.site.node(node).pid = 0
-        this.#network.configure(node, 'link set eth0 down')
+        agent.pid = 0
+        this.#site.network.configure(node, 'link set eth0 down')
         return async () => {
-          this.#network.configure(node, 'link set eth0 up')
+          this.#site.network.configure(node, 'link set eth0 up')
           this.#startNginx(node)
-          await restart()
+          await agent.start()
         }
       case 'node cut off':
-        this.#network.cut(
-          others.flatMap(
-            other =>
-              [
-                [other, node],
-                [node, other]
-              ] as const
-          )
-        )
-        return async () => this.#network.cut([])
+        this.#site.network.cut(cutsBetween([node], [...VOTERS, 'client']))
+        return async () => this.#site.network.cut([])
       case 'agent frozen':
-        kill(pid, 'SIGSTOP')
-        return async () => kill(pid, 'SIGCONT')
+        agent.freeze()
+        return async () => agent.thaw()
       case 'node frozen': {
         const all = this.#processes(node)
         for (const one of all) kill(one, 'SIGSTOP')
@@ -204,18 +184,18 @@ export class FloatingAddress {
 
   /** All processes of a node, except the one that keeps its network namespace readable. */
   #processes(node: string): readonly number[] {
-    return processesIn(this.#network.prefix(node)[1] ?? '').filter(pid => !commandOf(pid).startsWith('sleep'))
+    return this.#site.network.processesOf(node).filter(pid => commandLineOf(pid)[0] !== 'sleep')
   }
 
   async #rolePid(node: string): Promise<number> {
-    const { items } = await this.site.node(node).client.call('role-list')
+    const { items } = await this.#site.node(node).client.call('role-list')
     return items.find(({ name }) => name === 'floating-ip')?.here?.pid ?? 0
   }
 
   /** Disable the role, and wait until no node has the address. */
   async disable(): Promise<void> {
     await this.#steady()
-    await this.#hivemind('role', 'disable', 'floating-ip', '--yes')
+    await this.#site.c.run('role disable floating-ip --yes')
     await until('the end of the address', async () => this.client.owners === '')
   }
 }
@@ -226,27 +206,4 @@ function kill(pid: number, signal: NodeJS.Signals): void {
   } catch {
     /* It has exited. */
   }
-}
-
-const commandOf = (pid: number): string => {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ')
-  } catch {
-    return ''
-  }
-}
-
-/** Processes in a network namespace. @param option - `--net=FILE`, as `Network` enters it */
-function processesIn(option: string): readonly number[] {
-  const wanted = `net:[${statSync(option.replace('--net=', '')).ino}]`
-  return readdirSync('/proc')
-    .filter(name => /^\d+$/.test(name))
-    .map(Number)
-    .filter(pid => {
-      try {
-        return readlinkSync(`/proc/${pid}/ns/net`) === wanted
-      } catch {
-        return false
-      }
-    })
 }

@@ -7,7 +7,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { appendNumbers, type Ledger, newLedger } from '../../rig/clients/writers.ts'
-import { type Cut, hostsWithMajority, Network } from '../../rig/hosts/network.ts'
+import { type Cut, hostsWithMajority } from '../../rig/hosts/network.ts'
 import { type Cleanup, type Node, Site } from '../../rig/index.ts'
 import { clusterErrors } from './power-cut.ts'
 
@@ -21,16 +21,14 @@ const NUMBERS = 300
 
 /** Three voters on separate hosts. */
 export interface PartitionCluster {
-  readonly network: Network
   readonly site: Site
   readonly agents: readonly Node[]
   readonly ledger: Ledger
 }
 
 export async function partitionCluster(cleanup: Cleanup): Promise<PartitionCluster> {
-  const network = new Network(cleanup, HOSTS)
-  const site = new Site({ cleanup, each: name => ({ address: network.address(name), prefix: network.prefix(name) }) })
-  return { network, site, agents: await site.voters(HOSTS.length), ledger: newLedger() }
+  const site = new Site({ cleanup, network: { hosts: HOSTS } })
+  return { site, agents: await site.voters(HOSTS.length), ledger: newLedger() }
 }
 
 export interface PartitionResult {
@@ -48,7 +46,7 @@ export interface PartitionResult {
  * @param first - number of the first event; at most 1,000 numbers are used
  */
 export async function partition(
-  { network, agents, ledger }: PartitionCluster,
+  { site: { network }, agents, ledger }: PartitionCluster,
   cuts: readonly Cut[],
   first: number
 ): Promise<PartitionResult> {

@@ -33,9 +33,10 @@ export interface PowerCluster {
 
 export async function powerCluster(cleanup: Cleanup, kind: FileSystem, voters: number): Promise<PowerCluster> {
   const images = new Map<string, Image>()
-  const site = new Site({
+  const site: Site = new Site({
+    cleanup,
     each: name => {
-      const image = new Image(cleanup, kind, MEGABYTES[kind])
+      const image = new Image(site.disks, kind, MEGABYTES[kind])
       image.fill(ROOM_MEGABYTES[kind] * 1024 * 1024)
       images.set(name, image)
       const dataDir = join(image.path, name)
@@ -43,7 +44,6 @@ export async function powerCluster(cleanup: Cleanup, kind: FileSystem, voters: n
       return { dataDir }
     }
   })
-  cleanup.add(() => site.cleanup.run())
   return { site, agents: await site.voters(voters), images, ledger: newLedger() }
 }
 

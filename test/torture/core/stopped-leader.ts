@@ -36,7 +36,7 @@ export async function stopLeader({ site, agents, ledger }: VoterCluster, first: 
   const others = agents.filter(agent => agent !== leader)
   const { term } = await leader.client.status()
   await appendNumbers([leader.client], ledger, { first, count: 20, inFlight: 4, deadlineMs: 10_000 })
-  process.kill(leader.pid, 'SIGSTOP')
+  leader.freeze()
   const began = performance.now()
   // These reads wait in the socket of the stopped leader. Its answers must include what others write meanwhile.
   const asked = [0, 1, 2].map(() => readEnd(leader))
@@ -53,7 +53,7 @@ export async function stopLeader({ site, agents, ledger }: VoterCluster, first: 
       }
     )
   } finally {
-    if (!ledger.acknowledged.has(first + 100)) process.kill(leader.pid, 'SIGCONT')
+    if (!ledger.acknowledged.has(first + 100)) leader.thaw()
   }
   const progressMs = performance.now() - began
   await appendNumbers(
@@ -68,7 +68,7 @@ export async function stopLeader({ site, agents, ledger }: VoterCluster, first: 
     }
   )
   const written = Math.max(...ledger.acknowledged.values())
-  process.kill(leader.pid, 'SIGCONT')
+  leader.thaw()
   const wrong: string[] = []
   for (const end of [...(await Promise.all(asked)), await readEnd(leader)])
     if (end !== null && end < written)

@@ -27,7 +27,7 @@ const application =
 const command =
   (line: string, ...more: readonly string[]): Step =>
   async stage =>
-    await stage.hivemind(line, ...more)
+    await stage.site.run(line, ...more)
 const hang: Step = async (stage, name) =>
   await stage.inside(name, 'web', 'echo "sleep 3600" > /flaw; kill -STOP $(busybox pidof httpd)')
 
@@ -74,16 +74,16 @@ const SERVICES: readonly Incident[] = [
     name: 'lost-secret',
     async prepare(stage, name) {
       await stage.publish(name)
-      const users = stage.write('users', `ann:${runSystem('openssl', 'passwd', '-6', 'a password')}`)
-      await stage.hivemind(`secret set nginx.${name} --roles nginx --file`, users)
-      await stage.hivemind(`route change ${name}.test --auth nginx.${name}`)
+      const users = stage.site.write('users', `ann:${runSystem('openssl', 'passwd', '-6', 'a password')}`)
+      await stage.site.run(`secret set nginx.${name} --roles nginx --file`, users)
+      await stage.site.run(`route change ${name}.test --auth nginx.${name}`)
     },
     strike: command('secret remove nginx.lost-secret --yes'),
     cause: /secret\/nginx\.lost-secret: /
   },
   {
     name: 'failing-role',
-    prepare: async stage => await stage.hivemind('role enable --on b', stage.write('role.ts', ROLE)),
+    prepare: async stage => await stage.site.run('role enable --on b', stage.site.write('role.ts', ROLE)),
     strike: command('resource create page home'),
     missed: 'failing-role',
     cause: /the folder of pages is read-only/
@@ -149,8 +149,8 @@ const APPLICATIONS: readonly Incident[] = [
     name: 'no-room',
     prepare: async stage => await stage.allowContainers(),
     async strike(stage, name) {
-      await stage.hivemind(`vm define ${name} --driver container --image site --memory 4000G`)
-      await stage.hivemind(`vm start ${name} --detach`)
+      await stage.site.run(`vm define ${name} --driver container --image site --memory 4000G`)
+      await stage.site.run(`vm start ${name} --detach`)
     },
     missed: 'no-room',
     cause: /no node can run it.*memory/
@@ -160,7 +160,7 @@ const APPLICATIONS: readonly Incident[] = [
     name: 'bad-release',
     prepare: application(),
     strike: async (stage, name) =>
-      await applyFile(stage.cluster, stage.compose(name, { web: { command: 'sh -c "exit 5"' } }), ['--yes']),
+      await applyFile(stage.site, stage.compose(name, { web: { command: 'sh -c "exit 5"' } }), ['--yes']),
     missed: 'app/bad-release',
     cause: /release 2 has failed.*exit code 5/
   }
@@ -185,9 +185,9 @@ const ROLES: readonly Incident[] = [
     missed: 'user/ada',
     ...disabled('ssh-proxy'),
     async prepare(stage) {
-      runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', stage.path('ada'))
-      await stage.hivemind('role enable ssh-proxy --on a --config', JSON.stringify({ targets: ['127.0.0.1:9000'] }))
-      await stage.hivemind('user add ada', readFileSync(stage.path('ada.pub'), 'utf8').trim())
+      runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', stage.site.path('ada'))
+      await stage.site.run('role enable ssh-proxy --on a --config', JSON.stringify({ targets: ['127.0.0.1:9000'] }))
+      await stage.site.run('user add ada', readFileSync(stage.site.path('ada.pub'), 'utf8').trim())
     }
   }
 ]
@@ -198,7 +198,7 @@ const STOPS: readonly Incident[] = [
     name: 'stopped-node',
     prepare: async (stage, name) => await stage.publish(name, 'c'),
     async strike(stage, name) {
-      await stage.cluster.c.run('agent stop')
+      await stage.site.c.run('agent stop')
       stage.listen(name, null)
     },
     cause: /voter c was stopped/,
@@ -210,7 +210,7 @@ const DEAD_NODE: Incident = {
   name: 'dead-node',
   // The file does not say that `web` needs `db`.
   prepare: application({ db: { ...on('c'), volumes: ['data:/data'] }, web: { ...on('a'), ...NEEDS_DB } }),
-  strike: async ({ cluster: site }) => await loseNode(site, 'c'),
+  strike: async ({ site }) => await loseNode(site, 'c'),
   cause: /voter c is unreachable/,
   alarm: 'node/c'
 }
@@ -218,7 +218,7 @@ const DEAD_NODE: Incident = {
 const NO_QUORUM: Incident = {
   name: 'no-quorum',
   prepare: service,
-  strike: ({ cluster: site }) => isolate(site, 'a'),
+  strike: ({ site }) => isolate(site, 'a'),
   cause: /node b does not answer/,
   alarm: 'cluster'
 }

@@ -9,7 +9,7 @@ import { topOf } from '../../rig/clients/why.ts'
 import { Cleanup, unavailable, until } from '../../rig/index.ts'
 import { appsUnavailable } from '../../rig/steps/applications.ts'
 import { type Incident, ROUNDS } from './incidents.ts'
-import { Stage } from './stage.ts'
+import { Stage, startIncidentSite } from './stage.ts'
 
 /** After it `status` must show the incident, and `why` is asked, once. */
 const LIMIT_MS = 30_000
@@ -36,12 +36,11 @@ export async function tortureIncidents(say: Say, names: readonly string[]): Prom
 async function stageRound(say: Say, incidents: readonly Incident[]): Promise<readonly boolean[]> {
   const cleanup = new Cleanup()
   try {
-    const stage = new Stage(cleanup)
-    await stage.start()
+    const stage = new Stage(await startIncidentSite(cleanup))
     await Promise.all(incidents.map(async ({ name, prepare }) => await prepare(stage, name)))
     await until('a green status before the incidents', async () => {
       if (await isGreen(stage)) return true
-      throw new Error(await stage.hivemind('status'))
+      throw new Error(await stage.site.run('status'))
     })
     const watches: Array<Promise<boolean>> = []
     for (const incident of incidents) {
@@ -54,7 +53,7 @@ async function stageRound(say: Say, incidents: readonly Incident[]): Promise<rea
   }
 }
 
-async function isGreen({ cluster: site }: Stage): Promise<boolean> {
+async function isGreen({ site }: Stage): Promise<boolean> {
   const { stdout, stderr } = await site.try('status')
   if (stdout === '') throw new Error(`status fails: ${stderr}`)
   return stdout.includes('HEALTHY')
@@ -63,7 +62,7 @@ async function isGreen({ cluster: site }: Stage): Promise<boolean> {
 async function watch(say: Say, stage: Stage, incident: Incident): Promise<boolean> {
   const { name, missed = `${name}.test`, cause } = incident
   const [alarmMs] = await Promise.all([timeToAlarm(stage, incident), delay(LIMIT_MS)])
-  const { stdout, stderr } = await stage.cluster.try('why', missed)
+  const { stdout, stderr } = await stage.site.try('why', missed)
   const violations = [
     ...(alarmMs === null ? [`status does not show it within ${LIMIT_MS / 1_000} s`] : []),
     ...(cause.test(topOf(stdout)) ? [] : [`the first three lines do not match ${cause}`])
@@ -82,7 +81,7 @@ async function watch(say: Say, stage: Stage, incident: Incident): Promise<boolea
 async function timeToAlarm(stage: Stage, { name, alarm }: Incident): Promise<number | null> {
   const isOwn = (object: string): boolean => (alarm === undefined ? object.includes(name) : object === alarm)
   for (const startMs = performance.now(); ; await delay(LOOK_MS)) {
-    const { items } = await stage.cluster.living.client.call('problem-list')
+    const { items } = await stage.site.living.client.call('problem-list')
     const tookMs = performance.now() - startMs
     if (tookMs > LIMIT_MS) return null
     if (items.some(({ object, severity }) => isOwn(object) && severity !== 'info') && !(await isGreen(stage)))

@@ -1,10 +1,9 @@
 /** A cluster of three nodes, and the things that incidents break on it. Starts agents, web servers and clients. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { dockerArchive } from '../../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { get } from '../../rig/clients/load.ts'
-import { type Cleanup, expectOk, run, type Site, until } from '../../rig/index.ts'
+import { type Cleanup, expectOk, type Site, until } from '../../rig/index.ts'
 import { applyFile, appSite, HOSTS } from '../../rig/steps/applications.ts'
 
 const REQUEST_MS = 500
@@ -16,44 +15,30 @@ const pageOf = (command: string): string =>
 /** The program of every container. It runs the file /flaw first, which outlives a restart. */
 const SERVE = 'test -e /flaw && . /flaw\nhttpd -f -p 8000 -h /site &\nwait $!\n'
 
+/** No incident harms `a`, on which commands are typed. */
+export async function startIncidentSite(cleanup: Cleanup): Promise<Site> {
+  const site = appSite({ cleanup })
+  cleanup.add(() => site.network.configure('client', 'link delete eth0')) // The next site needs its name at once.
+  await site.voters(HOSTS.length)
+  for (const node of HOSTS) await site.run(`node tag ${node} place=${node}`)
+  await site.run('role enable host')
+  await site.run('role enable nginx --on a')
+  return site
+}
+
+/** Web servers and applications on a site, each with a client. */
 export class Stage {
-  readonly cluster: Site
+  readonly site: Site
   readonly #hosts = new Set<string>()
   readonly #servers = new Map<string, { node: string; port: number; child?: ChildProcess }>()
   #containers: Promise<void> | undefined
 
-  constructor(cleanup: Cleanup) {
-    this.cluster = appSite({ cleanup })
+  constructor(site: Site) {
+    this.site = site
     const clients = setInterval(() => {
-      for (const host of this.#hosts) get(this.cluster.network.ip('a'), host).catch(() => {})
+      for (const host of this.#hosts) get(this.site.network.ip('a'), host).catch(() => {})
     }, REQUEST_MS)
-    cleanup.add(() => {
-      clearInterval(clients)
-      this.cluster.network.configure('client', 'link delete eth0') // The next stage needs its name at once.
-    })
-  }
-
-  async start(): Promise<void> {
-    await this.cluster.voters(HOSTS.length)
-    for (const node of HOSTS) await this.hivemind(`node tag ${node} place=${node}`)
-    await this.hivemind('role enable host')
-    await this.hivemind('role enable nginx --on a')
-  }
-
-  /** Runs a command on `a`, which no incident harms. @param more - words that may have spaces */
-  async hivemind(line: string, ...more: readonly string[]): Promise<string> {
-    return await this.cluster.run(line, ...more)
-  }
-
-  path(name: string): string {
-    return this.cluster.path(name)
-  }
-
-  /** @returns its path */
-  write(name: string, text: string | Uint8Array): string {
-    mkdirSync(dirname(this.path(name)), { recursive: true })
-    writeFileSync(this.path(name), text, { mode: 0o755 })
-    return this.path(name)
+    site.cleanup.add(() => clearInterval(clients))
   }
 
   /** A web server that is a registered service, with the route NAME.test and a client. */
@@ -62,13 +47,13 @@ export class Stage {
     this.#servers.set(name, { node, port })
     this.setPage(name, 'true')
     this.listen(name, '0.0.0.0')
-    await this.cluster.node(node).run('service register', name, '--port', `${port}`, '--check', `tcp:${port}`)
-    await this.hivemind(`route add ${name}.test --to service:${name}`)
+    await this.site.node(node).run('service register', name, '--port', `${port}`, '--check', `tcp:${port}`)
+    await this.site.run(`route add ${name}.test --to service:${name}`)
     await this.#visit(name)
   }
 
   setPage(name: string, command: string): void {
-    this.write(`${name}/cgi-bin/index.cgi`, pageOf(command))
+    this.site.write(`${name}/cgi-bin/index.cgi`, pageOf(command), 0o755)
   }
 
   /** Ends the web server of a service, and starts it again if it gets an address. */
@@ -76,7 +61,7 @@ export class Stage {
     const server = this.#servers.get(name)
     if (server === undefined) throw new Error(`there is no service ${name}`)
     const [command = '', ...words] = [
-      ...this.cluster.network.prefix(server.node),
+      ...this.site.network.prefix(server.node),
       'busybox',
       'httpd',
       '-f',
@@ -84,7 +69,7 @@ export class Stage {
       `${address}:${server.port}`
     ]
     const start = (): void => {
-      if (address !== null) server.child = spawn(command, words, { cwd: this.path(name), stdio: 'ignore' })
+      if (address !== null) server.child = spawn(command, words, { cwd: this.site.path(name), stdio: 'ignore' })
     }
     if (server.child === undefined) start()
     else server.child.once('exit', start).kill()
@@ -93,9 +78,9 @@ export class Stage {
   /** Enables the roles for containers, and imports the image `site`. */
   async allowContainers(): Promise<void> {
     this.#containers ??= (async () => {
-      await this.hivemind('role enable hypervisor')
-      await this.hivemind('role enable hivemind-deployer')
-      const archive = this.write(
+      await this.site.run('role enable hypervisor')
+      await this.site.run('role enable hivemind-deployer')
+      const archive = this.site.write(
         'site.tar',
         dockerArchive({ Cmd: ['/bin/sh', '/serve'] }, [
           [
@@ -106,7 +91,7 @@ export class Stage {
           ]
         ])
       )
-      await until('the image', async () => await this.hivemind('image import site', archive))
+      await until('the image', async () => await this.site.run('image import site', archive))
     })()
     await this.#containers
   }
@@ -115,7 +100,7 @@ export class Stage {
   compose(name: string, services: Readonly<Record<string, object>>): string {
     const base = { image: 'site', mem_limit: '32M', storage_opt: { size: '16M' }, stop_grace_period: '1s' }
     const route = { 'x-hivemind': { route: `${name}.test`, port: 8_000 } }
-    return this.write(
+    return this.site.write(
       `${name}/compose.yaml`,
       JSON.stringify({
         name,
@@ -132,13 +117,13 @@ export class Stage {
 
   async deploy(name: string, services: Readonly<Record<string, object>> = { web: {} }): Promise<void> {
     await this.allowContainers()
-    expectOk(await applyFile(this.cluster, this.compose(name, services), ['--yes']))
+    expectOk(await applyFile(this.site, this.compose(name, services), ['--yes']))
     if ('web' in services) await this.#visit(name)
   }
 
   /** The script may end its own container, so its exit code means nothing. */
   async inside(app: string, service: string, script: string): Promise<void> {
-    await run(['app', 'exec', app, service, '--data-dir', this.path('a'), '--', 'sh', '-c', script])
+    await this.site.a.try(`app exec ${app} ${service} -- sh -c`, script)
   }
 
   /** From now on, a service runs this script before its server. */
@@ -148,7 +133,7 @@ export class Stage {
 
   async #visit(name: string): Promise<void> {
     const host = `${name}.test`
-    await until(`an answer of ${host}`, async () => (await get(this.cluster.network.ip('a'), host)).status === 200)
+    await until(`an answer of ${host}`, async () => (await get(this.site.network.ip('a'), host)).status === 200)
     this.#hosts.add(host)
   }
 }

@@ -4,23 +4,21 @@
  * Uses agents, network namespaces, WireGuard, runc and nginx. Call `enterOwnNetwork` first.
  */
 
-import { Cleanup } from '../../rig/index.ts'
 import type { Cycle } from '../fault.ts'
-import { NatSite, siteUnavailable } from './site.ts'
+import { natSite, problemsOf, siteUnavailable } from './site.ts'
 import { withKeptPorts, withRandomPorts } from './stages.ts'
 
 const KINDS = ['kept-ports', 'random-ports'] as const
 
 /** A stage that cannot go on is the last one, and has the problems of the cluster among its errors. */
 export async function* runStages(kind: (typeof KINDS)[number], quietMs: number): AsyncIterable<Cycle> {
-  const cleanup = new Cleanup()
-  const site = new NatSite(cleanup, kind === 'random-ports' ? { kind } : {})
+  const site = natSite(kind === 'random-ports' ? { kind } : {})
   try {
     yield* (kind === 'random-ports' ? withRandomPorts : withKeptPorts)(site, quietMs)
   } catch (error) {
-    yield { summary: 'the next stage breaks off', errors: [String(error), ...(await site.problems().catch(() => []))] }
+    yield { summary: 'the next stage breaks off', errors: [String(error), ...(await problemsOf(site).catch(() => []))] }
   } finally {
-    cleanup.run()
+    await site.stop()
   }
 }
 

@@ -1,15 +1,8 @@
-/**
- * A shop on a public node and on two nodes behind different routers, with a buyer outside who remembers each order that
- * was confirmed. Every order passes the public balancer, a replica of `web` and the database, which has a standby.
- *
- * Starts what `AppHosts` starts. Call `enterOwnNetwork` first.
- */
-import { writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { get } from '../../rig/clients/steady-clients.ts'
 import type { VolumeState } from '../../rig/fixtures/database/standby.ts'
 import type { Router } from '../../rig/hosts/nat-router.ts'
-import { type Cleanup, expectOk, type Site, unavailable, until } from '../../rig/index.ts'
+import { expectOk, type Site, unavailable, until } from '../../rig/index.ts'
 import { applyFile, appSite, appsUnavailable } from '../../rig/steps/applications.ts'
 import { APP, commandOf, imageArchive, ROUTE, VOLUME } from '../mixed/workload.ts'
 
@@ -45,52 +38,64 @@ const composeFile = (version: string): string =>
     volumes: { data: { 'x-hivemind': { size: '64M', standby: '15s' } } }
   })
 
-export class NatSite {
-  readonly cluster: Site
+/** It has no nodes yet. Both homes use the same private addresses, as most homes do. */
+export const natSite = (router: Pick<Router, 'kind'>): Site =>
+  appSite({ routers: BEHIND_NAT.map(host => ({ ...router, hosts: [host], subnet: '192.168.1' })) })
+
+/** No command names NAT. */
+export async function startShop(site: Site): Promise<void> {
+  await site.init(PUBLIC)
+  for (const name of BEHIND_NAT) await site.join(name, PUBLIC)
+  await site.run('role enable hypervisor')
+  await site.run('image import', APP, site.write('image.tar', imageArchive()))
+  await release(site, 'first')
+}
+
+export async function release(site: Site, version: string): Promise<void> {
+  expectOk(await applyFile(site, site.write('compose.yaml', composeFile(version)), ['--yes']))
+}
+
+export async function volumeOf(site: Site): Promise<VolumeState> {
+  const ask = { role: 'placement', ask: 'volume-show', input: { name: VOLUME }, reads: true }
+  return await until('the state of the volume', async () => {
+    const reply = await site.living.client.askRole(ask)
+    return reply.type === 'reply' && (reply.reply.item.answer as unknown as VolumeState)
+  })
+}
+
+/** Wait until the standby has all that was written before this call. @param node - where it must be */
+export async function awaitStandby(site: Site, node?: string): Promise<void> {
+  const nowMs = Date.now()
+  await until(`a current standby on ${node ?? 'any node'}`, async () => {
+    const { standby } = await volumeOf(site)
+    return (standby.receivedAt ?? 0) > nowMs && (node === undefined || standby.node === node)
+  })
+}
+
+/** What any node lists, apart from mere information. */
+export async function problemsOf(site: Site): Promise<readonly string[]> {
+  const lists = await Promise.all([...site.nodes.values()].map(node => node.problems()))
+  return [
+    ...new Set(
+      lists
+        .flat()
+        .filter(({ severity }) => severity !== 'info')
+        .map(({ severity, type, object, cause }) => `${severity} ${type} ${object}: ${cause}`)
+    )
+  ]
+}
+
+export class Buyer {
+  readonly #balancer: string
   readonly #confirmed: number[] = []
   #orders = 0
 
-  /** Both homes use the same private addresses, as most homes do. */
-  constructor(cleanup: Cleanup, router: Pick<Router, 'kind'>) {
-    this.cluster = appSite({
-      cleanup,
-      routers: BEHIND_NAT.map(host => ({ ...router, hosts: [host], subnet: '192.168.1' }))
-    })
+  constructor(site: Site) {
+    this.#balancer = site.network.ip(PUBLIC)
   }
 
   get confirmedCount(): number {
     return this.#confirmed.length
-  }
-
-  /** No command names NAT. */
-  async start(): Promise<void> {
-    const site = this.cluster
-    await site.init(PUBLIC)
-    for (const name of BEHIND_NAT) await site.join(name, PUBLIC)
-    await this.cluster.run('role enable hypervisor')
-    await this.cluster.run('image import', APP, this.#write('image.tar', imageArchive()))
-    await this.release('first')
-  }
-
-  async release(version: string): Promise<void> {
-    expectOk(await applyFile(this.cluster, this.#write('compose.yaml', composeFile(version)), ['--yes']))
-  }
-
-  async volume(): Promise<VolumeState> {
-    const ask = { role: 'placement', ask: 'volume-show', input: { name: VOLUME }, reads: true }
-    return await until('the state of the volume', async () => {
-      const reply = await this.cluster.living.client.askRole(ask)
-      return reply.type === 'reply' && (reply.reply.item.answer as unknown as VolumeState)
-    })
-  }
-
-  /** Wait until the standby has all that was written before this call. @param node - where it must be */
-  async awaitStandby(node?: string): Promise<void> {
-    const nowMs = Date.now()
-    await until(`a current standby on ${node ?? 'any node'}`, async () => {
-      const { standby } = await this.volume()
-      return (standby.receivedAt ?? 0) > nowMs && (node === undefined || standby.node === node)
-    })
   }
 
   /** Wait until orders succeed one after the other. */
@@ -125,20 +130,6 @@ export class NatSite {
     return lost.length === 0 ? [] : [`${lost.length} confirmed orders are lost`]
   }
 
-  /** What any node lists, apart from mere information. */
-  async problems(): Promise<readonly string[]> {
-    const agents = [...this.cluster.nodes.values()]
-    const lists = await Promise.all(agents.map(async ({ client }) => (await client.call('problem-list')).items))
-    return [
-      ...new Set(
-        lists
-          .flat()
-          .filter(({ severity }) => severity !== 'info')
-          .map(({ severity, type, object, cause }) => `${severity} ${type} ${object}: ${cause}`)
-      )
-    ]
-  }
-
   async #order(): Promise<void> {
     const number = ++this.#orders
     await this.#request(String(number))
@@ -148,7 +139,7 @@ export class NatSite {
   /** The balancer repeats no POST, so it hides no failure. */
   async #request(query: string): Promise<string> {
     const answer = await get({
-      host: this.cluster.network.ip(PUBLIC),
+      host: this.#balancer,
       method: 'POST',
       path: `/cgi-bin/orders?${query}`,
       headers: { host: ROUTE },
@@ -157,11 +148,5 @@ export class NatSite {
     if (!/^200 .*\nserver /s.test(answer))
       throw new Error(`the shop answers ${answer.replace(/\s+/g, ' ').slice(0, 80)}`)
     return answer
-  }
-
-  #write(name: string, content: string | Uint8Array): string {
-    const path = this.cluster.path(name)
-    writeFileSync(path, content)
-    return path
   }
 }

@@ -5,11 +5,12 @@ import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { prepareContainers } from '../../rig/hosts/container.ts'
 import { ROOT } from '../../rig/hosts/installation.ts'
+import { SshMachines } from '../../rig/hosts/ssh-machines.ts'
 import { enterOwnNetwork, runSystem } from '../../rig/index.ts'
 import { type OldRelease, oldRelease, RELEASES } from '../../rig/old-release.ts'
 import { Internet } from '../../rig/programs/internet.ts'
+import { siteRoot } from './machines.ts'
 import { cutEachStep, type Part, passFirewalls, setUpMixed, upgradeUnderLoad } from './parts.ts'
-import { Site, siteRoot } from './site.ts'
 
 const PARTS: Readonly<Record<string, Part>> = {
   mixed: setUpMixed,
@@ -54,15 +55,16 @@ export async function tortureSetup(say: (line: string) => void, wanted: string):
     for (const name of wanted === 'all' ? Object.keys(PARTS) : wanted.split(',')) {
       const part = PARTS[name]
       if (part === undefined) throw new Error(`there is no part "${name}"`)
-      const site = new Site(internet.trusted)
-      await part(site, { say: line => say(`${name}: ${line}`), packageOf, previous: previousRelease() }).then(
+      const machines = new SshMachines()
+      const surroundings = { trusted: internet.trusted, packageOf, previous: previousRelease() }
+      await part(machines, { ...surroundings, say: line => say(`${name}: ${line}`) }).then(
         () => say(`${name}: passed`),
         (error: unknown) => {
           failures++
           say(`${name}: FAILED: ${inspect(error)}`)
         }
       )
-      await site.remove()
+      await machines.remove()
     }
   } finally {
     await internet.stop()

@@ -2,17 +2,33 @@
  * Takes a cluster of many real agents through its joins, an upgrade, the death of its leader and a partition, while a
  * client writes.
  *
- * Builds the earlier release from the history (needs npm), and uses what `LargeCluster` uses.
+ * Builds the earlier release from the history (needs npm), and uses what `site.ts` uses.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { ROOT } from '../../../packaging/assemble.ts'
 import { convergedLogs, type Row, readLog } from '../../rig/clients/logs.ts'
 import { appendNumbers, type Ledger, logErrors, newLedger } from '../../rig/clients/writers.ts'
-import type { Cut } from '../../rig/hosts/network.ts'
-import { Cleanup, networkUnavailable, until } from '../../rig/index.ts'
+import { cutsBetween } from '../../rig/hosts/network.ts'
+import { networkUnavailable, type Site, until } from '../../rig/index.ts'
 import type { Release } from '../../rig/installations.ts'
 import { oldRelease } from '../../rig/old-release.ts'
-import { fewAtOnce, LargeCluster, VOTERS } from './large-cluster.ts'
+import {
+  awaitHealth,
+  awaitService,
+  fewAtOnce,
+  join,
+  largeSite,
+  memoryMiB,
+  namesOf,
+  programsOf,
+  register,
+  runInside,
+  settle,
+  startAgent,
+  startVoters,
+  upgrade,
+  VOTERS
+} from './site.ts'
 
 /** Each side of the partition needs a member, and all nodes share a network of 254 addresses. */
 export const AGENTS = { min: VOTERS + 2, max: 250 }
@@ -28,16 +44,16 @@ export async function tortureSize(say: Say, size: number, commit?: string): Prom
   if (lacking !== false) throw new Error(`many agents cannot run here: that ${lacking}`)
   const old = commit === undefined ? undefined : oldRelease(commit)
   if (old === null) throw new Error(`the history does not contain ${commit}; fetch all of it (git fetch --unshallow)`)
-  const cleanup = new Cleanup()
+  const names = namesOf(size)
+  const site = largeSite(names)
   try {
-    const cluster = new LargeCluster(cleanup, size)
-    const stages = new Stages(say, cluster)
-    say(`${size} agents in ${cluster.site.directory}`)
-    await cluster.programs.assemble('new', ROOT)
+    const stages = new Stages(say, site, names)
+    say(`${size} agents in ${site.directory}`)
+    await programsOf(site).assemble('new', ROOT)
     if (old === undefined) {
       await stages.join(size, 'new')
     } else {
-      await cluster.programs.assemble('old', old.root)
+      await programsOf(site).assemble('old', old.root)
       await stages.join(Math.floor(0.9 * size), 'old')
       await stages.upgrade()
       await stages.join(size, 'new')
@@ -46,108 +62,104 @@ export async function tortureSize(say: Say, size: number, commit?: string): Prom
     await stages.partition()
     return await stages.check()
   } finally {
-    cleanup.run()
+    await site.stop()
   }
 }
 
 class Stages {
   readonly #say: Say
-  readonly #cluster: LargeCluster
+  readonly #site: Site
+  readonly #names: readonly string[]
   readonly #ledger: Ledger = newLedger()
   #writes = 0
   #seenIndex = 0
 
-  constructor(say: Say, cluster: LargeCluster) {
+  constructor(say: Say, site: Site, names: readonly string[]) {
     this.#say = say
-    this.#cluster = cluster
+    this.#site = site
+    this.#names = names
   }
 
   /** @param size - of the cluster afterwards */
   async join(size: number, release: Release): Promise<void> {
-    const cluster = this.#cluster
-    if (cluster.site.nodes.size === 0) await cluster.startVoters(release)
+    const site = this.#site
+    if (site.nodes.size === 0) await startVoters(site, release)
     await this.#underWrites(`nodes of the ${release} release join, up to ${size}`, 'n1', async () => {
-      await cluster.join(cluster.names.slice(cluster.site.nodes.size, size), release)
-      await cluster.settle()
+      await join(site, this.#names.slice(site.nodes.size, size), release)
+      await settle(site)
     })
   }
 
   async upgrade(): Promise<void> {
-    const cluster = this.#cluster
-    const members = cluster.names.slice(VOTERS, cluster.site.nodes.size)
+    const site = this.#site
+    const members = this.#names.slice(VOTERS, site.nodes.size)
     const [member = ''] = members
     await this.#underWrites(`${members.length} members are upgraded`, 'n1', async () => {
-      await fewAtOnce(members, async name => await cluster.upgrade(name))
-      await cluster.settle()
+      await fewAtOnce(members, async name => await upgrade(site, name))
+      await settle(site)
     })
     await this.#underWrites('the voters are upgraded', member, async () => {
       for (let left = VOTERS; left > 0; left--) {
-        await cluster.upgrade(
+        await upgrade(
+          site,
           await until<string>(
             'the next voter',
-            async () => JSON.parse(await cluster.hivemind(member, 'upgrade', 'status', '-o', 'json')).item.next?.name
+            async () => JSON.parse(await runInside(site, member, 'upgrade status -o json')).item.next?.name
           )
         )
-        await cluster.settle()
+        await settle(site)
       }
     })
     await this.#underWrites('the upgrade is finished', member, async () => {
-      this.#say((await cluster.hivemind('n1', 'upgrade', 'finish')).trim().split('\n').at(-1) ?? '')
-      await cluster.settle()
+      this.#say((await runInside(site, 'n1', 'upgrade finish')).trim().split('\n').at(-1) ?? '')
+      await settle(site)
     })
   }
 
   async killLeader(): Promise<void> {
-    const cluster = this.#cluster
-    const [{ name }, member = ''] = [await cluster.site.leader(), cluster.names.at(-1)]
-    await cluster.site.node(name).kill()
-    await this.#underWrites(`the leader ${name} is killed`, member, async () => await cluster.settle([name]))
+    const site = this.#site
+    const [{ name }, member = ''] = [await site.leader(), this.#names.at(-1)]
+    await site.node(name).kill()
+    await this.#underWrites(`the leader ${name} is killed`, member, async () => await settle(site, [name]))
     await this.#underWrites(`${name} returns`, member, async () => {
-      await cluster.start(name)
-      await cluster.settle()
+      await startAgent(site, name)
+      await settle(site)
     })
   }
 
   /** The leader and a third of the members are cut off. They must commit nothing, and their roles must go on. */
   async partition(): Promise<void> {
-    const cluster = this.#cluster
-    const { names, network, site } = cluster
+    const site = this.#site
+    const names = this.#names
     const [leader, member = ''] = [await site.leader(), names.at(-1)]
     const away = [leader.name, ...names.slice(VOTERS, VOTERS + Math.ceil((names.length - VOTERS) / 3))]
     const others = names.filter(name => !away.includes(name))
-    network.cut(
-      away.flatMap(one =>
-        others.flatMap((other): Cut[] => [
-          [one, other],
-          [other, one]
-        ])
-      )
-    )
+    site.network.cut(cutsBetween(away, others))
     await this.#underWrites(`${away.length} nodes are cut off, with the leader`, member, async () => {
-      await cluster.settle(away)
+      await settle(site, away)
     })
     await Promise.all(
       away.map(async name => {
         if (await this.#write(name, 2_000)) throw new Error(`${name} has acknowledged a write without a quorum`)
-        await cluster.register(name, 'late')
+        await register(site, name, 'late')
       })
     )
-    network.cut([])
+    site.network.cut([])
     await this.#underWrites('the partition heals', member, async () => {
-      await cluster.settle()
-      await cluster.awaitService('late', away)
+      await settle(site)
+      await awaitService(site, 'late', away)
     })
   }
 
   /** @returns the number of violations */
   async check(): Promise<number> {
-    const cluster = this.#cluster
-    const { names, site } = cluster
-    await cluster.awaitService('web', names)
-    const warnings = await cluster.awaitHealth()
+    const site = this.#site
+    const names = this.#names
+    await awaitService(site, 'web', names)
+    const warnings = await awaitHealth(site)
     this.#say(
-      `the largest voter has ${cluster.memoryMiB(names.slice(0, VOTERS))} MiB, and the largest member ` +
-        `${cluster.memoryMiB(names.slice(VOTERS))} MiB; remaining warnings: ${warnings.join(', ') || 'none'}`
+      `the largest voter has ${memoryMiB(site, names.slice(0, VOTERS))} MiB, and the largest member ` +
+        `${memoryMiB(site, names.slice(VOTERS))} MiB; remaining warnings: ${warnings.join(', ') || 'none'}`
     )
     // All exports at once would starve the voters, which share the machine's cores.
     let last: Promise<readonly Row[]> = Promise.resolve([])
@@ -168,7 +180,7 @@ class Stages {
 
   /** Do some work while a client writes through a node, and print what the client and the log have seen. */
   async #underWrites(title: string, through: string, work: () => Promise<void>): Promise<void> {
-    const agent = this.#cluster.site.node(through)
+    const agent = this.#site.node(through)
     const startMs = performance.now()
     let isDone = false
     let slowestMs = 0
@@ -195,7 +207,7 @@ class Stages {
 
   /** @returns whether it was acknowledged */
   async #write(through: string, deadlineMs: number): Promise<boolean> {
-    const { client } = this.#cluster.site.node(through)
+    const { client } = this.#site.node(through)
     const first = ++this.#writes
     await appendNumbers([client], this.#ledger, { first, count: 1, inFlight: 1, deadlineMs, whileDegraded: 'wait' })
     return this.#ledger.acknowledged.has(first)

@@ -21,12 +21,12 @@ services:
 export class Churn implements Workload {
   readonly nodes = 1
   readonly failures: string[] = []
-  readonly #cluster: Site
+  readonly #site: Site
   readonly #perRound: number
   #replicas = 0
 
   constructor(site: Site, replicasPerRound: number) {
-    this.#cluster = site
+    this.#site = site
     this.#perRound = replicasPerRound
   }
 
@@ -35,9 +35,9 @@ export class Churn implements Workload {
   }
 
   async start(): Promise<void> {
-    const { file } = new Shop(this.#cluster.directory)
+    const { file } = new Shop(this.#site.directory)
     writeFileSync(file, COMPOSE)
-    expectOk(await applyFile(this.#cluster, file, ['--yes']))
+    expectOk(await applyFile(this.#site, file, ['--yes']))
   }
 
   steps(): Steps {
@@ -50,8 +50,8 @@ export class Churn implements Workload {
 
   /** One replica stays, so that the hypervisor never sleeps, which would end its process. */
   async #pass(count: number): Promise<void> {
-    for (const wanted of [1 + count, 1]) await this.#cluster.run('app scale', APP, `web=${wanted}`, '--yes')
-    const guests = join(this.#cluster.living.dataDir, 'roles/hypervisor/guests')
+    for (const wanted of [1 + count, 1]) await this.#site.run('app scale', APP, `web=${wanted}`, '--yes')
+    const guests = join(this.#site.living.dataDir, 'roles/hypervisor/guests')
     await until('the removal of the replicas', () => readdirSync(guests).length === 1)
     this.#replicas += count
   }

@@ -73,12 +73,12 @@ volumes: { data: {} }
 export class Team implements Workload {
   readonly nodes = NODES
   readonly failures: string[] = []
-  readonly #cluster: Site
+  readonly #site: Site
   readonly #project: string
   #requests = 0
 
   constructor(site: Site) {
-    this.#cluster = site
+    this.#site = site
     this.#project = dirname(new Shop(site.directory).file)
     const steps = ['FROM scratch', 'COPY busybox /bin/busybox', 'COPY busybox /bin/sh', 'COPY code /code']
     this.#write('image/Dockerfile.web', steps.join('\n'))
@@ -89,10 +89,10 @@ export class Team implements Workload {
   }
 
   async start(signal: AbortSignal): Promise<void> {
-    const repository = this.#cluster.path('repository')
+    const repository = this.#site.path('repository')
     mkdirSync(repository)
-    const { recoveryKey } = (await this.#cluster.json('secret rotate')).item
-    await this.#cluster.run('backup enable', repository, '--recovery-key-file', this.#write('key', recoveryKey))
+    const { recoveryKey } = (await this.#site.json('secret rotate')).item
+    await this.#site.run('backup enable', repository, '--recovery-key-file', this.#write('key', recoveryKey))
     await this.#deploy(0)
     void this.#sendRequests(signal)
   }
@@ -103,15 +103,15 @@ export class Team implements Workload {
       'the deployment': async () => await this.#deploy(round),
       ...(round % 2 === 0
         ? { 'the preview': async () => await this.#preview(`preview-${round}`) }
-        : { 'the command': async () => await this.#cluster.run(command) }),
-      'the backup': async () => await this.#cluster.run('app backup', APP),
+        : { 'the command': async () => await this.#site.run(command) }),
+      'the backup': async () => await this.#site.run('app backup', APP),
       'the job': async () => await this.#checkJob()
     }
   }
 
   /** Send two requests a second to the balancers in turn. */
   async #sendRequests(signal: AbortSignal): Promise<void> {
-    const addresses = balancersOf(this.#cluster)
+    const addresses = balancersOf(this.#site)
     for (; !signal.aborted; await pause(REQUEST_PAUSE_MS)) {
       const address = addresses[this.#requests++ % NODES] ?? ''
       const { status, body } = await get(address, WEB, `/cgi-bin/about/${this.#requests}`).catch(error => ({
@@ -124,19 +124,17 @@ export class Team implements Workload {
 
   async #deploy(round: number): Promise<void> {
     this.#write('image/code', randomBytes(LAYER_BYTES))
-    expectOk(await applyFile(this.#cluster, this.#write('compose.yaml', shopOf(round)), ['--yes']))
+    expectOk(await applyFile(this.#site, this.#write('compose.yaml', shopOf(round)), ['--yes']))
   }
 
   /** @param name - a new one each time, so that what is remembered by name piles up */
   async #preview(name: string): Promise<void> {
-    expectOk(
-      await applyFile(this.#cluster, this.#write('preview.yaml', previewOf(name)), ['--yes', '--expires', '10m'])
-    )
-    await this.#cluster.run('app remove', name, '--yes')
+    expectOk(await applyFile(this.#site, this.#write('preview.yaml', previewOf(name)), ['--yes', '--expires', '10m']))
+    await this.#site.run('app remove', name, '--yes')
   }
 
   async #checkJob(): Promise<void> {
-    const last = await until('a run', async () => (await jobRuns(this.#cluster, APP, JOB)).find(run => !isOpenRun(run)))
+    const last = await until('a run', async () => (await jobRuns(this.#site, APP, JOB)).find(run => !isOpenRun(run)))
     if (last.state !== 'succeeded') throw new Error(`run ${last.run} is ${last.state}: ${last.note}`)
   }
 
