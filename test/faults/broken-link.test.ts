@@ -5,8 +5,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Network } from '../rig/hosts/network.ts'
-import { Cleanup, expectOk, networkUnavailable, Site, until } from '../rig/index.ts'
+import { expectOk, networkUnavailable, Site, until } from '../rig/index.ts'
 
 const HOSTS = [...'abcde']
 
@@ -19,10 +18,8 @@ export const role = defineRole({
 `
 
 t.test('a cluster works around broken links, and names them', { skip: networkUnavailable() }, async t => {
-  const cleanup = new Cleanup()
-  t.teardown(() => cleanup.run())
-  const network = new Network(cleanup, HOSTS)
-  const site = new Site({ t, each: name => ({ address: network.address(name), prefix: network.prefix(name) }) })
+  const site = new Site({ t, network: { hosts: HOSTS } })
+  const { network } = site
   const roleOn = async (on: string, name: string) =>
     (await site.node(on).client.call('role-list')).items.find(role => role.name === name)
   await site.voters(3)
@@ -35,10 +32,10 @@ t.test('a cluster works around broken links, and names them', { skip: networkUna
   ] as const) {
     const file = join(directory, `${name}.ts`)
     writeFileSync(file, sourceOf(name, degraded))
-    expectOk(await site.a.try(`role enable ${file} --on ${nodes}`))
-    expectOk(await site.a.try(`role move ${name} ${nodes[0]}`))
+    await site.a.run(`role enable ${file} --on ${nodes}`)
+    await site.a.run(`role move ${name} ${nodes[0]}`)
   }
-  expectOk(await site.a.try('cp transfer a'))
+  await site.a.run('cp transfer a')
 
   // While `b` has a broken link too, no voter is a better leader.
   network.cut([

@@ -8,19 +8,18 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
 import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
-import { isAlive, until } from '../rig/index.ts'
-import { fleetWithSmallDisk } from '../rig/steps/small-disk.ts'
+import { isAlive, Site, until } from '../rig/index.ts'
 
 t.test('an agent that is down', { skip: imagesUnavailable('ext4') }, async t => {
-  const { site, image } = fleetWithSmallDisk(t)
+  const site = new Site({ t, each: name => (name === 'b' ? { diskMiB: 400 } : {}) })
+  t.teardown(() => site.stopProcesses())
   await site.voters(3)
   const b = site.b
   const firstLine = async (): Promise<string> => (await site.b.try('doctor')).stdout.split('\n')[0] ?? ''
-  const absence = async () =>
-    (await site.a.client.call('problem-list')).items.find(({ type }) => type === 'unreachable')
+  const absence = async () => (await site.a.problems('unreachable'))[0]
 
   await t.test('a read-only disk is named on its node, and on the others', async t => {
-    image.turnReadOnly()
+    site.b.disk.turnReadOnly()
     await site.a.run('config set members.failed never')
     await until('the end of b', async () => !isAlive(b.pid))
     t.match(await firstLine(), /failing +directory +the file system of \S+ is read-only/)
@@ -29,7 +28,7 @@ t.test('an agent that is down', { skip: imagesUnavailable('ext4') }, async t => 
     const { stdout } = await site.a.try('problems')
     t.match(stdout.split('\n')[1], /voter b is unreachable, because its agent has ended: the disk failed: .*EROFS/)
 
-    image.restore()
+    site.b.disk.restore()
     await site.b.run('agent start')
     site.b.adoptAgent()
     await until('the end of the problem', async () => (await absence()) === undefined)
@@ -57,12 +56,12 @@ t.test('an agent that is down', { skip: imagesUnavailable('ext4') }, async t => 
   })
 
   await t.test('what would keep it from starting comes before its last end', async t => {
-    const free = image.fill(0)
+    const free = site.b.disk.fill(0)
     t.match(await firstLine(), /failing +disk .*the disk is full/)
     free()
     chmodSync(join(b.dataDir, 'identity.key'), 0o644)
     t.match(await firstLine(), /failing +identity +identity.key has mode 644/)
-    image.cutPower()
+    site.b.disk.cutPower()
     t.match(await firstLine(), /failing +directory +the disk of \S+ fails/)
   })
 })

@@ -3,16 +3,14 @@
  * its volume, and any write to it blocks. Its process ends when the disk answers again.
  * Method: fsfreeze(8) on the file system of a member, which then gets SIGTERM, or is removed while the log grows.
  */
-import { existsSync, mkdirSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Image, imagesUnavailable } from '../rig/hosts/disk-image.ts'
-import { Cleanup, isAlive, type Node, runSystem, Site, unavailable, until } from '../rig/index.ts'
+import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { isAlive, type Node, Site, unavailable, until } from '../rig/index.ts'
 import { isServed } from '../rig/ports.ts'
 
 const MEGABYTES = 64
-const cleanup = new Cleanup()
-t.teardown(() => cleanup.run())
 
 const CASES: ReadonlyArray<readonly [title: string, stop: (agent: Node, site: Site) => unknown, commits?: number]> = [
   [
@@ -39,17 +37,7 @@ const CASES: ReadonlyArray<readonly [title: string, stop: (agent: Node, site: Si
 const skip = unavailable('fsfreeze') || imagesUnavailable('ext4')
 
 t.test('a member with a frozen file system', { skip }, async t => {
-  const image = new Image(cleanup, 'ext4', MEGABYTES)
-  const site = new Site({
-    each: name => {
-      if (name === 'a') return {}
-      const dataDir = join(image.path, name)
-      mkdirSync(dataDir, { mode: 0o700 })
-      return { dataDir }
-    }
-  })
-  cleanup.add(() => site.cleanup.run())
-  t.teardown(() => site.stop())
+  const site = new Site({ t, each: name => (name === 'a' ? {} : { diskMiB: MEGABYTES }) })
   await site.init('a')
   for (const [at, [title, stop, commits = 0]] of CASES.entries()) {
     await t.test(title, async t => {
@@ -61,8 +49,7 @@ t.test('a member with a frozen file system', { skip }, async t => {
       // Enough commits for the log to start its own thread, which then hangs in the frozen file system.
       for (let count = 0; count < commits; count++)
         await agent.client.log.append({ type: 'test.event', payload: count })
-      runSystem('fsfreeze', '--freeze', image.path)
-      const thaw = cleanup.add(() => runSystem('fsfreeze', '--unfreeze', image.path))
+      const thaw = agent.hangDisk()
       try {
         await site.a.run('log append --type test.event 1')
         await stop(agent, site)

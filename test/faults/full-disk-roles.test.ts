@@ -6,8 +6,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
-import { isAlive, until } from '../rig/index.ts'
-import { fleetWithSmallDisk } from '../rig/steps/small-disk.ts'
+import { isAlive, Site, until } from '../rig/index.ts'
 
 const roleWriting = (marker: string): string => `import { rmSync, writeFileSync } from 'node:fs'
 import { defineRole } from '@hivemind/role'
@@ -25,7 +24,8 @@ export const role = defineRole({
 `
 
 t.test('a role moves to a node whose disk is full, and away from it', { skip: imagesUnavailable('ext4') }, async t => {
-  const { site, image } = fleetWithSmallDisk(t)
+  const site = new Site({ t, each: name => (name === 'b' ? { diskMiB: 400 } : {}) })
+  t.teardown(() => site.stopProcesses())
   const a = await site.init('a')
   const b = await site.join('b', 'a')
   const code = site.path('code')
@@ -41,7 +41,7 @@ t.test('a role moves to a node whose disk is full, and away from it', { skip: im
   await drain('b', true)
   await site.a.run('role enable', code, '--in-place', '--on', 'a,b', '--timeout', '60s')
   await worksOn('a')
-  const giveBack = image.fill(0)
+  const giveBack = site.b.disk.fill(0)
   await drain('b', false)
   await drain('a', true)
   await until('the problem of the role', async () => !isAlive(b.pid) || /role marker .*ENOSPC/.test(await problems()))
@@ -51,7 +51,7 @@ t.test('a role moves to a node whose disk is full, and away from it', { skip: im
   giveBack()
   await worksOn('b')
 
-  const giveBackAgain = image.fill(0)
+  const giveBackAgain = site.b.disk.fill(0)
   await drain('a', false)
   await drain('b', true)
   await worksOn('a')

@@ -4,25 +4,17 @@
  * namespaces, whose addresses the test changes.
  */
 import t from 'tap'
-import { Network } from '../rig/hosts/network.ts'
-import { Cleanup, expectOk, type Node, networkUnavailable, run, Site, until } from '../rig/index.ts'
-
-const cleanup = new Cleanup()
+import { type Node, networkUnavailable, Site, until } from '../rig/index.ts'
 
 t.test('agents on hosts with real addresses', { skip: networkUnavailable() }, async t => {
-  t.teardown(() => cleanup.run())
-  const network = new Network(cleanup, ['a', 'b', 'c', 'cards', 'six', 'lone', 'nat'])
-  const site = new Site({
-    t,
-    cleanup,
-    each: name => ({ address: network.address(name), prefix: network.prefix(name) })
-  })
+  const site = new Site({ t, network: { hosts: ['a', 'b', 'c', 'cards', 'six', 'lone', 'nat'] } })
+  const { network } = site
 
   /** Run `init` or `join` on a host. */
   const create = async (name: string, words: readonly string[]): Promise<Node> => {
-    const { dataDir, prefix } = await site.add(name)
-    expectOk(await run([...words, '--name', name, '--data-dir', dataDir], undefined, { prefix }))
-    return site.node(name).adoptAgent()
+    const node = await site.add(name)
+    await node.run(words, '--name', name, { prefix: node.prefix })
+    return node.adoptAgent()
   }
   const addressOf = async (via: string, name: string): Promise<string | undefined> =>
     (await site.node(via).client.members()).find(member => member.name === name)?.addresses.join()

@@ -10,7 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { get } from '../rig/clients/load.ts'
 import { APP, Shop, WEB } from '../rig/fixtures/shop.ts'
-import { Cleanup, enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, until } from '../rig/index.ts'
 import { applyFile, appSite, appsUnavailable, containersOf, powerOff } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -25,12 +25,10 @@ type Node = (typeof NODES)[number]
 const SHORT_MS = 8_000
 const LONG_MS = 120_000
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
+const site = appSite({ t })
 const { network } = site
 const { file } = new Shop(site.directory)
 const ips = { a: network.ip('a'), b: network.ip('b') }
-t.teardown(() => cleanup.run())
 
 writeFileSync(
   file,

@@ -7,9 +7,8 @@ import t from 'tap'
 import { Site, until } from '../rig/index.ts'
 import { overlaps, RoleHolders } from '../torture/core/role-holders.ts'
 
-const site = new Site()
+const site = new Site({ t })
 const holders = new RoleHolders(site)
-t.teardown(() => site.stop())
 
 t.before(async () => {
   await site.voters(3)
@@ -17,13 +16,13 @@ t.before(async () => {
 })
 
 t.test('a role and its script stop before another node begins, even if agent and role are frozen', async t => {
-  const { pid } = site.node(holders.holder())
-  process.kill(pid, 'SIGSTOP')
+  const holder = site.node(holders.holder())
+  holder.freeze()
   process.kill(Number(holders.calls().at(-1)?.pid), 'SIGSTOP')
   try {
     t.comment(`${await holders.nextHolder()} ms without a holder`)
   } finally {
-    process.kill(pid, 'SIGCONT')
+    holder.thaw()
   }
   const { length } = holders.calls()
   await until('more calls of the new holder', async () => holders.calls().length > length + 100)

@@ -9,7 +9,7 @@ import { connect } from '@hivemind/api'
 import t from 'tap'
 import { obstacleOf, readHealth } from '../../packages/sdk/installer/src/upgrade/health.ts'
 import { HANGS, spoilSyncs, takes } from '../rig/hosts/spoiled-syncs.ts'
-import { expectOk, Site, unavailable, until } from '../rig/index.ts'
+import { Site, unavailable, until } from '../rig/index.ts'
 
 const LEASED_ROLE = `import { defineRole } from '@hivemind/role'
 export const role = defineRole({ name: 'leased', version: '1.0.0', holders: 'one', reconcile() {} })
@@ -32,11 +32,11 @@ async function upgradeObstacle(node: string): Promise<string | null> {
 t.test('syncs that take a second, and changes of the leader, raise no alarm', { skip }, async t => {
   await site.voters(3)
   await site.join('m', 'a')
-  expectOk(await site.a.try('cp transfer a'))
+  await site.a.run('cp transfer a')
   const end = await spoilSyncs(t, site.b.pid, takes(1_000))
   const alarms = new Set<string>()
   for (let second = 0; second < 45; second++) {
-    if (second % 15 === 7) expectOk(await site.a.try(`cp transfer ${second === 22 ? 'a' : 'c'}`))
+    if (second % 15 === 7) await site.a.run(`cp transfer ${second === 22 ? 'a' : 'c'}`)
     for (let count = 0; count < 10; count++) await Promise.all([append(), delay(100)])
     for (const node of 'abcm') {
       const { item, meta } = await site.node(node).client.call('status')
@@ -46,7 +46,7 @@ t.test('syncs that take a second, and changes of the leader, raise no alarm', { 
   }
   t.strictSame([...alarms], [])
   end()
-  expectOk(await site.a.try('cp transfer a'))
+  await site.a.run('cp transfer a')
 })
 
 t.test('the verdict is critical while no majority stores entries', { skip }, async t => {
@@ -63,8 +63,7 @@ t.test('the verdict is critical while no majority stores entries', { skip }, asy
 })
 
 t.test('a plain member whose disk hangs is behind, refuses a revoked token, and catches up', { skip }, async t => {
-  const itemOf = async (node: string, line: string) =>
-    JSON.parse(expectOk(await site.node(node).try(`${line} -o json`)).stdout).item
+  const itemOf = async (node: string, line: string) => (await site.node(node).json(line)).item
   const { token } = await itemOf('a', 'access-token create gone --permission viewer')
   const { url, certificate } = await itemOf('m', 'agent https on --listen 127.0.0.1:0')
   const remote = connect({ addr: url, certificate, token })
@@ -79,7 +78,7 @@ t.test('a plain member whose disk hangs is behind, refuses a revoked token, and 
   await delay(10_000)
   t.ok(await hasOrIsStale(small.index))
   for (let count = 0; count < 20; count++) await log.append({ type: 'test.event', payload: 'x'.repeat(200_000) })
-  expectOk(await site.a.try('access-token revoke gone'))
+  await site.a.run('access-token revoke gone')
   await until('the problem', async () =>
     (await site.a.try('problems')).stdout.includes('node m is behind the leader, because its disk hangs')
   )
@@ -94,7 +93,7 @@ t.test('a plain member whose disk hangs is behind, refuses a revoked token, and 
 t.test('a voter that stores nothing does not count, and can be removed', { skip }, async t => {
   const file = join(t.testdir(), 'leased.ts')
   writeFileSync(file, LEASED_ROLE)
-  for (const line of [`role enable ${file} --on b,m`, 'role move leased b']) expectOk(await site.a.try(line))
+  for (const line of [`role enable ${file} --on b,m`, 'role move leased b']) await site.a.run(line)
   t.equal(await upgradeObstacle('c'), null)
   await spoilSyncs(t, site.b.pid, HANGS)
   await append()
@@ -112,7 +111,7 @@ t.test('a voter that stores nothing does not count, and can be removed', { skip 
     const { items } = await site.node('m').client.call('role-list')
     return items.find(({ name }) => name === 'leased')?.here?.state === 'ready'
   })
-  expectOk(await site.a.try('cp remove b --yes'))
+  await site.a.run('cp remove b --yes')
   t.equal((await site.a.client.status()).quorum.voters, 2)
   await t.resolves(append())
   await until('b to stay behind as a plain member', async () =>

@@ -4,12 +4,9 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { expectOk, Site, until } from '../rig/index.ts'
+import { Site, until } from '../rig/index.ts'
 
-const site = new Site()
-t.teardown(async () => {
-  await site.stop()
-})
+const site = new Site({ t })
 
 const SOURCE = site.path('ledger.ts')
 const STARTS = site.path('starts')
@@ -39,13 +36,11 @@ export const role = defineRole({
 
 await site.voters(3)
 await site.a.run('role enable', SOURCE, '--timeout', '60s')
-const probe = expectOk(await site.a.try('task run ledger book --json'))
-const holder: string = JSON.parse(probe.stdout).item.ledger[0].by
+const probe = await site.a.run('task run ledger book --json')
+const holder: string = JSON.parse(probe).item.ledger[0].by
 const survivor = holder === 'a' ? 'b' : 'a'
 const { client } = site.node(survivor)
 
-const type = async (line: string, ...more: readonly string[]): Promise<string> =>
-  await site.node(survivor).run(line, ...more)
 const startsOf = (prefix: string): readonly string[] =>
   readFileSync(STARTS, 'utf8')
     .split('\n')
@@ -61,17 +56,17 @@ async function addOrders(ids: readonly string[]): Promise<void> {
 
 await t.test('a queue goes on in order on the next holder, with the runs of a cron job', async t => {
   await addOrders(ORDERS.slice(0, 20))
-  await type('task run ledger pay --id payment --detach -i', JSON.stringify({ hangsOn: holder }))
-  await type(`task run ledger book --id pinned --queue p --detach --on ${holder}`)
-  await type('cron add sums', '* * * * * *', 'ledger', 'book', '--queue', 'p')
+  await site.node(survivor).run('task run ledger pay --id payment --detach -i', JSON.stringify({ hangsOn: holder }))
+  await site.node(survivor).run(`task run ledger book --id pinned --queue p --detach --on ${holder}`)
+  await site.node(survivor).run('cron add sums', '* * * * * *', 'ledger', 'book', '--queue', 'p')
   await until('a tick', async () => (await client.call('cron-show', { params: { name: 'sums' } })).item.runs > 0)
-  await type('cron pause sums')
-  await type('cron run sums --detach')
+  await site.node(survivor).run('cron pause sums')
+  await site.node(survivor).run('cron run sums --detach')
   await until('both actions to hang', () => startsOf('order-9').length > 0 && startsOf('payment').length > 0)
   await site.node(holder).kill()
   await site.leader()
   await addOrders(ORDERS.slice(20))
-  await type('task wait order-39')
+  await site.node(survivor).run('task wait order-39')
   t.strictSame(startsOf('order'), [...ORDERS.slice(0, 10), ...ORDERS.slice(9)], 'only the interrupted one is repeated')
   t.equal(startsOf('sums').length, 2)
 })
@@ -91,7 +86,7 @@ await t.test('a task that has followed its role is listed under the node that ra
 
 await t.test('repeating an ID adds nothing, whether its task follows the role or is fixed to a node', async t => {
   for (const id of ['order-0', 'pinned']) {
-    t.match(await type(`task run ledger book --id ${id} --queue p --detach`), 'was added before')
+    t.match(await site.node(survivor).run(`task run ledger book --id ${id} --queue p --detach`), 'was added before')
   }
 })
 
@@ -100,9 +95,9 @@ await t.test('tasks that could not follow are problems until they are retried or
   const { stdout } = await site.node(survivor).try('problems')
   t.match(stdout, 'task pinned (ledger book) never ran')
   t.match(stdout, 'task payment (ledger pay) has no result')
-  await type('task retry pinned')
-  await type('task wait pinned')
-  await type('task cancel payment')
+  await site.node(survivor).run('task retry pinned')
+  await site.node(survivor).run('task wait pinned')
+  await site.node(survivor).run('task cancel payment')
   await until('their end', async () => (await lostTasks()).length === 0)
   t.strictSame([...startsOf('pinned'), ...startsOf('payment')], ['pinned', 'payment'], 'each has started once')
 })

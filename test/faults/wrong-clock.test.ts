@@ -3,31 +3,23 @@
  * roles, tokens and connections. Cron jobs run once on the days when clocks change. Method: real agents, each with a
  * system clock of its own by libfaketime.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
 import { clocksUnavailable } from '../rig/hosts/clock.ts'
-import { expectOk, Site, until } from '../rig/index.ts'
+import { Site, startSite, until } from '../rig/index.ts'
 
-const room = mkdtempSync(join(tmpdir(), 'hm-clock-'))
-const newFleet = (offset: string): Site => new Site({ each: () => ({ clock: offset }) })
-const site = newFleet('+0')
-t.teardown(async () => {
-  await site.stop()
-  rmSync(room, { recursive: true, force: true })
-})
+const site = new Site({ t, each: () => ({ clock: '+0' }) })
 
 const VOTERS = ['a', 'b', 'c']
 const logOf = (name: string): string => readFileSync(join(site.node(name).dataDir, 'agent.log'), 'utf8')
 const stepsOf = (name: string): number => logOf(name).split('the system clock stepped').length - 1
 const job = async () => (await site.a.client.call('cron-show', { params: { name: 'beat' } })).item
 const holders = async () => (await site.a.client.call('role-show', { params: { name: 'idle' } })).item.holding
-const ok = async (...words: readonly string[]) => expectOk(await site.a.try(words))
 
 async function enableRole(on: Site): Promise<void> {
-  const at = writeIdleRole(room)
+  const at = writeIdleRole(on.directory)
   await on.a.client.call('role-enable', { body: { source: { type: 'path', at } } }, { deadlineMs: 60_000 })
 }
 
@@ -37,8 +29,8 @@ t.test('system clocks that are wrong for some seconds change nothing', { skip },
   await site.voters(3)
   await site.join('d', 'a')
   await enableRole(site)
-  await ok('config', 'set', 'members.failed', 'remove-after=30m')
-  await ok('cron', 'add', 'beat', '* * * * * *', 'idle', 'rest', '--any', '--overlap', '--catch-up', 'all')
+  await site.a.run('config set members.failed remove-after=30m')
+  await site.a.run('cron add beat', '* * * * * *', 'idle', 'rest', '--any', '--overlap', '--catch-up', 'all')
   const token = await site.token(['--ttl', '20m'])
   await site.d.kill()
   const before = await until('three holders', async () => {
@@ -104,9 +96,8 @@ t.test('a job that names a time runs once on the days when clocks change', { ski
     ['2027-03-28', 'Sun 2027-03-28 03:00:00 GMT+2', 'Sun 2027-03-28 14:30:00 GMT+2'],
     ['2027-10-31', 'Sun 2027-10-31 02:30:00 GMT+2', 'Sun 2027-10-31 14:30:00 GMT+1']
   ] as const) {
-    const there = newFleet(`+${Math.round((Date.parse(`${day}T00:00:00Z`) - Date.now()) / 1_000)}`)
-    t.teardown(() => there.stop())
-    await there.init('a')
+    const clock = `+${Math.round((Date.parse(`${day}T00:00:00Z`) - Date.now()) / 1_000)}`
+    const there = await startSite({ t, nodes: { a: { clock } } })
     await enableRole(there)
     const words = ['named', '30 2,14 * * *', 'idle', 'rest', '--zone', 'Europe/Amsterdam']
     t.match(await there.a.run('cron add', ...words), `next run ${first}`)

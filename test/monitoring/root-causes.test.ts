@@ -12,9 +12,8 @@ import { json } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
-import { enterOwnNetwork, freePort, runSystem, type Site, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, freePort, runSystem, Site, unavailable, until } from '../rig/index.ts'
 import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
-import { fleetWithSmallDisk } from '../rig/steps/small-disk.ts'
 
 const skip = appsUnavailable() || unavailable('wg', 'wireguard-go') || imagesUnavailable('ext4')
 if (skip === false) {
@@ -69,7 +68,8 @@ async function expectCauseFirst(t: Test, site: Site, cause: string, symptom: str
 }
 
 t.test('a full disk comes before the route whose service is on its node', { skip }, async t => {
-  const { site, image } = fleetWithSmallDisk(t)
+  const site = new Site({ t, each: name => (name === 'b' ? { diskMiB: 400 } : {}) })
+  t.teardown(() => site.stopProcesses())
   await site.init('a')
   await site.join('b', 'a')
   const closed = await freePort()
@@ -78,7 +78,7 @@ t.test('a full disk comes before the route whose service is on its node', { skip
   await type(site, `service register shop --port ${closed} --check tcp:${closed}`, 'b')
   await type(site, 'route add shop.test --to service:shop')
   await listed(site, 'route/shop.test')
-  image.fill(0)
+  site.b.disk.fill(0)
   await expectCauseFirst(t, site, 'node/b', 'route/shop.test', '127.0.0.1')
 })
 

@@ -7,7 +7,7 @@
 import { Resolver } from 'node:dns/promises'
 import t from 'tap'
 import { get } from '../rig/clients/steady-clients.ts'
-import { Cleanup, enterOwnNetwork, expectOk, runSystem, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, runSystem, until } from '../rig/index.ts'
 import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -17,16 +17,13 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup, routers: [{ hosts: ['a'], kind: 'one-to-one' }, { hosts: ['b', 'c'] }] })
+const site = appSite({ t, routers: [{ hosts: ['a'], kind: 'one-to-one' }, { hosts: ['b', 'c'] }] })
 const { network } = site
 const entrance = network.publicIp('a')
-t.teardown(() => cleanup.run())
 
 /** @returns all that the command prints */
 async function type(node: string, line: string): Promise<string> {
-  const words = `${line} --timeout 60s`.split(' ')
-  const { stdout, stderr } = expectOk(await site.node(node).try(words, { prefix: network.prefix(node) }))
+  const { stdout, stderr } = expectOk(await site.node(node).try(line, { prefix: network.prefix(node) }))
   return stdout + stderr
 }
 

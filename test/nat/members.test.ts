@@ -7,24 +7,17 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Network } from '../rig/hosts/network.ts'
-import { Cleanup, expectOk, networkUnavailable, run, Site, until } from '../rig/index.ts'
+import { expectOk, networkUnavailable, run, Site, until } from '../rig/index.ts'
 
 const NODES = ['a', 'b', 'c', 'd']
-const cleanup = new Cleanup()
 
 t.test('members behind NAT', { skip: networkUnavailable() }, async t => {
-  t.teardown(() => cleanup.run())
   const routers = [
     { hosts: ['b'], subnet: '192.168.1' },
     { hosts: ['c', 'd'], subnet: '192.168.1' }
   ]
-  const network = new Network(cleanup, [...NODES, 'six'], undefined, routers)
-  const site = new Site({
-    t,
-    cleanup,
-    each: name => ({ address: network.address(name), prefix: network.prefix(name) })
-  })
+  const site = new Site({ t, network: { hosts: [...NODES, 'six'], routers } })
+  const { network } = site
 
   const type = async (name: string, line: string): Promise<string> =>
     await site.node(name).run(line, { prefix: network.prefix(name) })

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Cleanup, enterOwnNetwork, runSystem, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, runSystem, unavailable, until } from '../rig/index.ts'
 import { appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 import { imageArchive } from '../torture/mixed/workload.ts'
 
@@ -7,11 +7,7 @@ const skip = appsUnavailable() || unavailable('wg', 'qemu-system-x86_64')
 if (skip === false) enterOwnNetwork()
 
 t.test('guests move between a public node and one behind NAT', { skip }, async t => {
-  const cleanup = new Cleanup()
-  t.teardown(() => {
-    cleanup.run()
-  })
-  const site = appSite({ cleanup, routers: [{ hosts: ['b'] }] })
+  const site = appSite({ t, routers: [{ hosts: ['b'] }] })
   const { network } = site
   const importImage = async (name: string, content: Uint8Array): Promise<void> => {
     site.write(name, content)

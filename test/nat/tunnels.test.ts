@@ -1,41 +1,25 @@
-/**
- * Goal: all hypervisors get tunnels: `a` advertises a host name, `b` and `c` share a router, and `d` has the private
- * address of `b` behind another one. Method: each node pings the others in an encrypted network.
- *
- * Roles: hypervisor.
- */
-import { writeFileSync } from 'node:fs'
 import t from 'tap'
-import { Network } from '../rig/hosts/network.ts'
-import { Cleanup, expectOk, networkUnavailable, runSystem, Site, unavailable, until } from '../rig/index.ts'
+import { networkUnavailable, runSystem, Site, unavailable, until } from '../rig/index.ts'
 
 const NODES = ['a', 'b', 'c', 'd']
 const skip = networkUnavailable() || unavailable('wg', 'wireguard-go', 'ping')
 
 t.test('tunnels through NAT', { skip }, async t => {
-  const cleanup = new Cleanup()
-  t.teardown(() => cleanup.run())
   const routers = [
     { hosts: ['b', 'c'], subnet: '192.168.1' },
     { hosts: ['d'], subnet: '192.168.1' }
   ]
-  const network = new Network(cleanup, NODES, undefined, routers)
   const site: Site = new Site({
+    t,
+    network: { hosts: NODES, routers },
     each: name => {
-      const hostsFile = site.path(`hosts-${name}`)
-      writeFileSync(hostsFile, `${name === 'a' ? '127.0.1.1' : network.ip('a')} cloud.test\n`)
+      const hostsFile = site.write(`hosts-${name}`, `${name === 'a' ? '127.0.1.1' : network.ip('a')} cloud.test\n`)
       const mount = ['sh', '-c', 'mount --no-mtab --bind "$0" /etc/hosts && exec "$@"', hostsFile]
-      const prefix = [...network.prefix(name), 'unshare', '--mount', '--propagation', 'slave', ...mount]
-      return { address: network.address(name), prefix }
+      return { prefix: ['unshare', '--mount', '--propagation', 'slave', ...mount] }
     }
   })
-  cleanup.add(() => {
-    for (const { client } of site.nodes.values()) client.close()
-    network.killProcesses()
-    site.cleanup.run()
-  })
+  const { network } = site
   const { address, prefix, client } = await site.add('a')
-  const type = async (line: string) => expectOk(await site.a.try(line, { prefix }))
   const on = (name: string, line: string): string => runSystem(...network.prefix(name), ...line.split(' '))
   // With wireguard-go, `wg show all` would list the devices of every namespace.
   const peersOf = (name: string, field: string): string =>
@@ -46,10 +30,10 @@ t.test('tunnels through NAT', { skip }, async t => {
     return addresses.length === NODES.length
   }
 
-  await type(`init --name a --listen ${address} --advertise cloud.test:7400`)
+  await site.a.run(`init --name a --listen ${address} --advertise cloud.test:7400`, { prefix })
   site.a.adoptAgent()
   for (const name of NODES.slice(1)) await site.join(name, 'a')
-  await type('role enable hypervisor')
+  await site.a.run('role enable hypervisor', { prefix })
 
   await t.test('every pair has a tunnel before there is a network', async t => {
     const handshakesOf = (name: string) => peersOf(name, 'latest-handshakes').match(/\t[1-9]\d*$/gm)?.length
@@ -64,8 +48,8 @@ t.test('tunnels through NAT', { skip }, async t => {
   await t.test('a network spans all nodes, and setting it up keeps the learned endpoints', async t => {
     const learned = (): string[] => peersOf('a', 'endpoints').split('\n').sort()
     const before = learned()
-    await type('network add back 10.30.0.0/24 --encrypted')
-    await type('vm define idle --network back') // Nodes join only the networks that have a guest.
+    await site.a.run('network add back 10.30.0.0/24 --encrypted', { prefix })
+    await site.a.run('vm define idle --network back', { prefix }) // Nodes join only the networks that have a guest.
     await until('answers between all nodes', pingAll)
     t.strictSame(learned(), before)
   })
