@@ -8,8 +8,9 @@ import { type AppStatus, DEPLOYER, type RunStatus } from '@hivemind/contracts'
 import type { Rollout } from '../../../packages/roles/deployer/src/client/rollout/result.ts'
 import { skip as lacksNginx } from '../../../packages/roles/nginx/test/nginx.ts'
 import { unavailable } from '../cleanup.ts'
-import type { CommandResult } from '../commands.ts'
+import { type CommandResult, HIVEMIND } from '../commands.ts'
 import { cutsBetween } from '../hosts/network.ts'
+import type { Node } from '../node.ts'
 import { containersBelow, endContainers, unmountBelow } from '../processes.ts'
 import { type NetworkOptions, Site, type SiteOptions } from '../site.ts'
 
@@ -19,7 +20,7 @@ const OWN = 'client'
 export const appsUnavailable = (): string | false =>
   unavailable('ip', 'nft', 'nsenter', 'busybox', 'runc', 'conmon', 'dnsmasq', 'buildah', 'mkfs.ext4') || lacksNginx
 
-interface Options extends Pick<SiteOptions, 't' | 'cleanup'>, Omit<NetworkOptions, 'hosts'> {
+interface Options extends Pick<SiteOptions, 't' | 'cleanup' | 'timeout'>, Omit<NetworkOptions, 'hosts'> {
   /** The program of another checkout. */
   readonly hivemind?: string | undefined
 }
@@ -27,11 +28,16 @@ interface Options extends Pick<SiteOptions, 't' | 'cleanup'>, Omit<NetworkOption
 /** It has no nodes yet. */
 export function appSite({ own = OWN, routers, hivemind, ...options }: Options): Site {
   const network = { hosts: [...HOSTS, OWN], own, routers }
-  const site = new Site({ ...options, network, each: () => ({ hivemind }), timeout: '60s' })
+  const site = new Site({ timeout: '60s', ...options, network, each: () => ({ hivemind }) })
   const storage = site.path('storage')
   const settings = `[storage]\ndriver = "vfs"\ngraphroot = "${storage}"\nrunroot = "${storage}-run"\n`
   site.commandEnv['CONTAINERS_STORAGE_CONF'] = site.write('storage.conf', settings) // For the images of buildah.
   return site
+}
+
+/** From now on, a node of an older release types its commands with the program of this checkout. */
+export function upgradeCommands(node: Node): void {
+  Object.assign(node, { hivemind: HIVEMIND })
 }
 
 /** The addresses of the balancers. */

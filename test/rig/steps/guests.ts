@@ -33,14 +33,14 @@ export interface Guest {
   readonly problem: string
 }
 
-interface Options extends Pick<SiteOptions, 't' | 'cleanup' | 'each'> {
+interface Options extends Pick<SiteOptions, 't' | 'cleanup' | 'each' | 'timeout'> {
   /** The host on which this process runs. */
   readonly own?: string
 }
 
 /** It has no nodes until `startGuestHosts`. */
 export function guestSite({ own, ...options }: Options): Site {
-  const site = new Site({ ...options, network: { hosts: HOSTS, own }, timeout: '60s' })
+  const site = new Site({ timeout: '60s', ...options, network: { hosts: HOSTS, own } })
   site.cleanup.add(() => {
     for (const pid of guestProcesses(site)) sendSignal(pid, 'SIGKILL')
   })

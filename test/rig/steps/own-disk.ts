@@ -1,5 +1,5 @@
 /** For scenarios about disk space: the node `a` on a disk of its own, and an image to fill it with. */
-import { mkdirSync, readFileSync, statfsSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { dockerArchive } from '../../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { runSystem } from '../cleanup.ts'
@@ -28,15 +28,11 @@ export function freeMiBOf(site: Site): number {
 
 /** Import BusyBox as the image `tools`. */
 export async function importTools(site: Site): Promise<void> {
-  const archive = site.path('tools.tar')
-  writeFileSync(
-    archive,
-    dockerArchive({}, [
-      [
-        { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
-        { type: 'link', name: 'bin/sh', text: 'busybox' }
-      ]
-    ])
-  )
-  await site.run('image import tools', archive)
+  const archive = dockerArchive({}, [
+    [
+      { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
+      { type: 'link', name: 'bin/sh', text: 'busybox' }
+    ]
+  ])
+  await site.run('image import tools', site.write('tools.tar', archive))
 }
