@@ -8,7 +8,7 @@
 import { writeFileSync } from 'node:fs'
 import t from 'tap'
 import { canGrowMounted } from '../../packages/roles/hypervisor/src/hypervisor/volumes/formats/ext4.ts'
-import { enterOwnNetwork, expectOk, run, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
 import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { freeMiBOf, importTools, initOnDisk } from '../rig/steps/own-disk.ts'
 
@@ -38,8 +38,7 @@ const site = appSite({ t })
 const file = site.path('compose.yaml')
 
 async function inside(app: string, service: string, line: string): Promise<string> {
-  const words = ['app', 'exec', app, service, '--data-dir', site.living.dataDir, '--timeout', '60s']
-  return expectOk(await run([...words, '--', 'sh', '-c', `exec 2>&1; ${line}`])).stdout.trim()
+  return (await site.run(`app exec ${app} ${service} -- sh -c`, `exec 2>&1; ${line}`)).trim()
 }
 
 t.before(async () => {

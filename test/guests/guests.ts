@@ -7,7 +7,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { expectOk, type Node, Site, until } from '../rig/index.ts'
+import { expectOk, type Node, type Site, until } from '../rig/index.ts'
 
 const DRIVER = fileURLToPath(import.meta.resolve('../../packages/roles/hypervisor/test/support/killing-driver.ts'))
 const NAME = 'web'
@@ -65,125 +65,122 @@ export const killsOf = ({ steps }: Verb): readonly Kill[] => [
   { when: 'after', step: 'the order', victim: 'placement' }
 ]
 
-export class GuestCluster {
-  readonly site = new Site()
-  #id = ''
+export async function startHypervisors(site: Site): Promise<void> {
+  await site.voters(3)
+  const settings = { drivers: { sleeper: DRIVER }, port: 0, shutdownSeconds: 10 }
+  await site.a.run('role enable hypervisor --config', JSON.stringify(settings))
+}
 
-  async start(): Promise<void> {
-    await this.site.voters(3)
-    const settings = { drivers: { sleeper: DRIVER }, port: 0, shutdownSeconds: 10 }
-    await this.site.a.run('role enable hypervisor --config', JSON.stringify(settings))
-  }
+/** Define a guest, or a new one after the last was removed. @returns its ID */
+export async function defineGuest(site: Site): Promise<string> {
+  return (await site.a.json(`resource create vm ${NAME} -d {"driver":"sleeper"}`)).item.resource.id
+}
 
-  /** Define a guest, or a new one after the last was removed. */
-  async define(): Promise<void> {
-    const words = ['resource', 'create', 'vm', NAME, '-d', JSON.stringify({ driver: 'sleeper' }), '-o', 'json']
-    const { stdout } = expectOk(await this.site.a.try(words))
-    this.#id = (JSON.parse(stdout) as { item: { resource: { id: string } } }).item.resource.id
+/** Order something, kill a process meanwhile, and wait until everything is as ordered. @returns what is wrong */
+export async function carryOut(
+  site: Site,
+  guestId: string,
+  { name, order }: Verb,
+  kill: Kill | null
+): Promise<readonly string[]> {
+  const agents = [...site.nodes.values()]
+  const {
+    definition: before,
+    parent,
+    ids
+  } = await until('an agent that answers', async () => {
+    await startKilledAgents(site) // The last kill may have come after the guest was as ordered.
+    const members = await living(site).client.members()
+    return { ...(await readGuest(site)), ids: new Map(members.map(member => [member.name, member.id])) }
+  })
+  const nextNode = agents.map(agent => ids.get(agent.name) ?? '').find(id => id !== parent) ?? ''
+  const change = order(before, nextNode)
+  if (kill !== null && kill.victim !== 'placement')
+    for (const agent of agents) arm(agent, `${kill.when} ${kill.step} ${kill.victim}`)
+  const holder = kill?.victim === 'placement' ? await placementHolder(site) : null
+  await writeOrder(site, change)
+  if (holder !== null) await site.node(holder).restart()
+  try {
+    return await until(
+      `the guest to be as ordered: ${name}`,
+      async () => {
+        await startKilledAgents(site)
+        const problems = await problemsOf(site, guestId)
+        return problems.length === 0 ? problems : Promise.reject(new Error(problems.join('; ')))
+      },
+      120_000
+    )
+  } catch (error) {
+    return [`${name}: ${((error as Error).cause as Error | undefined)?.message ?? String(error)}`]
   }
+}
 
-  /** Order something, kill a process meanwhile, and wait until everything is as ordered. @returns what is wrong */
-  async carryOut({ name, order }: Verb, kill: Kill | null): Promise<readonly string[]> {
-    const agents = [...this.site.nodes.values()]
-    const {
-      definition: before,
-      parent,
-      ids
-    } = await until('an agent that answers', async () => {
-      await this.restart() // The last kill may have come after the guest was as ordered.
-      const members = await this.#living().client.members()
-      return { ...(await this.#read()), ids: new Map(members.map(member => [member.name, member.id])) }
-    })
-    const nextNode = agents.map(agent => ids.get(agent.name) ?? '').find(id => id !== parent) ?? ''
-    const change = order(before, nextNode)
-    if (kill !== null && kill.victim !== 'placement')
-      for (const agent of agents) this.#arm(agent, `${kill.when} ${kill.step} ${kill.victim}`)
-    const holder = kill?.victim === 'placement' ? await this.#holder() : null
-    await this.#order(change)
-    if (holder !== null) {
-      await this.site.node(holder).restart()
-    }
-    try {
-      return await until(
-        `the guest to be as ordered: ${name}`,
-        async () => {
-          await this.restart()
-          const problems = await this.#problems()
-          return problems.length === 0 ? problems : Promise.reject(new Error(problems.join('; ')))
-        },
-        120_000
-      )
-    } catch (error) {
-      return [`${name}: ${((error as Error).cause as Error | undefined)?.message ?? String(error)}`]
-    }
-  }
+export async function removeGuest(site: Site): Promise<void> {
+  await site.a.run('resource remove', `vm/${NAME}`, '--yes')
+}
 
-  async remove(): Promise<void> {
-    await this.site.a.run('resource remove', `vm/${NAME}`, '--yes')
-  }
+export async function startKilledAgents(site: Site): Promise<void> {
+  for (const node of site.nodes.values()) if (!isRunning(node.pid)) await node.start()
+}
 
-  async restart(): Promise<void> {
-    for (const { name, pid } of this.site.nodes.values()) if (!isRunning(pid)) await this.site.node(name).start()
-  }
+/** Unlike `site.living`, this notices an agent that the driver has killed. */
+function living(site: Site): Node {
+  const found = [...site.nodes.values()].find(({ pid }) => isRunning(pid))
+  if (found === undefined) throw new Error('no agent is running')
+  return found
+}
 
-  #living(): Node {
-    const found = [...this.site.nodes.values()].find(({ pid }) => isRunning(pid))
-    if (found === undefined) throw new Error('no agent is running')
-    return found
-  }
+async function readGuest(
+  site: Site
+): Promise<{ readonly definition: Definition; readonly parent: string; readonly version: number }> {
+  const { items } = await living(site).client.call('resource-list', { query: { kind: 'vm' } })
+  const [row] = items
+  if (row === undefined) throw new Error('there is no guest')
+  return row as unknown as { definition: Definition; parent: string; version: number }
+}
 
-  async #read(): Promise<{ readonly definition: Definition; readonly parent: string; readonly version: number }> {
-    const { items } = await this.#living().client.call('resource-list', { query: { kind: 'vm' } })
-    const [row] = items
-    if (row === undefined) throw new Error('there is no guest')
-    return row as unknown as { definition: Definition; parent: string; version: number }
-  }
+/** A compare-and-set, which starts over if `placement` has changed something else since the read. */
+async function writeOrder(site: Site, change: object): Promise<void> {
+  await until('the order to be written', async () => {
+    const { definition, version } = await readGuest(site)
+    const changed = JSON.stringify({ ...definition, ...change })
+    return expectOk(await living(site).try(`resource change vm/${NAME} --from ${version} -d`, changed))
+  })
+}
 
-  /** A compare-and-set, which starts over if `placement` has changed something else since the read. */
-  async #order(change: object): Promise<void> {
-    await until('the order to be written', async () => {
-      const { definition, version } = await this.#read()
-      const words = ['resource', 'change', `vm/${NAME}`, '--from', String(version), '-d']
-      return expectOk(
-        await this.site.node(this.#living().name).try(words, JSON.stringify({ ...definition, ...change }))
-      )
-    })
-  }
+async function placementHolder(site: Site): Promise<string | null> {
+  const { items } = await living(site).client.call('role-list')
+  return items.find(({ name }) => name === 'placement')?.holding[0]?.name ?? null
+}
 
-  async #holder(): Promise<string | null> {
-    const { items } = await this.#living().client.call('role-list')
-    return items.find(({ name }) => name === 'placement')?.holding[0]?.name ?? null
-  }
+function arm({ dataDir }: Node, text: string): void {
+  const directory = join(dataDir, 'roles/hypervisor/disks')
+  if (existsSync(directory)) writeFileSync(join(directory, 'kill'), text)
+}
 
-  #arm({ dataDir }: Node, text: string): void {
-    const directory = join(dataDir, 'roles/hypervisor/disks')
-    if (existsSync(directory)) writeFileSync(join(directory, 'kill'), text)
+/** One guest, one disk, both on the node that the log names. */
+async function problemsOf(site: Site, guestId: string): Promise<readonly string[]> {
+  const {
+    definition: { wanted, run, install, installed = false, moveTo = '' },
+    parent
+  } = await readGuest(site)
+  const members = await living(site).client.members()
+  const problems = [
+    ...(moveTo === '' ? [] : ['it still moves']),
+    ...(installed && parent === '' ? ['it has no node'] : [])
+  ]
+  for (const { name, dataDir } of site.nodes.values()) {
+    const isThere = members.find(({ id }) => id === parent)?.name === name
+    const runs = runsOf(join(dataDir, 'roles/hypervisor/guests', guestId), guestId)
+    const expected = isThere && wanted === 'running' ? String(run) : ''
+    if (runs !== expected) problems.push(`${name} runs it for "${runs}", expected "${expected}"`)
+    const disk = readOptional(join(dataDir, 'roles/hypervisor/disks', guestId, 'root'))
+    const content = isThere && installed ? `${guestId} ${install}` : ''
+    if (disk !== content) problems.push(`${name} has the disk "${disk}", expected "${content}"`)
   }
-
-  /** One guest, one disk, both on the node that the log names. */
-  async #problems(): Promise<readonly string[]> {
-    const {
-      definition: { wanted, run, install, installed = false, moveTo = '' },
-      parent
-    } = await this.#read()
-    const members = await this.#living().client.members()
-    const problems = [
-      ...(moveTo === '' ? [] : ['it still moves']),
-      ...(installed && parent === '' ? ['it has no node'] : [])
-    ]
-    for (const { name, dataDir } of this.site.nodes.values()) {
-      const isThere = members.find(({ id }) => id === parent)?.name === name
-      const runs = runsOf(join(dataDir, 'roles/hypervisor/guests', this.#id), this.#id)
-      const expected = isThere && wanted === 'running' ? String(run) : ''
-      if (runs !== expected) problems.push(`${name} runs it for "${runs}", expected "${expected}"`)
-      const disk = readOptional(join(dataDir, 'roles/hypervisor/disks', this.#id, 'root'))
-      const content = isThere && installed ? `${this.#id} ${install}` : ''
-      if (disk !== content) problems.push(`${name} has the disk "${disk}", expected "${content}"`)
-    }
-    const count = processesOf(this.#id)
-    if (count > 1) problems.push(`${count} processes of it`)
-    return problems
-  }
+  const count = processesOf(guestId)
+  if (count > 1) problems.push(`${count} processes of it`)
+  return problems
 }
 
 const isRunning = (pid: number): boolean =>

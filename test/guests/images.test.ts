@@ -27,7 +27,7 @@ if (skip !== false) {
   process.exit()
 }
 
-const site = new Site()
+const site = new Site({ timeout: '60s' })
 const { directory } = site
 const port = await freePort()
 const proxy = await new CountingProxy(() => port).listen()
@@ -37,20 +37,18 @@ t.teardown(async () => {
   await site.stop()
 })
 
-const onVoter = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
 const as = async (person: string, ...words: readonly string[]): Promise<CommandResult> =>
   await run([...words, '--timeout', '60s'], undefined, { env: { HOME: join(directory, person) } })
-const hashOf = async (name: string): Promise<string> =>
-  JSON.parse(await onVoter('image', 'show', name, '-o', 'json')).item.sha256
+const hashOf = async (name: string): Promise<string> => (await site.a.json('image show', name)).item.sha256
 
 t.test('a cluster, and the laptops of an operator and an admin', async () => {
   await site.init('a')
   await site.join('b', 'a')
-  await onVoter('agent', 'https', 'on', '--listen', `127.0.0.1:${port}`)
-  await onVoter('role', 'enable', 'hypervisor', '--on', 'b', '--config', '{"reservedMiB":0,"port":0}')
+  await site.a.run('agent https on --listen', `127.0.0.1:${port}`)
+  await site.a.run('role enable hypervisor --on b --config {"reservedMiB":0,"port":0}')
   for (const person of ['operator', 'admin']) {
     mkdirSync(join(directory, person))
-    const { item } = JSON.parse(await onVoter('person', 'add', person, '--permission', person, '-o', 'json'))
+    const { item } = await site.a.json('person add', person, '--permission', person)
     expectOk(await as(person, 'context', 'add', 'prod', item.link.replace(`:${port}/`, `:${proxy.port}/`)))
   }
   const base = [
@@ -59,7 +57,7 @@ t.test('a cluster, and the laptops of an operator and an admin', async () => {
   ]
   for (const tag of ['v1', 'v2', 'v3'])
     layout.tag(tag, layout.image([...base, randomLayer('app', MB)], { Cmd: ['/bin/busybox', 'sleep', '600'] }))
-  await until('the role placement', async () => await onVoter('image', 'list'))
+  await until('the role placement', async () => await site.a.run('image list'))
 })
 
 t.test('the archive of a new version is uploaded without the layers that the cluster has', async t => {
@@ -84,7 +82,7 @@ t.test('an OCI layout and its archive give the same image', async t => {
   expectOk(await as('operator', 'image', 'import', 'v3', layout.path, '--tag', 'v3'))
   const archive = join(directory, 'oci.tar')
   await runProgram('skopeo', ['--insecure-policy', 'copy', `oci:${layout.path}:v3`, `oci-archive:${archive}`])
-  await onVoter('image', 'import', 'same', archive)
+  await site.a.run('image import same', archive)
   t.equal(await hashOf('same'), await hashOf('v3'))
   t.match(await as('operator', 'image', 'import', 'x', directory), { stderr: /this directory is no OCI layout/ })
   t.match(await as('operator', 'image', 'import', 'x', `${archive}.none`), { code: 2, stderr: /cannot read/ })
@@ -109,7 +107,7 @@ t.test('an operator pulls with the password of the cluster, and starts the image
   const host = `127.0.0.1:${registry.port}`
   const pull = async (): Promise<CommandResult> => await as('operator', 'image', 'pull', `${host}/team/app:3`)
   t.match(await pull(), { stderr: /"plainHttp"/ })
-  await onVoter('role', 'update', 'hypervisor', '--set', `registries={"${host}":{"plainHttp":true}}`)
+  await site.a.run('role update hypervisor --set', `registries={"${host}":{"plainHttp":true}}`)
   t.match(await pull(), { stderr: /needs an account/ })
   const input = JSON.stringify({ auths: { [host]: { username: 'ann', password: 'secret' } } })
   await site.a.run('secret set registry-credentials --roles hypervisor', { input })
@@ -118,9 +116,8 @@ t.test('an operator pulls with the password of the cluster, and starts the image
     ['images', { stderr: /--grant registries/ }],
     ['registries', { code: 0 }]
   ] as const) {
-    const token = await onVoter(
-      'access-token',
-      'create',
+    const token = await site.a.run(
+      'access-token create',
       grant,
       '--permission=deployer',
       '--apps=shop',
@@ -132,7 +129,7 @@ t.test('an operator pulls with the password of the cluster, and starts the image
     t.match(await run(words, undefined, { env }), result, `a deployer with the grant ${grant}`)
   }
   t.equal(await hashOf('app-3'), await hashOf('v3'))
-  t.match(await onVoter('image', 'show', 'app-3'), `${host}/team/app:3@sha256:`)
+  t.match(await site.a.run('image show app-3'), `${host}/team/app:3@sha256:`)
   expectOk(await as('operator', 'vm', 'define', 'box', '--driver', 'container', '--image', 'app-3', '--memory', '32M'))
   t.match(await as('operator', 'vm', 'start', 'box'), { code: 0 })
 })

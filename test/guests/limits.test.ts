@@ -5,13 +5,15 @@
  *
  * Roles: deployer, hypervisor.
  */
-import { statSync, truncateSync, writeFileSync } from 'node:fs'
+
+import { statSync, truncateSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import t from 'tap'
 import { description } from '../../packages/roles/hypervisor/src/shared/archive.ts'
-import { Cleanup, enterOwnNetwork, expectOk, run, runSystem, until } from '../rig/index.ts'
+import { enterOwnNetwork, runSystem, until } from '../rig/index.ts'
 import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { freeMiBOf, importTools, initOnDisk } from '../rig/steps/own-disk.ts'
+import { execInside } from '../rig/steps/small-server.ts'
 
 const skip = appsUnavailable()
 if (skip !== false) {
@@ -39,32 +41,27 @@ volumes:
   files: {}
 `
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
-const pathOf = (name: string): string => site.path(name)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 async function inside(service: string, line: string): Promise<string> {
-  const words = ['app', 'exec', 'shop', service, '--data-dir', pathOf('a'), '--', 'sh', '-c', `exec 2>&1; ${line}`]
-  return expectOk(await run(words)).stdout.trim()
+  return await execInside(site, 'shop', service, `exec 2>&1; ${line}`)
 }
 
-const findProblem = async (cause: RegExp) =>
-  (await site.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause))
+const findProblem = async (cause: RegExp) => (await site.living.problems()).find(one => cause.test(one.cause))
 
 const problemWith = async (cause: RegExp) =>
   await until(`a problem with ${cause}`, async () => await findProblem(cause))
 
 t.before(async () => {
   await initOnDisk(site, '8G')
-  runSystem('fallocate', '--length', '2900M', pathOf('a/ballast'))
+  runSystem('fallocate', '--length', '2900M', site.path('a/ballast'))
   const reservedMiB = Math.floor(totalmem() / MIB) - GUESTS_MIB
   await site.run('role enable hypervisor --config', JSON.stringify({ reservedMiB }))
   // These sizes are the same on every kernel. `full-server.test.ts` has those of a new cluster.
   await site.run('role enable hivemind-deployer --set smallDisks=false')
   await importTools(site)
-  writeFileSync(pathOf('compose.yaml'), COMPOSE)
-  const { code, stderr } = await applyFile(site, pathOf('compose.yaml'), ['--yes'])
+  site.write('compose.yaml', COMPOSE)
+  const { code, stderr } = await applyFile(site, site.path('compose.yaml'), ['--yes'])
   if (code !== 0) throw new Error(stderr)
   await inside('db', 'echo first > /data/rows')
 })
@@ -102,7 +99,7 @@ t.test('the neighbour has kept running with its data and its space, and the log 
 
 t.test('the space that the problem names ends it, also after the volume has taken all that it may', async t => {
   const addedGiB = Number(/free or add (\d+) GiB/.exec((await problemWith(/cannot grow/)).cause)?.[1])
-  truncateSync(pathOf('a/ballast'), statSync(pathOf('a/ballast')).size - addedGiB * 1_024 * MIB)
+  truncateSync(site.path('a/ballast'), statSync(site.path('a/ballast')).size - addedGiB * 1_024 * MIB)
   await until('its growth', async () => freeMiBOf(site) < FLOOR_MIB + 128)
   await until('the end of the problem', async () => (await findProblem(/cannot grow/)) === undefined)
   t.ok(Number(/(\d+)%/.exec(await inside('filler', 'df /data | tail -1'))?.[1]) < 80)
@@ -110,7 +107,7 @@ t.test('the space that the problem names ends it, also after the volume has take
 
 t.test('an archive has the real size of the volume, and does not take the estimate for a limit', async t => {
   await inside('filler', 'rm /data/[0-9]* /data/large /data/rest')
-  const archive = pathOf('filler.tar.gz')
+  const archive = site.path('filler.tar.gz')
   await site.run('vm export shop.filler.1.1', archive)
   const { volumes, definition } = description.parse(JSON.parse(runSystem('tar', '-xOf', archive, 'guest.json')))
   t.ok(Number(volumes[0]?.sizeMiB) > 2_048)

@@ -5,12 +5,12 @@
  *
  * Roles: deployer, hypervisor.
  */
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { commandLineOf, run as runProgram } from '@hivemind/system'
 import t from 'tap'
 import { ARCHIVE_FILES } from '../../packages/roles/hypervisor/src/shared/archive.ts'
-import { Cleanup, enterOwnNetwork, expectOk, run, runSystem, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, run, runSystem, until } from '../rig/index.ts'
 import { applyFile, appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 import { freeMiBOf, importTools, initOnDisk } from '../rig/steps/own-disk.ts'
 
@@ -45,17 +45,14 @@ volumes:
 `
 const PAIR = `${BASE}services: { web: *base, worker: *base }\n`
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
-const pathOf = (name: string): string => site.path(name)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 const freeMiB = (): number => freeMiBOf(site)
 
-const leaveOnlyFloor = (): unknown => runSystem('fallocate', '-l', `${freeMiB() - FLOOR_MIB}M`, pathOf('a/ballast'))
+const leaveOnlyFloor = (): unknown => runSystem('fallocate', '-l', `${freeMiB() - FLOOR_MIB}M`, site.path('a/ballast'))
 
 function diskSizes(): readonly number[] {
-  const directory = pathOf('a/roles/hypervisor/disks/shared-disks')
+  const directory = site.path('a/roles/hypervisor/disks/shared-disks')
   return readdirSync(directory)
     .map(name => statSync(join(directory, name)).size / MIB)
     .sort()
@@ -65,14 +62,14 @@ const awaitDisks = async (sizes: readonly number[]): Promise<unknown> =>
   await until(`shared disks of [${sizes}] MiB`, async () => diskSizes().join() === sizes.join())
 
 async function apply(app: string, file: string, ...words: readonly string[]): Promise<void> {
-  writeFileSync(pathOf('compose.yaml'), `name: ${app}\n${file}`)
-  expectOk(await applyFile(site, pathOf('compose.yaml'), ['--yes', ...words]))
+  site.write('compose.yaml', `name: ${app}\n${file}`)
+  expectOk(await applyFile(site, site.path('compose.yaml'), ['--yes', ...words]))
 }
 
 /** The node notices by itself that the ballast is gone. */
 async function awaitRoom(): Promise<void> {
-  writeFileSync(pathOf('next.yaml'), `name: next\n${PAIR}`)
-  await until('room for one more', async () => (await site.try('plan -f', pathOf('next.yaml'))).code === 0)
+  site.write('next.yaml', `name: next\n${PAIR}`)
+  await until('room for one more', async () => (await site.try('plan -f', site.path('next.yaml'))).code === 0)
 }
 
 /** Run a line in each replica whose name has a prefix. This uses runc, so that it also works without the agent. */
@@ -93,7 +90,7 @@ async function inside(prefix: string, line: string, count = Infinity): Promise<r
 /** Wait for a problem, and type the restart that it advises. */
 async function followAdvice(cause: RegExp): Promise<void> {
   const problem = await until(`a problem with ${cause}`, async () =>
-    (await site.living.client.call('problem-list', {})).items.find(one => cause.test(one.cause))
+    (await site.living.problems()).find(one => cause.test(one.cause))
   )
   const [command = ''] = /app restart \S+ \S+/.exec(`${problem.cause} ${problem.remedy}`) ?? []
   await site.run(command)
@@ -131,13 +128,13 @@ t.test('a full disk is a problem, and new replicas get another disk on a node th
   t.strictSame(await inside('shop.web.2.', 'echo new >> /mine; cat /mine'), ['new', 'new'])
   await site.run('app scale shop webhooks=0')
   await awaitDisks([1_024])
-  rmSync(pathOf('a/ballast'))
+  rmSync(site.path('a/ballast'))
 })
 
 t.test('an archive has the files of its replica', async t => {
-  await site.run('vm export shop.web.2.1', pathOf('web.tar.gz'))
+  await site.run('vm export shop.web.2.1', site.path('web.tar.gz'))
   const read = `tar -xOf "$0" ${ARCHIVE_FILES.root} | tar -xO ./mine`
-  t.equal(runSystem('sh', '-c', read, pathOf('web.tar.gz')).trim(), 'new')
+  t.equal(runSystem('sh', '-c', read, site.path('web.tar.gz')).trim(), 'new')
 })
 
 t.test('a disk grows with its files, and restarts no other application', async t => {
@@ -156,10 +153,10 @@ t.test('a disk grows with its files, and restarts no other application', async t
 t.test('a grown disk that a neighbour keeps is a problem, whose remedy frees it', async () => {
   leaveOnlyFloor()
   await site.run('app restart blog web')
-  runSystem('fallocate', '-l', `${freeMiB() - 768}M`, pathOf('a/more')) // Only the open disk can take a replica now.
+  runSystem('fallocate', '-l', `${freeMiB() - 768}M`, site.path('a/more')) // Only the open disk can take a replica now.
   await followAdvice(/worker.* keeps a shared disk that has grown to 2.0 GiB/)
   await awaitDisks([1_024, 1_024])
-  for (const name of ['a/ballast', 'a/more']) rmSync(pathOf(name))
+  for (const name of ['a/ballast', 'a/more']) rmSync(site.path(name))
 })
 
 t.test('the previews of a deployer share one disk, which does not grow and is not that of production', async t => {
@@ -170,11 +167,11 @@ t.test('the previews of a deployer share one disk, which does not grow and is no
   } = await site.living.client.call('https-set', { body })
   const scope = ['--permission', 'deployer', '--apps', 'pr-*', '--grant', 'images']
   const token = await site.run('access-token create ci', ...scope)
-  const env = { HOME: pathOf('runner'), HIVEMIND_TOKEN: token.trim() }
+  const env = { HOME: site.path('runner'), HIVEMIND_TOKEN: token.trim() }
   const ci = async (...words: readonly string[]): Promise<unknown> => expectOk(await run(words, undefined, { env }))
   await ci('context', 'add', 'ci', `${url}/#${pin}`)
-  writeFileSync(pathOf('preview.yaml'), `${BASE}services: { web: *base }`)
-  for (const app of ['pr-1', 'pr-2']) await ci('apply', '-f', pathOf('preview.yaml'), '-p', app, '--expires', '1d')
+  site.write('preview.yaml', `${BASE}services: { web: *base }`)
+  for (const app of ['pr-1', 'pr-2']) await ci('apply', '-f', site.path('preview.yaml'), '-p', app, '--expires', '1d')
   await inside('pr-1', FILL)
   t.strictSame(diskSizes(), [1_024, 1_024, 1_024])
   t.strictSame(await inside('blog', 'fallocate -l 64M /more && echo ok'), ['ok', 'ok'])

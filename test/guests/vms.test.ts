@@ -9,7 +9,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
-import { Cleanup, runSystem, until } from '../rig/index.ts'
+import { runSystem, until } from '../rig/index.ts'
 import {
   askGuest,
   awaitAnswer,
@@ -27,13 +27,10 @@ if (skip !== false) {
   process.exit()
 }
 
-const cleanup = new Cleanup()
-const site = guestSite({ cleanup })
+const site = guestSite({ t })
 const { network } = site
 t.teardown(async () => {
   for (const name of ['web', 'twin', 'db', 'copy', 'box']) await site.a.try('vm stop', name)
-  await site.stop()
-  cleanup.run()
 })
 
 /** Ping a guest five times a second until the returned function is called. @returns how many pings were lost */
