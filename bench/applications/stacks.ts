@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { Docker, installDocker } from '../../test/docker/engines/docker.ts'
 import type { Engine } from '../../test/docker/engines/engine.ts'
-import { Hivemind } from '../../test/docker/engines/hivemind.ts'
+import { Hivemind, startEngineSite } from '../../test/docker/engines/hivemind.ts'
 import { deployStack, projectOf, STACKS, type Stack } from '../../test/docker/stacks/stacks.ts'
 import { buildImage } from '../../test/rig/fixtures/images/debian-images.ts'
 import { Cleanup, enterOwnNetwork } from '../../test/rig/index.ts'
@@ -55,7 +55,8 @@ if (values.engine === 'docker') installDocker()
 enterOwnNetwork()
 const cleanup = new Cleanup()
 try {
-  const engine = await (values.engine === 'docker' ? Docker : Hivemind).start(cleanup)
+  const engine =
+    values.engine === 'docker' ? await Docker.start(cleanup) : new Hivemind(await startEngineSite({ cleanup }))
   for (const [image, archive] of archives) await engine.importImage(image, archive)
   // The stacks run side by side, since a deployment mostly waits.
   const counts = await Promise.all(

@@ -4,15 +4,14 @@
  *
  * Roles: certificates, deployer, hypervisor, nginx.
  */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { buildImage } from '../rig/fixtures/images/debian-images.ts'
-import { Cleanup, enterOwnNetwork, unavailable } from '../rig/index.ts'
+import { enterOwnNetwork, unavailable } from '../rig/index.ts'
 import { appsUnavailable } from '../rig/steps/applications.ts'
 import { DIFFERING, RECORDED } from './differences.ts'
-import { Hivemind } from './engines/hivemind.ts'
+import { Hivemind, startEngineSite } from './engines/hivemind.ts'
 import { Observer } from './observations.ts'
 import { deployStack, POSTGRES, projectOf } from './stacks/stacks.ts'
 import { Surroundings } from './surroundings.ts'
@@ -24,12 +23,10 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const directory = mkdtempSync(join(tmpdir(), 'hm-conformance-'))
-cleanup.add(() => rmSync(directory, { recursive: true }))
-const engine = await Hivemind.start(cleanup)
-const surroundings = await Surroundings.create(cleanup, directory)
-t.teardown(() => cleanup.run())
+const site = await startEngineSite({ t })
+const directory = mkdtempSync(site.path('conformance-'))
+const engine = new Hivemind(site)
+const surroundings = await Surroundings.create(site.cleanup, directory)
 
 t.test('at least 120 observations are recorded, and each listed difference is one', async t => {
   t.ok(Object.keys(RECORDED.observations).length >= 120)

@@ -5,11 +5,10 @@
  * Roles: deployer, hypervisor, nginx.
  */
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { buildImage, unpackPhp } from '../rig/fixtures/images/debian-images.ts'
-import { Cleanup, enterOwnNetwork, expectOk, run, runSystem, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, runSystem, unavailable, until } from '../rig/index.ts'
 import { applyFile, appSite, appStatus, appsUnavailable, balancersOf } from '../rig/steps/applications.ts'
 import { Docker, installDocker } from './engines/docker.ts'
 
@@ -22,11 +21,8 @@ installDocker()
 unpackPhp()
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const home = mkdtempSync(join(tmpdir(), 'hm-moving-in-'))
-cleanup.add(() => rmSync(home, { recursive: true }))
-const site = appSite({ cleanup })
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
+const home = mkdtempSync(site.path('moving-in-'))
 cpSync(join(import.meta.dirname, 'stacks/guest-book'), home, { recursive: true })
 chmodSync(`${home}/index.php`, 0o644)
 
@@ -43,14 +39,9 @@ const app = async (verb: string, ...words: readonly string[]) => await site.try(
 const visit = (query = ''): string =>
   runSystem('curl', '-sS', '-H', 'Host: blog.example.com', `http://${balancersOf(site)[0]}/${query}`).trim()
 
-async function inPhp(command: readonly string[]): Promise<string> {
-  const options = ['--data-dir', site.living.dataDir, '--timeout', '60s']
-  return expectOk(await run(['app', 'exec', 'blog', 'php', ...options, '--', ...command])).stdout
-}
-
 t.test('five commands move the stack', async t => {
   const host = { network: site.network, name: 'b' }
-  const docker = await Docker.start(cleanup, { host, storage: 'overlay2', hasOwnDisk: false })
+  const docker = await Docker.start(site.cleanup, { host, storage: 'overlay2', hasOwnDisk: false })
   await site.init('a')
   await site.run('role enable hypervisor')
   for (const name of ['mariadb', 'php', 'nginx'] as const) {
@@ -75,7 +66,7 @@ t.test('five commands move the stack', async t => {
   expectOk(await app('cp', '--archive', `${docker.directory}/data/volumes/blog_db/_data/.`, 'db:/var/lib/mysql'))
   expectOk(await app('start', '--wait', '3m'))
 
-  t.equal(await inPhp(LIST), files)
+  t.equal(await site.run('app exec blog php --', ...LIST), files)
   t.equal(visit('?name=cy'), 'ann=ann bob=bob cy=cy')
 })
 
@@ -99,6 +90,6 @@ t.test('a broken copy keeps the service stopped until it is repeated', async t =
   expectOk(await app('cp', '-a', 'php:/data/odd', `${home}/back`))
   expectOk(await app('start', '--wait', '3m'))
   t.equal(visit(), 'ann=ann bob=bob cy=cy')
-  t.equal(await inPhp(['stat', '-c', '%u:%g %a', '/data/odd/su']), '5:6 755\n')
+  t.equal(await site.run('app exec blog php -- stat -c', '%u:%g %a', '/data/odd/su'), '5:6 755\n')
   t.strictSame([readdirSync(`${home}/back`), statSync(`${home}/back/su`).uid], [['su'], 5])
 })
