@@ -12,7 +12,7 @@ import { get, Load } from '../rig/clients/load.ts'
 import { readLog } from '../rig/clients/logs.ts'
 import { endsOf, otherEnds } from '../rig/clients/why.ts'
 import { APP, DB, migrationsAt, Shop, WEB } from '../rig/fixtures/shop.ts'
-import { Cleanup, type CommandResult, enterOwnNetwork, expectOk, run, until } from '../rig/index.ts'
+import { type CommandResult, enterOwnNetwork, expectOk, run, until } from '../rig/index.ts'
 import {
   applyFile,
   appSite,
@@ -30,15 +30,11 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
+const site = appSite({ t })
 const shop = new Shop(site.directory)
 const [first = ''] = balancersOf(site)
 let load: Load | null = null
-t.teardown(async () => {
-  await load?.stop()
-  cleanup.run()
-})
+t.teardown(async () => await load?.stop())
 
 const replicasOf = async (service: string): Promise<readonly string[]> =>
   (await appStatus(site, APP)).replicas.filter(one => one.service === service).map(({ name }) => name)
@@ -102,9 +98,8 @@ t.test('a version that crashes is rolled back, and an operator on a laptop sees 
 })
 
 t.test('a clone gets each write, reaches the real database in no way, and is promoted', async t => {
-  const at = ['--data-dir', site.living.dataDir, '--timeout', '60s']
   const inside = async (guest: string, line: string): Promise<string> =>
-    expectOk(await run(['vm', 'exec', guest, ...at, '--', 'sh', '-c', line])).stdout
+    await site.run(`vm exec ${guest} -- sh -c`, line)
   const [real = ''] = await replicasOf('db')
   const clone = 'shop.shadow-4.db.1.1'
   await get(first, WEB, '/cgi-bin/order?before', 'POST')

@@ -10,7 +10,7 @@ import t from 'tap'
 import { get } from '../rig/clients/load.ts'
 import { topOf } from '../rig/clients/why.ts'
 import { APP, Shop, WEB } from '../rig/fixtures/shop.ts'
-import { Cleanup, enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, until } from '../rig/index.ts'
 import { applyFile, appSite, appStatus, appsUnavailable, bringBack, loseNode } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -20,10 +20,8 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
+const site = appSite({ t })
 const { file } = new Shop(site.directory)
-t.teardown(() => cleanup.run())
 
 // The page of `web` has a line for each of its starts, which says whether `db` answered then.
 writeFileSync(
@@ -53,9 +51,7 @@ services:
 `
 )
 
-/** The fleet adds options at the end, which only a shell ignores. */
-const exec = async (script: string) =>
-  await site.a.try('app exec', APP, 'web', '--data-dir', site.a.dataDir, '--timeout', '60s', '--', 'sh', '-c', script)
+const exec = async (script: string) => await site.a.try(`app exec ${APP} web -- sh -c`, script)
 
 const web = async (): Promise<ReplicaStatus | undefined> =>
   (await appStatus(site, APP)).replicas.find(({ service }) => service === 'web')

@@ -8,7 +8,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { isOpenRun, type RunStatus } from '@hivemind/contracts'
 import t from 'tap'
 import { APP, Shop } from '../rig/fixtures/shop.ts'
-import { Cleanup, type CommandResult, enterOwnNetwork, expectOk, run, startCommand, until } from '../rig/index.ts'
+import { type CommandResult, enterOwnNetwork, expectOk, run, startCommand, until } from '../rig/index.ts'
 import { applyFile, appSite, appsUnavailable, jobRuns } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -18,10 +18,8 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
+const site = appSite({ t })
 const { file } = new Shop(site.directory)
-t.teardown(() => cleanup.run())
 
 writeFileSync(
   file,

@@ -21,11 +21,9 @@ enterOwnNetwork()
 const site = appSite({ t })
 const { network } = site
 
-const pathOf = (name: string): string => site.path(name)
-const file = pathOf('compose.yaml')
-const env = { ...site.commandEnv, HOME: pathOf('runner'), HIVEMIND_TOKEN: '' }
+const file = site.path('compose.yaml')
+const env = { ...site.commandEnv, HOME: site.path('runner'), HIVEMIND_TOKEN: '' }
 
-const admin = async (line: string, input = ''): Promise<CommandResult> => expectOk(await site.a.try(line, { input }))
 const withToken = async (line: string, input = ''): Promise<CommandResult> =>
   expectOk(await run(line.split(' '), undefined, { env, input }))
 const inside = async (script: string): Promise<string> => await site.a.run('app exec shop web -- sh -c', script)
@@ -33,11 +31,11 @@ const commandsIn = ({ stderr }: CommandResult): string[] => stderr.match(/(?<=^ 
 
 /** @returns an archive whose file `/origin` has that name */
 function packImage(name: string): string {
-  mkdirSync(pathOf(`${name}/bin`), { recursive: true })
-  copyFileSync('/bin/busybox', pathOf(`${name}/bin/sh`))
-  writeFileSync(pathOf(`${name}/origin`), name)
-  runSystem('tar', '-C', pathOf(name), '-cf', pathOf(`${name}.tar`), '.')
-  return pathOf(`${name}.tar`)
+  mkdirSync(site.path(`${name}/bin`), { recursive: true })
+  copyFileSync('/bin/busybox', site.path(`${name}/bin/sh`))
+  site.write(`${name}/origin`, name)
+  runSystem('tar', '-C', site.path(name), '-cf', site.path(`${name}.tar`), '.')
+  return site.path(`${name}.tar`)
 }
 
 const useImage = (image: string): void =>
@@ -59,11 +57,11 @@ volumes:
 t.before(async () => {
   await site.init('a')
   await site.join('b', 'a')
-  await admin('role enable hypervisor --on b')
-  await admin(`image import clean ${packImage('clean')}`)
+  await site.a.run('role enable hypervisor --on b')
+  await site.a.run(`image import clean ${packImage('clean')}`)
   useImage('clean')
-  await admin('app env set shop KEY --yes', 'first')
-  await admin(`apply -f ${file} --yes`)
+  await site.a.run('app env set shop KEY --yes', { input: 'first' })
+  await site.a.run(`apply -f ${file} --yes`)
   await inside('echo orders > /data/file')
 })
 
@@ -73,7 +71,7 @@ t.test('the commands that a revocation lists remove what the token has left', as
     item: { url, pin }
   } = await site.a.client.call('https-set', { body })
   mkdirSync(env.HOME)
-  env.HIVEMIND_TOKEN = (await admin('access-token create ci --permission admin')).stdout.trim()
+  env.HIVEMIND_TOKEN = (await site.a.run('access-token create ci --permission admin')).trim()
   await withToken(`context add ci ${url}/#${pin}`)
   await withToken('access-token create spare')
   await withToken(`image import other ${packImage('other')}`)
@@ -86,7 +84,7 @@ t.test('the commands that a revocation lists remove what the token has left', as
   const observe = 'echo $(cat /origin) $API $KEY $(ls / | grep copied)'
   t.equal(await inside(observe), 'other theirs leaked copied\n')
 
-  const commands = commandsIn(await admin('access-token revoke ci'))
+  const commands = commandsIn(expectOk(await site.a.try('access-token revoke ci')))
   t.strictSame(commands, [
     'access-token revoke spare',
     'app cancel shop web 1',
@@ -99,27 +97,27 @@ t.test('the commands that a revocation lists remove what the token has left', as
   useImage('clean')
   for (const command of commands) {
     const [first = '', second] = command.split(' || hivemind ')
-    if (second === undefined) await admin(first.startsWith('apply') ? `${first} -f ${file}` : first)
-    else await admin(first).catch(async () => await admin(second, 'fresh'))
+    if (second === undefined) await site.a.run(first.startsWith('apply') ? `${first} -f ${file}` : first)
+    else await site.a.run(first).catch(async () => expectOk(await site.a.try(second, { input: 'fresh' })))
   }
   t.equal(await inside(observe), 'clean ours fresh\n')
   t.equal(containersOf(site, 'b').length, 1)
 })
 
 t.test('the listed command also removes variables that are named like options', async t => {
-  env.HIVEMIND_TOKEN = (await admin('access-token create odd --permission operator')).stdout.trim()
+  env.HIVEMIND_TOKEN = (await site.a.run('access-token create odd --permission operator')).trim()
   for (const name of ['--help', '--dry-run']) await withToken(`app env set blog -- ${name}`, 'theirs')
-  t.match((await admin('app env list blog')).stdout, '--help')
-  const commands = commandsIn(await admin('access-token revoke odd'))
+  t.match(await site.a.run('app env list blog'), '--help')
+  const commands = commandsIn(expectOk(await site.a.try('access-token revoke odd')))
   // `admin` would append an option, which is one more name after the `--`.
   for (const command of commands.filter(one => one.includes('blog'))) await site.a.run(command)
-  t.strictSame(JSON.parse((await admin('app env list blog -o json')).stdout).items, [])
+  t.strictSame((await site.a.json('app env list blog')).items, [])
 })
 
 t.test('the removal of a person names the tokens of setup', async t => {
-  await admin('person add ann --permission admin')
-  await admin('access-token create setup-ann-laptop-3f9c --permission admin')
-  t.strictSame(commandsIn(await admin('person remove ann')), [
+  await site.a.run('person add ann --permission admin')
+  await site.a.run('access-token create setup-ann-laptop-3f9c --permission admin')
+  t.strictSame(commandsIn(expectOk(await site.a.try('person remove ann'))), [
     'access-token revoke setup-ann-laptop-3f9c',
     'app restart shop'
   ])
@@ -133,7 +131,7 @@ t.test('a removed hypervisor ends its programs and loses the transfer key, and i
   t.equal(await keyVersion(), 1)
   // The removal may cut its start short.
   await site.a.run('app run shop web --detach -- sh -c', 'sleep 9999')
-  t.match((await admin('node remove b --force --reason sold --yes')).stderr, 'any replicas on b shut down')
+  t.match(expectOk(await site.a.try('node remove b --force --reason sold --yes')).stderr, 'any replicas on b shut down')
   await until('the end of its agent', async () => !isAlive(site.b.pid))
   t.strictSame(containersOf(site, 'b'), [])
   await until('the end of its resolver and its tunnel', async () => programs().length === 0)
@@ -145,6 +143,6 @@ t.test('a removed hypervisor ends its programs and loses the transfer key, and i
 
   await site.b.run('agent reset --yes')
   await site.join('b', 'a')
-  await admin('node add b --role hypervisor')
+  await site.a.run('node add b --role hypervisor')
   t.equal(await until('the service', async () => await inside('cat /data/file')), 'orders\n')
 })

@@ -1,43 +1,38 @@
 /** A project whose one service has a marker file in its volume, and a key from `.env`. It runs on the node `a`. */
-import { readFileSync, writeFileSync } from 'node:fs'
+
+import { readFileSync } from 'node:fs'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { type CommandResult, expectOk, run, type Site } from '../rig/index.ts'
+import { type CommandResult, expectOk, type Site } from '../rig/index.ts'
+import { upgradeCommands } from '../rig/steps/applications.ts'
 
-export class MarkedShop {
-  readonly #cluster: Site
+/** Start the node, and deploy the volume `dbdata` with the marker `orders` and the key `live`. */
+export async function startShop(site: Site): Promise<void> {
+  await site.init('a')
+  const image = dockerArchive({ Cmd: ['/bin/sh', '-c', 'sleep 9999'] }, [
+    [
+      { type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') },
+      { type: 'link', name: 'var/run', text: '/run' }
+    ]
+  ])
+  await site.run('role enable hypervisor')
+  await site.run('image import box', site.write('box.tar', image))
+  upgradeCommands(site.a) // The rest uses today's command line, whichever release the agent has.
+  site.write('.env', 'STRIPE_KEY=live\n')
+  writeCompose(site, 'dbdata', 'x-hivemind: { size: 64M }')
+  expectOk(await apply(site))
+  await inside(site, 'echo orders > /data/marker')
+}
 
-  constructor(site: Site) {
-    this.#cluster = site
-  }
-
-  pathOf(name: string): string {
-    return this.#cluster.path(name)
-  }
-
-  /** Start the node, and deploy the volume `dbdata` with the marker `orders` and the key `live`. */
-  async start(): Promise<void> {
-    await this.#cluster.init('a')
-    writeFileSync(
-      this.pathOf('box.tar'),
-      dockerArchive({ Cmd: ['/bin/sh', '-c', 'sleep 9999'] }, [
-        [
-          { type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') },
-          { type: 'link', name: 'var/run', text: '/run' }
-        ]
-      ])
-    )
-    await this.#cluster.run('role enable hypervisor')
-    await this.#cluster.run('image import box', this.pathOf('box.tar'))
-    writeFileSync(this.pathOf('.env'), 'STRIPE_KEY=live\n')
-    this.write('dbdata', 'x-hivemind: { size: 64M }')
-    expectOk(await this.apply())
-    await this.inside('echo orders > /data/marker')
-  }
-
-  write(key: string, definition: string, path = '/data', tmpfs: readonly string[] = []): void {
-    writeFileSync(
-      this.pathOf('compose.yaml'),
-      `name: shop
+export function writeCompose(
+  site: Site,
+  key: string,
+  definition: string,
+  path = '/data',
+  tmpfs: readonly string[] = []
+): void {
+  site.write(
+    'compose.yaml',
+    `name: shop
 services:
   db:
     image: box
@@ -48,27 +43,21 @@ services:
     tmpfs: [${tmpfs.join()}]
 volumes: { ${key}: { ${definition} } }
 `
-    )
-  }
+  )
+}
 
-  /** This uses today's command line, whichever release the agent has. */
-  async type(words: readonly string[], last: readonly string[] = []): Promise<CommandResult> {
-    return await run([...words, '--data-dir', this.#cluster.living.dataDir, '--timeout', '60s', ...last])
-  }
+export async function plan(site: Site): Promise<CommandResult> {
+  return await site.try('plan -f', site.path('compose.yaml'))
+}
 
-  async plan(): Promise<CommandResult> {
-    return await this.type(['plan', '-f', this.pathOf('compose.yaml')])
-  }
+export async function apply(site: Site, ...words: readonly string[]): Promise<CommandResult> {
+  return await site.try('apply -f', site.path('compose.yaml'), '--yes', ...words)
+}
 
-  async apply(...words: readonly string[]): Promise<CommandResult> {
-    return await this.type(['apply', '-f', this.pathOf('compose.yaml'), '--yes', ...words])
-  }
+export async function inside(site: Site, script: string): Promise<string> {
+  return await site.run('app exec shop db -- /bin/sh -c', script)
+}
 
-  async inside(script: string): Promise<string> {
-    return expectOk(await this.type(['app', 'exec', 'shop', 'db'], ['--', '/bin/sh', '-c', script])).stdout
-  }
-
-  async marker(): Promise<string> {
-    return await this.inside('cat /data/marker || true')
-  }
+export async function marker(site: Site): Promise<string> {
+  return await inside(site, 'cat /data/marker || true')
 }

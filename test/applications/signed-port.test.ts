@@ -8,7 +8,7 @@ import { spawn } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { STREAM_MODULE } from '../../packages/roles/nginx/src/nginx/stream-lines.ts'
-import { Cleanup, type CommandResult, enterOwnNetwork, expectOk, run, runSystem, until } from '../rig/index.ts'
+import { type CommandResult, enterOwnNetwork, expectOk, run, runSystem, until } from '../rig/index.ts'
 import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -18,29 +18,26 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup, own: 'a' })
-t.teardown(() => cleanup.run())
+const site = appSite({ t, own: 'a' })
 
 /** The network is the test's own, so these ports are free. */
 const PORTS = { direct: 7443, terminating: 8443, passing: 9443 } as const
-const pathOf = (name: string): string => site.path(name)
-const authority = pathOf('authority.pem')
-const signed = pathOf('signed.pem')
-const compose = pathOf('shop/compose.yaml')
+const authority = site.path('authority.pem')
+const signed = site.path('signed.pem')
+const compose = site.path('shop/compose.yaml')
 const REQUEST = 'req -x509 -newkey rsa:2048 -nodes -keyout - -subj'.split(' ')
 writeFileSync(authority, runSystem('openssl', ...REQUEST, '/CN=authority'))
-mkdirSync(pathOf('shop'))
-copyFileSync('/bin/busybox', pathOf('shop/busybox'))
-writeFileSync(pathOf('shop/Dockerfile'), 'FROM scratch\nCOPY busybox /bin/sh\nCOPY way /way\n')
+mkdirSync(site.path('shop'))
+copyFileSync('/bin/busybox', site.path('shop/busybox'))
+site.write('shop/Dockerfile', 'FROM scratch\nCOPY busybox /bin/sh\nCOPY way /way\n')
 writeFileSync(
   compose,
   `services:
   web: { build: ., command: [sh, -c, sleep 9999], stop_grace_period: 1s, mem_limit: 32m, storage_opt: { size: 64M } }
 `
 )
-writeFileSync(
-  pathOf('front.conf'),
+site.write(
+  'front.conf',
   `load_module ${STREAM_MODULE};
 daemon off; master_process off; pid front.pid; events {}
 http {
@@ -67,14 +64,14 @@ stream {
 )
 
 async function laptop(line: string, trusted = authority): Promise<CommandResult> {
-  const env = { ...site.commandEnv, HOME: pathOf('laptop'), NODE_EXTRA_CA_CERTS: trusted }
+  const env = { ...site.commandEnv, HOME: site.path('laptop'), NODE_EXTRA_CA_CERTS: trusted }
   return await run(['--timeout', '60s', ...line.split(' ')], undefined, { env })
 }
 
 const linkFor = async (person: string): Promise<string> => (await site.json('person add', person, '--admin')).item.link
 
 /** Without the voters that it has learned, a context cannot go around a proxy. */
-const forgetVoters = (): void => rmSync(pathOf('laptop/.hivemind/voters.json'), { force: true })
+const forgetVoters = (): void => rmSync(site.path('laptop/.hivemind/voters.json'), { force: true })
 
 async function installCertificate(): Promise<void> {
   const name = ['-addext', 'subjectAltName=DNS:localhost']
@@ -88,9 +85,11 @@ t.test('contexts and links with a pin still work after the port has got a certif
   expectOk(await laptop(`context add pinned ${await linkFor('pinned')}`))
   const unused = (await linkFor('late')).replace(`127.0.0.1:${PORTS.direct}`, `localhost:${PORTS.passing}`)
   await installCertificate()
-  const front = spawn('/usr/sbin/nginx', ['-p', pathOf(''), '-c', 'front.conf', '-e', 'front.log'], { stdio: 'ignore' })
-  cleanup.add(() => front.kill('SIGKILL'))
-  await until('nginx', async () => existsSync(pathOf('front.pid')))
+  const front = spawn('/usr/sbin/nginx', ['-p', site.path(''), '-c', 'front.conf', '-e', 'front.log'], {
+    stdio: 'ignore'
+  })
+  site.cleanup.add(() => front.kill('SIGKILL'))
+  await until('nginx', async () => existsSync(site.path('front.pid')))
   t.match(await laptop('--context pinned auth whoami', ''), { code: 0, stdout: /person:pinned/ })
   t.has(await laptop(`context add late ${unused}`, ''), { code: 0 })
 })
@@ -98,7 +97,7 @@ t.test('contexts and links with a pin still work after the port has got a certif
 for (const [way, port] of Object.entries(PORTS)) {
   t.test(`a new link works for apply and app exec at the ${way} port`, async t => {
     expectOk(await laptop(`context add ${way} ${(await linkFor(way)).replace(`:${PORTS.direct}`, `:${port}`)}`))
-    writeFileSync(pathOf('shop/way'), way)
+    site.write('shop/way', way)
     forgetVoters()
     expectOk(await laptop(`--context ${way} apply -f ${compose} --builder buildah --wait 3m --yes`))
     forgetVoters()

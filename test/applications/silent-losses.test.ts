@@ -4,11 +4,11 @@
  *
  * Roles: backup, deployer, hypervisor.
  */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync } from 'node:fs'
 import t from 'tap'
 import { enterOwnNetwork, expectOk, runSystem, unavailable, until } from '../rig/index.ts'
 import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
-import { MarkedShop } from './marked-shop.ts'
+import { apply, inside, marker, plan, startShop, writeCompose } from './marked-shop.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'btrfs')
 if (skip !== false) {
@@ -18,87 +18,85 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const site = appSite({ t })
-
-const shop = new MarkedShop(site)
 const backupProblems = async (): Promise<string[]> =>
-  (await site.living.client.call('problem-list')).items
+  (await site.living.problems())
     .filter(({ type }) => type === 'backups-stopped')
     .map(({ severity, cause }) => `${severity}: ${cause}`)
 
 t.before(async () => {
   runSystem('env', ...site.network.prefix('a'), 'ip', 'route', 'add', 'blackhole', '10.208.0.0/16')
-  await shop.start()
+  await startShop(site)
 })
 
 t.test('a new network hides no route of the node unannounced', async t => {
   t.match(await site.run('network list'), /^shop\S* +10\.209\.0\.0\/22 /m)
-  t.match(await shop.type(['network', 'add', 'lan', '10.208.1.0/24', '--dry-run']), {
+  t.match(await site.try('network add lan 10.208.1.0/24 --dry-run'), {
     code: 0,
     stderr: /^warning: this .* of the route to 10\.208\.0\.0\/16 on /m
   })
 })
 
 t.test('a new key keeps the volume that it names', async t => {
-  shop.write('mysql', 'name: shop_dbdata, x-hivemind: { size: 64M }')
-  t.match(await shop.apply(), { code: 0, stdout: /release 1: nothing changes/ })
-  t.equal(await shop.marker(), 'orders\n')
+  writeCompose(site, 'mysql', 'name: shop_dbdata, x-hivemind: { size: 64M }')
+  t.match(await apply(site), { code: 0, stdout: /release 1: nothing changes/ })
+  t.equal(await marker(site), 'orders\n')
 })
 
 t.test('a variable that had a value must be set, if only to nothing', async t => {
-  rmSync(shop.pathOf('.env'))
-  t.match(await shop.plan(), { code: 6, stdout: /^refused: .* not set: STRIPE_KEY\. .* STRIPE_KEY=$/m })
-  t.match(await shop.apply(), { code: 6, stderr: /not set: STRIPE_KEY/ })
-  t.equal(await shop.inside('echo "$STRIPE_KEY"'), 'live\n')
-  writeFileSync(shop.pathOf('.env'), 'STRIPE_KEY=\n')
-  expectOk(await shop.apply())
-  t.equal(await shop.inside('echo "$STRIPE_KEY"'), '\n')
-  t.equal(await shop.marker(), 'orders\n', 'the new replica has the named volume')
-  rmSync(shop.pathOf('.env'))
-  t.equal((await shop.plan()).code, 0)
+  rmSync(site.path('.env'))
+  t.match(await plan(site), { code: 6, stdout: /^refused: .* not set: STRIPE_KEY\. .* STRIPE_KEY=$/m })
+  t.match(await apply(site), { code: 6, stderr: /not set: STRIPE_KEY/ })
+  t.equal(await inside(site, 'echo "$STRIPE_KEY"'), 'live\n')
+  site.write('.env', 'STRIPE_KEY=\n')
+  expectOk(await apply(site))
+  t.equal(await inside(site, 'echo "$STRIPE_KEY"'), '\n')
+  t.equal(await marker(site), 'orders\n', 'the new replica has the named volume')
+  rmSync(site.path('.env'))
+  t.equal((await plan(site)).code, 0)
 })
 
 t.test('a tmpfs that a link leads above a volume does not hide the volume', async t => {
-  shop.write('dbdata', 'x-hivemind: { size: 64M }', '/run/app', ['/var/run'])
-  expectOk(await shop.apply())
-  t.equal(await shop.inside('cat /run/app/marker'), 'orders\n')
+  writeCompose(site, 'dbdata', 'x-hivemind: { size: 64M }', '/run/app', ['/var/run'])
+  expectOk(await apply(site))
+  t.equal(await inside(site, 'cat /run/app/marker'), 'orders\n')
 })
 
 t.test('a key that is renamed after a removal gets a warning, whose advice brings the data back', async t => {
-  expectOk(await shop.type(['app', 'remove', 'shop', '--yes']))
-  shop.write('renamed', 'x-hivemind: { size: 64M }')
-  for (const result of [await shop.plan(), await shop.apply()])
+  await site.run('app remove shop --yes')
+  writeCompose(site, 'renamed', 'x-hivemind: { size: 64M }')
+  for (const result of [await plan(site), await apply(site)])
     t.match(result, { code: 0, stdout: /^warning: new volumes begin empty \(renamed\).* earlier key: .*dbdata/m })
-  shop.write('dbdata', 'x-hivemind: { size: 64M }')
-  expectOk(await shop.apply())
-  t.equal(await shop.marker(), 'orders\n')
+  writeCompose(site, 'dbdata', 'x-hivemind: { size: 64M }')
+  expectOk(await apply(site))
+  t.equal(await marker(site), 'orders\n')
 })
 
 t.test('a new volume takes the place of a used one only with --empty', async t => {
-  shop.write('fresh', 'x-hivemind: { size: 64M, backup: hourly }')
-  t.match(await shop.plan(), { code: 6, stdout: /^refused: .*"name: shop_dbdata".* hivemind apply --empty fresh$/m })
-  t.match(await shop.apply(), { code: 6, stderr: /would get the new, empty volume shop_fresh/ })
-  t.equal(await shop.marker(), 'orders\n')
-  expectOk(await shop.apply('--empty', 'fresh'))
-  t.equal(await shop.marker(), '')
+  writeCompose(site, 'fresh', 'x-hivemind: { size: 64M, backup: hourly }')
+  t.match(await plan(site), { code: 6, stdout: /^refused: .*"name: shop_dbdata".* hivemind apply --empty fresh$/m })
+  t.match(await apply(site), { code: 6, stderr: /would get the new, empty volume shop_fresh/ })
+  t.equal(await marker(site), 'orders\n')
+  expectOk(await apply(site, '--empty', 'fresh'))
+  t.equal(await marker(site), '')
 })
 
 t.test('a backup schedule is a warning and a problem until backups are enabled', async t => {
-  for (const result of [await shop.plan(), await shop.apply()])
+  for (const result of [await plan(site), await apply(site)])
     t.match(result, { code: 0, stdout: /^warning: nothing backs up fresh: backups are not enabled/m })
   await until('the problem', async () => (await backupProblems()).length > 0)
   t.strictSame(await backupProblems(), [
     'warning: role hivemind-backup is disabled, so nobody serves 1 backup schedule: volume.shop_fresh'
   ])
   await site.run('role enable hivemind-backup')
-  t.match(await shop.apply(), { code: 0, stdout: /^warning: nothing backs up fresh: .*there is no repository/m })
+  t.match(await apply(site), { code: 0, stdout: /^warning: nothing backs up fresh: .*there is no repository/m })
   const { recoveryKey } = (await site.json('secret rotate')).item
-  const repository = shop.pathOf('repository')
+  const repository = site.path('repository')
   mkdirSync(repository)
   t.match(await site.a.try('backup enable', repository, { input: '' }), {
     code: 2,
     stderr: /no recovery key was given/
   })
   await site.a.run('backup enable', repository, '--recovery-key-file', '-', { input: recoveryKey })
-  t.notMatch(expectOk(await shop.apply()).stdout, /warning:/)
+  t.notMatch(expectOk(await apply(site)).stdout, /warning:/)
   await until('the end of the problem', async () => (await backupProblems()).length === 0)
 })

@@ -16,7 +16,7 @@ import { commandLineOf, processIds, run as runProgram } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import { Laptop } from '../rig/clients/laptop.ts'
 import { databaseService, IS_SWEEP, importImage } from '../rig/fixtures/database/engines.ts'
-import { Cleanup, enterOwnNetwork, expectOk, run, startCommand, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, run, startCommand, unavailable, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 import { applyFile, appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 
@@ -28,11 +28,9 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
+const site = appSite({ t })
 const laptop = new Laptop(site)
 const { directory } = site
-t.teardown(() => cleanup.run())
 
 const exec = (...command: readonly string[]): string[] => ['app', 'exec', 'shop', 'db', '--', ...command]
 

@@ -11,7 +11,7 @@ import t from 'tap'
 import { get, Load } from '../rig/clients/load.ts'
 import { GALLERY, linesOf, writeGallery } from '../rig/fixtures/gallery.ts'
 import { migrationsAt, Shop, WEB } from '../rig/fixtures/shop.ts'
-import { Cleanup, enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, until } from '../rig/index.ts'
 import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -21,18 +21,14 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
+const site = appSite({ t })
 const shop = new Shop(site.directory)
 const address = site.network.ip('a')
 const ports = `${shop.file}.ports.yaml`
 writeFileSync(ports, 'services: { db: { ports: ["8000:8000"], x-hivemind: { public: true } } }')
 const apply = async (file: string) => await applyFile(site, file, ['-f', ports, '--yes'])
 let load: Load | null = null
-t.teardown(async () => {
-  await load?.stop()
-  cleanup.run()
-})
+t.teardown(async () => await load?.stop())
 
 t.test('one command deploys an application on a new cluster', async t => {
   await site.init('a')
