@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs'
 import t from 'tap'
 import { Backups } from '../rig/fixtures/database/backups.ts'
 import { databaseService, ENGINES, importImage, queriesOf, TESTED_ENGINES } from '../rig/fixtures/database/engines.ts'
-import { Cleanup, enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
 import { damage } from '../rig/programs/damage.ts'
 import { s3Unavailable } from '../rig/programs/s3.ts'
 import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
@@ -22,15 +22,13 @@ enterOwnNetwork()
 
 const ALL_ROWS = 'SELECT * FROM deposits ORDER BY seq'
 
-const cleanup = new Cleanup()
-t.teardown(() => cleanup.run())
-const site = appSite({ cleanup })
+const site = appSite({ t })
 const query = queriesOf(site)
 const problems = async (): Promise<string> => (await site.try('problems -o json')).stdout
 
 await site.init('a')
 await site.run('role enable hypervisor')
-const backups = await Backups.enable(cleanup, site)
+const backups = await Backups.enable(site.cleanup, site)
 
 for (const app of TESTED_ENGINES) {
   const { program, random, numbers } = ENGINES[app]

@@ -43,7 +43,7 @@ const useRestic = resticSwitch(programs)
 const site = new Site({ each: () => ({ prefix: withPrograms(programs) }) })
 
 await site.init('a')
-const { recoveryKey } = JSON.parse(await site.a.run('secret rotate -o json')).item
+const { recoveryKey } = (await site.a.json('secret rotate')).item
 const keyFile = join(s3.directory, 'recovery.key')
 writeFileSync(keyFile, recoveryKey, { mode: 0o600 })
 const place = [s3.repository, '--keys-file', s3.keysFile, '--recovery-key-file', keyFile]

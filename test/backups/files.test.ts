@@ -20,7 +20,6 @@ if (skip !== false) {
 enterOwnNetwork()
 
 const site = appSite({ t })
-const inFleet = (...names: readonly string[]): string => join(site.directory, ...names)
 const tokens = { admin: '', operator: '' }
 const ODD = '-Grüße [a]*'
 
@@ -40,11 +39,10 @@ const FILES = `cd /uploads; mkdir -p invoices './${ODD}/sub'; head -c 3000000 /d
   echo whole | tee /plain/small > invoices/8.pdf; cd './${ODD}'; echo odd > 'sub/a b?'; mkfifo pipe; ln -s /etc out
   ln -s 'sub/a b?' in; truncate -s 9M sparse; sync`
 
-const inside = async (script: string): Promise<string> =>
-  expectOk(await run(['app', 'exec', 'shop', 'web', '--data-dir', site.a.dataDir, '--', 'sh', '-c', script])).stdout
+const inside = async (script: string): Promise<string> => await site.a.run('app exec shop web -- sh -c', script)
 const laptop = async (words: readonly string[], token = tokens.admin): Promise<CommandResult> =>
   await run([...words, '--timeout', '60s', ...(words[0] === 'context' ? [] : ['--context', 'prod'])], undefined, {
-    env: { HOME: inFleet('laptop'), HIVEMIND_TOKEN: token }
+    env: { HOME: site.path('laptop'), HIVEMIND_TOKEN: token }
   })
 const fetchTo = async (
   to: string,
@@ -56,16 +54,16 @@ const fetchTo = async (
 
 t.before(async () => {
   await site.init('a')
-  for (const folder of ['shop', 'laptop', 'repository']) mkdirSync(inFleet(folder))
-  copyFileSync('/bin/busybox', inFleet('shop', 'busybox'))
-  writeFileSync(inFleet('shop', 'Dockerfile'), 'FROM scratch\nCOPY busybox /bin/busybox\nCOPY busybox /bin/sh\n')
-  writeFileSync(inFleet('shop', 'compose.yaml'), COMPOSE)
+  for (const folder of ['shop', 'laptop', 'repository']) mkdirSync(site.path(folder))
+  copyFileSync('/bin/busybox', site.path('shop/busybox'))
+  site.write('shop/Dockerfile', 'FROM scratch\nCOPY busybox /bin/busybox\nCOPY busybox /bin/sh\n')
+  site.write('shop/compose.yaml', COMPOSE)
   for (const role of ['hypervisor', 'placement']) await site.run(`role enable ${role}`)
   await site.run('volume define plain --size 16M --backup daily')
-  expectOk(await applyFile(site, inFleet('shop', 'compose.yaml'), ['--yes']))
+  expectOk(await applyFile(site, site.path('shop/compose.yaml'), ['--yes']))
   await inside(FILES)
-  const { recoveryKey } = JSON.parse(await site.run('secret rotate -o json')).item
-  await site.a.run('backup enable', inFleet('repository'), '--recovery-key-file', '-', { input: recoveryKey })
+  const { recoveryKey } = (await site.json('secret rotate')).item
+  await site.a.run('backup enable', site.path('repository'), '--recovery-key-file', '-', { input: recoveryKey })
   const body = { on: true, listen: `${site.network.ip('a')}:7443` }
   const {
     item: { url, pin }
@@ -112,7 +110,7 @@ t.test('an operator and bad input get an error, and no file', async t => {
 })
 
 t.test('a deployer with the grant exec fetches a file of its application, unless that is admin-only', async t => {
-  const file = inFleet('shop', 'blog.yaml')
+  const file = site.path('shop/blog.yaml')
   writeFileSync(file, COMPOSE.replace(', "plain:/plain"', '').replace('trap', 'echo post > /uploads/1; sync; trap'))
   expectOk(await applyFile(site, file, ['-p', 'blog', '--yes']))
   await site.run('app backup blog')
@@ -133,7 +131,7 @@ const damageProblem = async (subject: string): Promise<unknown> =>
 
 t.test('damage fails a fetch and a restore, which name the option that restores the rest', async t => {
   const to = t.testdir()
-  flipByte(packsOf(inFleet('repository/app/shop'))[0] ?? '')
+  flipByte(packsOf(site.path('repository/app/shop'))[0] ?? '')
   t.match(await fetchTo(to, 'invoices'), { stderr: /is damaged.*--salvage/s })
   t.strictSame(readdirSync(to), [])
   await damageProblem('app/shop')
@@ -146,7 +144,7 @@ t.test('damage fails a fetch and a restore, which name the option that restores 
 })
 
 t.test('a volume of no application is salvaged too, and its damage becomes a problem', async t => {
-  flipByte(packsOf(inFleet('repository/volume/plain'))[0] ?? '')
+  flipByte(packsOf(site.path('repository/volume/plain'))[0] ?? '')
   t.match(await site.run('volume restore plain --salvage --yes'), /unreadable in its backup:\n\s*big\n/)
   t.equal(await inside('cd /plain; ls; cat small'), 'small\nwhole\n')
   await damageProblem('volume/plain')

@@ -13,7 +13,7 @@ import { clusterAccess, listSnapshots, type ResticAccess, restic } from '@hivemi
 import t from 'tap'
 import { get } from '../rig/clients/load.ts'
 import { APP, DB, migrationsAt, Shop } from '../rig/fixtures/shop.ts'
-import { Cleanup, type CommandResult, enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
+import { type CommandResult, enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
 import { S3_KEYS, S3Server, s3Unavailable } from '../rig/programs/s3.ts'
 import { applyFile, appSite, appsUnavailable, loseNode } from '../rig/steps/applications.ts'
 
@@ -24,11 +24,9 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-t.teardown(() => cleanup.run())
-const site = appSite({ cleanup })
+const site = appSite({ t })
 const { network } = site
-const s3 = await S3Server.create(cleanup, network.ip('client'))
+const s3 = await S3Server.create(site.cleanup, network.ip('client'))
 
 const NEW_KEYS = { ...S3_KEYS, AWS_SECRET_ACCESS_KEY: 'issued-after-the-loss' }
 const newKeysFile = site.path('new.env')
@@ -47,7 +45,7 @@ async function rotate(): Promise<void> {
 const withKeys = (keysFile: string): string[] => [s3.repository, '--keys-file', keysFile, '--recovery-key-file', '-']
 
 const enable = async (keysFile: string, words: readonly string[] = [], key = recoveryKey): Promise<CommandResult> =>
-  await site.node(site.living.name).try('backup enable', ...withKeys(keysFile), ...words, { input: key })
+  await site.try('backup enable', ...withKeys(keysFile), ...words, { input: key })
 
 const listed = async (name: string): Promise<BackupEntry[]> => (await site.json('backup list', name)).items
 

@@ -10,7 +10,7 @@ import t from 'tap'
 import { Laptop } from '../rig/clients/laptop.ts'
 import { heading, photograph, show, Visitor } from '../rig/clients/visitor.ts'
 import { databaseService, ENGINES, importImage, queriesOf } from '../rig/fixtures/database/engines.ts'
-import { enterOwnNetwork, expectOk, run, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
 import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
 import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
@@ -28,7 +28,7 @@ const APP = 'postgres'
 const PANIC = /PANIC: +could not locate a valid checkpoint record/
 
 const site = appSite({ t, own: 'a' })
-const itemOf = async (line: string) => JSON.parse(await site.run(`${line} -o json`)).item
+const itemOf = async (line: string) => (await site.json(line)).item
 const query = queriesOf(site)
 
 const { client, dataDir } = await site.init('a')
@@ -45,7 +45,7 @@ await query(APP, 'CREATE TABLE orders AS SELECT 1 AS id')
 await site.run(`app backup ${APP}`)
 await query(APP, 'INSERT INTO orders VALUES (2)')
 const loss = `cd ${ENGINES[APP].path}; read pid < postmaster.pid; rm pg_wal/0*; kill -QUIT $pid`
-await run(['app', 'exec', APP, 'db', '--data-dir', dataDir, '--', 'sh', '-c', loss])
+await site.a.try(`app exec ${APP} db -- sh -c`, loss)
 await until('the problem', async () => /guest-fails/.test(await site.run('problems')))
 
 t.test('problems begins with the PANIC, and its advice ends with the backup', async t => {
@@ -111,7 +111,7 @@ t.test('the console quotes the line, and links to the logs', { skip: NO_BROWSER 
 
 t.test('the printed commands cure it, although a later backup has the damage', async t => {
   await site.run(`app backup ${APP}`)
-  const { items } = JSON.parse(await site.run('problems -o json'))
+  const { items } = await site.json('problems')
   const { steps } = items.find(({ type }: { type: string }) => type === 'guest-fails')
   t.match(steps.at(-1).text, 'the last backup from before this problem')
   t.match(await site.run(steps[0].command.slice(1)), PANIC)

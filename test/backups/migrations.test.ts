@@ -19,7 +19,7 @@ import {
   sql,
   TESTED_ENGINES
 } from '../rig/fixtures/database/engines.ts'
-import { Cleanup, type CommandResult, enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
+import { type CommandResult, enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
 import { s3Unavailable } from '../rig/programs/s3.ts'
 import { appSite, appStatus, appsUnavailable, bringBack, loseNode } from '../rig/steps/applications.ts'
 
@@ -35,12 +35,10 @@ const LARGE_ROWS = 500_000
 /** Room for the large table, its rewritten copy and the logs of the database. */
 const SWEEP_SIZES = { postgres: '640M', mariadb: '900M' } as const
 
-const cleanup = new Cleanup()
-t.teardown(() => cleanup.run())
-const site = appSite({ cleanup })
+const site = appSite({ t })
 await site.init('a')
 await site.run('role enable hypervisor --on a')
-const { s3 } = await Backups.enable(cleanup, site)
+const { s3 } = await Backups.enable(site.cleanup, site)
 const query = queriesOf(site)
 
 async function apply(app: Engine, migration: string): Promise<CommandResult> {

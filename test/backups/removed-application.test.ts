@@ -8,7 +8,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { commandsOf } from '../rig/clients/remedies.ts'
 import { buildImage } from '../rig/fixtures/images/debian-images.ts'
-import { enterOwnNetwork, expectOk, run, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
 import { applyFile, appSite, appsUnavailable, loseNode } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs', 'pgbench')
@@ -41,8 +41,7 @@ const restoresIn = (text: string): readonly string[] =>
     .filter(command => command.includes('restore'))
 
 async function query(sql: string): Promise<string> {
-  const words = ['app', 'exec', 'shop', 'db', '--data-dir', site.a.dataDir, '--', 'psql', '-Upostgres', '-qAtc', sql]
-  return expectOk(await run(words)).stdout.trim()
+  return (await site.a.run('app exec shop db -- psql -Upostgres -qAtc', sql)).trim()
 }
 
 t.before(async () => {
@@ -57,7 +56,7 @@ t.before(async () => {
     await site.run(line)
   expectOk(await applyFile(site, file, ['--yes']))
   await query('CREATE TABLE orders AS SELECT generate_series(1, 1000) AS number')
-  const { recoveryKey } = JSON.parse(await site.run('secret rotate -o json')).item
+  const { recoveryKey } = (await site.json('secret rotate')).item
   await site.a.run('backup enable', repository, '--recovery-key-file', '-', { input: recoveryKey })
   for (const line of ['app backup shop', 'app remove shop --yes', 'node tag a data=yes']) await site.run(line)
 })
@@ -70,7 +69,7 @@ t.test('once its node is gone, all advice names one restore, after which apply s
   await loseNode(site, 'b')
   await site.run('node remove b --force --reason burnt --yes')
   const { remedy } = await until('the problem of the volume', async () =>
-    (await site.a.client.call('problem-list')).items.find(({ object }) => object === 'vm/volume.shop_data')
+    (await site.a.problems()).find(({ object }) => object === 'vm/volume.shop_data')
   )
   t.same(restoresIn(remedy), [RESTORE])
   for (const words of [

@@ -41,8 +41,7 @@ async function apply(app: string, volume = 'data', ...words: readonly string[]):
   expectOk(await applyFile(site, file, ['-p', app, '--yes', ...words]))
 }
 
-const list = async (line: string): Promise<Array<Record<string, string>>> =>
-  JSON.parse(await site.run(`${line} -o json`)).items
+const list = async (line: string): Promise<Array<Record<string, string>>> => (await site.json(line)).items
 
 /** @param row - is added first */
 const rows = async (app: string, row = ''): Promise<string[]> =>
@@ -51,7 +50,7 @@ const rows = async (app: string, row = ''): Promise<string[]> =>
 t.before(async () => {
   await site.init('a')
   await site.join('b', 'a')
-  const { recoveryKey } = JSON.parse(await site.run('secret rotate -o json')).item
+  const { recoveryKey } = (await site.json('secret rotate')).item
   const repository = site.path('repository')
   mkdirSync(repository)
   await apply('blog')

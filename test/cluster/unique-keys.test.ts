@@ -4,22 +4,11 @@
  */
 import { HivemindError } from '@hivemind/base'
 import t from 'tap'
-import { type CommandResult, type Node, Site, until } from '../rig/index.ts'
+import { type Node, startSite, until } from '../rig/index.ts'
 
-const site = new Site({ t })
+const site = await startSite({ t, nodes: { a: {}, b: {}, c: {}, d: { voter: false } } })
 
 const CLAIMS = 1_000
-
-t.before(async () => {
-  await site.voters(3)
-  await site.join('d', 'a')
-})
-
-const ok = async (agent: string, words: string): Promise<CommandResult> => {
-  const result = await site.node(agent).try(words)
-  if (result.code !== 0) throw new Error(`${words}: ${result.stderr}`)
-  return result
-}
 
 /** With these codes an agent asks its caller to try again, as it does when a voter stalls for a second. */
 const UNDECIDED = ['HIVE_DEGRADED', 'HIVE_TIMEOUT', 'HIVE_BUSY']
@@ -79,18 +68,18 @@ t.test('a key has one holder in all its spellings', async t => {
     spellings.map(async (key, at) => await agents[at]!.client.call('key-show', { params: { key } }))
   )
   t.same(new Set(shown.map(({ item }) => item.key)), new Set(['mac-02:42:0a:00:00:01']))
-  t.match((await ok('a', `key release mac-02:42:0A:00:00:01 --holder ${shown[0]?.item.holder}`)).stdout, /released/)
+  t.match(await site.a.run(`key release mac-02:42:0A:00:00:01 --holder ${shown[0]?.item.holder}`), /released/)
 })
 
 t.test('a resource is created with all of its keys or not at all, and releases them', async t => {
   const { client } = site.b
-  await ok('a', 'resource create vm web-1 --parent d --keys ip-10.0.0.5,port-d/80 --tags zone=ams')
+  await site.a.run('resource create vm web-1 --parent d --keys ip-10.0.0.5,port-d/80 --tags zone=ams')
   const refused = await site.b.try('resource create vm web-2 --keys ip-10.0.0.6,port-d/80')
   t.equal(refused.code, 6)
   t.match(refused.stderr, /port-d\/80 is held by vm\/web-1/)
   await t.rejects(client.call('key-show', { params: { key: 'ip-10.0.0.6' } }), { code: 'HIVE_NOT_FOUND' })
   await until('the resource at d', () => site.d.client.call('resource-show', { params: { name: 'web-1' } }))
-  t.match((await ok('d', 'node tree')).stdout, /^d {2}up.*\n {2}vm\/web-1 {2}zone=ams ip-10\.0\.0\.5 port-d\/80$/m)
+  t.match(await site.d.run('node tree'), /^d {2}up.*\n {2}vm\/web-1 {2}zone=ams ip-10\.0\.0\.5 port-d\/80$/m)
   await client.call('resource-change', { params: { name: 'web-1' }, body: { keys: ['ip-10.0.0.5'] } })
   const shop = { kind: 'site', name: 'shop', parent: 'vm/web-1', keys: ['port-d/80'], definition: { port: 80 } }
   await client.call('resource-create', { body: shop })

@@ -34,7 +34,7 @@ const age = (): void => keepVoters(env, saved(), { learnedAt: 0, lastAddr: saved
 t.test('a context learns the voters with an open port, and follows their changes', async t => {
   await site.voters(3)
   for (const name of ['a', 'c'] as const) await site.node(name).run(`agent https on --listen 127.0.0.1:${ports[name]}`)
-  expectOk(await laptop(`context add prod ${JSON.parse(await site.a.run('person add ann --admin -o json')).item.link}`))
+  expectOk(await laptop(`context add prod ${(await site.a.json('person add ann --admin')).item.link}`))
   expectOk(await laptop('context use prod'))
   t.strictSame(knownPorts(), new Set([ports.a, ports.c]))
   const writtenAt = (): number => statSync(join(env.HOME, '.hivemind/contexts.json')).mtimeMs
@@ -58,7 +58,7 @@ t.test('release 0.1.3 uses the same file', async t => {
 t.test('a frozen voter is passed over for one with a renewed certificate, and stays known', async t => {
   writeFileSync(signedFile, signedPem())
   await site.b.run('agent https on')
-  process.kill(site.a.pid, 'SIGSTOP')
+  site.a.freeze()
   t.match(expectOk(await laptop('auth whoami')).stdout, /^node +b,/m)
   await site.a.kill()
   await site.leader()

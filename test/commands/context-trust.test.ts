@@ -21,7 +21,7 @@ const laptop = async (line: string) => await run(line.split(' '), undefined, { e
 const ports = { a: await freePort(), c: await freePort() }
 
 async function add(context: string, node: string): Promise<void> {
-  const { link } = JSON.parse(await site.node(node).run(`person add ${context} --admin -o json`)).item
+  const { link } = (await site.node(node).json(`person add ${context} --admin`)).item
   expectOk(await laptop(`context add ${context} ${link}`))
 }
 

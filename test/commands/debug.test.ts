@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runSync } from '@hivemind/system'
 import t from 'tap'
-import { freePort, expectOk as ok, run, Site, until } from '../rig/index.ts'
+import { expectOk, freePort, run, Site, until } from '../rig/index.ts'
 
 const CHECKER = fileURLToPath(new URL('../../examples/programs/02-check-election-safety.ts', import.meta.url))
 const site = new Site()
@@ -18,7 +18,6 @@ t.teardown(async () => {
   await site.stop()
 })
 
-const on = async (node: string, line: string, input = '') => await site.node(node).try(line, { input })
 const fileOf = (node: string, name: string): string => readFileSync(join(site.node(node).dataDir, name), 'utf8')
 const settingsOf = async (node: string) => (await site.node(node).client.call('debug-show')).item
 
@@ -54,7 +53,7 @@ const roleSource = (): string => `import { defineRole } from '@hivemind/role'
 async function plantCanaries(): Promise<void> {
   const source = site.path('leaky.ts')
   writeFileSync(source, roleSource())
-  ok(await on('a', 'secret set password --roles leaky', canary('secret')))
+  await site.a.run('secret set password --roles leaky', { input: canary('secret') })
   const lines = [
     `role enable ${source} --on c --detach --timeout 60s --set url=https://ann:${canary('role setting')}@db.invalid/`,
     `process add leaky --on c --set key=${canary('process setting')}`,
@@ -64,9 +63,9 @@ async function plantCanaries(): Promise<void> {
     `node tag c pin=${canary('tag')}`,
     `log append --type t.${canary('event type')} {"text":"${canary('payload')}"}`
   ]
-  for (const line of lines) ok(await on('a', line))
+  for (const line of lines) await site.a.run(line)
   secrets.set('join token', await site.token())
-  secrets.set('recovery key', JSON.parse(ok(await on('a', 'secret rotate -o json')).stdout).item.recoveryKey)
+  secrets.set('recovery key', (await site.a.json('secret rotate')).item.recoveryKey)
   secrets.set('identity', readFileSync(join(site.c.dataDir, 'identity.key'), 'latin1'))
   await until('the role to tell the secret', async () => fileOf('c', 'agent.log').includes(canary('secret')))
 }
@@ -116,7 +115,7 @@ t.before(async () => {
   await site.voters(2)
   await site.join('c', 'a')
   for (const permission of ['operator', 'admin'] as const) {
-    tokens[permission] = ok(await on('a', `access-token create ${permission} --permission ${permission}`)).stdout.trim()
+    tokens[permission] = (await site.a.run(`access-token create ${permission} --permission ${permission}`)).trim()
     secrets.set(`token of an ${permission}`, tokens[permission])
   }
   const body = { on: true, listen: `127.0.0.1:${await freePort()}` }
@@ -124,58 +123,53 @@ t.before(async () => {
     item: { url, pin }
   } = await site.c.client.call('https-set', { body })
   laptop.HOME = site.directory
-  ok(await fromLaptop(tokens.admin, `context add test ${url}/#${pin}`))
-  ok(await fromLaptop(tokens.admin, 'context use test'))
+  expectOk(await fromLaptop(tokens.admin, `context add test ${url}/#${pin}`))
+  expectOk(await fromLaptop(tokens.admin, 'context use test'))
 })
 
 t.test('a log level applies at once, is shown, and ends by itself', async t => {
-  t.match(
-    ok(await on('a', 'debug log-level debug --on c --reason slow')).stdout,
-    /log level +debug, until 20.*then info/
-  )
-  t.match(ok(await on('c', 'doctor')).stdout + ok(await on('c', 'debug log-level')).stdout, /log level +debug/)
+  t.match(await site.a.run('debug log-level debug --on c --reason slow'), /log level +debug, until 20.*then info/)
+  t.match((await site.c.run('doctor')) + (await site.c.run('debug log-level')), /log level +debug/)
   await until('a line at the level debug', async () => fileOf('c', 'agent.log').includes('"level":"debug"'))
   await until('the audit record', async () =>
     /"debug-changed".*"from":"a","object":"log-level debug","reason":"slow"/.test(fileOf('c', 'audit.log'))
   )
-  await until('status to show it', async () =>
-    /node\/c: the log level is debug/.test(ok(await on('b', 'status')).stdout)
-  )
-  ok(await on('c', 'debug log-level error --for 100ms'))
+  await until('status to show it', async () => /node\/c: the log level is debug/.test(await site.b.run('status')))
+  await site.c.run('debug log-level error --for 100ms')
   await until('the level of agent.json', async () => (await settingsOf('c')).log.level === 'info')
   for (const line of ['log-level loud', 'trace maybe', 'trace off --for 1m', 'trace on --for 8d'])
-    t.equal((await on('a', `debug ${line}`)).code, 2, line)
-  t.equal((await on('a', 'debug trace on --on nobody')).code, 5)
+    t.equal((await site.a.try(`debug ${line}`)).code, 2, line)
+  t.equal((await site.a.try('debug trace on --on nobody')).code, 5)
 })
 
 t.test('only an admin changes an agent, and another node only through a voter', async t => {
-  t.match(await on('c', 'debug log-level debug --on a'), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
+  t.match(await site.c.try('debug log-level debug --on a'), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
   t.match(await fromLaptop(tokens.operator, 'debug trace on'), { code: 4, stderr: /HIVE_API_FORBIDDEN/ })
   t.match(
-    ok(await fromLaptop(tokens.admin, 'debug log-level warn --on b --for 0s')).stdout,
+    expectOk(await fromLaptop(tokens.admin, 'debug log-level warn --on b --for 0s')).stdout,
     /warn, until the agent stops/
   )
-  t.match(ok(await on('b', 'debug log-level reset')).stdout, /log level +info\n/)
+  t.match(await site.b.run('debug log-level reset'), /log level +info\n/)
 })
 
 t.test('a trace that begins in mid-run starts with the state, and the checker reads it', async t => {
   const { name, client } = await site.leader()
-  ok(await on(name, 'debug trace on'))
-  t.match(ok(await on(name, 'doctor')).stdout, /the trace is on until/)
+  await site.node(name).run('debug trace on')
+  t.match(await site.node(name).run('doctor'), /the trace is on until/)
   await client.log.append({ type: 'test.traced', payload: {} })
-  ok(await on(name, 'debug trace on --for 50ms'))
+  await site.node(name).run('debug trace on --for 50ms')
   await until('the end of the trace', async () => !(await settingsOf(name)).trace.on)
-  t.notMatch(ok(await on(name, 'doctor')).stdout, /the trace is on/)
+  t.notMatch(await site.node(name).run('doctor'), /the trace is on/)
   const trace = fileOf(name, 'trace.ndjson')
   t.match(trace, /^\{"time":\d+,"number":1,"event":"InitState".*"standing":"leader"[\s\S]*"Commit"/)
   await client.log.append({ type: 'test.untraced', payload: {} })
   t.equal(fileOf(name, 'trace.ndjson'), trace, 'nothing is written afterwards')
   t.match(await run([(await settingsOf(name)).trace.file], CHECKER), { code: 0, stdout: /1 terms with one leader/ })
-  t.match(ok(await on('c', 'debug trace on')).stdout, /nothing is written while this node is no voter/)
+  t.match(await site.c.run('debug trace on'), /nothing is written while this node is no voter/)
 })
 
 t.test('a bundle has all nodes and no secret', async t => {
-  for (const node of ['a', 'c']) ok(await on(node, 'debug log-level trace'))
+  for (const node of ['a', 'c']) await site.node(node).run('debug log-level trace')
   await plantCanaries()
   t.ok(leaksIn(fileOf('c', 'agent.log')).length > 0, 'the search finds the canaries in the log itself')
   const whole = await bundle(at('c'))
@@ -185,16 +179,16 @@ t.test('a bundle has all nodes and no secret', async t => {
   t.match(whole.read('nodes/b/log.ndjson'), /"version":"[\d.]+".*"msg":"agent started"/)
   t.match(JSON.parse(whole.read('cluster/processes.json')), [{ name: 'c.server-1', state: 'ONLINE' }])
   t.match(JSON.parse(whole.read('nodes/a/state.json')), { name: 'a', stateHash: /./, appliedIndex: Number })
-  t.match(await on('a', `debug bundle ${whole.file}`), { code: 6, stderr: /HIVE_CLI_TAKEN/ })
+  t.match(await site.a.try(`debug bundle ${whole.file}`), { code: 6, stderr: /HIVE_CLI_TAKEN/ })
 })
 
 t.test('without a quorum the level changes, and a bundle names the node that it lacks', async t => {
   await site.b.kill()
   await until('the loss of the quorum', async () => (await site.a.client.status()).degraded)
-  t.match(ok(await on('a', 'debug log-level debug --on c')).stdout, /log level +debug/)
-  t.match(ok(await on('a', 'debug trace on')).stdout, /trace +on/)
-  t.match(await on('a', 'debug trace on --on b --timeout 2s'), { stderr: /HIVE_(NET_\w+|TIMEOUT): b/ })
-  t.equal((await on('a', 'process stop --all --yes')).code, 7)
+  t.match(await site.a.run('debug log-level debug --on c'), /log level +debug/)
+  t.match(await site.a.run('debug trace on'), /trace +on/)
+  t.match(await site.a.try('debug trace on --on b --timeout 2s'), { stderr: /HIVE_(NET_\w+|TIMEOUT): b/ })
+  t.equal((await site.a.try('process stop --all --yes')).code, 7)
   const partial = await bundle(['--timeout', '3s'], { ...laptop, HIVEMIND_TOKEN: tokens.operator })
   t.match(partial, { code: 10, missing: { 'nodes/b/': /^HIVE_/ } })
   t.same(
@@ -204,7 +198,7 @@ t.test('without a quorum the level changes, and a bundle names the node that it 
 })
 
 t.test('a bundle has the log of an agent that hangs or is down', async t => {
-  process.kill(site.c.pid, 'SIGSTOP')
+  site.c.freeze()
   const frozen = await bundle([...at('c'), '--timeout', '500ms'])
   await site.c.kill()
   t.match(frozen, { code: 10, missing: { 'cluster/': 'HIVE_TIMEOUT' } })

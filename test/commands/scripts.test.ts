@@ -13,7 +13,7 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
 import { get } from '../rig/clients/steady-clients.ts'
-import { Cleanup, enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, until } from '../rig/index.ts'
 import { appSite, appsUnavailable, HOSTS } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -26,15 +26,13 @@ enterOwnNetwork()
 const ROUNDS = process.env['SWEEP'] === 'all' ? 25 : 3
 const FAILURES_MAX = 10
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
+const site = appSite({ t })
 const { network } = site
 const SERVER = network.ip('client')
 const server = createServer((_, answer) => answer.end('shop')).listen(8_000, SERVER)
 await once(server, 'listening')
 t.teardown(() => {
   server.close().closeAllConnections()
-  cleanup.run()
 })
 
 interface Step {
@@ -104,10 +102,10 @@ function stepsOf(name: string): readonly Step[] {
 
 /** @returns what brings it back */
 async function fail(node: string, how: 'killed' | 'frozen'): Promise<() => unknown> {
-  const { pid } = site.node(node)
-  if (how === 'killed') await site.node(node).kill()
-  else process.kill(pid, 'SIGSTOP')
-  return how === 'killed' ? async () => await site.node(node).start() : () => process.kill(pid, 'SIGCONT')
+  const victim = site.node(node)
+  if (how === 'killed') await victim.kill()
+  else victim.freeze()
+  return how === 'killed' ? () => victim.start() : () => victim.thaw()
 }
 
 t.before(async () => {

@@ -8,14 +8,10 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
-import { type CommandResult, type RunOptions, Site } from '../rig/index.ts'
+import { startSite } from '../rig/index.ts'
 
-const site = new Site({ t })
-t.before(async () => {
-  await site.init('a')
-})
+const site = await startSite({ t })
 
-const run = (words: readonly string[], given: RunOptions = {}): Promise<CommandResult> => site.a.try(words, given)
 const payloads = async (type: string): Promise<readonly unknown[]> =>
   (await site.a.client.log.read({ type })).items.map(({ payload }) => payload)
 
@@ -25,13 +21,15 @@ t.test('events with values that would change are refused, and nothing is appende
     ['{"a":[0,1e400]}', /a\[1\] is 1e400/],
     ['{"a":1,"a":2}', /a is there twice \(line/]
   ] as const) {
-    const command = await run(['log', 'append', '--type', 'lost', payload])
+    const command = await site.a.try('log append --type lost', payload)
     t.match(command, { code: 2, stderr: message })
-    const lines = await run(['log', 'append', '--type', 'lost', '-'], { input: `1\n${payload}\n` })
+    const lines = await site.a.try('log append --type lost -', { input: `1\n${payload}\n` })
     t.match(lines, { code: 2, stderr: /line 2 of stdin .*\n.*\n.*No line was appended/ })
     t.match(await post(`{"events":[{"type":"lost","payload":${payload}}]}`), { status: 400, text: message })
   }
-  const latin = await run(['log', 'append', '--type', 'lost', '-'], { input: Buffer.from('1\n"Zoë"\n', 'latin1') })
+  const latin = await site.a.try('log append --type lost -', {
+    input: Buffer.from('1\n"Zoë"\n', 'latin1')
+  })
   t.match(latin, { code: 2, stderr: /byte 4 is 0xeb, which is not UTF-8 \(line 2 column 4\)/ })
   t.match(await post(Buffer.from('{"events":[{"type":"lost","payload":"Zoë"}]}', 'latin1')), {
     status: 400,
@@ -56,8 +54,8 @@ t.test('numbers that are written again as they were are kept, and programs may s
   const nanoseconds = Number('1734989734123456789') // As a program has it.
   const { client } = site.a
   for (const payload of ['1734989734000000000', '1734989734123456800', '9007199254740993000']) {
-    t.match(await run(['log', 'append', '--type', 'number', payload]), { code: 0 }, payload)
-    t.match(await run(['log', 'append', '--type', 'number', '-'], { input: `${payload}\n` }), { code: 0 }, payload)
+    t.match(await site.a.try('log append --type number', payload), { code: 0 }, payload)
+    t.match(await site.a.try('log append --type number -', { input: `${payload}\n` }), { code: 0 }, payload)
     t.match(await post(`{"events":[{"type":"number","payload":${payload}}]}`), { status: 200 }, payload)
   }
   await client.log.append({ type: 'number', payload: nanoseconds })
@@ -72,11 +70,11 @@ t.test('events are read in the encodings of editors and shells, and --dry-run ap
   const text = '{"name":"Zoë"}\r\n\r\n1e20\r\n'
   const wide = Buffer.from(`\ufeff${text}`, 'utf16le')
   for (const input of [text, `\ufeff${text}`, wide, Buffer.from(wide).swap16(), text.replaceAll('\r\n', '\r')]) {
-    t.match(await run(['log', 'append', '--type', 'dry', '-', '--dry-run'], { input }), {
+    t.match(await site.a.try('log append --type dry - --dry-run', { input }), {
       code: 0,
       stdout: /^2 valid events/
     })
-    t.equal((await run(['log', 'append', '--type', 'kept', '-'], { input })).code, 0)
+    t.equal((await site.a.try('log append --type kept -', { input })).code, 0)
   }
   t.same(await payloads('kept'), Array.from({ length: 5 }, () => [{ name: 'Zoë' }, 1e20]).flat())
   t.same(await payloads('dry'), [])
@@ -92,15 +90,21 @@ t.test('an agent starts with settings that an editor on Windows has saved', asyn
 
 t.test('durations, formats and tags are read as people write them, or the error names the cause', async t => {
   for (const ttl of ['5 min', '30sec', '1h 30m', '1 day', '1w', '300'])
-    t.equal((await run(['join-token', 'create', '--ttl', ttl])).code, 0, ttl)
-  t.match(await run(['join-token', 'create', '--ttl', '5M']), { code: 2, stderr: /minutes \(5m\) or months \(150d\)/ })
-  const json = await run(['node', 'list'], { env: { HIVEMIND_OUTPUT: 'JSON' } })
+    t.equal((await site.a.try('join-token create --ttl', ttl)).code, 0, ttl)
+  t.match(await site.a.try('join-token create --ttl 5M'), {
+    code: 2,
+    stderr: /minutes \(5m\) or months \(150d\)/
+  })
+  const json = await site.a.try('node list', { env: { HIVEMIND_OUTPUT: 'JSON' } })
   t.match(JSON.parse(json.stdout), { kind: 'MemberList' })
-  t.match(await run(['node', 'list'], { env: { HIVEMIND_OUTPUT: 'yaml' } }), {
+  t.match(await site.a.try('node list', { env: { HIVEMIND_OUTPUT: 'yaml' } }), {
     code: 2,
     stderr: /HIVEMIND_OUTPUT must be/
   })
-  t.match(await run(['node', 'tag', 'a', 'Zone=ams']), { code: 2, stderr: /tag name "Zone" is invalid; .* use zone/ })
+  t.match(await site.a.try('node tag a Zone=ams'), {
+    code: 2,
+    stderr: /tag name "Zone" is invalid; .* use zone/
+  })
 })
 
 t.test('times of settings are stored as every release reads them', async t => {
@@ -111,23 +115,26 @@ t.test('times of settings are stored as every release reads them', async t => {
     ['members.failed', 'remove-after=1 week', 'remove-after=7d'],
     ['members.failed', 'Keep', 'keep']
   ] as const)
-    t.match(await run(['config', 'set', key, given]), { code: 0, stdout: `set ${key} to ${stored}` })
-  t.match(await run(['config', 'set', 'tasks.keep', '5M']), {
+    t.match(await site.a.try('config set', key, given), { code: 0, stdout: `set ${key} to ${stored}` })
+  t.match(await site.a.try('config set tasks.keep 5M'), {
     code: 2,
     stderr: /tasks\.keep must be .* minutes \(5m\) or months/
   })
-  t.match(await run(['config', 'set', 'tasks.keep', '300']), { code: 2, stderr: /seconds \(300s\) or milliseconds/ })
+  t.match(await site.a.try('config set tasks.keep 300'), {
+    code: 2,
+    stderr: /seconds \(300s\) or milliseconds/
+  })
 })
 
 t.test('--dry-run checks schemas, resources and roles as the leader would, and writes nothing', async t => {
   const file = site.path('vm.json')
   writeFileSync(file, '{"type":"object","required":["ip"],"properties":{"ip":{"type":"string","key":"ip"}}}')
   const { client } = site.a
-  const dry = (...words: readonly string[]) => run([...words, '--dry-run'])
+  const dry = (...words: readonly string[]) => site.a.try([...words, '--dry-run'])
   t.match(await dry('kind', 'define', 'vm', `@${file}`), { code: 0, stdout: /^valid \(dry run: nothing was changed\)/ })
   t.same((await client.call('kind-list')).items, [])
-  t.equal((await run(['kind', 'define', 'vm', `@${file}`])).code, 0)
-  t.equal((await run(['resource', 'create', 'vm', 'one', '-d', '{"ip":"10.0.0.5"}'])).code, 0)
+  t.equal((await site.a.try('kind define vm', `@${file}`)).code, 0)
+  t.equal((await site.a.try('resource create vm one -d {"ip":"10.0.0.5"}')).code, 0)
   const { commitIndex } = await client.status()
   t.match(await dry('resource', 'create', 'vm', 'two', '-d', '{"ip":"10.0.0.6"}'), { code: 0 })
   t.match(await dry('resource', 'create', 'vm', 'two', '-d', '{"ip":"10.0.0.5"}'), { code: 6, stderr: /held by/ })
@@ -146,14 +153,14 @@ t.test('kind define and resource change say what they replace', async t => {
     '{"type":"object","properties":{"a":{"type":"integer","default":1},' +
       '"b":{"type":"integer","default":1},"c":{"type":"integer"}}}'
   ]
-  t.notMatch((await run(define)).stderr, /replaced/)
-  t.match(await run(define), { code: 0, stderr: /it replaced the whole schema of revision 1/ })
-  await run(['resource', 'create', 'page', 'home', '-d', '{"b":2,"c":2}', '--tags', 'x=1', '--keys', 'path-home'])
-  t.match(await run(['resource', 'change', 'page/home', '-d', '{"c":3}', '--tags', 'y=1', '--keys', 'path-start']), {
+  t.notMatch((await site.a.try(define)).stderr, /replaced/)
+  t.match(await site.a.try(define), { code: 0, stderr: /it replaced the whole schema of revision 1/ })
+  await site.a.try('resource create page home -d {"b":2,"c":2} --tags x=1 --keys path-home')
+  t.match(await site.a.try('resource change page/home -d {"c":3} --tags y=1 --keys path-start'), {
     code: 0,
     stderr: '(it dropped the field b, the tag x, the key path-home)'
   })
-  t.notMatch((await run(['resource', 'change', 'page/home', '--name', 'start'])).stderr, /dropped/)
+  t.notMatch((await site.a.try('resource change page/home --name start')).stderr, /dropped/)
 })
 
 function post(body: string | Uint8Array): Promise<{ readonly status: number | undefined; readonly text: string }> {

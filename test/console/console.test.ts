@@ -13,7 +13,7 @@ import type { Browser, Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { IMAGE, writeImage } from '../../packages/tools/lab/src/demos/shop.ts'
 import { banner, button, confirm, heading, show, statusFrom, text, tokenOf, Visitor } from '../rig/clients/visitor.ts'
-import { Cleanup, enterOwnNetwork, expectOk, freePort, run, startCommand, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, freePort, run, startCommand, until } from '../rig/index.ts'
 import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
 import { openProvider, signInAs } from '../rig/programs/openid-provider.ts'
 import { applyFile, appSite, appStatus, appsUnavailable } from '../rig/steps/applications.ts'
@@ -28,18 +28,16 @@ enterOwnNetwork()
 const HTML = '<img src=//other.test/x onerror=alert(1)><script>alert(2)</script>'
 const HOUR_MS = 3_600_000
 
-const cleanup = new Cleanup()
 // Chromium drops its connections when an interface of its host changes, so containers run on another one.
-const cluster = appSite({ cleanup, own: 'a' })
-const fleet = cluster
-const laptop = { HOME: fleet.path('laptop') }
+const site = appSite({ t, own: 'a' })
+const laptop = { HOME: site.path('laptop') }
 let browser: Browser
 /** The address of the HTTPS port, and the link of `hivemind ui` as root on `a`. */
 const links = { https: '', readOnly: '' }
 
-const linkOf = async (person: string): Promise<string> => (await cluster.run('person link', person)).trim()
+const linkOf = async (person: string): Promise<string> => (await site.run('person link', person)).trim()
 const isDraining = async (): Promise<boolean> =>
-  (await fleet.a.client.members()).some(({ draining }) => draining === true)
+  (await site.a.client.members()).some(({ draining }) => draining === true)
 
 /** @returns the link that it prints */
 async function startUi(words: readonly string[], env = {}): Promise<string> {
@@ -70,18 +68,18 @@ async function appears(t: Test, what: string, shown: Locator, isTrue: () => Prom
 
 /** @param volumes - of the file; its service mounts each */
 async function apply(version: number, volumes = {}): Promise<void> {
-  const file = fleet.path('compose.yaml')
+  const file = site.path('compose.yaml')
   const command = ['sh', '-c', `trap 'exit 0' TERM; echo '${HTML} ${version}'; httpd -f -p 8000 & wait`]
   const deploy = { resources: { limits: { memory: '32M' } } }
   const mounts = Object.keys(volumes).map(name => `${name}:/${name}`)
   const web = { image: IMAGE, command, storage_opt: { size: '64M' }, deploy, volumes: mounts }
   writeFileSync(file, JSON.stringify({ name: 'shop', services: { web }, volumes }))
-  expectOk(await applyFile(cluster, file, ['--yes']))
+  expectOk(await applyFile(site, file, ['--yes']))
 }
 
 t.before(async () => {
-  const { client, dataDir } = await fleet.init('a')
-  await fleet.join('b', 'a')
+  const { client, dataDir } = await site.init('a')
+  await site.join('b', 'a')
   const body = { on: true, listen: '127.0.0.1:0' }
   links.https = (await client.call('https-set', { body }, { deadlineMs: 60_000 })).item.url
   for (const [name, permission] of [
@@ -89,17 +87,14 @@ t.before(async () => {
     ['otto', 'operator']
   ] as const)
     await client.call('resource-create', { body: { kind: 'person', name, definition: { permission } } })
-  await cluster.run('role enable hypervisor --on b --set reservedMiB=0')
-  await cluster.run('image import', IMAGE, await writeImage(fleet.directory))
+  await site.run('role enable hypervisor --on b --set reservedMiB=0')
+  await site.run('image import', IMAGE, await writeImage(site.directory))
   await apply(1)
   expectOk(await run(['context', 'add', 'prod', await linkOf('otto')], undefined, { env: laptop }))
   links.readOnly = await startUi(['--data-dir', dataDir])
   browser = await openBrowser()
 })
-t.teardown(async () => {
-  await browser?.close()
-  cleanup.run()
-})
+t.teardown(async () => await browser?.close())
 
 t.test('a login link signs a person in once, until signing out or a revocation', t =>
   visit(t, async visitor => {
@@ -109,7 +104,7 @@ t.test('a login link signs a person in once, until signing out or a revocation',
     t.notMatch(page.url(), /hml_/)
     t.same(await visitor.cookies(), [])
     const token = await tokenOf(page)
-    const client = connect({ dataDirectory: fleet.a.dataDir, token })
+    const client = connect({ dataDirectory: site.a.dataDir, token })
     t.teardown(() => client.close())
     const sessionOf = async () => (await client.call('access-show')).item.token
     t.ok(Date.parse((await sessionOf())?.expiresAt ?? '') <= Date.now() + 12 * HOUR_MS, 'not the 90 days of the link')
@@ -123,13 +118,13 @@ t.test('a login link signs a person in once, until signing out or a revocation',
     await text(page, /was used, has expired/).waitFor()
     await signIn(await linkOf('vera'))
     await heading(page, 'Overview').waitFor()
-    await cluster.run('access-token revoke --person vera')
+    await site.run('access-token revoke --person vera')
     await text(page, 'Your session has ended').waitFor()
   })
 )
 
 t.test('a node that does not vote has a session revoked, but nobody ends the token of a program', async t => {
-  const { client } = fleet.a
+  const { client } = site.a
   for (const [name, owner, revoked] of [
     ['session', 'vera', 'session'],
     ['shared', '', null]
@@ -141,7 +136,7 @@ t.test('a node that does not vote has a session revoked, but nobody ends the tok
       [newAccessToken(name).text, null],
       [token, revoked]
     ] as const) {
-      const onMember = connect({ dataDirectory: fleet.b.dataDir, token: shown })
+      const onMember = connect({ dataDirectory: site.b.dataDir, token: shown })
       t.teardown(() => onMember.close())
       t.equal((await onMember.call('logout', { body: {} }, { deadlineMs: 60_000 })).item.revoked, expected)
     }
@@ -156,7 +151,7 @@ t.test('a node that does not vote has a session revoked, but nobody ends the tok
 t.test('people sign on at a real OpenID provider, and the error for a stranger is text', async t => {
   const provider = await openProvider(await freePort(), { sam: ['ops'] }, { eve: HTML })
   t.teardown(provider.close)
-  await cluster.run('auth provider', provider.issuer, '--groups', 'ops=operator')
+  await site.run('auth provider', provider.issuer, '--groups', 'ops=operator')
   await visit(t, async visitor => {
     const page = await visitor.open(links.https)
     for (const [person, outcome] of [
@@ -195,20 +190,20 @@ t.test('a viewer changes nothing, nor does root through a read-only console', t 
       t.ok((await statusFrom(page, 'GET', order)) >= 400, 'an order is no read')
     }
     t.equal(await isDraining(), false)
-    t.equal((await appStatus(cluster, 'shop')).releases.length, 1)
+    t.equal((await appStatus(site, 'shop')).releases.length, 1)
   })
 )
 
 t.test('another site can use neither the HTTPS port nor the proxy', t =>
   visit(t, async visitor => {
     const cookies: unknown[] = []
-    const site = createServer(({ headers }, response) => {
+    const foreign = createServer(({ headers }, response) => {
       if (headers.cookie !== undefined) cookies.push(headers.cookie)
       response.setHeader('content-type', 'text/html').end('<form method=post enctype=text/plain><button>Win')
     })
-    await once(site.listen(0, '127.0.0.1'), 'listening')
+    await once(foreign.listen(0, '127.0.0.1'), 'listening')
     t.teardown(() => {
-      site.close().closeAllConnections()
+      foreign.close().closeAllConnections()
     })
     const other = await visitor.openOther()
     const proxied = await laptopLink()
@@ -216,7 +211,7 @@ t.test('another site can use neither the HTTPS port nor the proxy', t =>
       await heading(await visitor.open(link), 'Overview').waitFor()
       const { origin } = new URL(link)
       for (const host of ['127.0.0.1', 'other.test']) {
-        await other.goto(`http://${host}:${(site.address() as AddressInfo).port}/`)
+        await other.goto(`http://${host}:${(foreign.address() as AddressInfo).port}/`)
         t.equal(await other.evaluate('localStorage.length'), 0)
         await t.rejects(other.evaluate(`fetch('${origin}/v1/status', { credentials: 'include' })`), /Failed to fetch/)
         await other.evaluate(`new Promise(onload => document.body.append(
@@ -249,7 +244,7 @@ t.test('another site can use neither the HTTPS port nor the proxy', t =>
 )
 
 t.test('HTML in logs, reasons, events and addresses stays text; names and tags cannot have any', async t => {
-  const { client } = fleet.a
+  const { client } = site.a
   const params = { name: 'b' }
   await t.rejects(client.call('member-rename', { params, body: { name: '<b>x</b>' } }), /invalid|expected/)
   await t.rejects(client.call('member-tag', { params, body: { put: { zone: HTML } } }), /invalid|expected/)
@@ -294,7 +289,7 @@ t.test('a rollout and a new problem appear without a reload', t =>
     await text(page, 'Release 1').waitFor()
     const second = page.getByRole('listitem').filter({ hasText: /^Release 2/ })
     const stateOfSecond = async () =>
-      (await appStatus(cluster, 'shop')).releases.find(({ release }) => release === 2)?.state
+      (await appStatus(site, 'shop')).releases.find(({ release }) => release === 2)?.state
     await Promise.all([
       apply(2),
       appears(t, 'the start of a rollout', second, stateOfSecond).then(
@@ -308,8 +303,8 @@ t.test('a rollout and a new problem appear without a reload', t =>
       )
     ])
     await show(page, '')
-    const { client } = fleet.a
-    await fleet.b.client.call('debug-set', { body: { logLevel: 'debug' } })
+    const { client } = site.a
+    await site.b.client.call('debug-set', { body: { logLevel: 'debug' } })
     await appears(t, 'a problem of another node', text(page, /the log level is debug/i), async () =>
       (await client.call('problem-list')).items.some(({ type }) => type === 'log-level-changed')
     )
@@ -318,13 +313,12 @@ t.test('a rollout and a new problem appear without a reload', t =>
 
 t.test('an operator makes a backup, and restores it', t =>
   visit(t, async visitor => {
-    const { recoveryKey } = (await cluster.json('secret rotate')).item
-    const repository = fleet.path('backups')
+    const { recoveryKey } = (await site.json('secret rotate')).item
+    const repository = site.path('backups')
     mkdirSync(repository)
     await apply(3, { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } })
-    await cluster.a.run('backup enable', repository, '--recovery-key-file', '-', { input: recoveryKey })
-    const inShop = async (line: string): Promise<string> =>
-      expectOk(await run(['app', 'exec', 'shop', 'web', '--data-dir', fleet.a.dataDir, '--', 'sh', '-c', line])).stdout
+    await site.a.run('backup enable', repository, '--recovery-key-file', '-', { input: recoveryKey })
+    const inShop = async (line: string): Promise<string> => await site.a.run('app exec shop web -- sh -c', line)
     const page = await visitor.open(await laptopLink())
     await heading(page, 'Overview').waitFor()
     await show(page, 'applications/shop/data')
@@ -351,15 +345,15 @@ t.test('ten tabs share one stream, and survive a restart of the agent', t =>
     await until('one stream', async () => visitor.streams.size === 1)
     await visit(t, async other => {
       const viaProxy = await other.open(await laptopLink())
-      const onMember = await other.open(await startUi(['--data-dir', fleet.b.dataDir]))
+      const onMember = await other.open(await startUi(['--data-dir', site.b.dataDir]))
       for (const page of [viaProxy, onMember]) await heading(page, 'Overview').waitFor()
       await show(viaProxy, 'nodes')
-      await fleet.a.kill()
+      await site.a.kill()
       for (const page of [...tabs, viaProxy]) await banner(page, /agent does not answer/).waitFor()
       await banner(onMember, /quorum/).waitFor()
-      await fleet.a.start()
-      await until('the quorum', async () => !(await fleet.a.client.status()).degraded)
-      await fleet.a.client.call('member-tag', { params: { name: 'b' }, body: { put: { after: 'restart' } } })
+      await site.a.start()
+      await until('the quorum', async () => !(await site.a.client.status()).degraded)
+      await site.a.client.call('member-tag', { params: { name: 'b' }, body: { put: { after: 'restart' } } })
       for (const page of [...tabs, viaProxy]) await text(page, 'after=restart').waitFor()
       for (const page of [...tabs, viaProxy, onMember]) await banner(page, /./).waitFor({ state: 'detached' })
     })
@@ -370,7 +364,7 @@ t.test('ten tabs share one stream, and survive a restart of the agent', t =>
         .getByRole('row')
         .filter({ hasText: 'after=restart' })
         .getByText(/suspect|unreachable/i)
-    await fleet.b.kill()
+    await site.b.kill()
     await appears(t, 'a killed node, from the kill', stateOfB(last), async () => true)
     for (const page of tabs) await stateOfB(page).waitFor()
   })
@@ -378,9 +372,9 @@ t.test('ten tabs share one stream, and survive a restart of the agent', t =>
 
 t.test('an application shows its standby, and what promoting it would lose', t =>
   visit(t, async visitor => {
-    await fleet.b.start()
-    await fleet.join('c', 'a')
-    await cluster.run('role update hypervisor --on b,c')
+    await site.b.start()
+    await site.join('c', 'a')
+    await site.run('role update hypervisor --on b,c')
     await apply(3, { data: { 'x-hivemind': { backup: 'daily', standby: '5s', size: '64M' } } })
     const page = await visitor.open(await linkOf('vera'))
     await heading(page, 'Overview').waitFor()
@@ -389,7 +383,7 @@ t.test('an application shows its standby, and what promoting it would lose', t =
       .getByRole('table', { name: '1 volume' })
       .getByText(/^c, \d+ s old$/)
       .waitFor()
-    await fleet.b.kill()
+    await site.b.kill()
     await text(page, /lose what was written after .*: hivemind volume promote shop_data/)
       .getByRole('button', { name: 'Copy hivemind volume promote shop_data', exact: true })
       .waitFor()

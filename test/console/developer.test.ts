@@ -10,7 +10,7 @@ import type { Browser, Locator, Page } from 'playwright-core'
 import t from 'tap'
 import { HOST, IMAGE, writeImage } from '../../packages/tools/lab/src/demos/shop.ts'
 import { button, confirm, heading, menu, openTab, photograph, show, text, Visitor } from '../rig/clients/visitor.ts'
-import { Cleanup, enterOwnNetwork, expectOk } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk } from '../rig/index.ts'
 import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
 import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
@@ -26,8 +26,7 @@ const NEW_KEY = 'sk_live/4711'
 const SMALL = { image: IMAGE, storage_opt: { size: '64M' }, mem_limit: '32M' }
 const JOB = { ...SMALL, command: ['sh', '-c', 'echo 7 orders'], 'x-hivemind': { schedule: '0 3 29 2 *' } }
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup, own: 'a' })
+const site = appSite({ t, own: 'a' })
 const refused: string[] = []
 const answers: Array<Promise<string>> = []
 let browser: Browser
@@ -97,10 +96,7 @@ t.before(async () => {
 t.afterEach(async t => {
   if (!t.passing()) await photograph(page, t.name)
 })
-t.teardown(async () => {
-  await browser?.close()
-  cleanup.run()
-})
+t.teardown(async () => await browser?.close())
 
 t.test('the console opens on the applications of the token', async t => {
   await page.getByRole('table', { name: '2 applications' }).waitFor()

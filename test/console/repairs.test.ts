@@ -23,7 +23,7 @@ import {
   text,
   Visitor
 } from '../rig/clients/visitor.ts'
-import { Cleanup, enterOwnNetwork, expectOk, freePort, run, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, freePort, until } from '../rig/index.ts'
 import { NO_BROWSER, openBrowser } from '../rig/programs/browser.ts'
 import { applyFile, appSite, appStatus, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 
@@ -34,8 +34,7 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup, own: 'a' })
+const site = appSite({ t, own: 'a' })
 const visitors: Visitor[] = []
 let browser: Browser
 let proxy: string
@@ -130,7 +129,6 @@ t.afterEach(async t => {
 t.teardown(async () => {
   clearInterval(customers)
   await browser?.close()
-  cleanup.run()
 })
 
 t.test('logs can be paused, searched and copied while they grow, and a job can be run', async t => {
@@ -194,9 +192,8 @@ t.test('a question cannot be confirmed before the dry run of its present value h
 })
 
 t.test('an operator finds a hung application, and restarts it', async t => {
-  const { dataDir } = site.a
   const hang = 'read pid < /pid; kill -STOP $pid'
-  expectOk(await run(['app', 'exec', 'shop', 'web', '--data-dir', dataDir, '--', 'sh', '-c', hang]))
+  await site.a.run('app exec shop web -- sh -c', hang)
   await openMenu('Traffic')
   await link(page, `${HOST}/`).click()
   await card('Instances').getByText('failing').waitFor()

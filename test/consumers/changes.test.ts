@@ -7,12 +7,10 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
-import { typeAt } from '../rig/fixtures/roles/ledger.ts'
 import { problemOf } from '../rig/fixtures/roles/recorder.ts'
-import { expectOk, Site, until } from '../rig/index.ts'
+import { expectOk, startSite, until } from '../rig/index.ts'
 
-const site = new Site({ t })
-const type = (line: string) => typeAt(site, 'a', line)
+const site = await startSite({ t, timeout: '60s' })
 const file = site.path('billing.db')
 /** The handler waits while this file exists. */
 const brake = site.path('brake')
@@ -69,7 +67,7 @@ async function underTraffic<Result>(work: Promise<Result>): Promise<Result> {
 /** Update under traffic, while the consumer has events from before and after that entry to read. @returns stderr */
 async function whileBehind(command: string): Promise<string> {
   writeFileSync(brake, '')
-  const updating = underTraffic(type(command))
+  const updating = underTraffic(site.a.try(command))
   const { client } = site.a
   await until('the update', async () => (await client.call('role-show', { params: { name: 'billing' } })).item.update)
   const before = used.length
@@ -93,7 +91,7 @@ async function books(): Promise<{ charges: unknown[]; invoices: unknown[] }> {
     return found.includes(last) && found
   })
   const invoices = await until('the last invoice', async () => {
-    const { items } = JSON.parse(expectOk(await type('log tail --type invoiced -n 5000 -o json')).stdout)
+    const { items } = await site.a.json('log tail --type invoiced -n 5000')
     const found: number[] = items.map(({ payload }: { payload: { usage: number } }) => payload.usage)
     return found.includes(last) && found
   })
@@ -104,7 +102,7 @@ const bookedOnce = () => ({ charges: used, invoices: used })
 
 /** Ask for a replay. @returns the SQL that the refusal prints */
 async function replaySql(consumer: string, from: number): Promise<string> {
-  const { code, stderr } = await type(`role seek billing ${consumer} --to ${from}`)
+  const { code, stderr } = await site.a.try(`role seek billing ${consumer} --to ${from}`)
   const [sql] = /^BEGIN IMMEDIATE;.*?\n\n/ms.exec(stderr) ?? []
   if (code !== 6 || sql === undefined) throw new Error(`the replay was not refused with SQL: ${stderr}`)
   return sql
@@ -113,8 +111,7 @@ async function replaySql(consumer: string, from: number): Promise<string> {
 const replay = (sql: string, from: number): void =>
   inDatabase(db => db.exec(`${sql} DELETE FROM charges WHERE usage >= ${from}; COMMIT`))
 
-await site.init('a')
-expectOk(await type(`role enable ${release('usage')}`))
+await site.a.run(`role enable ${release('usage')}`)
 
 t.test('the printed SQL replays from an entry, and doubles neither a row nor a follow-up', async t => {
   const [, from = 0] = [await use(), await use(), await use()]
@@ -137,20 +134,20 @@ t.test('a rename under traffic waits for the old consumer, and skips and repeats
 
 t.test('after a rollback, the former consumer waits, and is offered the entry after its replacement', async t => {
   const replaced = used.at(-1)
-  const { stderr } = expectOk(await underTraffic(type('role update billing --rollback')))
+  const { stderr } = expectOk(await underTraffic(site.a.try('role update billing --rollback')))
   t.match(stderr, /brings back the consumer usage, which charges had replaced; it waits .* at least \d+ events/)
   const [, command = ''] = /To continue, run: hivemind (.*)/.exec(stderr) ?? []
   t.match((await problemOf(site, 'a', 'consumer-replaced', 'billing')).remedy, command)
-  t.match((await type('role show billing')).stdout, command)
-  t.match(await type(`role seek billing usage --to ${replaced}`), { code: 6, stderr: 'a second time' })
-  t.match(await type(`role update billing ${release('other')}`), { code: 6, stderr: 'Let usage continue first' })
-  expectOk(await type(command))
+  t.match((await site.a.try('role show billing')).stdout, command)
+  t.match(await site.a.try(`role seek billing usage --to ${replaced}`), { code: 6, stderr: 'a second time' })
+  t.match(await site.a.try(`role update billing ${release('other')}`), { code: 6, stderr: 'Let usage continue first' })
+  await site.a.run(command)
   t.strictSame(await books(), bookedOnce())
 })
 
 t.test('a replay of what a predecessor has applied needs the SQL too, and repeats no follow-up', async t => {
   const from = used.at(-2) ?? 0
-  expectOk(await type(`role update billing ${release('bills', "if (event.payload.cents < 0) throw new Error('no')")}`))
+  await site.a.run(`role update billing ${release('bills', "if (event.payload.cents < 0) throw new Error('no')")}`)
   replay(await replaySql('bills', from), from)
   t.strictSame(await books(), bookedOnce())
 })
@@ -160,32 +157,35 @@ t.test('the rename of a stuck consumer names the events that it skips, and its a
   await problemOf(site, 'a', 'consumer-failing', 'billing')
   const events = `at least 3 events (entries ${skipped[0]} to ${skipped[2]})`
   const update = `role update billing ${release('repaired')}`
-  t.match((await type(`${update} --dry-run`)).stderr, `still has ${events} to read, and repaired gets only later ones`)
+  t.match(
+    (await site.a.try(`${update} --dry-run`)).stderr,
+    `still has ${events} to read, and repaired gets only later ones`
+  )
   const named = `the consumer bills stopped before ${events}`
-  t.match(expectOk(await type(update)).stderr, named)
-  t.match((await type('role show billing')).stdout, named)
+  t.match(expectOk(await site.a.try(update)).stderr, named)
+  t.match((await site.a.try('role show billing')).stdout, named)
   t.strictSame(
     (await books()).charges,
     used.filter(usage => !skipped.includes(usage))
   )
 
   writeFileSync(brake, '')
-  const { stderr } = expectOk(await type(`role update billing ${release('bills')}`))
+  const { stderr } = expectOk(await site.a.try(`role update billing ${release('bills')}`))
   const [finish = '', goOn = ''] = stderr.match(/role seek billing bills .*/g) ?? []
-  expectOk(await type(finish))
+  await site.a.run(finish)
   await site.a.try(finish, '--timeout', '3s') // Typed twice, it must not end the wait.
-  t.match(await type(goOn), { code: 6, stderr: 'still applying' })
+  t.match(await site.a.try(goOn), { code: 6, stderr: 'still applying' })
   rmSync(brake)
-  await until('the next wait', async () => (await type(goOn)).code === 0)
+  await until('the next wait', async () => (await site.a.try(goOn)).code === 0)
   t.strictSame(await books(), bookedOnce())
 })
 
 t.test('a role that is enabled again says what its consumer has missed, or what another name would skip', async t => {
-  expectOk(await type('role disable billing --yes'))
+  await site.a.run('role disable billing --yes')
   const events = `at least 1 event (entry ${await use()})`
-  const tried = await type(`role enable ${release('other')} --dry-run`)
+  const tried = await site.a.try(`role enable ${release('other')} --dry-run`)
   t.match(tried.stderr, `starts other after ${events} that the consumer bills has left unread`)
-  const { stderr } = expectOk(await type(`role enable ${release('bills')}`))
+  const { stderr } = expectOk(await site.a.try(`role enable ${release('bills')}`))
   t.match(stderr, `brings back the consumer bills, which then applies ${events}`)
   t.strictSame(await books(), bookedOnce())
 })
@@ -195,14 +195,14 @@ t.test('work moves to a new consumer and back at one entry, while the old one ke
   const split = release('bills', 'const invoice = () => {}', invoicer)
   await whileBehind(`role update billing ${split}`)
   t.strictSame(await books(), bookedOnce())
-  const again = await type(`role seek billing invoices --to ${used.at(-1)}`)
+  const again = await site.a.try(`role seek billing invoices --to ${used.at(-1)}`)
   t.match(
     again.stderr,
     `makes invoices on a apply the events in entries ${used.at(-1)} to ${used.at(-1)} a second time`
   )
   await whileBehind('role update billing --rollback')
   t.strictSame(await books(), bookedOnce())
-  t.match((await type(`role update billing ${split} --dry-run`)).stderr, 'if bills has done its work meanwhile')
+  t.match((await site.a.try(`role update billing ${split} --dry-run`)).stderr, 'if bills has done its work meanwhile')
 })
 
 /** The command that a warning advises. */
@@ -210,24 +210,24 @@ const seekIn = (stderr: string): string => /hivemind (role seek .*)/.exec(stderr
 
 t.test('a renamed role takes over its event types, and its advice applies the events from in between', async t => {
   const renamed = release('bills', '', '', 'shop')
-  t.match(await type(`role enable ${renamed}`), { code: 6, stderr: 'disable the other role first' })
-  expectOk(await type('role disable billing --yes'))
+  t.match(await site.a.try(`role enable ${renamed}`), { code: 6, stderr: 'disable the other role first' })
+  await site.a.run('role disable billing --yes')
   const events = `at least 2 events (entries ${await use()} to ${await use()})`
   const warning = `starts bills after ${events} that the consumer bills of the disabled role billing has left unread`
-  t.match(expectOk(await type(`role enable ${renamed} --dry-run`)).stderr, warning)
-  const { stderr } = expectOk(await type(`role enable ${renamed}`))
+  t.match(expectOk(await site.a.try(`role enable ${renamed} --dry-run`)).stderr, warning)
+  const { stderr } = expectOk(await site.a.try(`role enable ${renamed}`))
   t.match(stderr, 'takes over the event type used from the disabled role billing')
   t.match(stderr, warning)
-  expectOk(await type(seekIn(stderr)))
+  await site.a.run(seekIn(stderr))
   t.strictSame(await books(), bookedOnce())
 })
 
 t.test('a role that gets its former name back waits, and is offered the entry after the other role', async t => {
-  expectOk(await type('role disable shop --yes'))
+  await site.a.run('role disable shop --yes')
   await use()
-  const { stderr } = expectOk(await type(`role enable ${release('bills')}`))
+  const { stderr } = expectOk(await site.a.try(`role enable ${release('bills')}`))
   t.match(stderr, 'brings back the consumer bills, which shop/bills had replaced; it waits')
   await use()
-  expectOk(await type(seekIn(stderr)))
+  await site.a.run(seekIn(stderr))
   t.strictSame(await books(), bookedOnce())
 })

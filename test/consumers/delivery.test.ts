@@ -6,21 +6,17 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { Ledger, order, stopAgent, typeAt } from '../rig/fixtures/roles/ledger.ts'
-import { expectOk, Site, until } from '../rig/index.ts'
+import { Ledger, order, stopAgent } from '../rig/fixtures/roles/ledger.ts'
+import { expectOk, startSite, until } from '../rig/index.ts'
 
-const site = new Site({ t })
+const site = await startSite({ t, timeout: '60s', nodes: { a: {}, b: { voter: false } } })
 chmodSync(site.directory, 0o755)
 const ledger = new Ledger(site.directory, 'ledger')
-const type = (line: string, node = 'a') => typeAt(site, node, line)
 const enable = `role enable ${ledger.source}${process.getuid?.() === 0 ? ' --user nobody' : ''}`
-
-await site.init('a')
-await site.join('b', 'a')
 
 t.test('a consumer gets the events of its types from its start on', async t => {
   await order(site, 'a', 0)
-  expectOk(await type(`${enable} --on b`))
+  await site.a.run(`${enable} --on b`)
   await site.a.client.log.append({ type: 'shop.other', payload: 99 })
   await order(site, 'a', 1, 2)
   t.same(await ledger.through(2), [1, 2])
@@ -30,7 +26,7 @@ t.test('the next holder goes on from the checkpoint that a plain member has writ
   await ledger.through(2, 'copies')
   await stopAgent(site, 'b')
   await order(site, 'a', 3)
-  expectOk(await type('role update ledger --on a --yes'))
+  await site.a.run('role update ledger --on a --yes')
   t.same(await ledger.through(3), [1, 2, 3])
   t.same(await ledger.through(3, 'copies'), [1, 2, 3])
 })
@@ -44,29 +40,32 @@ t.test('an invalid payload stops only its consumer, until an admin skips it', as
     return item.here?.consumers?.find(({ state }) => state === 'invalid')
   })
   t.match(stopped, { name: 'orders', entry: invalid })
-  t.match(await type('role seek ledger orders --to next'), { code: 0, stdout: `from entry ${invalid + 1} on a` })
+  t.match(await site.a.try('role seek ledger orders --to next'), { code: 0, stdout: `from entry ${invalid + 1} on a` })
   t.same(await ledger.through(6), [1, 2, 3, 4, 6])
 })
 
 t.test('an update can remove the last consumer, and a rollback misses no event', async t => {
   ledger.write('1.1.0', '')
-  expectOk(await type(`role update ledger ${ledger.source}`))
-  t.match(await type('role seek ledger orders --to end'), { code: 5, stderr: 'HIVE_CONSUMER_UNKNOWN' })
+  await site.a.run(`role update ledger ${ledger.source}`)
+  t.match(await site.a.try('role seek ledger orders --to end'), { code: 5, stderr: 'HIVE_CONSUMER_UNKNOWN' })
   await order(site, 'a', 7)
-  expectOk(await type('role update ledger --rollback'))
+  await site.a.run('role update ledger --rollback')
   t.same(await ledger.through(7), [1, 2, 3, 4, 6, 7])
 })
 
 t.test('a consumer with a store replays events only after that is reset', async t => {
   const from = await order(site, 'a', 8)
   await ledger.through(8)
-  const refused = await type('role seek ledger orders --to oldest')
+  const refused = await site.a.try('role seek ledger orders --to oldest')
   t.match(refused, { code: 6, stderr: 'set its position to 0-000000000000' })
   t.equal(refused.stdout.trim(), `orders was not moved back on a: its store already has the events up to entry ${from}`)
-  t.match(await type(`role seek ledger orders --to ${from}`), { code: 6, stderr: `set its position to ${from - 1}-` })
+  t.match(await site.a.try(`role seek ledger orders --to ${from}`), {
+    code: 6,
+    stderr: `set its position to ${from - 1}-`
+  })
   t.same(ledger.store().numbers, [1, 2, 3, 4, 6, 7, 8])
   ledger.reset()
-  expectOk(await type(`role seek ledger orders --to ${from}`))
+  await site.a.run(`role seek ledger orders --to ${from}`)
   t.same(await ledger.through(8), [8])
 })
 
@@ -80,19 +79,19 @@ t.test('a move that makes no sense is refused', async t => {
     ['orders --to 1.5', 2, '--to needs'],
     ['orders --to end --node b', 2, 'b does not hold']
   ] as const)
-    t.match(await type(`role seek ledger ${words}`), { code, stderr }, words)
+    t.match(await site.a.try(`role seek ledger ${words}`), { code, stderr }, words)
 })
 
 t.test('a replay from the oldest event goes back before the start, and meets a skipped event again', async t => {
   ledger.reset()
-  t.match(await type('role seek ledger orders --to oldest'), { code: 0, stdout: 'from entry 1 on a' })
+  t.match(await site.a.try('role seek ledger orders --to oldest'), { code: 0, stdout: 'from entry 1 on a' })
   await until('the stop', async () => {
     const { items } = await site.a.client.call('problem-list')
     return items.some(({ object }) => object === 'role/ledger/orders')
   })
-  t.match((await type('why role/ledger')).stdout, 'has stopped at entry')
+  t.match((await site.a.try('why role/ledger')).stdout, 'has stopped at entry')
   t.same(ledger.store().numbers, [0, 1, 2, 3, 4])
-  expectOk(await type('role seek ledger orders --to next'))
+  await site.a.run('role seek ledger orders --to next')
   t.same(await ledger.through(8), [0, 1, 2, 3, 4, 6, 7, 8])
 })
 
@@ -103,17 +102,17 @@ t.test('a new consumer can begin with the oldest event', async t => {
     archive: { from: 'oldest', events: { 'shop.ordered': z.unknown() }, apply: events => book('archive', events) }
   }`
   )
-  expectOk(await type(`role update ledger ${ledger.source}`))
+  await site.a.run(`role update ledger ${ledger.source}`)
   t.same(await ledger.through(8, 'archive'), [0, 1, 2, 3, 4, 'five', 6, 7, 8])
 })
 
 t.test('a role for every node keeps its position on the node', async t => {
   const local = new Ledger(site.directory, 'local', 'every')
-  expectOk(await type(`role enable ${local.source} --on b --detach`))
+  await site.a.run(`role enable ${local.source} --on b --detach`)
   await order(site, 'a', 9)
   await site.b.start()
   t.same(await local.through(9, 'copies'), [9], 'it starts where the node got the role, although that was down')
-  t.match(await type('role seek local copies --to end', 'b'), { stderr: 'HIVE_WRITE_DENIED' })
+  t.match(await site.b.try('role seek local copies --to end'), { stderr: 'HIVE_WRITE_DENIED' })
   await stopAgent(site, 'b')
   await order(site, 'a', 10)
   await site.b.start()
@@ -124,7 +123,7 @@ t.test('log tail finds the latest events of a type behind other entries', async 
   const { client } = site.a
   await Promise.all(Array.from({ length: 30 }, () => client.log.append({ type: 'shop.other', payload: 0 })))
   await order(site, 'a', 11)
-  const { items } = JSON.parse((await type('log tail --type shop.ordered -n 3 -o json')).stdout)
+  const { items } = JSON.parse((await site.a.try('log tail --type shop.ordered -n 3 -o json')).stdout)
   t.strictSame(
     items.map(({ payload }: { payload: number }) => payload),
     [9, 10, 11]
@@ -137,11 +136,11 @@ t.test('a rename says that a node which is down may skip events, and role show n
   const local = site.path('local-code')
   const file = join(local, 'index.ts')
   writeFileSync(file, readFileSync(file, 'utf8').replace('copies: {', 'renamed: {').replace('1.0.0', '1.1.0'))
-  const { stderr } = expectOk(await type(`role update local ${local}`))
+  const { stderr } = expectOk(await site.a.try(`role update local ${local}`))
   t.match(stderr, 'the consumer copies on b may have skipped events')
   await site.b.start()
   const note = await until('the note', async () =>
-    /copies on b stopped .*/.exec((await type('role show local')).stdout)
+    /copies on b stopped .*/.exec((await site.a.try('role show local')).stdout)
   )
   t.match(note[0], `${missed}), and renamed began after them`)
 })

@@ -4,12 +4,10 @@
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { typeAt } from '../rig/fixtures/roles/ledger.ts'
 import { problemOf } from '../rig/fixtures/roles/recorder.ts'
-import { expectOk, Site, until } from '../rig/index.ts'
+import { startSite, until } from '../rig/index.ts'
 
-const site = new Site({ t })
-const type = async (line: string) => expectOk(await typeAt(site, 'a', line))
+const site = await startSite({ t, timeout: '60s', nodes: { a: {}, b: { voter: false } } })
 const outbox = site.path('outbox')
 const source = site.path('mailer.ts')
 const sent = (): string[] => (existsSync(outbox) ? readFileSync(outbox, 'utf8').trim().split('\n') : [])
@@ -53,7 +51,7 @@ async function signUp(recipients: readonly string[]): Promise<void> {
 /** The recipients of the latest follow-ups, once they end with that one. */
 const welcomed = (last: string, count: number) =>
   until(`the follow-up for ${last}`, async () => {
-    const { items } = JSON.parse((await type(`log tail --type welcomed -n ${count} -o json`)).stdout)
+    const { items } = await site.a.json(`log tail --type welcomed -n ${count}`)
     const recipients = items.map(({ payload }: { payload: { to: string } }) => payload.to)
     return recipients.at(-1) === last && recipients
   })
@@ -61,17 +59,15 @@ const welcomed = (last: string, count: number) =>
 const withSlowTwice = (recipients: readonly string[]) =>
   recipients.flatMap(to => (to.startsWith('slow') ? [to, to] : to))
 
-await site.init('a')
-await site.join('b', 'a')
-await type(`role enable ${source} --on b`)
+await site.a.run(`role enable ${source} --on b`)
 
 t.test('one bad address among 100, and an update, repeat one mail and no follow-up', async t => {
   const all = Array.from({ length: 100 }, (_, at) => ({ 30: 'slow-update', 60: 'bad' })[at] ?? `user-${at}`)
   const good = all.filter(to => to !== 'bad')
   await signUp(all)
-  await type('role update mailer --set sender=shop')
+  await site.a.run('role update mailer --set sender=shop')
   await problemOf(site, 'a', 'consumer-failing', 'mailer')
-  await type('role seek mailer welcome --to next')
+  await site.a.run('role seek mailer welcome --to next')
   t.strictSame(await welcomed('user-99', 200), good)
   t.strictSame(sent(), withSlowTwice(good))
 })
@@ -84,7 +80,7 @@ for (const [change, ...commands] of [
     const recipients = ['first', 'second', 'slow', 'last'].map(name => `${name}-${change}`)
     const before = sent().length
     await signUp(recipients)
-    for (const command of commands) await type(command)
+    for (const command of commands) await site.a.run(command)
     t.strictSame(await welcomed(`last-${change}`, recipients.length), recipients)
     t.strictSame(sent().slice(before), withSlowTwice(recipients))
   })

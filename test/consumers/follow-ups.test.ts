@@ -4,12 +4,11 @@
  */
 import { copyFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { Ledger, typeAt } from '../rig/fixtures/roles/ledger.ts'
+import { Ledger } from '../rig/fixtures/roles/ledger.ts'
 import { problemOf, Recorder } from '../rig/fixtures/roles/recorder.ts'
-import { expectOk, Site, until } from '../rig/index.ts'
+import { startSite, until } from '../rig/index.ts'
 
-const site = new Site({ t })
-const type = async (line: string, node = 'a') => expectOk(await typeAt(site, node, line))
+const site = await startSite({ t, timeout: '60s' })
 const use = (name: string, node = 'a') => site.node(node).client.log.append({ type: 'used', payload: { name } })
 const outage = site.path('outage')
 
@@ -33,8 +32,7 @@ function saveStore(): () => void {
   return () => renameSync(`${billing.file}.old`, billing.file)
 }
 
-await site.init('a')
-for (const { source } of [inventory, billing, mailer]) await type(`role enable ${source} --on a`)
+for (const { source } of [inventory, billing, mailer]) await site.a.run(`role enable ${source} --on a`)
 
 t.test('a store that goes back while idle gets its events again, and no follow-up is repeated', async t => {
   await use('1')
@@ -59,7 +57,7 @@ t.test('a skip passes only its event, also in a replay', async t => {
   const { index } = await use('bad')
   await use('5')
   await problemOf(site, 'a', 'consumer-failing', 'billing')
-  t.match((await type('role seek billing all --to next')).stdout, `from entry ${index + 1}`)
+  t.match(await site.a.run('role seek billing all --to next'), `from entry ${index + 1}`)
   await billing.through('5')
   goBack()
   t.equal(await billing.through('5'), 'used 1, used 2, used 3, used 4, used 5')
@@ -67,9 +65,9 @@ t.test('a skip passes only its event, also in a replay', async t => {
 })
 
 t.test('a numbered event takes effect once, and its result says which attempt that was', async t => {
-  const report = (sequence: number) => typeAt(site, 'a', `role ask billing report {"sequence":${sequence}}`)
+  const report = (sequence: number) => site.a.try(`role ask billing report {"sequence":${sequence}}`)
   t.match((await report(1)).stdout, 'false,true,1')
-  await type('role restart billing')
+  await site.a.run('role restart billing')
   t.match((await report(1)).stdout, 'true,true,1')
   t.match((await report(3)).stderr, 'sequence number 3, expected 2')
   t.match((await report(2)).stdout, 'false,true,2')
@@ -79,11 +77,11 @@ t.test('a numbered event takes effect once, and its result says which attempt th
 t.test('a disabled consumer comes back with its store, but not with an empty one', async t => {
   const plain = new Ledger(site.directory, 'plain')
   plain.write('1.0.0', 'consumes: { all: { events: { used: z.unknown() }, apply () {} } }')
-  await type(`role enable ${plain.source}`)
-  for (const role of ['plain', 'mailer']) await type(`role disable ${role} --yes`)
-  await type(`role enable ${mailer.source} --on a`)
+  await site.a.run(`role enable ${plain.source}`)
+  for (const role of ['plain', 'mailer']) await site.a.run(`role disable ${role} --yes`)
+  await site.a.run(`role enable ${mailer.source} --on a`)
   const { source } = new Recorder(site, 'plain', { events: '[USED]' })
-  t.match(await typeAt(site, 'a', `role enable ${source}`), { code: 6, stderr: 'initialPosition' })
+  t.match(await site.a.try(`role enable ${source}`), { code: 6, stderr: 'initialPosition' })
 })
 
 t.test('a consumer sees nodes join, fail, return, be replaced and leave', async t => {
@@ -97,7 +95,7 @@ t.test('a consumer sees nodes join, fail, return, be replaced and leave', async 
   rmSync(site.b.dataDir, { recursive: true })
   await site.join('b', 'a', ['--replace', 'b'])
   await inventory.through('joined b')
-  await type('leave --yes', 'b')
+  await site.b.run('leave --yes')
   const seen = (await inventory.through('left b')).replaceAll('node:', '')
   t.equal(seen, 'joined a, joined b, failed b, returned b, failed b, left b, joined b, left b')
 })
@@ -106,7 +104,7 @@ t.test('a consumer stops if a restore has kept its position but lost its follow-
   const backup = site.path('cluster.hivebak')
   writeFileSync(outage, '')
   await use('6')
-  await type(`backup save ${backup}`)
+  await site.a.run(`backup save ${backup}`)
   rmSync(outage)
   await billing.through('6')
   await site.a.kill()
@@ -114,12 +112,12 @@ t.test('a consumer stops if a restore has kept its position but lost its follow-
   await site.node('n').run('backup restore', backup, '--name', 'n', '--listen', address)
   await site.node('n').start()
   await until('a leader', async () => (await site.node('n').client.status()).leader)
-  for (const role of ['inventory', 'billing']) await type(`node add n --role ${role}`, 'n')
+  for (const role of ['inventory', 'billing']) await site.node('n').run(`node add n --role ${role}`)
 
-  await type('role seek inventory all --to stored', 'n')
+  await site.node('n').run('role seek inventory all --to stored')
   t.match(await inventory.through('joined n'), /left b, node:left a, node:joined n$/)
-  t.match(await typeAt(site, 'n', 'role seek billing all --to stored'), { code: 10, stdout: 'not all in this log' })
+  t.match(await site.node('n').try('role seek billing all --to stored'), { code: 10, stdout: 'not all in this log' })
   await use('7', 'n')
-  await type('role seek billing all --to next', 'n')
+  await site.node('n').run('role seek billing all --to next')
   t.match(await billing.through('7'), /r2, used 6, used 7$/)
 })

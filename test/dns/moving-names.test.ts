@@ -22,7 +22,7 @@ type Row = Readonly<Record<string, string>>
 const enable = async (role: string, config: object): Promise<string> =>
   await site.a.run(`role enable ${role} --timeout 60s --config ${JSON.stringify(config)}`)
 const count = async (state: string): Promise<number> =>
-  (JSON.parse(await site.a.run('certificate list -o json')).item as Row[]).filter(one => one['state'] === state).length
+  ((await site.a.json('certificate list')).item as Row[]).filter(one => one['state'] === state).length
 const problems = async (): Promise<readonly string[]> =>
   (JSON.parse((await site.a.try('problems -o json')).stdout).items as Row[])
     .filter(({ role }) => role !== '')

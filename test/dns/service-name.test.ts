@@ -6,23 +6,19 @@
  */
 import { Resolver } from 'node:dns/promises'
 import t from 'tap'
-import { expectOk, freePort, Site, until } from '../rig/index.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 
 const NAME = 'web.service.hive.internal'
-const site = new Site()
+const site = new Site({ t, timeout: '60s' })
 const resolver = new Resolver({ timeout: 5_000 })
-t.teardown(() => site.stop())
-
-const hivemind = async (...words: readonly string[]): Promise<unknown> =>
-  expectOk(await site.a.try(words, '--timeout', '60s'))
 
 t.test('a registered service has an address and a port in DNS', async t => {
   await site.init('a')
   const listen = `127.0.0.1:${await freePort()}`
   resolver.setServers([listen])
-  await hivemind('role', 'enable', 'host')
-  await hivemind('role', 'enable', 'dns', '--config', JSON.stringify({ listen }))
-  await hivemind('service', 'register', 'web', '--port', '8080', '--address', '127.0.0.21')
+  await site.a.run('role enable host')
+  await site.a.run('role enable dns --config', JSON.stringify({ listen }))
+  await site.a.run('service register web --port 8080 --address 127.0.0.21')
   t.same(await resolver.resolve4(NAME), ['127.0.0.21'])
   t.match(await resolver.resolveSrv(NAME), [{ port: 8080 }])
 })
@@ -39,7 +35,7 @@ t.test('the service is never denied while the agent starts, and is answered afte
   await site.a.kill()
   await until('the end of the name server', async () => (await outcomeOf(NAME)) === 'ECONNREFUSED')
   await Promise.all([site.a.start(), loaded()])
-  await hivemind('role', 'update', 'dns', '--set', 'responsesPerSecond=0')
+  await site.a.run('role update dns --set responsesPerSecond=0')
   t.equal(await outcomeOf(NAME), '127.0.0.21')
   t.same(
     [...outcomes].filter(code => code === 'ENOTFOUND' || code === 'ENODATA'),

@@ -6,9 +6,9 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, freePort, Site, until } from '../rig/index.ts'
+import { expectOk, freePort, startSite, until } from '../rig/index.ts'
 
-const site = new Site({ t })
+const site = await startSite({ t, nodes: { a: {}, b: {}, c: {}, d: { voter: false } } })
 
 const seenFrom = async (via: string, name: string) =>
   (await site.node(via).client.members()).find(member => member.name === name)
@@ -21,11 +21,6 @@ async function moves(name: string): Promise<string> {
   site.node(name).adoptAgent()
   return address
 }
-
-t.before(async () => {
-  await site.voters(3)
-  await site.join('d', 'a')
-})
 
 t.test('all members find a member and a voter at their new addresses, which are in the log', async t => {
   for (const name of ['d', 'b']) {

@@ -27,10 +27,10 @@ const memberOf = async (name: string) => (await site.a.client.members()).find(on
 /** Take a snapshot of a running node, for a machine with another address. */
 async function snapshot(name: string, copy: string): Promise<void> {
   const { dataDir, address } = await site.add(copy)
-  const { dataDir: from, pid } = site.node(name)
-  process.kill(pid, 'SIGSTOP')
-  cpSync(from, dataDir, { recursive: true, filter: path => !/\.(sock|pid)$/.test(path) })
-  process.kill(pid, 'SIGCONT')
+  const original = site.node(name)
+  original.freeze()
+  cpSync(original.dataDir, dataDir, { recursive: true, filter: path => !/\.(sock|pid)$/.test(path) })
+  original.thaw()
   const settings = fileOf(copy, 'agent.json')
   writeFileSync(settings, JSON.stringify({ ...JSON.parse(readFileSync(settings, 'utf8')), listen: [address] }))
 }
@@ -123,7 +123,7 @@ t.test('a snapshot replaces a silent original, and a problem names the data that
     return Date.parse(item.facts?.at ?? '') >= Number(stampOf('d')) - 1_000
   })
   const { pid } = site.d
-  process.kill(pid, 'SIGSTOP')
+  site.d.freeze()
   await site.node('d4').start()
   const cause = await until('the problem', () => causeOf('disk-rolled-back', 'd'))
   t.equal(
@@ -131,7 +131,7 @@ t.test('a snapshot replaces a silent original, and a problem names the data that
     'the disk of d went back in time, so what was written from TIME until about TIME may be missing from orders'
   )
   await until('the snapshot to work', async () => hasRunRole('d4'))
-  process.kill(pid, 'SIGCONT')
+  site.d.thaw()
   await until('the replaced original to stop', async () => !isAlive(pid))
   t.equal((await site.node('d4').client.status()).phase, 'member')
 })

@@ -4,12 +4,9 @@
  */
 import { createServer } from 'node:net'
 import t from 'tap'
-import { type CommandResult, freePort, run, Site } from '../rig/index.ts'
+import { type CommandResult, freePort, run, startSite } from '../rig/index.ts'
 
-const site = new Site()
-t.teardown(async () => {
-  await site.stop()
-})
+const site = await startSite({ t })
 
 interface Item {
   readonly peer: string
@@ -28,10 +25,6 @@ async function explain(peer: string, words: readonly string[] = [], name = 'newc
   const listen = ['--listen', `127.0.0.1:${await freePort()}`]
   return await run(['join', peer, '--explain', '--name', name, '--json', ...listen, ...words])
 }
-
-t.before(async () => {
-  await site.init('a')
-})
 
 t.test('a reachable peer passes every check, and the token is not used', async t => {
   const address = site.a.address

@@ -3,11 +3,11 @@
  * it when they return. Method: real agents on one voter; members are killed, and restarted too late.
  */
 import t from 'tap'
-import { expectOk, Site, until } from '../rig/index.ts'
+import { expectOk, startSite, until } from '../rig/index.ts'
 
-const site = new Site({ t })
+const site = await startSite({ t, nodes: { a: {}, b: { voter: false }, c: { voter: false } } })
 
-/** The last `--name` counts; the fleet always adds one. */
+/** The last `--name` counts; the site always adds one. */
 const REPLACE = ['--name', 'b', '--replace', 'b']
 
 const memberOf = async (name: string) => (await site.a.client.members()).find(member => member.name === name)
@@ -22,12 +22,6 @@ const unreachable = (name: string): Promise<unknown> =>
         })
       ).item.failure?.returned === null
   )
-
-t.before(async () => {
-  await site.init('a')
-  await site.join('b', 'a')
-  await site.join('c', 'a')
-})
 
 t.test('a running node keeps its name', async t => {
   const { result } = await site.tryJoin('b2', 'a', [...REPLACE, '--token', await site.token()])

@@ -6,12 +6,9 @@
  */
 import { Resolver } from 'node:dns/promises'
 import t from 'tap'
-import { freePort, run, Site, until } from '../rig/index.ts'
+import { freePort, run, startSite, until } from '../rig/index.ts'
 
-const site = new Site()
-t.teardown(async () => {
-  await site.stop()
-})
+const site = await startSite({ t, nodes: { a: {}, b: { voter: false } } })
 
 /** Restart b with other addresses. */
 async function restart(words: readonly string[]): Promise<void> {
@@ -19,11 +16,6 @@ async function restart(words: readonly string[]): Promise<void> {
   await site.b.run('agent start', ...words)
   site.b.adoptAgent()
 }
-
-t.before(async () => {
-  await site.init('a')
-  await site.join('b', 'a')
-})
 
 t.test('a name server follows a node to its new address', async t => {
   const port = String(await freePort())

@@ -5,7 +5,7 @@
  */
 import { writeFileSync } from 'node:fs'
 import t from 'tap'
-import { expectOk as ok, Site, until } from '../rig/index.ts'
+import { Site, until } from '../rig/index.ts'
 
 const site = new Site({ t })
 
@@ -22,14 +22,14 @@ t.test('failed processes do not keep their node in the cluster', async t => {
     processes: { server: { opens: ['instances'], command: ['/bin/false'], restarts: 0 } }
   })`
   )
-  ok(await site.a.try('role enable', source, '--on', 'b', '--timeout', '60s'))
+  await site.a.run('role enable', source, '--on', 'b', '--timeout', '60s')
   await site.a.try('process add broken --on b --set instances=2 --detach')
   await until('both processes to fail', async () => {
     const { items } = await site.a.client.call('process-list')
     return items.length === 2 && items.every(({ state, settled }) => settled && state === 'FAILED')
   })
-  t.match(ok(await site.a.try('process remove b.server-1 --dry-run')).stdout, /b\.server-1 would be removed/)
-  t.match(ok(await site.a.try('process remove b.server-1 --yes')).stdout, /removed b\.server-1/)
-  t.match(ok(await site.a.try('node remove b --yes')).stdout, /removed b\nindex/)
+  t.match(await site.a.run('process remove b.server-1 --dry-run'), /b\.server-1 would be removed/)
+  t.match(await site.a.run('process remove b.server-1 --yes'), /removed b\.server-1/)
+  t.match(await site.a.run('node remove b --yes'), /removed b\nindex/)
   t.match(await site.a.try('node remove a --dry-run'), { code: 6, stderr: /HIVE_MEMBER_IS_VOTER/ })
 })

@@ -3,17 +3,12 @@
  * Method: real agents; one voter is killed for good, then another one.
  */
 import t from 'tap'
-import { Site, until } from '../rig/index.ts'
+import { startSite, until } from '../rig/index.ts'
 
-const site = new Site({ t })
+const site = await startSite({ t, nodes: { a: {}, b: {}, c: {}, d: { voter: false } } })
 
 const votersSeenBy = async (via: string): Promise<readonly string[]> =>
   (await site.node(via).client.call('control-plane-list')).items.map(({ name }) => name).sort()
-
-t.before(async () => {
-  await site.voters(3)
-  await site.join('d', 'a')
-})
 
 t.test('a failed voter is replaced', async t => {
   await site.c.kill()

@@ -19,7 +19,7 @@ await stop('sleeper')
 const successor = await site.join('new', 'old')
 
 t.test('cp replace gives the only vote to another node', async t => {
-  t.match(JSON.parse(await site.node('old').run('cp replace old new --yes -o json')), {
+  t.match(await site.node('old').json('cp replace old new --yes'), {
     kind: 'VoterReplaced',
     item: { member: { name: 'old' }, by: { name: 'new' } }
   })

@@ -11,7 +11,7 @@ import { NO_CHAIN } from '@hivemind/wal'
 import { decodeJoinReply, decodePullFrame, encodeCall, encodeJoin, encodePull } from '@hivemind/wire'
 import t from 'tap'
 import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
-import { expectOk, Site, until } from '../rig/index.ts'
+import { Site, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.3'])
@@ -20,7 +20,6 @@ const site = new Site({ t, each: name => (name === 'old' && old !== null ? { hiv
 const BUMP = 'epoch bump --require-approval --yes'
 const PRESENT = ['a', 'b', 'd']
 
-const type = async (line: string): Promise<string> => expectOk(await site.a.try(line)).stdout
 const statusOf = (name: string) => site.node(name).client.status()
 const idOf = async (name: string): Promise<NodeId> => nodeId((await statusOf(name)).id)
 const keysOf = (name: string): string => readFileSync(join(site.node(name).dataDir, 'secrets.key'), 'utf8')
@@ -95,12 +94,12 @@ t.test('the option is refused while a member runs 0.1.3', { skip: old === null }
   t.match((await site.a.try(BUMP)).stderr, /HIVE_UPGRADE_PENDING.*runs on old/)
   t.equal((await statusOf('a')).epoch, 1)
   await site.node('old').kill()
-  await type('node remove old --yes')
+  await site.a.run('node remove old --yes')
 })
 
 t.test('every member ends the open streams of an absent node, and answers no new ones', async t => {
-  await type(`role enable ${writeIdleRole(site.directory)} --on e`)
-  await type('config set members.stale stop')
+  await site.a.run(`role enable ${writeIdleRole(site.directory)} --on e`)
+  await site.a.run('config set members.stale stop')
   await site.a.run('secret set word --roles idle', { input: 'first' })
   await site.node('e').kill()
   const net = await connectAs('e')
@@ -108,8 +107,8 @@ t.test('every member ends the open streams of an absent node, and answers no new
   const before = await askEverybody(net)
   await until('all answers', () => [...before.pulls, ...before.calls].every(({ frames }) => frames.length > 0))
 
-  process.kill(site.c.pid, 'SIGSTOP')
-  const printed = await type(BUMP)
+  site.c.freeze()
+  const printed = await site.a.run(BUMP)
   t.match(printed, /^epoch 2\nshut out: c, e\nindex \d+/)
   const bumpIndex = Number(/index (\d+)/.exec(printed)?.[1])
   await Promise.all(before.pulls.map(({ ended }) => ended))
@@ -132,10 +131,10 @@ t.test('every member ends the open streams of an absent node, and answers no new
 })
 
 t.test('two nodes that return together stay out after a plain bump, and both sides say why', async t => {
-  t.match(await type('epoch bump --yes'), /^epoch 3\nshut out: c, e\n/)
-  process.kill(site.c.pid, 'SIGCONT')
+  t.match(await site.a.run('epoch bump --yes'), /^epoch 3\nshut out: c, e\n/)
+  site.c.thaw()
   await site.node('e').start()
-  await type('secret rotate')
+  await site.a.run('secret rotate')
   const { stdout } = await site.a.try('status')
   t.match(stdout, /shut out c, e .* hivemind join-request approve NAME/)
   const { stdout: problems } = await site.a.try('problems -o json')
@@ -151,9 +150,9 @@ t.test('two nodes that return together stay out after a plain bump, and both sid
     t.equal((await site.node(name).client.call('member-list')).meta.shutOut, true)
     t.match(problems, `If you trust it: hivemind join-request approve ${name}`)
   }
-  t.match(await type('node show a'), /state +up \(this node\)\n/)
+  t.match(await site.a.run('node show a'), /state +up \(this node\)\n/)
   t.not(keysOf('c'), keysOf('b'), 'the voter has not got the new key')
-  t.match(await type('join-request list --status waiting'), 'shut out since epoch 2')
+  t.match(await site.a.run('join-request list --status waiting'), 'shut out since epoch 2')
   t.match((await site.a.try('join-request deny e --reason unknown')).stderr, 'HIVE_MEMBER_SHUT_OUT')
   t.match((await site.d.try('join-request approve e')).stderr, 'HIVE_WRITE_DENIED')
 })
@@ -161,7 +160,7 @@ t.test('two nodes that return together stay out after a plain bump, and both sid
 t.test('each approved node returns by itself, with its log, vote and roles', async t => {
   for (const name of ['c', 'e']) {
     t.ok((await statusOf(name)).epoch < 3, `${name} is still out`)
-    await type(`join-request approve ${name}`)
+    await site.a.run(`join-request approve ${name}`)
     await until(`${name} to return`, async () => {
       const { epoch, health } = await statusOf(name)
       return epoch === 3 && health === 'healthy'
@@ -171,5 +170,5 @@ t.test('each approved node returns by itself, with its log, vote and roles', asy
   await until('c to have the new key', () => keysOf('c') === keysOf('b'))
   await until('a healthy cluster', async () => (await site.a.try('status')).stdout.includes('HEALTHY'))
   t.equal((await statusOf('a')).quorum.reachable, 3)
-  t.match(await type('role show idle'), /\be\b.*ready/)
+  t.match(await site.a.run('role show idle'), /\be\b.*ready/)
 })

@@ -7,7 +7,7 @@
 import { writeFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import t from 'tap'
-import { enterOwnNetwork, expectOk, run, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, until } from '../rig/index.ts'
 import {
   applyFile,
   appSite,
@@ -50,7 +50,7 @@ async function apply(name: string, services: object): Promise<void> {
 
 const replicasOf = async (app: string) => (await appStatus(site, app)).replicas
 
-const problems = async () => (await site.living.client.call('problem-list', {})).items
+const problems = async () => await site.living.problems()
 const problemWith = async (cause: RegExp) =>
   await until(`a problem with ${cause}`, async () => (await problems()).find(one => cause.test(one.cause)), PATIENCE_MS)
 
@@ -97,8 +97,7 @@ t.test('when a node dies, the others keep what they had, and take only the repli
 
 t.test('a replica that allocates without end is named, and harms neither the log nor one with a limit', async t => {
   await apply('bank', { steady: service(2, holding(24), { mem_limit: '32m' }) })
-  const inReplica = ['app', 'exec', 'shop', 'tiny', '--data-dir', site.living.dataDir, '--']
-  t.equal((await run([...inReplica, 'sh', '-c', 'tail /dev/zero'])).code, 137)
+  t.equal((await site.try('app exec shop tiny -- sh -c', 'tail /dev/zero')).code, 137)
   // The estimates of seven replicas would raise the cap to 896 MiB. The node has up to two of the limits.
   await problemWith(/service tiny of shop was killed .* share (760|728|696).0 MiB/)
   t.strictSame(

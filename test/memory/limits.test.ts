@@ -14,7 +14,7 @@ import {
   memoryLimitOf,
   swapLimitOf
 } from '../../packages/roles/hypervisor/src/hypervisor/os/cgroups.ts'
-import { enterOwnNetwork, expectOk, run, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
 import { appSite, appStatus, appsUnavailable } from '../rig/steps/applications.ts'
 import { importTools } from '../rig/steps/own-disk.ts'
 import {
@@ -48,8 +48,7 @@ const shop = (web: object = {}): object => ({
   volumes: { data: { 'x-hivemind': { backup: 'daily', size: '64M' } } }
 })
 
-const runInWeb = async (script: string) =>
-  await run(['app', 'run', 'shop', 'web', '--data-dir', site.living.dataDir, '--', 'sh', '-c', script])
+const runInWeb = async (script: string) => await site.try('app run shop web -- sh -c', script)
 
 t.before(async () => {
   await site.init('a')

@@ -5,7 +5,7 @@
  * Roles: backup, deployer, hypervisor.
  */
 import t from 'tap'
-import { enterOwnNetwork, expectOk, run, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
 import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { importTools } from '../rig/steps/own-disk.ts'
 import { deployProject, enableBackups, execInside, holding, offering, shellService } from '../rig/steps/small-server.ts'
@@ -43,8 +43,7 @@ async function spike(mib: number): Promise<void> {
 
 async function runJobs(): Promise<string> {
   await site.run('app trigger shop report')
-  const words = ['app', 'run', 'shop', 'web', '--data-dir', site.living.dataDir, '--', 'sh', '-c', 'echo ran']
-  return expectOk(await run(words)).stdout.trim()
+  return (await site.run('app run shop web -- sh -c', 'echo ran')).trim()
 }
 
 t.before(async () => {

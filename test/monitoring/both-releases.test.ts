@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Site, until } from '../rig/index.ts'
+import { Site, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
 const old = oldRelease(RELEASES['0.1.4'])
@@ -14,13 +14,12 @@ const skip = old === null && 'the history does not have release 0.1.4'
 t.test('both releases list, label and mute the plain problems of a role alike', { skip }, async t => {
   if (old === null) return
   const site = new Site({ t, each: name => (name.startsWith('old') ? { hivemind: old.hivemind } : {}) })
-  const type = async (node: string, line: string) => expectOk(await site.node(node).try(line))
   await site.init('old')
   await site.join('new', 'old', ['--voter'])
   for (const name of ['old-member', 'new-member']) await site.join(name, 'old')
   const role = join(old.root, 'packages/sdk/role/test/fixtures/reporting-role.ts')
-  await type('old', `role enable ${role} --on old-member,new-member --timeout 60s`)
-  await type('old', 'resource create fault pump1')
+  await site.node('old').run(`role enable ${role} --on old-member,new-member --timeout 60s`)
+  await site.node('old').run('resource create fault pump1')
 
   async function expectEverywhere(severity: string, reason?: string): Promise<void> {
     for (const { name, client } of site.nodes.values()) {
@@ -49,9 +48,9 @@ t.test('both releases list, label and mute the plain problems of a role alike', 
     ['old', 'new'],
     ['new', 'old']
   ] as const) {
-    await type(one, 'problems mute fault/pump1 --for 1h --reason known')
+    await site.node(one).run('problems mute fault/pump1 --for 1h --reason known')
     await expectEverywhere('info', 'known')
-    await type(other, 'problems unmute fault/pump1')
+    await site.node(other).run('problems unmute fault/pump1')
     await expectEverywhere('critical')
   }
 })

@@ -16,7 +16,7 @@ import { askStatus, endPrograms, stopBalancers } from '../rig/steps/balancers.ts
 const site = new Site()
 const application = createServer((_, answer) => answer.end('shop'))
 const problems = async (): Promise<readonly string[]> =>
-  (await site.a.client.call('problem-list')).items.map(({ type, object }) => `${type} ${object}`)
+  (await site.a.problems()).map(({ type, object }) => `${type} ${object}`)
 
 async function isHealthy(): Promise<boolean> {
   const { item, meta } = await site.a.client.call('status')

@@ -11,7 +11,7 @@ import t from 'tap'
 import { commandsOf } from '../rig/clients/remedies.ts'
 import { Clock, clocksUnavailable } from '../rig/hosts/clock.ts'
 import { BRIDGE, createLan } from '../rig/hosts/network.ts'
-import { enterOwnNetwork, expectOk, networkUnavailable, runSystem, Site, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, networkUnavailable, runSystem, Site, unavailable, until } from '../rig/index.ts'
 
 const skip = unavailable('unshare', 'openssl', 'prlimit') || clocksUnavailable() || networkUnavailable()
 if (skip === false) {
@@ -22,7 +22,6 @@ t.jobs = 3
 
 t.test('the faults of hosts are listed with their causes, and end with their repair', { skip }, async t => {
   const site = new Site({ t })
-  const type = async (line: string) => expectOk(await site.a.try(line))
   const node = site.path('node')
   const pem = site.path('https.pem')
   const { client } = await site.init('a')
@@ -30,10 +29,10 @@ t.test('the faults of hosts are listed with their causes, and end with their rep
   const problems = async () => (await client.call('problem-list')).items
   const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -keyout - -days 90 -subj /CN=a'
   writeFileSync(pem, runSystem('openssl', ...request.split(' ')))
-  await type(`agent https on --listen 127.0.0.1:0 --certificate ${pem} --key ${pem}`)
-  t.notMatch((await type('agent https --pem')).stdout, /PRIVATE/, 'a key in the same file is not shown')
-  await type('access-token create ci')
-  const { item: joinToken } = JSON.parse((await type('join-token create --ttl 90d -o json')).stdout)
+  await site.a.run(`agent https on --listen 127.0.0.1:0 --certificate ${pem} --key ${pem}`)
+  t.notMatch(await site.a.run('agent https --pem'), /PRIVATE/, 'a key in the same file is not shown')
+  await site.a.run('access-token create ci')
+  const { item: joinToken } = await site.a.json('join-token create --ttl 90d')
 
   await Promise.all([site.a.kill(), site.b.kill()])
   copyFileSync(process.execPath, node)
@@ -67,9 +66,9 @@ t.test('the faults of hosts are listed with their causes, and end with their rep
 
   rmSync(onB('/run/filler'))
   renameSync(join(b.dataDir, 'moved'), join(b.dataDir, 'identity.key'))
-  await type('agent https off')
-  await type('access-token revoke ci')
-  await type(`join-token revoke ${joinToken.id} --yes`)
+  await site.a.run('agent https off')
+  await site.a.run('access-token revoke ci')
+  await site.a.run(`join-token revoke ${joinToken.id} --yes`)
   await until('the repairs', async () => (await problems()).length <= 2)
   t.strictSame(
     (await problems()).map(one => one.type),

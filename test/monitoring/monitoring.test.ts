@@ -39,7 +39,7 @@ await site.a.run('secret set hivemind-webhook --roles hivemind-notifier', { inpu
 await site.a.run('role enable hivemind-notifier --on a --set afterSeconds=0')
 const notice = (wanted: string) => until(`the notice "${wanted}"`, async () => notices.includes(wanted))
 
-const problemsAt = async (node: string) => (await site.node(node).client.call('problem-list')).items
+const problemsAt = async (node: string) => await site.node(node).problems()
 const problem = (type: string, node = 'b') =>
   until(`the problem ${type}`, async () => (await problemsAt(node)).find(one => one.type === type))
 const none = () => until('no problems', async () => (await problemsAt('b')).length === 0)

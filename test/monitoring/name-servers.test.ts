@@ -10,7 +10,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { Cleanup, enterOwnNetwork, runSystem, until } from '../rig/index.ts'
+import { enterOwnNetwork, runSystem, until } from '../rig/index.ts'
 import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { askStatus } from '../rig/steps/balancers.ts'
 
@@ -33,8 +33,7 @@ function answerTo(query: Buffer): Buffer {
 }
 
 t.test('a dead name server comes before the errors of the application that needs it', { skip }, async t => {
-  const cleanup = new Cleanup()
-  const site = appSite({ cleanup })
+  const site = appSite({ t })
   const { network } = site
   const state = { isDead: false, isOver: false }
   const server = createSocket('udp4')
@@ -42,10 +41,9 @@ t.test('a dead name server comes before the errors of the application that needs
     .on('message', (query, { port, address }) => {
       if (!state.isDead) server.send(answerTo(query), port, address)
     })
-  t.teardown(async () => {
+  t.teardown(() => {
     state.isOver = true
     server.close()
-    await cleanup.run()
   })
   await once(server, 'listening')
   const [image = '', file = '', resolver = ''] = ['box.tar', 'compose.yaml', 'resolv.conf'].map(name => site.path(name))
@@ -74,8 +72,7 @@ t.test('a dead name server comes before the errors of the application that needs
   ])
     await site.run(line)
   const visit = async (): Promise<number> => await askStatus({ host: network.ip('a'), port: 80 }, 'shop.test')
-  const types = async (): Promise<readonly string[]> =>
-    (await site.a.client.call('problem-list')).items.map(({ type }) => type)
+  const types = async (): Promise<readonly string[]> => (await site.a.problems()).map(({ type }) => type)
   t.equal(await visit(), 200)
 
   state.isDead = true

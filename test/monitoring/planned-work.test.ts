@@ -55,14 +55,13 @@ type Notice = Pick<ClusterProblem, 'type' | 'object' | 'severity' | 'cause'> & {
 await t.test('planned work', { skip }, async t => {
   const site = appSite({ t })
   const { network } = site
-  const type = async (line: string, on = site.living.name) => expectOk(await site.node(on).try(line))
   const inDatabase = async (line: string) => expectOk(await site.a.try('app exec shop db -- /bin/sh -c', line))
-  const problems = async () => (await site.living.client.call('problem-list')).items
+  const problems = async () => await site.living.problems()
   const replicaOf = async (service: string) =>
     await until(service, async () => (await appStatus(site, 'shop')).replicas.find(one => one.service === service))
   const visit = async (node: string): Promise<number> =>
     await askStatus({ host: network.ip(node), port: 80 }, 'shop.test', '/cgi-bin/page')
-  const isHealthy = async (): Promise<boolean> => /HEALTHY/.test((await type('status')).stdout)
+  const isHealthy = async (): Promise<boolean> => /HEALTHY/.test(await site.run('status'))
 
   const notices: Notice[] = []
   const hook = createServer(async (request, response) => {
@@ -99,17 +98,17 @@ await t.test('planned work', { skip }, async t => {
     `image import box ${image}`,
     `apply -f ${file} --yes`
   ])
-    await type(line)
+    await site.run(line)
   await until('a healthy cluster', isHealthy, 90_000)
   t.equal(await visit('a'), 200, 'the shop reaches its database')
   const url = `http://${network.ip('client')}:${(hook.address() as AddressInfo).port}/`
   await site.a.run('secret set hivemind-webhook --roles hivemind-notifier', { input: url })
-  await type('role enable hivemind-notifier --set afterSeconds=0')
+  await site.run('role enable hivemind-notifier --set afterSeconds=0')
 
   const { node: first } = await replicaOf('db')
   const [, preferred = ''] =
     /note: the service db of shop would move to (\w), which has not been drained/.exec(
-      (await type(`node drain ${first} --dry-run`)).stderr
+      expectOk(await site.try(`node drain ${first} --dry-run`)).stderr
     ) ?? []
   const patched = HOSTS.find(node => node !== first && node !== preferred) ?? ''
 
@@ -118,26 +117,26 @@ await t.test('planned work', { skip }, async t => {
   })
 
   await t.test('doctor --production names the service without a healthcheck, and passes', async t => {
-    t.match((await type('doctor --production')).stdout, / warning +services +without a healthcheck: shop\/web$/m)
+    t.match(await site.run('doctor --production'), / warning +services +without a healthcheck: shop\/web$/m)
   })
 
   await t.test('a node without data is patched without an alert', async t => {
-    await type(`node drain ${patched}`)
-    t.notMatch((await type('agent stop', patched)).stderr, /guests/)
+    await site.run(`node drain ${patched}`)
+    t.notMatch(expectOk(await site.node(patched).try('agent stop')).stderr, /guests/)
     await site.node(patched).start()
-    await type(`node drain ${patched} --undo`)
+    await site.run(`node drain ${patched} --undo`)
     await until('a healthy cluster', isHealthy, 90_000)
     t.strictSame(notices, [])
   })
 
   await t.test('an agent with guests says that its restart ends their sessions', async t => {
-    t.match((await type('agent stop', first)).stderr, `sessions with the guests of ${first}`)
+    t.match(expectOk(await site.node(first).try('agent stop')).stderr, `sessions with the guests of ${first}`)
     await site.node(first).start()
     await until('a healthy cluster', isHealthy, 90_000)
   })
 
   await t.test('a restore keeps its disk without an alert', async t => {
-    await type('app restore shop --empty data --yes')
+    await site.run('app restore shop --empty data --yes')
     const kept = await until(
       'the kept disk',
       async () => (await problems()).find(one => one.type === 'kept-disks'),
@@ -151,7 +150,7 @@ await t.test('planned work', { skip }, async t => {
     await inDatabase('touch /data/slow')
     const visitor = setInterval(() => void visit(patched).catch(() => null), 200)
     t.teardown(() => clearInterval(visitor))
-    t.notMatch((await type(`node drain ${first} --detach`)).stderr, /note:/)
+    t.notMatch(expectOk(await site.try(`node drain ${first} --detach`)).stderr, /note:/)
     const cause = `the drain of ${first} has interrupted the service db of shop, and since then: `
     const alert = await alertOf('server-errors', 'route/shop.test')
     t.match(alert.cause, new RegExp(`^${cause}`))
@@ -160,7 +159,7 @@ await t.test('planned work', { skip }, async t => {
       async () => (await problems()).find(one => one.type === 'server-errors' && one.severity === 'critical'),
       60_000
     )
-    const { stdout } = await type('problems')
+    const { stdout } = expectOk(await site.try('problems'))
     t.comment(stdout)
     t.match(stdout, new RegExp(`^critical .*\\n +${cause}`))
     for (const { command } of errors.steps ?? [])
@@ -169,8 +168,8 @@ await t.test('planned work', { skip }, async t => {
   })
 
   await t.test('an unrelated crash during the drain alerts, and names no drain', async t => {
-    await type('vm define worker --driver container --image box --disk 64M --restart always')
-    await site.node(site.living.name).try('vm start worker --detach')
+    await site.run('vm define worker --driver container --image box --disk 64M --restart always')
+    await site.try('vm start worker --detach')
     const { severity, cause } = await alertOf('guest-fails', 'vm/worker')
     t.equal(severity, 'critical')
     t.notMatch(cause, /drain/)
@@ -178,14 +177,14 @@ await t.test('planned work', { skip }, async t => {
   })
 
   await t.test('a move that is stuck alerts', async t => {
-    for (const node of [preferred, patched]) await site.node(site.living.name).try(`node drain ${node} --detach`)
+    for (const node of [preferred, patched]) await site.try(`node drain ${node} --detach`)
     const { name } = await replicaOf('db')
     t.match((await alertOf('not-as-ordered', `vm/${name}`)).cause, `it cannot leave ${patched}`)
-    for (const node of HOSTS) await type(`node drain ${node} --undo --detach`)
+    for (const node of HOSTS) await site.run(`node drain ${node} --undo --detach`)
   })
 
   await t.test('a node that does not return from the restart of an upgrade alerts', async t => {
-    await type('agent stop', preferred)
+    await site.node(preferred).run('agent stop')
     site.node(preferred).pid = 0
     t.equal((await alertOf('unreachable', `node/${preferred}`)).severity, 'critical')
   })

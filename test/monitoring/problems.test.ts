@@ -69,7 +69,6 @@ async function serve(port: number, host: string, status = 200): Promise<void> {
 }
 
 /** Run a command on a voter, with words that have no spaces and others. */
-const hivemind = async (line: string, ...more: readonly string[]): Promise<string> => await site.a.run(line, ...more)
 const setToken = async (input: string): Promise<unknown> =>
   expectOk(await site.a.try('secret set hetzner-token --roles fleet,floating-ip', { input }))
 
@@ -111,23 +110,23 @@ async function enableRoles(): Promise<void> {
     'floating-ip': { providers: { hetzner: { url: account.url } } }
   }
   for (const [role, config] of Object.entries(settings))
-    await hivemind(`role enable ${role} --on a --config`, JSON.stringify(config))
-  await hivemind('role enable --on a', versioned('1.0.0', ''))
+    await site.a.run(`role enable ${role} --on a --config`, JSON.stringify(config))
+  await site.a.run('role enable --on a', versioned('1.0.0', ''))
 }
 
 /** Something of each kind, in good order. */
 async function giveWork(): Promise<void> {
   await serve(PORTS.shop, '0.0.0.0')
-  await hivemind(`service register shop --port ${PORTS.shop} --check tcp:${PORTS.shop}`)
-  await hivemind('route add shop.test --to service:shop')
-  await hivemind('address add 203.0.113.20/24')
+  await site.a.run(`service register shop --port ${PORTS.shop} --check tcp:${PORTS.shop}`)
+  await site.a.run('route add shop.test --to service:shop')
+  await site.a.run('address add 203.0.113.20/24')
   writeFileSync(path('hivemind.deb'), 'a package')
-  await hivemind('package add', path('hivemind.deb'))
+  await site.a.run('package add', path('hivemind.deb'))
   for (const [pool, budget] of [
     ['px', 20],
     ['poor', 1]
   ])
-    await hivemind(
+    await site.a.run(
       `pool add ${pool} --provider hetzner --region ams3 --size small --image debian-12 --maximum 0`,
       '--budget',
       String(budget)
@@ -138,10 +137,10 @@ async function giveWork(): Promise<void> {
       [{ type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }]
     ])
   )
-  await hivemind('image import box', path('box.tar'))
-  await hivemind('vm define box --driver container --image box --memory 64M')
-  await hivemind('vm start box')
-  await until('the certificate', async () => /shop\.test +valid/.test(await hivemind('certificate list')))
+  await site.a.run('image import box', path('box.tar'))
+  await site.a.run('vm define box --driver container --image box --memory 64M')
+  await site.a.run('vm start box')
+  await until('the certificate', async () => /shop\.test +valid/.test(await site.a.run('certificate list')))
 }
 
 interface Fault {
@@ -156,13 +155,13 @@ interface Fault {
 const all =
   (...lines: readonly string[]) =>
   async (): Promise<void> => {
-    for (const line of lines) await hivemind(line)
+    for (const line of lines) await site.a.run(line)
   }
 
 /** A service with a route and clients. */
 async function publish(name: keyof typeof PORTS): Promise<void> {
-  await hivemind(`service register ${name} --port ${PORTS[name]} --check tcp:${PORTS[name]}`)
-  await hivemind(`route add ${name}.test --to service:${name} --https off`)
+  await site.a.run(`service register ${name} --port ${PORTS[name]} --check tcp:${PORTS[name]}`)
+  await site.a.run(`route add ${name}.test --to service:${name} --https off`)
   traffic.add(`${name}.test`)
 }
 
@@ -181,7 +180,7 @@ const FAULTS: readonly Fault[] = [
     },
     async repair() {
       await setToken(TOKEN)
-      await hivemind('pool change poor --maximum 0')
+      await site.a.run('pool change poor --maximum 0')
     }
   },
   {
@@ -246,7 +245,7 @@ const FAULTS: readonly Fault[] = [
     causes: { 'route-refused route/odd': /"expires" directive invalid value/ },
     lists: ['route list'],
     make: async () =>
-      await hivemind(
+      await site.a.run(
         'resource create route odd -d',
         JSON.stringify({
           host: 'odd.test',
@@ -276,7 +275,7 @@ const FAULTS: readonly Fault[] = [
   {
     causes: { 'update-stopped role/pages': /exited 3 times/ },
     lists: ['role doctor pages'],
-    make: async () => await hivemind('role update pages --detach', versioned('1.1.0', 'process.exit(3)')),
+    make: async () => await site.a.run('role update pages --detach', versioned('1.1.0', 'process.exit(3)')),
     repair: all('role update pages --abort')
   }
 ]
@@ -284,7 +283,7 @@ const FAULTS: readonly Fault[] = [
 async function importCertificate(days: number): Promise<void> {
   const words = `req -x509 -newkey rsa:2048 -nodes -days ${days} -subj /CN=own.test -addext subjectAltName=DNS:own.test`
   runSystem('openssl', ...words.split(' '), '-keyout', path('own.key'), '-out', path('own.pem'))
-  await hivemind('certificate import', path('own.pem'), '--key', path('own.key'))
+  await site.a.run('certificate import', path('own.pem'), '--key', path('own.key'))
 }
 
 const CAUSES = new Map(FAULTS.flatMap(({ causes }) => Object.entries(causes)))
@@ -355,17 +354,17 @@ await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => 
     for (const endMs = performance.now() + HEALTHY_MS; performance.now() < endMs; await delay(2_000))
       seen.push(...(await problems()), ...(await prometheus.alerts()))
     t.same(seen, [])
-    t.match(await hivemind('status'), /HEALTHY/)
+    t.match(await site.a.run('status'), /HEALTHY/)
   })
 
   await t.test('each fault shows with its cause', async t => {
     t.comment(await timed('make', (found, cause) => cause.test(found?.cause ?? '')))
-    t.match(await hivemind('status'), /CRITICAL/)
+    t.match(await site.a.run('status'), /CRITICAL/)
     for (const { lists, causes } of FAULTS) {
       for (const line of lists)
         t.match((await site.b.try(line)).stdout, Object.values(causes)[0] ?? '', `so does ${line} on b`)
     }
-    t.match(await hivemind('role logs nginx'), /a: nginx: .*Connection refused/)
+    t.match(await site.a.run('role logs nginx'), /a: nginx: .*Connection refused/)
   })
 
   await t.test('why names the cause at its top, also on a node that does not vote', async t => {
@@ -397,12 +396,14 @@ await t.test('all shipped roles', { timeout: HEALTHY_MS + 600_000 }, async t => 
       if (left.length > 0) throw new Error(JSON.stringify(left))
       return true
     })
-    t.match(await hivemind('status'), /HEALTHY/)
+    t.match(await site.a.run('status'), /HEALTHY/)
   })
 
   await t.test('routes without a balancer are critical', async t => {
-    await hivemind('role disable nginx --yes')
-    await until('the problem', async () => /role nginx is disabled, so nobody serves/.test(await hivemind('problems')))
-    t.match(await hivemind('status'), /CRITICAL/)
+    await site.a.run('role disable nginx --yes')
+    await until('the problem', async () =>
+      /role nginx is disabled, so nobody serves/.test(await site.a.run('problems'))
+    )
+    t.match(await site.a.run('status'), /CRITICAL/)
   })
 })

@@ -27,10 +27,7 @@ const type = async (site: Site, line: string, node = 'a'): Promise<string> =>
 const listed = async (site: Site, object: string) =>
   await until(
     `a critical problem of ${object}`,
-    async () =>
-      (await site.a.client.call('problem-list')).items.find(
-        one => one.object === object && one.severity === 'critical'
-      ),
+    async () => (await site.a.problems()).find(one => one.object === object && one.severity === 'critical'),
     90_000
   )
 

@@ -39,8 +39,7 @@ export const role = defineRole({
 })`
 )
 
-const find = async (wanted: string) =>
-  (await site.a.client.call('problem-list', {})).items.find(one => one.type === wanted)
+const find = async (wanted: string) => (await site.a.problems()).find(one => one.type === wanted)
 const problem = async (wanted: string) => await until(wanted, async () => await find(wanted))
 const shownProcess = async () => (await site.a.client.call('process-show', { params: { name: 'a.server-1' } })).item
 
