@@ -8,10 +8,10 @@ export const HTTPS_PORT = 7443
 
 export class Laptop {
   readonly env: { HOME: string; HIVEMIND_TOKEN: string }
-  readonly #cluster: Site
+  readonly #site: Site
 
   constructor(site: Site) {
-    this.#cluster = site
+    this.#site = site
     this.env = { HOME: mkdtempSync(site.path('laptop-')), HIVEMIND_TOKEN: '' }
   }
 
@@ -20,12 +20,12 @@ export class Laptop {
    * @param through - the address of a relay to the port
    */
   async signIn(token: readonly string[], through?: string): Promise<void> {
-    const listen = `${this.#cluster.network.ip('a')}:${HTTPS_PORT}`
+    const listen = `${this.#site.network.ip('a')}:${HTTPS_PORT}`
     const body = { on: true, listen }
     const {
       item: { pin }
-    } = await this.#cluster.living.client.call('https-set', { body })
-    this.env.HIVEMIND_TOKEN = (await this.#cluster.run('access-token create', ...token)).trim()
+    } = await this.#site.living.client.call('https-set', { body })
+    this.env.HIVEMIND_TOKEN = (await this.#site.run('access-token create', ...token)).trim()
     expectOk(await this.run(['context', 'add', 'work', `https://${through ?? listen}/#${pin}`]))
   }
 
@@ -35,7 +35,7 @@ export class Laptop {
 
   /** Nothing reads the output of this command yet. @param prefix - runs it on another host */
   start(words: readonly string[], prefix: readonly string[] = []): ChildProcessWithoutNullStreams {
-    const line = [...prefix, process.execPath, this.#cluster.living.hivemind, '--timeout', '60s', ...words]
+    const line = [...prefix, process.execPath, this.#site.living.hivemind, '--timeout', '60s', ...words]
     return spawn('env', line, { env: { PATH: process.env['PATH'], ...this.env } })
   }
 }

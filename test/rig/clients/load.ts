@@ -1,24 +1,13 @@
-/** Clients that send one request after the other to balancers, and count the answers by their text. */
-import { once } from 'node:events'
-import { type IncomingMessage, request } from 'node:http'
-import { text } from 'node:stream/consumers'
+import { globalAgent } from 'node:http'
 import { setTimeout as pause } from 'node:timers/promises'
+import { type Answer, send } from './http.ts'
 
 const ANSWER_MS = 60_000
 
-export async function get(
-  address: string,
-  host: string,
-  path = '/',
-  method = 'GET',
-  auth?: string
-): Promise<{ readonly status: number; readonly body: string }> {
+/** It reuses connections, as a browser does. */
+export async function get(address: string, host: string, path = '/', method = 'GET', auth?: string): Promise<Answer> {
   const signal = AbortSignal.timeout(ANSWER_MS)
-  const asked = request({ host: address, path, method, auth, headers: { host }, signal })
-  const [answer] = (await once(asked.end(), 'response').catch((cause: Error) => {
-    throw asked.reusedSocket ? new Error(`${cause.message}, on a reused connection`, { cause }) : cause
-  })) as [IncomingMessage]
-  return { status: answer.statusCode ?? 0, body: await text(answer) }
+  return await send({ host: address, path, method, auth, headers: { host }, signal, agent: globalAgent })
 }
 
 export class Load {

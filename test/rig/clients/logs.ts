@@ -1,5 +1,5 @@
 /**
- * Reads the logs of a fleet's agents once all have applied the same entries.
+ * Reads the logs of a site's agents once all have applied the same entries.
  *
  * Uses the API of the agents, and runs commands.
  */

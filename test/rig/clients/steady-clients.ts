@@ -1,10 +1,9 @@
 /** Clients that use a cluster without a pause, and remember each failure. Starts ssh. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
-import { request as requestHttp } from 'node:http'
-import { type RequestOptions, request as requestHttps } from 'node:https'
-import { text } from 'node:stream/consumers'
+import type { RequestOptions } from 'node:https'
 import { setTimeout as delay } from 'node:timers/promises'
 import { until } from '../until.ts'
+import { send } from './http.ts'
 
 const PAUSE_MS = 100
 
@@ -43,15 +42,10 @@ export class SteadyClient {
 }
 
 /** A request on a connection of its own; over TLS if `ca` is given. @returns status and body */
-export const get = async (options: RequestOptions): Promise<string> =>
-  await new Promise((resolve, reject) => {
-    const request = options.ca === undefined ? requestHttp : requestHttps
-    request({ ...options, agent: false }, answer => {
-      text(answer).then(body => resolve(`${answer.statusCode} ${body}`), reject)
-    })
-      .on('error', reject)
-      .end()
-  })
+export async function get(options: RequestOptions): Promise<string> {
+  const { status, body } = await send(options)
+  return `${status} ${body}`
+}
 
 /** One ssh session through a proxy, to a server that returns what it gets. */
 export class Tunnel {

@@ -1,8 +1,7 @@
 /** Several balancers for benches and fault injection: agents with the role `nginx`, each at an address of its own. */
 import { readFileSync } from 'node:fs'
-import { request } from 'node:http'
 import { join } from 'node:path'
-import { expectOk } from '../commands.ts'
+import { send } from '../clients/http.ts'
 import type { Node } from '../node.ts'
 import { freePort } from '../ports.ts'
 import type { Site } from '../site.ts'
@@ -24,11 +23,8 @@ export async function startBalancers(site: Site, count: number): Promise<readonl
   const balancers = agents.map((agent, at) => ({ agent, host: `127.0.0.${at + 1}`, port, httpsPort }))
   const address = Object.fromEntries(balancers.map(({ agent, host }) => [agent.name, host]))
   const config = { port, httpsPort, address }
-  const enable = async (...words: readonly string[]): Promise<void> =>
-    void expectOk(await site.a.try('role enable', ...words, '--timeout', '60s'))
-  await enable('host')
-  await enable('certificates')
-  await enable('nginx', '--config', JSON.stringify(config))
+  for (const role of ['host', 'certificates', `nginx --config ${JSON.stringify(config)}`])
+    await site.a.run(`role enable ${role} --timeout 60s`)
   for (const balancer of balancers)
     await until(`nginx on ${balancer.agent.name}`, async () => (await askStatus(balancer, 'none.test')) === 404)
   return balancers
@@ -39,17 +35,7 @@ export const askStatus = async (
   { host, port }: Pick<Balancer, 'host' | 'port'>,
   name: string,
   path = '/'
-): Promise<number> =>
-  await new Promise((resolve, reject) => {
-    request({ host, port, path, headers: { host: name }, agent: false }, answer => {
-      answer
-        .resume()
-        .on('end', () => resolve(answer.statusCode ?? 0))
-        .on('error', reject)
-    })
-      .on('error', reject)
-      .end()
-  })
+): Promise<number> => (await send({ host, port, path, headers: { host: name } })).status
 
 /** End each nginx without waiting, for exit handlers: it outlives an agent that is killed. */
 export function endPrograms(site: Site): void {
@@ -64,6 +50,6 @@ export function endPrograms(site: Site): void {
 }
 
 export async function stopBalancers(site: Site): Promise<void> {
-  for (const { name, pid } of site.nodes.values()) if (pid !== 0) await site.node(name).try('agent stop --processes')
+  for (const node of site.nodes.values()) if (node.pid !== 0) await node.try('agent stop --processes')
   await site.stop()
 }
