@@ -9,15 +9,15 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { type Client as ApiClient, connect } from '@hivemind/api'
+import { connect } from '@hivemind/api'
 import { type HivemindError, nodeId } from '@hivemind/base'
 import { upstreamOf } from '@hivemind/kernel'
 import { createIdentity } from '@hivemind/net'
 import t, { type Test } from 'tap'
 import { Client, serveEcho } from '../rig/clients/ssh-clients.ts'
 import { HANGS, spoilSyncs } from '../rig/hosts/spoiled-syncs.ts'
-import { enterOwnNetwork, lite, runSystem, until } from '../rig/index.ts'
-import { resultsDuring, Site, siteUnavailable } from './site.ts'
+import { enterOwnNetwork, lite, type Site, until } from '../rig/index.ts'
+import { instancesAt, outageSite, problemsOf, resolverAt, resultsDuring, siteUnavailable } from './site.ts'
 
 const skip = siteUnavailable('ssh', 'sshd', 'strace', 'fsfreeze')
 if (!skip) enterOwnNetwork({ hidesMounts: true })
@@ -26,11 +26,10 @@ let site: Site
 let target = ''
 let https = { addr: '', certificate: '' }
 
-const clientOf = (node: string): ApiClient => site.site.node(node).client
 const codeOf = (error: unknown): string => String((error as HivemindError).code)
 
 async function appendEach(count: number, payload: unknown): Promise<void> {
-  for (let done = 0; done < count; done++) await clientOf('a').log.append({ type: 'test.filler', payload })
+  for (let done = 0; done < count; done++) await site.a.client.log.append({ type: 'test.filler', payload })
 }
 
 interface Situation {
@@ -53,15 +52,15 @@ const SITUATIONS: readonly Situation[] = [
     answers: true,
     writes: true,
     async begin(t) {
-      const end = await spoilSyncs(t, site.site.b.pid, HANGS)
+      const end = await spoilSyncs(t, site.b.pid, HANGS)
       await appendEach(300, 'more than may be in flight')
       return end
     },
     async check(t) {
-      const { stdout } = await site.site.b.try('doctor')
+      const { stdout } = await site.b.try('doctor --timeout 10s')
       t.match(stdout, /this node is behind the leader/)
       t.match(stdout, /\b[1-9]\d+ entries behind/)
-      t.match(await clientOf('b').call('readyz', {}).then(JSON.stringify, String), /failing|503/)
+      t.match(await site.b.client.call('readyz', {}).then(JSON.stringify, String), /failing|503/)
     }
   },
   {
@@ -70,10 +69,10 @@ const SITUATIONS: readonly Situation[] = [
     answers: true,
     writes: false,
     async begin() {
-      const free = site.fillDiskOfB()
+      const free = site.b.fillDisk()
       await until('the end of the reserve', async () => {
         await appendEach(4, 'x'.repeat(200_000))
-        return (await clientOf('b').status()).agent.diskFull !== undefined
+        return (await site.b.client.status()).agent.diskFull !== undefined
       })
       await appendEach(300, 'more than may be in flight')
       return free
@@ -85,12 +84,11 @@ const SITUATIONS: readonly Situation[] = [
     answers: false,
     writes: true,
     async begin() {
-      const { pid } = site.site.b
-      process.kill(pid, 'SIGSTOP')
-      return () => process.kill(pid, 'SIGCONT')
+      site.b.freeze()
+      return () => site.b.thaw()
     },
     async check(t) {
-      const { stderr } = await lite(['status', '--data-dir', site.site.b.dataDir, '--timeout', '2s'])
+      const { stderr } = await lite(['status', '--data-dir', site.b.dataDir, '--timeout', '2s'])
       t.match(stderr, 'no response to status within 2000 ms')
     }
   },
@@ -100,64 +98,58 @@ const SITUATIONS: readonly Situation[] = [
     answers: false,
     writes: false,
     async begin(t) {
-      runSystem('fsfreeze', '--freeze', site.disk.path)
-      let isFrozen = true
-      const thaw = (): void => {
-        if (isFrozen) runSystem('fsfreeze', '--unfreeze', site.disk.path)
-        isFrozen = false
-      }
+      const thaw = site.b.hangDisk()
       t.teardown(thaw)
       await appendEach(300, 'more than may be in flight')
       return thaw
     },
     async check(t) {
-      t.match((await site.site.b.try('doctor --timeout 2s')).stdout, /disk +the disk of .* has not finished/)
+      t.match((await site.b.try('doctor --timeout 2s')).stdout, /disk +the disk of .* has not finished/)
     }
   }
 ]
 
 /** A member chooses its voter by a hash of its ID, so `f` gets a key with which it chooses `b`. */
 async function joinFollowerOfB(): Promise<void> {
-  const voters = await Promise.all([...'abc'].map(async node => nodeId((await clientOf(node).status()).id)))
+  const voters = await Promise.all([...'abc'].map(async node => nodeId((await site.node(node).client.status()).id)))
   const { privateKeyBytes } = await until('a key that chooses b', async () => {
     const made = await createIdentity()
     return upstreamOf(made.id, voters) === voters[1] && made
   })
-  mkdirSync(site.file('f'), { mode: 0o700 })
-  writeFileSync(join(site.file('f'), 'identity.key'), privateKeyBytes, { mode: 0o600 })
-  await site.site.join('f', 'a')
+  mkdirSync(site.path('f'), { mode: 0o700 })
+  writeFileSync(join(site.path('f'), 'identity.key'), privateKeyBytes, { mode: 0o600 })
+  await site.join('f', 'a')
 }
 
 async function addUser(user: string): Promise<void> {
-  execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', site.file(user)])
-  await site.type('a', `user add ${user}`, readFileSync(site.file(`${user}.pub`), 'utf8'))
+  execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', site.path(user)])
+  await site.a.run(`user add ${user}`, readFileSync(site.path(`${user}.pub`), 'utf8'))
 }
 
 async function createToken(name: string): Promise<string> {
-  return JSON.parse(await site.type('a', `access-token create ${name} --permission viewer -o json`)).item.token
+  return (await site.a.json(`access-token create ${name} --permission viewer`)).item.token
 }
 
 async function setUp(): Promise<void> {
-  await site.site.voters(3)
-  for (const node of 'de') await site.site.join(node, 'a')
+  await site.voters(3)
+  for (const node of 'de') await site.join(node, 'a')
   await joinFollowerOfB()
   target = `${site.network.ip('client')}:${(await serveEcho(site.network.ip('client'))).port}`
-  await site.type('a', 'role enable dns --on b,d')
-  await site.type(
-    'a',
+  await site.a.run('role enable dns --on b,d')
+  await site.a.run(
     'role enable ssh-proxy --on b,d --config',
     JSON.stringify({ port: 2222, service: 'ssh', targets: [target] })
   )
-  await site.type('a', 'dns set kept.hive.internal A 192.0.2.1')
+  await site.a.run('dns set kept.hive.internal A 192.0.2.1')
   await addUser('ada')
-  const { item } = JSON.parse(await site.type('b', `agent https on --listen ${site.network.ip('b')}:7443 -o json`))
+  const { item } = await site.b.json(`agent https on --listen ${site.network.ip('b')}:7443`)
   https = { addr: item.url, certificate: item.certificate }
 }
 
 const sshTo = (user: string): Client =>
   new Client([
     '-i',
-    site.file(user),
+    site.path(user),
     '-p',
     '2222',
     '-o',
@@ -175,7 +167,7 @@ async function logsIn(user: string): Promise<boolean> {
 }
 
 const addressOf = async (name: string): Promise<string> =>
-  await site.resolverAt('b').resolve4(`${name}.hive.internal`).then(String, codeOf)
+  await resolverAt(site, 'b').resolve4(`${name}.hive.internal`).then(String, codeOf)
 
 async function readWith(token: string): Promise<string> {
   const client = connect({ ...https, token, deadlineMs: 3_000 })
@@ -192,14 +184,14 @@ interface Doomed {
 }
 
 async function prepare(name: string): Promise<Doomed> {
-  await until('a healthy cluster', async () => (await site.problems()).length === 0)
-  await site.type('a', 'cp transfer a')
-  await site.type('a', 'role move accounts a')
+  await until('a healthy cluster', async () => (await problemsOf(site.a)).length === 0)
+  await site.a.run('cp transfer a')
+  await site.a.run('role move accounts a')
   await addUser(name)
-  await site.type('a', `dns set ${name}.hive.internal A 192.0.2.2`)
+  await site.a.run(`dns set ${name}.hive.internal A 192.0.2.2`)
   const token = await createToken(name)
-  const { id } = await clientOf('b').status()
-  await until('f to follow b', async () => (await clientOf('f').status()).source.from === id)
+  const { id } = await site.b.client.status()
+  await until('f to follow b', async () => (await site.node('f').client.status()).source.from === id)
   await until('b to serve', async () => (await logsIn(name)) && (await addressOf(name)) === '192.0.2.2')
   if ((await readWith(token)) !== 'read') throw new Error('the new token does not work')
   return { name, token }
@@ -207,14 +199,14 @@ async function prepare(name: string): Promise<Doomed> {
 
 /** Resolves ten seconds after the last change. @returns its index */
 async function takeAway({ name }: Doomed): Promise<number> {
-  const { commitIndex: before } = await clientOf('a').status()
-  await site.site.node('e').kill()
+  const { commitIndex: before } = await site.a.client.status()
+  await site.node('e').kill()
   const lines = [`access-token revoke ${name}`, `user disable ${name}`, `dns delete ${name}.hive.internal A --yes`]
-  const typed = Promise.all(lines.map(async line => await site.type('a', line)))
+  const typed = Promise.all(lines.map(async line => await site.a.run(line)))
   const last = await until('all changes', async () => {
-    const { items } = await clientOf('a').call('log-read', { query: { from: before + 1 } })
+    const { items } = await site.a.client.call('log-read', { query: { from: before + 1 } })
     const changes = items.filter(({ type }) => /^(member-failed|resource-|role-wrote)/.test(type))
-    return changes.length > lines.length && (await clientOf('a').status()).members.names.includes('e') && changes.at(-1)
+    return changes.length > lines.length && (await site.a.client.status()).members.names.includes('e') && changes.at(-1)
   })
   await Promise.all([delay(10_000), typed])
   return last.index
@@ -224,23 +216,24 @@ async function takeAway({ name }: Doomed): Promise<number> {
 const readers = (index: number, { name, token }: Doomed): Array<() => Promise<string>> => [
   ...[...'bf'].flatMap(node => [
     async () => {
-      const read = await clientOf(node)
-        .call('status', {}, { deadlineMs: 2_000 })
+      const read = await site
+        .node(node)
+        .client.call('status', {}, { deadlineMs: 2_000 })
         .catch(() => null)
       return read === null || read.meta.stale || read.meta.index >= index ? 'honest' : `outdated status of ${node}`
     },
     async () => {
       const query = { tail: 1, consistency: 'stale' } as const
-      const read = await clientOf(node)
-        .call('log-read', { query }, { deadlineMs: 2_000 })
+      const read = await site
+        .node(node)
+        .client.call('log-read', { query }, { deadlineMs: 2_000 })
         .catch(() => null)
       return read === null || read.meta.stale || read.items[0]!.index >= index ? 'honest' : `outdated log of ${node}`
     }
   ]),
   async () => ((await readWith(token)) === 'read' ? 'a revoked token' : 'honest'),
   async () => {
-    const [age] = await site
-      .resolverAt('b')
+    const [age] = await resolverAt(site, 'b')
       .resolveTxt('_age.hive.internal')
       .catch(() => [])
     const isOutdated = String(age) === 'quorum yes' && (await addressOf(name)) === '192.0.2.2'
@@ -249,12 +242,12 @@ const readers = (index: number, { name, token }: Doomed): Array<() => Promise<st
 ]
 
 const untilCaughtUp = async (): Promise<unknown> =>
-  await until('b to catch up', async () => !(await clientOf('b').call('status')).meta.stale)
+  await until('b to catch up', async () => !(await site.b.client.call('status')).meta.stale)
 
 async function checkStepsAside(t: Test, { name }: Doomed): Promise<void> {
   const results = await Promise.all([addressOf(name), addressOf('kept'), logsIn(name), logsIn('ada')])
   t.strictSame(results, ['ESERVFAIL', 'ESERVFAIL', false, false])
-  t.equal(await site.instances('d', 'ssh'), 'd:2222')
+  t.equal(await instancesAt(site, 'd', 'ssh'), 'd:2222')
 }
 
 async function runThrough(t: Test, situation: Situation, name: string, validToken: string): Promise<void> {
@@ -272,17 +265,17 @@ async function runThrough(t: Test, situation: Situation, name: string, validToke
     await at(40)
     await checkStepsAside(t, doomed)
     await at(60)
-    const { items } = await clientOf('a').call('problem-list')
+    const items = await site.a.problems()
     const ofB = items.filter(({ type, object }) => object === 'node/b' && /^(node-behind|unreachable)$/.test(type))
     t.match(ofB.map(({ type, cause }) => `${type} ${cause}`).join(), problem)
-    t.equal((await clientOf('f').call('status')).meta.stale, false, 'the member has left its upstream')
+    t.equal((await site.node('f').client.call('status')).meta.stale, false, 'the member has left its upstream')
     await check?.(t)
     await at(90)
     await checkStepsAside(t, doomed)
     if (writes) await session.echo('meanwhile')
 
     await site.network.resetHost('d')
-    site.site.d.pid = 0
+    site.d.pid = 0
     await until('the name server to serve again', async () => (await addressOf('kept')) === '192.0.2.1')
     if (writes) await until('the proxy to serve again', async () => await logsIn('ada'))
     await end()
@@ -290,12 +283,12 @@ async function runThrough(t: Test, situation: Situation, name: string, validToke
   })
   t.strictSame(results, ['honest'])
   session.child.kill()
-  for (const node of 'de') await site.site.node(node).start()
+  for (const node of 'de') await site.node(node).start()
   await until('the changes on b', async () => (await addressOf(name)) === 'ENOTFOUND' && !(await logsIn(name)))
 }
 
 t.test('a node that is behind says so', { skip }, async t => {
-  site = new Site(t, 'abcdef')
+  site = outageSite(t, 'abcdef')
   await setUp()
   const validToken = await createToken('valid')
   for (const [at, situation] of SITUATIONS.entries())
@@ -303,13 +296,13 @@ t.test('a node that is behind says so', { skip }, async t => {
 
   await t.test('it boots with a backlog', async t => {
     const doomed = await prepare('late')
-    await site.site.b.kill()
+    await site.b.kill()
     const events = Array.from({ length: 500 }, () => ({ type: 'test.filler', payload: 'x'.repeat(500) }))
     for (let done = 0; done < 13_000; done += events.length)
-      await Promise.all(events.map(async event => await clientOf('a').log.append(event)))
+      await Promise.all(events.map(async event => await site.a.client.log.append(event)))
     const index = await takeAway(doomed)
     const results = await resultsDuring(readers(index, doomed), 5, async () => {
-      site.site.b.launch()
+      site.b.launch()
       await untilCaughtUp()
       await until('the name to be gone', async () => (await addressOf(doomed.name)) === 'ENOTFOUND')
     })

@@ -6,12 +6,23 @@
  */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { globSync, readFileSync } from 'node:fs'
 import { commandLineOf } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import { Client, serveEcho } from '../rig/clients/ssh-clients.ts'
-import { enterOwnNetwork, runSystem, until } from '../rig/index.ts'
-import { request, resultsDuring, Site, siteUnavailable } from './site.ts'
+import { enterOwnNetwork, runSystem, type Site, until } from '../rig/index.ts'
+import {
+  instancesAt,
+  outageSite,
+  powerOffB,
+  problemsOf,
+  registration,
+  request,
+  resolverAt,
+  resultsDuring,
+  siteUnavailable,
+  startGunicorn
+} from './site.ts'
 
 const skip = siteUnavailable('ssh', 'sshd')
 if (!skip) enterOwnNetwork({ hidesMounts: true })
@@ -26,7 +37,7 @@ let target = ''
 const connect = (user: string): Client =>
   new Client([
     '-i',
-    site.file(user),
+    site.path(user),
     '-p',
     '2222',
     '-o',
@@ -53,14 +64,15 @@ async function isRefusedBeforeLogin(): Promise<boolean> {
 }
 
 function usersWithKeysOnB(): string {
-  const [file = ''] = globSync(`${site.site.b.dataDir}/roles/ssh-proxy/**/authorized_keys`)
+  const [file = ''] = globSync(`${site.b.dataDir}/roles/ssh-proxy/**/authorized_keys`)
   return readFileSync(file, 'utf8')
     .split('\n')
     .flatMap(line => line.split(' ')[3] ?? [])
     .join()
 }
 
-const hasLeftDns = (service: string) => async (): Promise<boolean> => /^a:\d+$/.test(await site.instances('a', service))
+const hasLeftDns = (service: string) => async (): Promise<boolean> =>
+  /^a:\d+$/.test(await instancesAt(site, 'a', service))
 
 interface Role {
   readonly use: () => Promise<string>
@@ -70,7 +82,7 @@ interface Role {
 
 const ROLES: Readonly<Record<string, Role>> = {
   dns: {
-    use: async () => await site.instances('b', 'shop'),
+    use: async () => await instancesAt(site, 'b', 'shop'),
     correct: /^c:800\d( [a-z]+\.c:800\d)?$|^next\.c:8002$/
   },
   nginx: {
@@ -106,7 +118,7 @@ interface Situation {
 const NO_QUORUM = { problem: 'no-quorum cluster', firstLine: /no-quorum|no leader/ }
 const FULL_DISK = { problem: 'disk-full node/b', firstLine: /node\/b +disk-full/ }
 const firstProblemLine = async (): Promise<string | undefined> =>
-  (await site.site.b.try('problems')).stdout.split('\n')[0]
+  (await site.b.try('problems --timeout 10s')).stdout.split('\n')[0]
 
 const SITUATIONS: readonly Situation[] = [
   {
@@ -114,14 +126,14 @@ const SITUATIONS: readonly Situation[] = [
     withdrawn: ['floating-ip'],
     cause: NO_QUORUM,
     async begin(t) {
-      const ageMs = async (): Promise<number> => (await site.site.b.client.call('status')).meta.ageMs
-      await Promise.all(['a', 'c'].map(async node => await site.site.node(node).kill()))
-      await until('the loss of the quorum', async () => (await site.problems('b')).includes(NO_QUORUM.problem))
+      const ageMs = async (): Promise<number> => (await site.b.client.call('status')).meta.ageMs
+      await Promise.all(['a', 'c'].map(async node => await site.node(node).kill()))
+      await until('the loss of the quorum', async () => (await problemsOf(site.b)).includes(NO_QUORUM.problem))
       const ageBeforeMs = await ageMs()
-      await site.restartAgentOfB()
+      await site.b.restart()
       t.match(await firstProblemLine(), NO_QUORUM.firstLine)
       t.ok((await ageMs()) >= ageBeforeMs, 'the restart does not count as a contact with a leader')
-      return async () => await Promise.all(['a', 'c'].map(async node => await site.site.node(node).start()))
+      return async () => await Promise.all(['a', 'c'].map(async node => await site.node(node).start()))
     }
   },
   {
@@ -129,9 +141,8 @@ const SITUATIONS: readonly Situation[] = [
     withdrawn: [],
     endsPrograms: true,
     async begin() {
-      site.disk.sync()
-      await site.cutPowerOfB()
-      await site.bootB()
+      await powerOffB(site)
+      await site.b.start()
       return () => {}
     }
   },
@@ -140,13 +151,13 @@ const SITUATIONS: readonly Situation[] = [
     withdrawn: ['ssh-proxy'],
     cause: FULL_DISK,
     async begin(t) {
-      const free = site.fillDiskOfB()
+      const free = site.b.fillDisk()
       await until('the proxy to close connections before sshd greets', isRefusedBeforeLogin)
-      await site.register('c', 'shop', 8002, '--id', 'next')
+      await site.c.run(`${registration(8002)} --id next`)
       await until('the new instance', async () => (await request(site.network.ip('b'))) === '200 8002')
-      await site.type('c', 'service deregister shop')
-      t.equal(await site.instances('b', 'shop'), 'next.c:8002')
-      t.match((await site.site.b.try('service deregister wiki')).stderr, /is full, so the services/)
+      await site.c.run('service deregister shop')
+      t.equal(await instancesAt(site, 'b', 'shop'), 'next.c:8002')
+      t.match((await site.b.try('service deregister wiki --timeout 10s')).stderr, /is full, so the services/)
       return free
     }
   },
@@ -157,27 +168,27 @@ const SITUATIONS: readonly Situation[] = [
     async begin(t) {
       const session = connect('eve')
       await session.echo('before')
-      const free = site.fillDiskOfB()
-      writeFileSync(site.file('second.deb'), PACKAGE.padEnd(8_000_000))
+      const free = site.b.fillDisk()
+      site.write('second.deb', PACKAGE.padEnd(8_000_000))
       const changes = [
         'dns set www.hive.internal A 192.0.2.1',
         'address add 198.18.0.101/24 --name second',
         'user remove eve --yes',
         'route add new.test --to service:shop',
-        `package add ${site.file('second.deb')}`
+        `package add ${site.path('second.deb')}`
       ]
       // Some of them report that b lags, so their exit codes differ.
-      const typed = await Promise.all(changes.map(async line => await site.site.a.try(line)))
+      const typed = await Promise.all(changes.map(async line => await site.a.try(`${line} --timeout 10s`)))
       t.strictSame(
         typed.filter(({ stdout }) => stdout === ''),
         [],
         'each command has made its change'
       )
-      await until('the old package on b', async () => /b +old/.test(await site.type('a', 'package list')))
+      await until('the old package on b', async () => /b +old/.test(await site.a.run('package list')))
       await until('the second address', async () => (await request('198.18.0.101')) === '200 8002')
       await until('the end of the session', () => session.child.exitCode !== null)
       await until('the revocation of her key', () => usersWithKeysOnB() === 'ada')
-      await until('the new record', async () => await site.resolverAt('b').resolve4('www.hive.internal'))
+      await until('the new record', async () => await resolverAt(site, 'b').resolve4('www.hive.internal'))
       return async () => {
         free()
         await until('the new route', async () => (await request(site.network.ip('b'), '/', 'new.test')) === '200 8002')
@@ -187,23 +198,21 @@ const SITUATIONS: readonly Situation[] = [
 ]
 
 async function setUp(): Promise<void> {
-  await site.site.voters(3)
+  await site.voters(3)
   target = `${site.network.ip('client')}:${(await serveEcho(site.network.ip('client'))).port}`
-  await site.type('a', 'role enable host')
-  for (const role of ['dns', 'nginx', 'floating-ip', 'package-server'])
-    await site.type('a', `role enable ${role} --on a,b`)
+  await site.a.run('role enable host')
+  for (const role of ['dns', 'nginx', 'floating-ip', 'package-server']) await site.a.run(`role enable ${role} --on a,b`)
   const proxy = { port: 2222, service: 'ssh', targets: [target] }
-  await site.type('a', 'role enable ssh-proxy --on a,b --config', JSON.stringify(proxy))
-  for (const port of [8001, 8002]) await site.startGunicorn('c', port)
-  await site.register('c', 'shop', 8001)
-  await site.type('b', 'service register wiki --port 8080')
-  await site.type('a', 'route add shop.test --to service:shop')
-  await site.type('a', `address add ${FLOATING}/24`)
-  writeFileSync(site.file('first.deb'), PACKAGE)
-  await site.type('a', 'package add', site.file('first.deb'))
+  await site.a.run('role enable ssh-proxy --on a,b --config', JSON.stringify(proxy))
+  for (const port of [8001, 8002]) await startGunicorn(site, 'c', port)
+  await site.c.run(registration(8001))
+  await site.b.run('service register wiki --port 8080')
+  await site.a.run('route add shop.test --to service:shop')
+  await site.a.run(`address add ${FLOATING}/24`)
+  await site.a.run('package add', site.write('first.deb', PACKAGE))
   for (const user of ['ada', 'eve']) {
-    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', site.file(user)])
-    await site.type('a', `user add ${user}`, readFileSync(site.file(`${user}.pub`), 'utf8'))
+    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', site.path(user)])
+    await site.a.run(`user add ${user}`, readFileSync(site.path(`${user}.pub`), 'utf8'))
   }
 }
 
@@ -228,16 +237,16 @@ const clientsFor = (withdrawn: readonly string[]): Array<() => Promise<string>> 
   })
 
 t.test('roles serve correctly or are withdrawn', { skip }, async t => {
-  site = new Site(t)
+  site = outageSite(t)
   await setUp()
   await untilServing()
   for (const { name, begin, withdrawn, cause, endsPrograms = false } of SITUATIONS) {
     await t.test(name, async t => {
       await until(
         'b to be ready for the address',
-        async () => !(await site.type('a', `address show ${FLOATING} -o json`)).includes('"ready": false')
+        async () => !(await site.a.run(`address show ${FLOATING} -o json`)).includes('"ready": false')
       )
-      await site.type('a', `address move ${FLOATING} --to b`)
+      await site.a.run(`address move ${FLOATING} --to b`)
       let programs = programsOfB()
       t.equal(programs.length, 2)
       const results = await resultsDuring(clientsFor(withdrawn), 500, async () => {
@@ -245,14 +254,14 @@ t.test('roles serve correctly or are withdrawn', { skip }, async t => {
         await untilServing(withdrawn)
         if (endsPrograms) programs = programsOfB()
         if (cause !== undefined) {
-          await until(cause.problem, async () => (await site.problems('b')).includes(cause.problem))
+          await until(cause.problem, async () => (await problemsOf(site.b)).includes(cause.problem))
           t.match(await firstProblemLine(), cause.firstLine)
         }
         await end()
         await untilServing()
       })
       t.strictSame(results, ['acceptable'])
-      const { items } = await site.site.b.client.call('role-list')
+      const { items } = await site.b.client.call('role-list')
       t.strictSame(
         items.filter(({ here }) => here?.crashes).map(({ name, here }) => `${name}: ${here?.lastEnd}`),
         []

@@ -10,9 +10,9 @@ import { availableParallelism } from 'node:os'
 import { promisify } from 'node:util'
 import t, { type Test } from 'tap'
 import { Knot } from '../../packages/roles/dns/test/knot.ts'
-import type { Cut } from '../rig/hosts/network.ts'
-import { enterOwnNetwork, until } from '../rig/index.ts'
-import { DNS_PORT, resultsDuring, Site, siteUnavailable } from './site.ts'
+import { cutsBetween } from '../rig/hosts/network.ts'
+import { enterOwnNetwork, type Site, until } from '../rig/index.ts'
+import { DNS_PORT, instancesAt, outageSite, resolverAt, resultsDuring, siteUnavailable } from './site.ts'
 
 const skip = siteUnavailable('knotd', 'dig')
 if (!skip) enterOwnNetwork({ hidesMounts: true })
@@ -20,15 +20,12 @@ if (!skip) enterOwnNetwork({ hidesMounts: true })
 const RESTARTS = 30
 const NODES = ['a', 'b', 'c']
 const SERVICES = [...NODES.map(node => `on-${node}`), 'web']
-const WITHOUT_PEERS = ['a', 'c'].flatMap((peer): Cut[] => [
-  [peer, 'b'],
-  ['b', peer]
-])
+const WITHOUT_PEERS = cutsBetween(['b'], NODES)
 
 let site: Site
 
 const serialAt = async (server: string): Promise<number> =>
-  (await site.resolverAt(server).resolveSoa('hive.internal')).serial
+  (await resolverAt(site, server).resolveSoa('hive.internal')).serial
 
 async function transfer(): Promise<string> {
   const words = [`@${site.network.ip('b')}`, '-p', String(DNS_PORT), '+tries=1', 'hive.internal', 'AXFR']
@@ -41,21 +38,21 @@ async function transfer(): Promise<string> {
 }
 
 async function askKnot(): Promise<string> {
-  const answers = await Promise.all(SERVICES.map(async name => await site.instances('client', name)))
+  const answers = await Promise.all(SERVICES.map(async name => await instancesAt(site, 'client', name)))
   return answers.every(answer => /:\d+$|ETIMEOUT/.test(answer)) ? 'complete' : `Knot answers ${answers.join()}`
 }
 
 async function restart(t: Test, hasPeers: boolean): Promise<void> {
   const before = await serialAt('client')
   if (!hasPeers) site.network.cut(WITHOUT_PEERS)
-  await site.restartAgentOfB()
+  await site.b.restart()
   if (!hasPeers) {
     // That is longer than a server in contact with a leader waits.
     await until('five seconds without a quorum', async () =>
-      /quorum no, for ([5-9]|\d\d+) s/.test(String(await site.resolverAt('b').resolveTxt('_age.hive.internal')))
+      /quorum no, for ([5-9]|\d\d+) s/.test(String(await resolverAt(site, 'b').resolveTxt('_age.hive.internal')))
     )
     t.strictSame(
-      [await site.instances('b', 'on-a'), await site.instances('b', 'none'), await transfer()],
+      [await instancesAt(site, 'b', 'on-a'), await instancesAt(site, 'b', 'none'), await transfer()],
       ['a:8080', 'ESERVFAIL', 'no transfer']
     )
     site.network.cut([])
@@ -64,15 +61,14 @@ async function restart(t: Test, hasPeers: boolean): Promise<void> {
 }
 
 t.test('Knot keeps every running service while its primary restarts', { skip }, async t => {
-  site = new Site(t)
+  site = outageSite(t)
   const hosts = { own: site.network.ip('client'), primary: site.network.ip('b') }
-  await site.site.voters(3)
-  await site.type('a', 'role enable host')
+  await site.voters(3)
+  await site.a.run('role enable host')
   // The balancer's instance is ready before those of `host`, and must not displace them.
-  await site.type('a', 'role enable nginx --on b')
-  for (const node of NODES) await site.type(node, `service register on-${node} --port 8080`)
-  await site.type(
-    'a',
+  await site.a.run('role enable nginx --on b')
+  for (const node of NODES) await site.node(node).run(`service register on-${node} --port 8080`)
+  await site.a.run(
     `role enable dns --on b --set transfer.allow=${hosts.own} --set transfer.notify=${hosts.own}:${DNS_PORT}`
   )
   const knot = new Knot({ port: DNS_PORT, primary: DNS_PORT, zones: ['hive.internal'], hosts })

@@ -3,19 +3,12 @@
  * be filled or lose its power, and gets a new boot ID when it boots.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
 import { Resolver } from 'node:dns/promises'
-import { once } from 'node:events'
-import { appendFileSync, rmSync, writeFileSync } from 'node:fs'
-import { get, type IncomingMessage } from 'node:http'
-import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
-import { isOutOfSpace } from '@hivemind/system'
 import type { Test } from 'tap'
-import { Image, imagesUnavailable } from '../rig/hosts/disk-image.ts'
-import { Network } from '../rig/hosts/network.ts'
-import { Cleanup, expectOk, Site as Fleet, networkUnavailable, unavailable, until } from '../rig/index.ts'
+import { send } from '../rig/clients/http.ts'
+import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
+import { type Node, networkUnavailable, Site, unavailable, until } from '../rig/index.ts'
 
 export const siteUnavailable = (...programs: readonly string[]): string | false =>
   networkUnavailable() || imagesUnavailable('ext4') || unavailable('gunicorn', 'nginx', ...programs)
@@ -31,143 +24,71 @@ def application(request, respond):
     return [port.encode()]
 `
 
-export class Site {
-  readonly network: Network
-  readonly site: Fleet
-  readonly disk: Image
-  readonly #cleanup = new Cleanup()
-  /** Runs a program with the boot ID that `b` has now. */
-  #bootPrefix: readonly string[] = []
-
-  /** Call `enterOwnNetwork` first. */
-  constructor(t: Test, nodes = 'abcd') {
-    const cleanup = this.#cleanup
-    t.teardown(() => cleanup.run())
-    this.disk = new Image(cleanup, 'ext4', 400)
-    this.network = new Network(cleanup, [...nodes, 'client'], 'client')
-    this.site = new Fleet({
-      each: name => ({
-        address: this.network.address(name),
-        prefix: [...this.network.prefix(name), 'env', `HIVEMIND_LITE_SOCKET=${this.file(`${name}.sock`)}`],
-        ...(name === 'b' && { dataDir: join(this.disk.path, 'b') })
-      })
+/**
+ * It has no nodes yet. Call `enterOwnNetwork` first. A command that must answer during an outage gets `--timeout 10s`,
+ * which is the default of users.
+ */
+export function outageSite(t: Test, nodes = 'abcd'): Site {
+  const site: Site = new Site({
+    t,
+    timeout: '90s',
+    network: { hosts: [...nodes, 'client'], own: 'client' },
+    each: name => ({
+      prefix: ['env', `HIVEMIND_LITE_SOCKET=${site.path(`${name}.sock`)}`],
+      ...(name === 'b' && { diskMiB: 400 })
     })
-    cleanup.add(() => {
-      this.network.killProcesses()
-      for (const { client } of this.site.nodes.values()) client.close()
-      this.site.cleanup.run()
-    })
-    writeFileSync(this.file('shop.py'), APPLICATION)
-  }
+  })
+  site.write('shop.py', APPLICATION)
+  return site
+}
 
-  file(name: string): string {
-    return this.site.path(name)
-  }
+/** The problems that a node lists, as `TYPE OBJECT`. */
+export const problemsOf = async (node: Node): Promise<readonly string[]> =>
+  (await node.problems()).map(({ type, object }) => `${type} ${object}`)
 
-  /** Type a command that must succeed. @returns all that it prints */
-  async type(node: string, line: string, ...more: readonly string[]): Promise<string> {
-    const { stdout, stderr } = expectOk(await this.site.node(node).try(line, ...more, '--timeout', '90s'))
-    return stdout + stderr
-  }
+export async function startGunicorn(site: Site, node: string, port: number): Promise<ChildProcess> {
+  const [program = '', ...words] = [...site.network.prefix(node), 'gunicorn', '--bind', `0.0.0.0:${port}`, 'shop']
+  const child = spawn(program, words, { cwd: site.directory, stdio: 'ignore' })
+  child.unref()
+  await until('gunicorn', async () => (await request(`${site.network.ip(node)}:${port}`)) === `200 ${port}`)
+  return child
+}
 
-  /** The problems that a node lists, as `TYPE OBJECT`. */
-  async problems(node = 'a'): Promise<readonly string[]> {
-    const { items } = await this.site.node(node).client.call('problem-list')
-    return items.map(({ type, object }) => `${type} ${object}`)
-  }
+/** The command that registers a gunicorn with a check. */
+export const registration = (port: number): string =>
+  `service register shop --port ${port} --check http://127.0.0.1:${port}/healthz --interval 300ms --within 20s`
 
-  async startGunicorn(node: string, port: number): Promise<ChildProcess> {
-    const [program = '', ...words] = [...this.network.prefix(node), 'gunicorn', '--bind', `0.0.0.0:${port}`, 'shop']
-    const child = spawn(program, words, { cwd: this.site.directory, stdio: 'ignore' })
-    child.unref()
-    await until('gunicorn', async () => (await request(`${this.network.ip(node)}:${port}`)) === `200 ${port}`)
-    return child
-  }
-
-  /** Register a gunicorn with a check. */
-  async register(node: string, service: string, port: number, ...more: readonly string[]): Promise<string> {
-    const check = `--check http://127.0.0.1:${port}/healthz --interval 300ms --within 20s`
-    return await this.type(node, `service register ${service} --port ${port} ${check}`, ...more)
-  }
-
-  /** @returns the instances of a service as sorted `NAME:PORT`, or the code of the resolver's error */
-  async instances(server: string, service: string): Promise<string> {
-    return await this.resolverAt(server)
-      .resolveSrv(`${service}.service.hive.internal`)
-      .then(
-        found =>
-          found
-            .map(({ name, port }) => `${name.split(`.${service}.`)[0]}:${port}`)
-            .sort()
-            .join(' '),
-        ({ code }: NodeJS.ErrnoException) => String(code)
-      )
-  }
-
-  resolverAt(server: string): Resolver {
-    const resolver = new Resolver({ timeout: 2_000, tries: 1 })
-    resolver.setServers([`${this.network.ip(server)}:${DNS_PORT}`])
-    return resolver
-  }
-
-  /** Like a runaway log, this also takes the blocks that deleted files give back. @returns how to free the space */
-  fillDiskOfB(): () => void {
-    const log = join(this.disk.path, 'runaway.log')
-    const free = this.disk.fill(0)
-    const timer = setInterval(() => {
-      try {
-        for (;;) appendFileSync(log, Buffer.alloc(1_024))
-      } catch (error) {
-        if (!isOutOfSpace(error)) throw error
-      }
-    }, 50).unref()
-    this.#cleanup.add(() => clearInterval(timer))
-    return () => {
-      clearInterval(timer)
-      rmSync(log, { force: true })
-      free()
-    }
-  }
-
-  async restartAgentOfB(): Promise<void> {
-    await this.site.b.restart({ prefix: this.#bootPrefix })
-  }
-
-  /** Resolves when the log calls `b` unreachable. */
-  async cutPowerOfB(): Promise<void> {
-    this.disk.cutPower()
-    await this.network.resetHost('b')
-    this.site.b.pid = 0
-    this.disk.restore()
-    await until('the failure of b', async () => (await this.problems()).includes('unreachable node/b'))
-  }
-
-  async bootB(): Promise<void> {
-    const file = this.file('boot-id')
-    writeFileSync(file, `${randomUUID()}\n`)
-    const script = `mount --bind ${file} /proc/sys/kernel/random/boot_id && exec "$@"`
-    this.#bootPrefix = ['unshare', '--mount', 'sh', '-c', script, 'sh']
-    await this.site.b.start({ prefix: this.#bootPrefix })
+/** @returns the instances of a service as sorted `NAME:PORT`, or the code of the resolver's error */
+export async function instancesAt(site: Site, server: string, service: string): Promise<string> {
+  try {
+    const found = await resolverAt(site, server).resolveSrv(`${service}.service.hive.internal`)
+    const instances = found.map(({ name, port }) => `${name.split(`.${service}.`)[0]}:${port}`)
+    return instances.sort().join(' ')
+  } catch (error) {
+    return String((error as NodeJS.ErrnoException).code)
   }
 }
 
+export function resolverAt(site: Site, server: string): Resolver {
+  const resolver = new Resolver({ timeout: 2_000, tries: 1 })
+  resolver.setServers([`${site.network.ip(server)}:${DNS_PORT}`])
+  return resolver
+}
+
+/** Its writes so far are kept. Resolves when the log calls `b` unreachable. */
+export async function powerOffB(site: Site): Promise<void> {
+  site.b.disk.sync()
+  await site.b.cutPower()
+  await until('the failure of b', async () => (await problemsOf(site.a)).includes('unreachable node/b'))
+}
+
 /** @returns the status, with the body if it is 200, or else `no answer` */
-export async function request(address: string, path = '/', host = 'shop.test'): Promise<string> {
-  try {
-    const sent = get(`http://${address}${path}`, {
-      headers: { host },
-      agent: false,
-      signal: AbortSignal.timeout(10_000)
-    })
-    const [response] = (await once(
-      sent.on('error', () => {}),
-      'response'
-    )) as [IncomingMessage]
-    const body = await text(response)
-    return response.statusCode === 200 ? `200 ${body}` : String(response.statusCode)
-  } catch {
-    return 'no answer'
-  }
+export async function request(address: string, path = '/', name = 'shop.test'): Promise<string> {
+  const [host, port] = address.split(':')
+  return await send({ host, port, path, headers: { host: name }, signal: AbortSignal.timeout(10_000) }).then(
+    ({ status, body }) => (status === 200 ? `200 ${body}` : String(status)),
+    () => 'no answer'
+  )
 }
 
 /** Keep clients running during some work. @returns their distinct results, sorted */
