@@ -1,7 +1,7 @@
 /** A case raises problems, and says what an operator adds to the commands of their remedies. */
 import type { Problem } from '@hivemind/role'
 import type { Additions } from '../rig/clients/remedies.ts'
-import type { Site } from './site.ts'
+import type { Site } from '../rig/index.ts'
 
 export type Raised = Pick<Problem, 'type' | 'object' | 'cause' | 'remedy'>
 

@@ -43,8 +43,9 @@ import {
 import { failedPromotion, lostWritesProblems } from '../../packages/roles/hypervisor/src/placement/standbys/status.ts'
 import type { PlacementView } from '../../packages/roles/hypervisor/src/placement/view.ts'
 import { type Replica, readVm, type Vm, type Volume } from '../../packages/roles/hypervisor/src/shared/vm.ts'
+import type { Site } from '../rig/index.ts'
 import { casesOf, dryRun, type Raised } from './case.ts'
-import { CONTAINER, type Site } from './site.ts'
+import { CONTAINER } from './site.ts'
 
 const NO_GUESTS: PlacementView = {
   vms: new Map(),
@@ -61,7 +62,7 @@ const RUNC = findProgram('runc') ?? ''
 
 /** A guest, replica or volume of the real cluster. */
 async function vmOf(site: Site, name: string): Promise<Vm> {
-  const vm = readVm(JSON.parse(await site.run(`resource show vm/${name} -o json`)).item)
+  const vm = readVm((await site.json(`resource show vm/${name}`)).item)
   if (typeof vm === 'string') throw new Error(vm)
   return vm
 }

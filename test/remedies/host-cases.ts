@@ -36,7 +36,7 @@ export const HOST = casesOf('agent', [
     raises: ['expires-soon'],
     make: ['access-token create ci'],
     values: { NAME: 'ci-2', OPTIONS: '--ttl 30d' },
-    async compute({ hosts: site }) {
+    async compute(site) {
       const { item } = await site.a.client.call('resource-show', { params: { name: 'access-token/ci' } })
       return accessTokenFindings({ ...item, createdAt: 0 } as never, Number(item.definition['expiresAt']))
     }

@@ -2,10 +2,9 @@
 import type { Browser, Page } from 'playwright-core'
 import { hrefOfProblem } from '../../packages/node/ui/src/model/address.ts'
 import { button, heading, text, Visitor } from '../rig/clients/visitor.ts'
-import { startCommand, until } from '../rig/index.ts'
+import { type Site, startCommand, until } from '../rig/index.ts'
 import { openBrowser } from '../rig/programs/browser.ts'
 import type { Raised } from './case.ts'
-import type { Site } from './site.ts'
 
 export class Links {
   readonly #browser: Browser
@@ -17,7 +16,7 @@ export class Links {
   }
 
   /** `hivemind ui` ends with the network of the site. */
-  static async open({ hosts: site }: Site): Promise<Links> {
+  static async open(site: Site): Promise<Links> {
     const { written } = startCommand(['ui', '--data-dir', site.a.dataDir])
     const address = await until('the link of hivemind ui', async () => /^http:\S+(?=\n)/m.exec(written())?.[0])
     return new Links(await openBrowser(), address)

@@ -1,16 +1,16 @@
 /**
  * The cluster on which remedies are tried: the voter `a` has all shipped roles, `b` is a second hypervisor with the
- * data, and `c` is spare. Call `enterOwnNetwork` first. Commands run in this process, in the fleet's directory.
+ * data, and `c` is spare. Call `enterOwnNetwork` first. Commands run in this process, in the site's directory.
  */
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
-import type { ClusterProblem } from '@hivemind/api'
+import type { Test } from 'tap'
 import { type Ran, ran } from '../../packages/node/cli/test/running.ts'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { FakeAccount } from '../../packages/sdk/clouds/test/fake-account.ts'
 import { FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
-import { type Cleanup, type Site as Fleet, runSystem, until } from '../rig/index.ts'
+import { runSystem, type Site, until } from '../rig/index.ts'
 import { appSite } from '../rig/steps/applications.ts'
 
 /** At this port of 127.0.0.1, a server answers every request. */
@@ -85,96 +85,84 @@ function writeFiles(): void {
   }
 }
 
-export class Site {
-  readonly hosts: Fleet
-  readonly #servers = new AsyncDisposableStack()
+/** Type a command, and confirm it if it asks. `$PWD` is expanded, and so is `$a` to the address of that node. */
+export async function typeLine(site: Site, line: string, on = 'a', input = '/dev/null'): Promise<Ran> {
+  const { network } = site
+  const expanded = line.replaceAll('$PWD', site.directory).replaceAll(/'\$a'|\$a/g, network.address('a'))
+  const words = (expanded.match(WORD) ?? []).map(word => word.replace(/^'([^']*)'$/, '$1'))
+  const env = { PATH: process.env['PATH'] ?? '', HOME: site.directory, HIVEMIND_DATA_DIR: site.node(on).dataDir }
+  const result = await ran([...words, '--timeout', '2m'], { env, stdin: readFileSync(input, 'utf8') })
+  const [key] = /hmr_[\w-]+/.exec(result.out + result.err) ?? []
+  if (key !== undefined) writeFileSync('recovery.key', key)
+  const asks = result.err.includes('HIVE_CLI_UNCONFIRMED') && !words.includes('--yes')
+  return asks ? await typeLine(site, `${line} --yes`, on, input) : result
+}
 
-  constructor(cleanup: Cleanup) {
-    this.hosts = appSite({ cleanup, own: 'a' })
+/** @returns the output of the last one. @throws when one fails */
+export async function runLines(site: Site, ...lines: readonly string[]): Promise<string> {
+  let output = ''
+  for (const line of lines) {
+    const { exit, out, err } = await typeLine(site, line)
+    if (exit !== 0) throw new Error(`${line}: exit ${exit}\n${out}${err}`)
+    output = out
   }
+  return output
+}
 
-  /** Type a command, and confirm it if it asks. `$PWD` is expanded, and so is `$a` to the address of that node. */
-  async type(line: string, on = 'a', input = '/dev/null'): Promise<Ran> {
-    const site = this.hosts
-    const { network } = site
-    const expanded = line.replaceAll('$PWD', site.directory).replaceAll(/'\$a'|\$a/g, network.address('a'))
-    const words = (expanded.match(WORD) ?? []).map(word => word.replace(/^'([^']*)'$/, '$1'))
-    const env = { PATH: process.env['PATH'] ?? '', HOME: site.directory, HIVEMIND_DATA_DIR: site.node(on).dataDir }
-    const result = await ran([...words, '--timeout', '2m'], { env, stdin: readFileSync(input, 'utf8') })
-    const [key] = /hmr_[\w-]+/.exec(result.out + result.err) ?? []
-    if (key !== undefined) writeFileSync('recovery.key', key)
-    const asks = result.err.includes('HIVE_CLI_UNCONFIRMED') && !words.includes('--yes')
-    return asks ? await this.type(`${line} --yes`, on, input) : result
-  }
-
-  /** @returns the output of the last one. @throws when one fails */
-  async run(...lines: readonly string[]): Promise<string> {
-    let output = ''
-    for (const line of lines) {
-      const { exit, out, err } = await this.type(line)
-      if (exit !== 0) throw new Error(`${line}: exit ${exit}\n${out}${err}`)
-      output = out
-    }
-    return output
-  }
-
-  async problems(): Promise<readonly ClusterProblem[]> {
-    return (await this.hosts.a.client.call('problem-list')).items
-  }
-
-  async start(): Promise<void> {
-    const site = this.hosts
-    process.chdir(site.directory)
-    writeFiles()
-    const server = createServer((_, answer) => answer.setHeader('connection', 'close').end())
-    await once(this.#servers.use(server).listen(SERVER_PORT, '127.0.0.1'), 'listening')
-    await site.init('a')
-    writeFileSync('recovery.key', site.recoveryKey)
-    for (const name of ['b', 'c']) await site.join(name, 'a')
-    await this.run('secret set hetzner-token --file revoked.token --roles fleet,floating-ip')
-    await this.#enableRoles()
-    await this.run(
-      'node tag a web=yes',
-      'node tag b data=yes',
-      'image import box box.tar',
-      'apply --yes',
-      'node tag a data=yes',
-      'network add lan 10.99.0.0/24',
-      `vm define box ${CONTAINER} --network lan --hint a`,
-      'volume define ledger --size 64M --standby 1h',
-      `vm define bank ${CONTAINER} --volume ledger:/data --hint b`,
-      'vm start box bank',
-      'package add hivemind.deb',
-      'route add site.test --to service:site --https off',
-      'pool add px --provider hetzner --region ams3 --size small --image debian-12 --minimum 1 --maximum 1'
-    )
-    await until('the standby', async () => /a, \d+ (s|min) old/.test(await this.run('volume list')))
-  }
-
-  async #enableRoles(): Promise<void> {
-    const provider = this.#servers.use(await new FakeProvider('hetzner').listen())
-    const account = this.#servers.use(await new FakeAccount('hetzner').listen())
-    const settings = {
-      host: {},
-      nginx: {},
-      certificates: { directory: 'https://127.0.0.1:9/directory' },
-      dns: { listen: '127.0.0.1:5353', workers: 0 },
-      'ssh-proxy': { targets: [`127.0.0.1:${SERVER_PORT}`] },
-      'package-server': {},
-      'hivemind-notifier': {},
-      'hivemind-deployer': {},
-      'hivemind-backup': {},
-      fleet: { providers: { hetzner: { url: provider.url } } },
-      'floating-ip': { providers: { hetzner: { url: account.url } } }
-    }
-    await this.run('role enable hypervisor --on a,b --set reservedMiB=0')
-    for (const [role, config] of Object.entries(settings))
-      await this.run(`role enable ${role} --on a --config ${JSON.stringify(config)}`)
-    await this.run('role enable $PWD/wiki.ts --on b', 'role enable $PWD/pages.ts --on a')
-  }
-
-  async stop(): Promise<void> {
+export async function startRemedySite(t: Test): Promise<Site> {
+  const site = appSite({ t, own: 'a' })
+  const servers = new AsyncDisposableStack()
+  t.teardown(async () => {
     process.chdir(import.meta.dirname)
-    await this.#servers.disposeAsync()
+    await servers.disposeAsync()
+  })
+  process.chdir(site.directory)
+  writeFiles()
+  const server = createServer((_, answer) => answer.setHeader('connection', 'close').end())
+  await once(servers.use(server).listen(SERVER_PORT, '127.0.0.1'), 'listening')
+  await site.init('a')
+  writeFileSync('recovery.key', site.recoveryKey)
+  for (const name of ['b', 'c']) await site.join(name, 'a')
+  await runLines(site, 'secret set hetzner-token --file revoked.token --roles fleet,floating-ip')
+  await enableRoles(site, servers)
+  await runLines(
+    site,
+    'node tag a web=yes',
+    'node tag b data=yes',
+    'image import box box.tar',
+    'apply --yes',
+    'node tag a data=yes',
+    'network add lan 10.99.0.0/24',
+    `vm define box ${CONTAINER} --network lan --hint a`,
+    'volume define ledger --size 64M --standby 1h',
+    `vm define bank ${CONTAINER} --volume ledger:/data --hint b`,
+    'vm start box bank',
+    'package add hivemind.deb',
+    'route add site.test --to service:site --https off',
+    'pool add px --provider hetzner --region ams3 --size small --image debian-12 --minimum 1 --maximum 1'
+  )
+  await until('the standby', async () => /a, \d+ (s|min) old/.test(await runLines(site, 'volume list')))
+  return site
+}
+
+async function enableRoles(site: Site, servers: AsyncDisposableStack): Promise<void> {
+  const provider = servers.use(await new FakeProvider('hetzner').listen())
+  const account = servers.use(await new FakeAccount('hetzner').listen())
+  const settings = {
+    host: {},
+    nginx: {},
+    certificates: { directory: 'https://127.0.0.1:9/directory' },
+    dns: { listen: '127.0.0.1:5353', workers: 0 },
+    'ssh-proxy': { targets: [`127.0.0.1:${SERVER_PORT}`] },
+    'package-server': {},
+    'hivemind-notifier': {},
+    'hivemind-deployer': {},
+    'hivemind-backup': {},
+    fleet: { providers: { hetzner: { url: provider.url } } },
+    'floating-ip': { providers: { hetzner: { url: account.url } } }
   }
+  await runLines(site, 'role enable hypervisor --on a,b --set reservedMiB=0')
+  for (const [role, config] of Object.entries(settings))
+    await runLines(site, `role enable ${role} --on a --config ${JSON.stringify(config)}`)
+  await runLines(site, 'role enable $PWD/wiki.ts --on b', 'role enable $PWD/pages.ts --on a')
 }
