@@ -7,10 +7,10 @@
  */
 import { join } from 'node:path'
 import t from 'tap'
-import { enterOwnNetwork, expectOk, networkUnavailable, runSystem, until } from '../rig/index.ts'
+import { enterOwnNetwork, networkUnavailable, runSystem, type Site, until } from '../rig/index.ts'
 import { Postgres, postgresUnavailable, query } from '../rig/programs/postgres.ts'
 import { copyExample } from '../rig/repository.ts'
-import { MachineCluster } from './machine-cluster.ts'
+import { type Cloud, startPool } from './real-machines.ts'
 
 const skip = networkUnavailable() || postgresUnavailable()
 if (skip === false) enterOwnNetwork()
@@ -28,12 +28,12 @@ const FAILOVERS = [
 const SHRINKS = 4
 
 /** Kill the holder of `fleet`, and start its agent again once another voter has the role. */
-async function failOver(cluster: MachineCluster, steps: readonly string[], begin: () => Promise<unknown>) {
-  const holder = await until('a holder', async () => await cluster.holder())
+async function failOver(site: Site, cloud: Cloud, steps: readonly string[], begin: () => Promise<unknown>) {
+  const holder = await site.holder('fleet')
   const killed = Promise.withResolvers<void>()
-  const kill = async (): Promise<void> => await cluster.site.node(holder).kill().then(killed.resolve, killed.reject)
+  const kill = async (): Promise<void> => await holder.kill().then(killed.resolve, killed.reject)
   const left = [...steps]
-  cluster.provider.interrupt = async step => {
+  cloud.provider.interrupt = async step => {
     if (step !== left[0]) return
     left.shift()
     if (left.length === 0) await kill()
@@ -41,39 +41,38 @@ async function failOver(cluster: MachineCluster, steps: readonly string[], begin
   await begin()
   if (steps.length === 0) await kill()
   await killed.promise
-  await until('another holder', async () => ![null, holder].includes(await cluster.holder()), 180_000)
-  await cluster.site.node(holder).start()
+  await until('another holder', async () => (await site.holder('fleet')) !== holder, 180_000)
+  await holder.start()
 }
 
 t.test('20 shrinks with five failovers are recorded as 20 departures and no failure', { skip }, async t => {
   const postgres = new Postgres()
-  const cluster = new MachineCluster()
-  t.teardown(async () => await cluster.stop().finally(() => postgres.stop()))
+  t.teardown(() => postgres.stop())
   runSystem('ip', 'link', 'set', 'lo', 'up')
-  await Promise.all([postgres.start([HOST]), cluster.start(3, { minimum: SHRINKS + 1, maximum: SHRINKS + 1 })])
-  const type = async (line: string, input = '') => expectOk(await cluster.site.a.try(line, { input }))
-  const resize = async (size: number) => await type(`pool change px --minimum ${size} --maximum ${size}`)
-  const inventory = join(copyExample('provisioning', cluster.site.directory), 'inventory')
-  await type('secret set inventory-password --roles inventory', 'unused')
-  await type(`role enable ${inventory} --on a,b,c --set host=${HOST} --set user=postgres --set database=postgres`)
+  await postgres.start([HOST])
+  const { site, cloud } = await startPool(t, 'abc', { minimum: SHRINKS + 1, maximum: SHRINKS + 1 })
+  const resize = async (size: number) => await site.a.run(`pool change px --minimum ${size} --maximum ${size}`)
+  const inventory = join(copyExample('provisioning', site.directory), 'inventory')
+  await site.a.run('secret set inventory-password --roles inventory', { input: 'unused' })
+  await site.a.run(`role enable ${inventory} --on a,b,c --set host=${HOST} --set user=postgres --set database=postgres`)
 
   const equipped = new Set<string>()
   for (const steps of FAILOVERS) {
     await resize(SHRINKS + 1)
-    const added = (await cluster.settled(SHRINKS + 1)).map(({ name }) => name).filter(name => !equipped.has(name))
+    const added = (await cloud.settled(SHRINKS + 1)).map(({ name }) => name).filter(name => !equipped.has(name))
     for (const name of added) {
       equipped.add(name)
-      await type(`process add carrier --on ${name} --detach`)
+      await site.a.run(`process add carrier --on ${name} --detach`)
     }
     for (let size = SHRINKS; size > 0; size--) {
-      if (size === 1) await failOver(cluster, steps, async () => await resize(size))
+      if (size === 1) await failOver(site, cloud, steps, async () => await resize(size))
       else await resize(size)
-      await cluster.settled(size)
+      await cloud.settled(size)
     }
   }
 
-  const [last] = await cluster.settled(1)
-  const gone = cluster.created.filter(name => name !== last?.name).sort()
+  const [last] = await cloud.settled(1)
+  const gone = cloud.created.filter(name => name !== last?.name).sort()
   const namesWith = async (event: string): Promise<readonly string[]> => {
     const sql = `SELECT name FROM node_history JOIN nodes ON nodes.id = node WHERE event = '${event}' AND name LIKE 'px-%'`
     return (await query(HOST, 5_432, sql)).split('\n').filter(Boolean).sort()
@@ -82,8 +81,8 @@ t.test('20 shrinks with five failovers are recorded as 20 departures and no fail
   t.equal(gone.length, 20)
   t.strictSame(await namesWith('node:left'), gone)
   t.strictSame(await namesWith('node:failed'), [])
-  t.strictSame([...cluster.provider.machines.keys()], [last?.instance], 'no machine is left over')
-  const { items } = await cluster.site.a.client.call('process-list')
+  t.strictSame([...cloud.provider.machines.keys()], [last?.instance], 'no machine is left over')
+  const { items } = await site.a.client.call('process-list')
   t.strictSame(
     items.map(({ name }) => name),
     [`${last?.name}.helper-1`],

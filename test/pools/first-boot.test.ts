@@ -4,11 +4,11 @@
  *
  * Roles: fleet, package-server.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import t from 'tap'
-import { freePort, until } from '../rig/index.ts'
-import { MachineCluster } from './machine-cluster.ts'
+import { freePort, type Site, until } from '../rig/index.ts'
+import { machinesOf, startPool } from './real-machines.ts'
 
 const SHOP = `import { defineRole } from '@hivemind/role'
 import { z } from 'zod'
@@ -22,41 +22,39 @@ until curl -sf --noproxy '*' -H 'Authorization: Bearer {{bootkey}}' -d 'apt is l
 until [ -e "$DIRECTORY.go" ]; do [ -e "$DIRECTORY.needs" ] || exit; sleep 0.2; done
 exec hivemind join {{peers}} --name {{name}} --token {{token}} --listen "127.0.0.1:$PORT" --data-dir "$DIRECTORY"`
 
-const cluster = new MachineCluster()
-t.teardown(() => cluster.stop())
-const path = (name: string): string => cluster.site.path(name)
-const run = async (words: string, input?: string): Promise<string> =>
-  await cluster.site.a.run(words, input === undefined ? {} : { input })
-const shown = async (reason: RegExp) =>
+const shown = async (site: Site, reason: RegExp) =>
   await until(
     String(reason),
-    async () => (await cluster.machines()).find(machine => reason.test(machine.reason)),
+    async () => (await machinesOf(site)).find(machine => reason.test(machine.reason)),
     180_000
   )
 
 t.test('a machine says what it waits for, and is ready when its ports answer', async t => {
   const port = await freePort()
   const packagePort = await freePort()
-  await cluster.start(1, { paused: 'until all is set up', portCheck: 'on' })
-  writeFileSync(path('shop.ts'), SHOP)
-  await run('secret set fleet-user-data --roles fleet', USER_DATA)
-  await run(
-    `role enable package-server --on a --set file=${path('shop.ts')} --set address=127.0.0.1 --set port=${packagePort}`
+  const { site, cloud } = await startPool(t, 'a', { paused: 'until all is set up', portCheck: 'on' })
+  site.write('shop.ts', SHOP)
+  await site.run('secret set fleet-user-data --roles fleet', { input: USER_DATA })
+  await site.run(
+    `role enable package-server --on a --set file=${site.path('shop.ts')} --set address=127.0.0.1 --set port=${packagePort}`
   )
-  await run(`role enable ${path('shop.ts')} -l pool=px --set port=${port}`)
-  await run('scale resume px')
-  const { name } = await shown(/^first boot: apt is locked$/)
-  t.match(await run('fleet list'), 'first boot: apt is locked')
-  t.equal(readFileSync(path(`${name}.needs`), 'utf8'), `dash; 7400/tcp ${port}/tcp 443/tcp\n`)
-  writeFileSync(path(`${name}.go`), '')
-  t.match(await shown(/^not reached/), { state: 'joined', reason: `a cannot connect to port ${port} of 127.0.0.1` })
+  await site.run(`role enable ${site.path('shop.ts')} -l pool=px --set port=${port}`)
+  await site.run('scale resume px')
+  const { name } = await shown(site, /^first boot: apt is locked$/)
+  t.match(await site.run('fleet list'), 'first boot: apt is locked')
+  t.equal(readFileSync(site.path(`${name}.needs`), 'utf8'), `dash; 7400/tcp ${port}/tcp 443/tcp\n`)
+  site.write(`${name}.go`, '')
+  t.match(await shown(site, /^not reached/), {
+    state: 'joined',
+    reason: `a cannot connect to port ${port} of 127.0.0.1`
+  })
   const server = createServer(socket => socket.destroy()).listen(port, '127.0.0.1')
   t.teardown(() => {
     server.close()
   })
-  await cluster.settled(1)
-  await run('scale pause px')
-  await run(`fleet delete ${name} --force --yes`)
-  await cluster.settled(0)
-  t.match(await run(`log search --object ${name}`), 'first boot: apt is locked')
+  await cloud.settled(1)
+  await site.run('scale pause px')
+  await site.run(`fleet delete ${name} --force --yes`)
+  await cloud.settled(0)
+  t.match(await site.run(`log search --object ${name}`), 'first boot: apt is locked')
 })

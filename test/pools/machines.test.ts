@@ -8,8 +8,8 @@
  * Roles: fleet.
  */
 import t from 'tap'
-import { expectOk, until } from '../rig/index.ts'
-import { MachineCluster } from './machine-cluster.ts'
+import { until } from '../rig/index.ts'
+import { machinesOf, startPool } from './real-machines.ts'
 
 const ROUNDS = Number(process.env['FLEET_ROUNDS'] ?? 2)
 const FIRST = Number(process.env['FLEET_FIRST'] ?? 0)
@@ -30,8 +30,7 @@ const STEPS = [
 ]
 const STATES = ['wanted', 'requested', 'booting', 'joined', 'ready', 'draining', 'deleting']
 
-const cluster = new MachineCluster()
-t.teardown(() => cluster.stop())
+const { site, cloud } = await startPool(t, 'abc')
 
 /** Kill the holder or the leader at a step, once. @returns a function that waits until it is back */
 function killAt(step: string, victim: 'holder' | 'leader'): () => Promise<void> {
@@ -40,17 +39,16 @@ function killAt(step: string, victim: 'holder' | 'leader'): () => Promise<void> 
   const strike = async (): Promise<void> => {
     if (!armed) return
     armed = false
-    const name = victim === 'leader' ? (await cluster.site.leader()).name : await cluster.holder()
-    if (name === null) armed = true
-    else await cluster.restart(name).then(done.resolve, done.reject)
+    const node = await (victim === 'leader' ? site.leader() : site.holder('fleet'))
+    await node.restart().then(done.resolve, done.reject)
   }
-  cluster.provider.interrupt = async reached => {
+  cloud.provider.interrupt = async reached => {
     if (reached === step) await strike()
   }
   const watch = async (): Promise<void> => {
-    const known = (await cluster.machines()).map(({ name }) => name)
+    const known = (await machinesOf(site)).map(({ name }) => name)
     for (let wasThere = false; armed; ) {
-      const added = (await cluster.machines()).find(({ name }) => !known.includes(name))
+      const added = (await machinesOf(site)).find(({ name }) => !known.includes(name))
       // A short state may be over before it is seen.
       const isReached = added === undefined ? wasThere : STATES.indexOf(added.state) >= STATES.indexOf(step)
       wasThere ||= added !== undefined
@@ -63,46 +61,45 @@ function killAt(step: string, victim: 'holder' | 'leader'): () => Promise<void> 
 }
 
 t.test('a killed holder or leader leaves no orphan, no duplicate and no dead node', async t => {
-  await cluster.start(3)
-  const [first] = await cluster.settled(1)
+  const [first] = await cloud.settled(1)
   for (let round = FIRST; round < FIRST + ROUNDS; round++) {
     const started = Date.now()
     const [step = '', victim] = [STEPS[round % STEPS.length], round % 3 === 2 ? 'leader' : 'holder'] as const
     const back = killAt(step, victim)
-    cluster.connect(first?.name ?? '', 8)
+    cloud.connect(first?.name ?? '', 8)
     const grown = await until(
       'a second machine',
-      async () => (await cluster.machines()).find(({ name, state }) => name !== first?.name && state === 'ready'),
+      async () => (await machinesOf(site)).find(({ name, state }) => name !== first?.name && state === 'ready'),
       180_000
     )
-    cluster.connect(grown.name, 2)
-    cluster.connect(first?.name ?? '', 3)
-    await until('the drain', async () => (await cluster.machines()).some(({ state }) => state === 'draining'), 180_000)
-    cluster.connect(grown.name, 0)
+    cloud.connect(grown.name, 2)
+    cloud.connect(first?.name ?? '', 3)
+    await until('the drain', async () => (await machinesOf(site)).some(({ state }) => state === 'draining'), 180_000)
+    cloud.connect(grown.name, 0)
     await back()
-    await cluster.settled(1)
+    await cloud.settled(1)
     t.comment(`round ${round}: ${victim} killed at "${step}", ${Math.round((Date.now() - started) / 1_000)} s`)
   }
-  t.equal(new Set(cluster.created).size, cluster.created.length, 'no machine is created twice')
-  t.same(cluster.deletedInUse, [])
+  t.equal(new Set(cloud.created).size, cloud.created.length, 'no machine is created twice')
+  t.same(cloud.deletedInUse, [])
 })
 
 t.test('a pool with machines cannot be renamed, at any node', async t => {
-  await cluster.settled(1)
+  await cloud.settled(1)
   for (const node of ['a', 'b', 'c']) {
-    const { code, stderr } = await cluster.site.node(node).try('resource change pool/px --name other')
+    const { code, stderr } = await site.node(node).try('resource change pool/px --name other')
     t.not(code, 0)
     t.match(stderr, /renaming pool px would delete its machines/)
   }
 })
 
 t.test('a pool that must shrink cancels a refused order, and keeps the machine that works', async t => {
-  const [working] = await cluster.settled(1)
+  const [working] = await cloud.settled(1)
   const resize = async (size: string): Promise<unknown> =>
-    expectOk(await cluster.site.a.try('pool change px --minimum', size, '--maximum', size))
+    await site.a.run('pool change px --minimum', size, '--maximum', size)
   const staying = async (): Promise<readonly string[]> =>
-    (await cluster.machines()).filter(({ state }) => /wanted|requested|ready/.test(state)).map(({ name }) => name)
-  cluster.provider.soldOut.add('cx22 in fsn1')
+    (await machinesOf(site)).filter(({ state }) => /wanted|requested|ready/.test(state)).map(({ name }) => name)
+  cloud.provider.soldOut.add('cx22 in fsn1')
   await resize('2')
   await until('the order', async () => (await staying()).length === 2)
   await resize('1')

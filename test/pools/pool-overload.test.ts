@@ -49,7 +49,7 @@ export const role = defineRole({
 })`
 
 async function startShop(t: Test) {
-  const site = new Site()
+  const site = new Site({ t, timeout: '120s' })
   const directory = site.path('machines')
   const machines = new MachineDirectory(directory)
   const stopped = new AbortController()
@@ -57,20 +57,17 @@ async function startShop(t: Test) {
     stopped.abort()
     for (const role of ['fleet', 'nginx']) await site.a.try('role disable', role, '--yes')
     for (const { machine } of machines.read()) await local({ directory, command: [] }).delete(machine)
-    await site.stop()
   })
   const { client } = await site.init()
-  const command = async (line: string, ...more: readonly string[]): Promise<string> =>
-    await site.a.run(line, ...more, '--timeout', '120s')
   const port = await freePort()
   const shop = site.path('shop.ts')
   writeFileSync(shop, SHOP)
   const provider = { directory, command: [process.execPath, HIVEMIND], isolation: 'processes' }
-  await command('role enable nginx --on a --config', JSON.stringify({ port, address: { a: '127.0.0.1' } }))
-  await command(`role enable ${shop} -l pool=web --config`, JSON.stringify({ port: await freePort() }))
-  await command('role enable fleet --on a --config', JSON.stringify({ providers: { local: provider } }))
-  await command('route add shop.test --to service:shop --test', 'GET /')
-  await command('pool add web --provider local --service shop --minimum 1 --maximum 8')
+  await site.a.run('role enable nginx --on a --config', JSON.stringify({ port, address: { a: '127.0.0.1' } }))
+  await site.a.run(`role enable ${shop} -l pool=web --config`, JSON.stringify({ port: await freePort() }))
+  await site.a.run('role enable fleet --on a --config', JSON.stringify({ providers: { local: provider } }))
+  await site.a.run('route add shop.test --to service:shop --test', 'GET /')
+  await site.a.run('pool add web --provider local --service shop --minimum 1 --maximum 8')
 
   /** @returns whether the request was answered before the client gave up */
   const ask = async (path: string): Promise<boolean> =>
@@ -104,35 +101,35 @@ async function startShop(t: Test) {
 
   const ordered = async (): Promise<number> =>
     (await client.call('resource-list', { query: { kind: 'machine' } })).items.length
-  const problems = async () => (await client.call('problem-list')).items
   await until('an answer', async () => await ask('/'))
-  await until('a ready machine', async () => / ready /.test(await command('fleet list')))
-  return { command, ask, drop, send, ordered, problems }
+  await until('a ready machine', async () => / ready /.test(await site.a.run('fleet list')))
+  return { site, ask, drop, send, ordered }
 }
 
 t.jobs = 2
 
 t.test('a pool ignores impatient clients, and grows when it is overloaded', { skip }, async t => {
-  const { command, ask, drop, send, ordered, problems } = await startShop(t)
-  await command(`route change shop.test --capacity ${CAPACITY}`)
-  await until('a known capacity', async () => /capacity +12 /.test(await command('pool list --explain')))
+  const { site, ask, drop, send, ordered } = await startShop(t)
+  await site.a.run(`route change shop.test --capacity ${CAPACITY}`)
+  await until('a known capacity', async () => /capacity +12 /.test(await site.a.run('pool list --explain')))
   const dropped = send(1_000, drop)
   // Longer than `--slow`, and than the time over which the load is taken.
   for (const endMs = performance.now() + 45_000; performance.now() < endMs; ) await ask('/never')
   dropped.stop()
   t.equal(await ordered(), 1, `one slow client and ${dropped.results.length} dropped requests order nothing`)
-  await command('route change shop.test --capacity 0')
-  await until('an unknown capacity', async () => /capacity +- /.test(await command('pool list --explain')))
+  await site.a.run('route change shop.test --capacity 0')
+  await until('an unknown capacity', async () => /capacity +- /.test(await site.a.run('pool list --explain')))
 
   const { results } = send(2.5 * CAPACITY, async () => await ask('/'))
   const startedMs = performance.now()
   const seconds = (): number => Math.round((performance.now() - startedMs) / 1_000)
-  const isOverloaded = async (): Promise<boolean> => (await problems()).some(({ type }) => type === 'pool-overloaded')
+  const isOverloaded = async (): Promise<boolean> =>
+    (await site.a.problems()).some(({ type }) => type === 'pool-overloaded')
   await until('the problem', isOverloaded)
   await until('an order', async () => (await ordered()) > 1)
   t.comment(`ordered after ${seconds()} s`)
   await until('enough machines, all ready', async () => {
-    const ready = ((await command('fleet list')).match(/^\S+ +ready /gm) ?? []).length
+    const ready = ((await site.a.run('fleet list')).match(/^\S+ +ready /gm) ?? []).length
     return ready >= 3 && ready === (await ordered())
   })
   await until('the end of the problem', async () => !(await isOverloaded()))
@@ -141,17 +138,17 @@ t.test('a pool ignores impatient clients, and grows when it is overloaded', { sk
   await until('more requests', async () => results.length >= first + MEASURED)
   const failed = (await Promise.all(results.slice(first, first + MEASURED))).filter(isAnswered => !isAnswered).length
   t.ok(failed < MEASURED / 100, `${failed} of ${MEASURED} requests fail`)
-  t.comment(await command('scale history web'))
+  t.comment(await site.a.run('scale history web'))
 })
 
 t.test('a pool whose database hangs grows to four times its size, and reports that', { skip }, async t => {
-  const { command, ask, send, ordered, problems } = await startShop(t)
+  const { site, ask, send, ordered } = await startShop(t)
   send(CAPACITY / 2, async () => await ask('/never'))
   await until('four machines', async () => (await ordered()) >= 4, GROWTH_MS_MAX)
-  await until('the limit', async () => /grows to at most 4 machines/.test(await command('pool list --explain')))
+  await until('the limit', async () => /grows to at most 4 machines/.test(await site.a.run('pool list --explain')))
   t.equal(await ordered(), 4)
   const { problem, effects } = await until('the problems of the pool and its route', async () =>
-    underCauses(await problems()).find(
+    underCauses(await site.a.problems()).find(
       ({ problem, effects }) => /has stopped growing/.test(problem.cause) && effects.length > 0
     )
   )

@@ -9,22 +9,18 @@ import { join } from 'node:path'
 import t from 'tap'
 import { expectOk, freePort, run, Site, until } from '../rig/index.ts'
 
-const site = new Site()
-const pathOf = (name: string): string => site.path(name)
-const own = pathOf('own-project')
-const other = pathOf('other-project')
-const copy = pathOf('copy')
-t.teardown(async () => {
-  await run(['agent', 'stop', '--data-dir', copy])
-  await site.stop()
-})
+const site = new Site({ t })
+const own = site.path('own-project')
+const other = site.path('other-project')
+const copy = site.path('copy')
+t.teardown(async () => await run(['agent', 'stop', '--data-dir', copy]))
 
 const { dataDir } = await site.init('a')
 const type = async (line: string, on = dataDir) => expectOk(await run([...line.split(' '), '--data-dir', on]))
 
 async function setSecret(name: string, value: string, on = dataDir): Promise<void> {
-  writeFileSync(pathOf('secret'), value)
-  await type(`secret set ${name} --roles fleet --file ${pathOf('secret')}`, on)
+  site.write('secret', value)
+  await type(`secret set ${name} --roles fleet --file ${site.path('secret')}`, on)
 }
 
 /** Wait for a problem. @returns the last command of its remedy */
@@ -40,7 +36,7 @@ const remedyOf = async (wanted: string, on = dataDir): Promise<string> =>
 
 for (const project of [own, other]) mkdirSync(project)
 writeFileSync(
-  pathOf('provider.mjs'),
+  site.path('provider.mjs'),
   `import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 export const list = async (_, { secret }) => readdirSync(await secret()).map(id => ({ id, machine: id }))
 export const remove = async (id, { secret }) => rmSync(await secret() + '/' + id, { force: true })
@@ -51,7 +47,7 @@ export async function create ({ machine, userData }, { secret }) {
 )
 await setSecret('fleet-provider-acme', own)
 await setSecret('fleet-user-data', '{{peers}} --token {{token}}')
-const enable = `role enable fleet --set providers.acme.module=${pathOf('provider.mjs')} --set reportSeconds=1`
+const enable = `role enable fleet --set providers.acme.module=${site.path('provider.mjs')} --set reportSeconds=1`
 await type(enable)
 await type('pool add px --provider acme --region north --size small --image debian --minimum 1 --maximum 1')
 const machine = await until('a machine', async () => /(px-\w+) +booting/.exec((await type('fleet list')).stdout)?.[1])
@@ -72,8 +68,8 @@ t.test('the token of another project is reported', async t => {
 })
 
 t.test('a restored cluster scales its pools only after a confirmation', async t => {
-  await type(`backup save ${pathOf('backup')}`)
-  await type(`backup restore ${pathOf('backup')} --name copy --listen 127.0.0.1:${await freePort()}`, copy)
+  await type(`backup save ${site.path('backup')}`)
+  await type(`backup restore ${site.path('backup')} --name copy --listen 127.0.0.1:${await freePort()}`, copy)
   await type('agent start', copy)
   const remedy = await remedyOf('fleet-unconfirmed', copy)
   t.match((await type('pool list -o json', copy)).stdout, /may be a copy/)
@@ -85,7 +81,7 @@ t.test('the join token of a deleted machine admits nobody', async t => {
   const words = readFileSync(join(own, machine), 'utf8').split(' ')
   t.match((await type('pool remove px')).stderr, /warning: this drains and deletes 1 machine of pool px/)
   await until('the deletion', async () => readdirSync(own).length === 0)
-  const late = ['--data-dir', pathOf('late')]
+  const late = ['--data-dir', site.path('late')]
   t.teardown(() => run(['agent', 'stop', ...late]))
   const joined = await run(['join', ...words, '--name', 'late', '--listen', `127.0.0.1:${await freePort()}`, ...late])
   t.match(joined.stderr, /HIVE_TOKEN_(REVOKED|UNKNOWN)/)
