@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { newAccessToken } from '@hivemind/api'
 import t from 'tap'
-import { type CommandResult, expectOk, run, Site } from '../rig/index.ts'
+import { type CommandResult, expectOk, Site } from '../rig/index.ts'
 
 const site = new Site()
 const homes = mkdtempSync(join(tmpdir(), 'hm-homes-'))
@@ -18,10 +18,9 @@ t.teardown(async () => {
   rmSync(homes, { recursive: true })
 })
 
-const admin = async (...words: readonly string[]): Promise<string> => (await site.a.run(words)).trim()
 /** A command of a person on `b`. */
 const as = async (person: string, words: readonly string[], input?: string): Promise<CommandResult> =>
-  await run([...words, '--data-dir', site.b.dataDir], undefined, {
+  await site.b.try(words, {
     env: { HOME: join(homes, person) },
     ...(input === undefined ? {} : { input })
   })
@@ -34,8 +33,10 @@ t.before(async () => {
     ['otto', 'operator']
   ] as const) {
     mkdirSync(join(homes, person))
-    await admin('person', 'add', person, '--permission', permission)
-    const token = await admin('access-token', 'create', `${person}-b`, '--person', person, '--permission', 'admin')
+    await site.a.run('person add', person, '--permission', permission)
+    const token = (
+      await site.a.run('access-token create', `${person}-b`, '--person', person, '--permission', 'admin')
+    ).trim()
     expectOk(await as(person, ['auth', 'login'], `${token}\n`))
   }
 })
@@ -46,7 +47,7 @@ t.test('an admin changes the cluster from any node, and the log names who did it
     stderr: /HIVE_WRITE_DENIED: b does not vote/
   })
   expectOk(await as('ann', ['node', 'tag', 'a', 'zone=ams']))
-  t.match(JSON.parse(await admin('log', 'tail', '-o', 'json')).items.at(-1), {
+  t.match((await site.a.json('log tail')).items.at(-1), {
     type: 'member-tagged',
     actor: 'person:ann@a'
   })
@@ -69,7 +70,7 @@ t.test('an operator creates what roles act on, but gives no rights, whatever the
 
 t.test('neither a node nor an operator steers a rotation of secrets', async t => {
   const key = `rotation-${'a'.repeat(32)}`
-  await admin('key', 'claim', key, '--holder', 'secrets')
+  await site.a.run('key claim', key, '--holder', 'secrets')
   for (const words of [
     ['claim', key.replace(/a$/, 'b')],
     ['release', key]
@@ -80,7 +81,7 @@ t.test('neither a node nor an operator steers a rotation of secrets', async t =>
 })
 
 t.test('log search finds what a person did through a role, also a removal', async t => {
-  await admin('role', 'enable', 'accounts')
+  await site.a.run('role enable accounts')
   for (const words of [
     ['add', 'ada'],
     ['disable', 'ada'],
@@ -93,13 +94,13 @@ t.test('log search finds what a person did through a role, also a removal', asyn
     ['--object', 'ada'],
     ['--object', 'user/ada', '--actor', 'ann']
   ])
-    t.match(await admin('log', 'search', ...filter), new RegExp(lines), filter.join(' '))
-  t.equal(await admin('log', 'search', '--object', 'ada', '--actor', 'otto'), 'no such entries')
+    t.match(await site.a.run('log search', ...filter), new RegExp(lines), filter.join(' '))
+  t.equal((await site.a.run('log search --object ada --actor otto')).trim(), 'no such entries')
 })
 
 t.test('a command says when the socket permits it, and not the token', async t => {
   const withToken = async (permission: string, node: string, ...words: readonly string[]): Promise<CommandResult> => {
-    const token = await admin('access-token', 'create', `${permission}-${node}`, '--permission', permission)
+    const token = (await site.a.run('access-token create', `${permission}-${node}`, '--permission', permission)).trim()
     return expectOk(await site.node(node).try(words, { env: { HIVEMIND_TOKEN: token } }))
   }
   const warning = /the token is not what permits this: account:\S+ may open the socket/
@@ -108,20 +109,20 @@ t.test('a command says when the socket permits it, and not the token', async t =
   t.equal((await withToken('operator', 'b', 'resource', 'create', 'shelf', 'right')).stderr, '')
   t.equal((await withToken('admin', 'a', 'node', 'tag', 'a', 'rack=2')).stderr, '')
   t.match(
-    await admin('log', 'tail', '-o', 'ndjson'),
+    await site.a.run('log tail -o ndjson'),
     /"rack":"1".*"actor":"account:[\s\S]*"rack":"2".*"actor":"token:admin-a@a"/
   )
 })
 
 t.test('a lower permission limits the tokens that a person has', async t => {
-  t.match(await admin('person', 'change', 'otto', '--permission', 'viewer'), /changed otto from operator to viewer/)
+  t.match(await site.a.run('person change otto --permission viewer'), /changed otto from operator to viewer/)
   t.match(await as('otto', ['node', 'drain', 'a']), { code: 4, stderr: /person:otto has the permission viewer/ })
 })
 
 t.test('a command that fails after its first write does not say that nothing was changed', async t => {
-  await admin('person', 'add', 'uwe', '--admin')
-  await admin('access-token', 'create', 'uwe-old', '--person', 'uwe')
-  await admin('resource', 'create', 'shelf', 'below', '--parent', 'access-token/uwe-old')
+  await site.a.run('person add uwe --admin')
+  await site.a.run('access-token create uwe-old --person uwe')
+  await site.a.run('resource create shelf below --parent access-token/uwe-old')
   t.match(await site.a.try('access-token revoke --person uwe'), {
     stderr: /HIVE_RESOURCE_PARENT: .*the command had written entry \d+\)\n.*it is unknown/
   })
@@ -130,36 +131,36 @@ t.test('a command that fails after its first write does not say that nothing was
 const signIn = async (person: string, home = person): Promise<void> => {
   const {
     item: { link }
-  } = JSON.parse(await admin('person', 'link', person, '-o', 'json'))
+  } = await site.a.json('person link', person)
   expectOk(await as(home, ['auth', 'login', link]))
 }
 
 t.test('a person revokes all of her own sessions', async t => {
-  await admin('person', 'add', 'ida', '--admin')
+  await site.a.run('person add ida --admin')
   for (const home of ['ida', 'ida-laptop']) await signIn('ida', home)
   expectOk(await as('ida', ['access-token', 'revoke', '--person', 'ida']))
-  t.notMatch(await admin('access-token', 'list'), /ida/)
+  t.notMatch(await site.a.run('access-token list'), /ida/)
 })
 
 t.test('a person removes herself, and a new one of that name gets none of her tokens', async t => {
   await signIn('ida')
   t.match(await as('ida', ['person', 'remove', 'ida']), { code: 0, stdout: /^removed ida/ })
-  t.notMatch(await admin('resource', 'list', 'access-token'), /ida/)
+  t.notMatch(await site.a.run('resource list access-token'), /ida/)
   // As release 0.1.1 left it: a token whose person is gone.
   const { text, hash } = newAccessToken('left')
   const definition = { hash, permission: 'admin', owner: 'ida', expiresAt: Date.now() + 600_000 }
   await site.a.client.call('resource-create', { body: { kind: 'access-token', name: 'left', definition } })
-  await admin('person', 'add', 'ida', '--admin')
+  await site.a.run('person add ida --admin')
   for (const env of [{ HOME: join(homes, 'ida') }, { HIVEMIND_TOKEN: text }])
     t.match(await site.b.try('node tag a x=y', { env }), { code: 4, stderr: /UNAUTHENTICATED/ })
 })
 
 t.test('a token ends when it is revoked, or with its person', async t => {
-  await admin('access-token', 'revoke', 'otto-b')
-  await admin('person', 'remove', 'ann')
+  await site.a.run('access-token revoke otto-b')
+  await site.a.run('person remove ann')
   for (const person of ['ann', 'otto'])
     t.match(await as(person, ['node', 'tag', 'a', 'zone=fra']), { stderr: /HIVE_API_UNAUTHENTICATED/ }, person)
-  t.notMatch(await admin('access-token', 'list'), /ann|otto/)
+  t.notMatch(await site.a.run('access-token list'), /ann|otto/)
   expectOk(await as('ann', ['auth', 'logout']))
   t.match(await as('ann', ['node', 'tag', 'a', 'zone=fra']), { stderr: /HIVE_WRITE_DENIED/ })
 })

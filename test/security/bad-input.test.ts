@@ -19,10 +19,9 @@ import t from 'tap'
 import { exportLog } from '../rig/clients/logs.ts'
 import { isAlive, type Node, Site } from '../rig/index.ts'
 
-const site = new Site()
+const site = new Site({ t })
 const chance = { prng: prng(Number(process.env['SEED'] ?? 1)) }
 const PROTOCOLS: readonly FrameProtocol[] = ['raft', 'ask', 'swim', 'feed']
-t.teardown(() => site.stop())
 
 const noise = (bytesMax: number): Uint8Array =>
   Uint8Array.from({ length: 1 + draw(chance, bytesMax) }, () => draw(chance, 256))

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { commandLineOf, processIds, sendSignal, statOf } from '@hivemind/system'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { Cleanup, enterOwnNetwork, expectOk, run, runSystem, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, run, runSystem, until } from '../rig/index.ts'
 import { applyFile, appSite, appStatus, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -20,10 +20,7 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
-const path = (name: string): string => site.path(name)
-t.teardown(() => cleanup.run())
+const site = appSite({ t })
 
 /** Prints the rights of all threads that it sees, each different line once. */
 const RIGHTS = 'grep -shE "^(CapPrm|CapBnd|Seccomp):" /proc/[0-9]*/task/*/status | sort -u'
@@ -34,7 +31,7 @@ x-base: &base
   image: tools
   mem_limit: 64M
   storage_opt: { size: 64M }
-  volumes: ["${path('seen')}:/seen"]
+  volumes: ["${site.path('seen')}:/seen"]
 services:
   job: { <<: *base, command: sh -c 'rights > /seen/job' }
   main:
@@ -48,7 +45,7 @@ services:
   plain: { <<: *base, command: sleep 1000, user: "1000", read_only: true, cap_drop: [ALL] }
 `
 
-const seen = (name: string): string => readFileSync(path(`seen/${name}`), 'utf8')
+const seen = (name: string): string => readFileSync(site.path(`seen/${name}`), 'utf8')
 
 async function inService(verb: 'exec' | 'run', service: string, ...command: readonly string[]): Promise<string> {
   const options = ['--data-dir', site.living.dataDir, '--timeout', '60s']
@@ -56,10 +53,10 @@ async function inService(verb: 'exec' | 'run', service: string, ...command: read
 }
 
 t.before(async () => {
-  for (const name of ['seen', 'project', 'of-the-node']) mkdirSync(path(name))
-  writeFileSync(path('of-the-node/ptmx'), 'marker')
+  for (const name of ['seen', 'project', 'of-the-node']) mkdirSync(site.path(name))
+  site.write('of-the-node/ptmx', 'marker')
   writeFileSync(
-    path('tools.tar'),
+    site.path('tools.tar'),
     dockerArchive({}, [
       [
         { type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') },
@@ -72,17 +69,17 @@ t.before(async () => {
         { type: 'link', name: 'top', text: '/' },
         // An empty volume at /data gets these links.
         { type: 'link', name: 'data/up', text: '/' },
-        { type: 'link', name: 'data/dev', text: path('of-the-node') }
+        { type: 'link', name: 'data/dev', text: site.path('of-the-node') }
       ]
     ])
   )
   await site.init('a')
   await site.run('role enable hypervisor --config {"reservedMiB":0}')
   await until('the hypervisor', async () => (await site.run('vm nodes')).includes('ready'))
-  await site.run('image import tools', path('tools.tar'))
+  await site.run('image import tools', site.path('tools.tar'))
   const { sha256 } = (await site.json('image show tools')).item
-  writeFileSync(path('project/compose.yaml'), COMPOSE.replace('image: tools', `image: "tools@sha256:${sha256}"`))
-  expectOk(await applyFile(site, path('project/compose.yaml'), ['--yes']))
+  site.write('project/compose.yaml', COMPOSE.replace('image: tools', `image: "tools@sha256:${sha256}"`))
+  expectOk(await applyFile(site, site.path('project/compose.yaml'), ['--yes']))
 })
 
 t.test('no program sees a thread with more rights than its container', async t => {
@@ -120,7 +117,7 @@ for (const [name, destination] of [
   ['volume', '/data/up']
 ] as const) {
   t.test(`a link of the ${name} does not make a mount the root`, async t => {
-    const file = path(`project/${name}.yaml`)
+    const file = site.path(`project/${name}.yaml`)
     writeFileSync(
       file,
       `name: ${name}
@@ -133,8 +130,8 @@ volumes: { files: { x-hivemind: { size: 64M } } }\n`
       /(nothing can be mounted|runc did not)[^;"]*/.exec(JSON.stringify(await appStatus(site, name)))
     )
     t.equal(reason, `nothing can be mounted at ${destination}, which leads to the root directory`)
-    t.strictSame(readdirSync(path('of-the-node')), ['ptmx'])
-    t.equal(readFileSync(path('of-the-node/ptmx'), 'utf8'), 'marker')
+    t.strictSame(readdirSync(site.path('of-the-node')), ['ptmx'])
+    t.equal(readFileSync(site.path('of-the-node/ptmx'), 'utf8'), 'marker')
   })
 }
 

@@ -10,11 +10,8 @@ import t from 'tap'
 import { lite, Site, until } from '../rig/index.ts'
 
 const WITH_FILE = ['sh', '-c', 'exec 9>>"$0"; exec "$@"']
-const site: Site = new Site({ each: () => ({ prefix: [...WITH_FILE, site.path('inherited')] }) })
-t.teardown(async () => {
-  if (site.nodes.size > 0) await site.a.try('agent stop --processes')
-  await site.stop()
-})
+const site: Site = new Site({ t, each: () => ({ prefix: [...WITH_FILE, site.path('inherited')] }) })
+t.teardown(async () => await site.stopProcesses())
 
 const ROLE = `import { defineRole } from '@hivemind/role'
 import { z } from 'zod'

@@ -25,7 +25,7 @@ import { type AnyArgs, requestFor } from '../../packages/sdk/api/src/client/call
 import { codeOf } from '../rig/clients/calls.ts'
 import { Recorder } from '../rig/fixtures/roles/recorder.ts'
 import { expectOk, run, until } from '../rig/index.ts'
-import { type NodeName, PermissionCluster } from './permission-cluster.ts'
+import { type NodeName, startWithCallers } from './callers.ts'
 
 type Headers = Readonly<Record<string, string>>
 
@@ -35,28 +35,25 @@ const READ_ONLY = { [READ_ONLY_HEADER]: 'true' }
 /** The port limits the connections of one stranger. */
 const PARALLEL_CALLS = 8
 
-const cluster = new PermissionCluster()
-const { site } = cluster
-t.teardown(() => cluster.stop())
-await cluster.start()
+const { site, tokens, ports, as } = await startWithCallers(t)
 
-const admin = cluster.as('root on a')
+const admin = as('root on a')
 const bearer = (token: string): Headers => ({ authorization: `Bearer ${token}` })
 const event = (type: string, name = 'ada') => ({ type, payload: { name } })
 
 async function awaitLogOnB(): Promise<void> {
   const { meta } = await admin.call('role-list')
-  await until('the log on b', async () => (await cluster.as('root on b').call('role-list')).meta.index >= meta.index)
+  await until('the log on b', async () => (await as('root on b').call('role-list')).meta.index >= meta.index)
 }
 
 async function createProducer(name: string, types: string): Promise<string> {
-  const token = await cluster.onVoter('access-token', 'create', name, '--events', types)
+  const token = (await site.a.run('access-token create', name, '--events', types)).trim()
   await awaitLogOnB()
   return token
 }
 
 function clientOf(node: NodeName, token: string): Client {
-  const client = connect({ ...cluster.portOf(node), token })
+  const client = connect({ ...ports[node], token })
   t.teardown(() => client.close())
   return client
 }
@@ -67,7 +64,7 @@ async function eventsOf(type: string): Promise<string[]> {
 }
 
 function open(node: NodeName, method: string, path: string, headers: Headers): ClientRequest {
-  const { addr, certificate: ca } = cluster.portOf(node)
+  const { addr, certificate: ca } = ports[node]
   return request(addr + path, { method, headers, ca, checkServerIdentity: () => undefined, agent: false })
 }
 
@@ -112,11 +109,11 @@ let web = ''
 t.test('an admin creates the token in a new cluster, also through a node that does not vote', async t => {
   const create = (permission: string) =>
     site.b.try('access-token create web --events', TYPES, {
-      env: { HIVEMIND_TOKEN: cluster.tokens.get(permission) ?? '' }
+      env: { HIVEMIND_TOKEN: tokens.get(permission) ?? '' }
     })
   t.match(await create('operator'), { code: 4, stderr: /HIVE_API_FORBIDDEN/ })
   web = expectOk(await create('admin')).stdout.trim()
-  t.match(await cluster.onVoter('access-token', 'list'), /web +producer of a\.b\/c,signed-up,wanted,billed /)
+  t.match(await site.a.run('access-token list'), /web +producer of a\.b\/c,signed-up,wanted,billed /)
   await awaitLogOnB()
 })
 
@@ -181,14 +178,14 @@ t.test('a repeated request is appended once, and its session is not that of any 
     body: { events: [event('signed-up', 'x')], dryRun: true }
   })
   t.match(tried.items, [{ index: 0 }], 'nor has that of a dry run')
-  await append(cluster.as('operator at a'), 'bob')
+  await append(as('operator at a'), 'bob')
   await append(clientOf('a', await createProducer('shop', 'signed-up')), 'cyd')
   t.strictSame(await eventsOf('signed-up'), ['ada by token:web@a', 'bob by person:operator@a', 'cyd by token:shop@a'])
 })
 
 t.test('the token appends a type that is declared later for admins, but none for roles', async t => {
   const users = new Recorder(site, 'users', { events: '[WANTED]', definition: 'events: [WANTED, BILLED]' })
-  await cluster.onVoter('role', 'enable', users.source)
+  await site.a.run('role enable', users.source)
   await awaitLogOnB()
   for (const node of NODES) {
     const { log } = clientOf(node, web)
@@ -205,7 +202,7 @@ t.test('the token appends a type that is declared later for admins, but none for
 t.test('log append works with a context and on the socket, without a warning or an audit record', async t => {
   const env = { HOME: mkdtempSync(site.path('home-')) }
   const typed = async (words: readonly string[], input = '') => expectOk(await run(words, undefined, { env, input }))
-  const [, link = ''] = /^link +(\S+)/m.exec(await cluster.onVoter('agent', 'https')) ?? []
+  const [, link = ''] = /^link +(\S+)/m.exec(await site.a.run('agent https')) ?? []
   await typed(['context', 'add', 'prod', link])
   await typed(['auth', 'login', '--context', 'prod'], await createProducer('script', 'wanted'))
   const words = ['log', 'append', '--type', 'wanted']
@@ -221,14 +218,14 @@ t.test('log append works with a context and on the socket, without a warning or 
 t.test('a revoked token appends nothing', async t => {
   const { log } = clientOf('a', await createProducer('old', 'signed-up'))
   await log.append(event('signed-up'))
-  await cluster.onVoter('access-token', 'revoke', 'old')
+  await site.a.run('access-token revoke old')
   t.equal(await codeOf(log.append(event('signed-up'))), 'HIVE_API_UNAUTHENTICATED')
 })
 
 async function gainsNothingWithoutQuorum(t: Test): Promise<void> {
   await site.a.kill()
   await until('the loss of the quorum', async () => {
-    const { meta } = await cluster.as('root on b').call('role-list')
+    const { meta } = await as('root on b').call('role-list')
     return meta.degraded && meta.leader === null
   })
   t.strictSame(await gainsAt('b', {}), { 'log-append': '503 HIVE_DEGRADED' })
@@ -241,8 +238,8 @@ t.test('without a quorum the token gains nothing at a plain member', gainsNothin
 
 t.test('without a quorum the token gains nothing at a voter', async t => {
   await site.a.start()
-  await until('the quorum', async () => !(await cluster.as('root on b').call('role-list')).meta.degraded)
+  await until('the quorum', async () => !(await as('root on b').call('role-list')).meta.degraded)
   await admin.call('control-plane-add', { params: { name: 'b' } })
-  await until('the vote of b', async () => (await cluster.as('root on b').call('access-show')).item.votes)
+  await until('the vote of b', async () => (await as('root on b').call('access-show')).item.votes)
   await gainsNothingWithoutQuorum(t)
 })

@@ -12,15 +12,10 @@ import { join } from 'node:path'
 import t from 'tap'
 import { skip } from '../../packages/roles/nginx/test/nginx.ts'
 import { get } from '../rig/clients/steady-clients.ts'
-import { expectOk, freePort, Site, until } from '../rig/index.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 
-const site = new Site()
-t.teardown(async () => {
-  await site.stopProcesses()
-  await site.stop()
-})
-const hivemind = async (...words: readonly string[]): Promise<unknown> =>
-  expectOk(await site.a.try(words, '--timeout', '60s'))
+const site = new Site({ t, timeout: '60s' })
+t.teardown(async () => await site.stopProcesses())
 
 const host = '127.0.0.1'
 const port = await freePort()
@@ -40,8 +35,8 @@ const ask = async (headers = {}): Promise<string> =>
 
 t.test('neither a client nor a route names the target of the relay', { skip }, async t => {
   await site.init('a')
-  await hivemind('role', 'enable', 'nginx', '--config', JSON.stringify({ port, address: host }))
-  await hivemind('route', 'add', 'shop.test', '--to', `http://${host}:${shopPort}`, '--https', 'off')
+  await site.a.run('role enable nginx --config', JSON.stringify({ port, address: host }))
+  await site.a.run('route add shop.test --to', `http://${host}:${shopPort}`, '--https', 'off')
   await until('an answer through the relay', async () => (await ask()) === '200 shop')
   // Another worker may not know of the hints yet, and then asks to repeat the request.
   t.equal(
@@ -49,13 +44,13 @@ t.test('neither a client nor a route names the target of the relay', { skip }, a
     '200 shop'
   )
   await t.rejects(
-    hivemind('route', 'change', 'shop.test', '--request-header', `X_Hivemind_Relay: ${target}`),
+    site.a.run('route change shop.test --request-header', `X_Hivemind_Relay: ${target}`),
     /writes the header/
   )
 })
 
 t.test('nginx starts after a power cut has emptied the copy of its Lua code', { skip }, async t => {
-  await hivemind('agent', 'stop', '--processes')
+  await site.a.run('agent stop --processes')
   const copies = globSync(join(site.a.dataDir, 'roles/nginx/lua-*/*'))
   t.not(copies.length, 0)
   for (const copy of copies) truncateSync(copy)

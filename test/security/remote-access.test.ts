@@ -31,7 +31,6 @@ t.teardown(async () => {
   rmSync(homes, { recursive: true })
 })
 
-const admin = async (...words: readonly string[]): Promise<string> => (await site.a.run(words)).trim()
 /** A command on the laptop of a person. */
 const as = async (person: string, words: readonly string[], input?: string): Promise<CommandResult> =>
   await run(words, undefined, { env: { HOME: join(homes, person) }, ...(input === undefined ? {} : { input }) })
@@ -103,11 +102,11 @@ async function answersOf({ request, options }: Door, token: string, more: object
 
 /** A caller without a token, with one of each permission, and with some that are not valid. */
 async function tokensOfAllKinds(): Promise<Record<string, { token: string; permission: TokenPermission | null }>> {
-  const create = (name: string, permission: TokenPermission, ...more: readonly string[]): Promise<string> =>
-    admin('access-token', 'create', name, '--permission', permission, ...more)
+  const create = async (name: string, permission: TokenPermission, ...more: readonly string[]): Promise<string> =>
+    (await site.a.run('access-token create', name, '--permission', permission, ...more)).trim()
   const revoked = await create('revoked', 'admin')
   const expired = newAccessToken('expired')
-  await admin('access-token', 'revoke', 'revoked')
+  await site.a.run('access-token revoke revoked')
   const definition = { hash: expired.hash, permission: 'admin', owner: '', expiresAt: Date.now() - 1 }
   await site.a.client.call('resource-create', { body: { kind: 'access-token', name: 'expired', definition } })
   const valid = await Promise.all(
@@ -136,7 +135,7 @@ t.test('a context and a token make commands work without an agent', async t => {
   t.match(await as('otto', ['status']), { code: 3, stderr: /HIVE_AGENT_UNREACHABLE/ })
   expectOk(await as('otto', ['context', 'add', 'prod', link]))
   t.match(await as('otto', ['status']), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED[\s\S]*hivemind auth login/ })
-  const token = await admin('access-token', 'create', 'otto-laptop', '--permission', 'operator')
+  const token = (await site.a.run('access-token create otto-laptop --permission operator')).trim()
   expectOk(await as('otto', ['auth', 'login'], `${token}\n`))
   t.match(await as('otto', ['node', 'list']), { code: 0, stdout: /\bb\b/ })
   expectOk(await as('otto', ['resource', 'create', 'shelf', 'left']))
@@ -145,7 +144,7 @@ t.test('a context and a token make commands work without an agent', async t => {
 })
 
 t.test('a login link signs a person in once, and the certificate is pinned', async t => {
-  const { item } = JSON.parse(await admin('person', 'add', 'ann', '--admin', '-o', 'json'))
+  const { item } = await site.a.json('person add ann --admin')
   t.match(item.link, /^https:\/\/127\.0\.0\.1:\d+\/#hml_ann-[0-9a-f]+_[\w-]{43}\.[\w-]{43}$/)
   const otherPin = item.link.replace(/.{5}$/, 'AAAAA')
   t.match(await as('ann', ['context', 'add', 'prod', otherPin]), { code: 4, stderr: /HIVE_API_UNTRUSTED/ })
@@ -155,14 +154,14 @@ t.test('a login link signs a person in once, and the certificate is pinned', asy
   })
   t.match(await as('eve', ['context', 'add', 'prod', item.link]), { code: 4, stderr: /was used, has expired/ })
   expectOk(await as('ann', ['node', 'tag', 'b', 'zone=ams']))
-  t.match(JSON.parse(await admin('log', 'tail', '-o', 'json')).items.at(-1), {
+  t.match((await site.a.json('log tail')).items.at(-1), {
     type: 'member-tagged',
     actor: 'person:ann'
   })
 })
 
 t.test('a login works through a node that does not vote', async t => {
-  const link = (await admin('person', 'link', 'ann')).split('\n').at(-1) ?? ''
+  const link = (await site.a.run('person link ann')).trim().split('\n').at(-1) ?? ''
   const viaB = `${(await openPort('b')).split('#')[0]}#${link.split('#')[1]?.split('.')[0]}`
   t.match(await as('ann', ['context', 'add', 'b', viaB]), { code: 4, stderr: /HIVE_API_UNTRUSTED/ })
   const {
@@ -201,7 +200,7 @@ t.test('people sign in at a real OpenID provider, and their groups give them a p
   const names = { u1: 'zoë@example.org', u2: 'ann' }
   const provider = await openProvider(await freePort(), groups, names)
   t.teardown(provider.close)
-  await admin('auth', 'provider', provider.issuer, '--groups', 'ops=operator,admins=admin')
+  await site.a.run('auth provider', provider.issuer, '--groups', 'ops=operator,admins=admin')
   const signOn = async (person: string, home = person): Promise<CommandResult> => {
     expectOk(await as(home, ['context', 'add', 'prod', link]))
     const { child, written, ended } = startCommand(['auth', 'login', '--sso'], 'pipe', { HOME: join(homes, home) })
@@ -219,7 +218,7 @@ t.test('people sign in at a real OpenID provider, and their groups give them a p
   await signOn('u1', 'renamed')
   for (const home of ['u1', 'renamed'])
     t.match(await as(home, ['auth', 'whoami']), { stdout: /actor +person:zoe-example\.org\n/ }, home)
-  await admin('auth', 'provider', provider.issuer, '--groups', 'ops=operator', '--client-id', 'unknown')
+  await site.a.run('auth provider', provider.issuer, '--groups', 'ops=operator', '--client-id', 'unknown')
   t.match(await as('max', ['auth', 'login', '--sso']), { stderr: /invalid_client: client authentication failed/ })
 })
 
@@ -240,8 +239,8 @@ t.test('people see what they may do, and why', async t => {
 })
 
 t.test('a token is bound to networks, shows its last use, and ends with the sessions of its person', async t => {
-  const create = (name: string, from: string): Promise<string> =>
-    admin('access-token', 'create', name, '--person', 'ann', '--from', from, '--permission', 'viewer')
+  const create = async (name: string, from: string): Promise<string> =>
+    (await site.a.run('access-token create', name, '--person', 'ann', '--from', from, '--permission', 'viewer')).trim()
   const near = await create('near', '127.0.0.0/8')
   const far = await create('far', '10.9.9.0/24')
   const status = (token: string): Promise<CommandResult> =>
@@ -249,12 +248,12 @@ t.test('a token is bound to networks, shows its last use, and ends with the sess
   t.equal((await status(near)).code, 0)
   t.match(await status(far), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED/ })
   const uses = async (): Promise<Record<string, string | null>> => {
-    const { items } = JSON.parse(await admin('access-token', 'list', '-o', 'json'))
+    const { items } = await site.a.json('access-token list')
     return Object.fromEntries(items.map(({ name, usedOn }: { name: string; usedOn: string | null }) => [name, usedOn]))
   }
   await until('the last use', async () => (await uses())['near'] !== null)
   t.match(await uses(), { near: /^\d{4}-\d\d-\d\d$/, far: null })
-  t.match(await admin('access-token', 'revoke', '--person', 'ann'), /near/)
+  t.match(await site.a.run('access-token revoke --person ann'), /near/)
   t.equal((await status(near)).code, 4)
 })
 
@@ -273,27 +272,27 @@ t.test('refused calls are in the audit log, and changes are found by who made th
   )
   t.match(audited.join('\n'), /"actor":"token:expired".*HIVE_API_UNAUTHENTICATED/)
   t.notMatch(audited.join('\n'), /"actor":"token:revoked"/, 'its secret cannot be checked any more')
-  const { items } = JSON.parse(await admin('log', 'search', '--actor', 'person:ann', '--object', 'b', '-o', 'json'))
+  const { items } = await site.a.json('log search --actor person:ann --object b')
   t.match(items, [{ type: 'member-tagged' }])
 })
 
 t.test('a token that is revoked ends at once, also on an open connection', async t => {
-  const token = await admin('access-token', 'create', 'short', '--permission', 'viewer')
+  const token = (await site.a.run('access-token create short --permission viewer')).trim()
   const [addr = '', pin = ''] = link.split('/#')
   const certificate = await pinnedCertificate('127.0.0.1', Number(addr.split(':').at(-1)), pin)
   const client = connect({ addr, token, certificate })
   t.teardown(() => client.close())
   for (let calls = 0; calls < 40; calls++) await client.status() // It has upgraded to NDJSON RPC by then.
-  await admin('access-token', 'revoke', 'short')
+  await site.a.run('access-token revoke short')
   await t.rejects(client.status(), { code: 'HIVE_API_UNAUTHENTICATED', message: /unknown, revoked or expired/ })
 })
 
 t.test('a restore ends all tokens and login links, and says how an admin gets in', async t => {
-  const token = await admin('access-token', 'create', 'stolen', '--permission', 'admin')
-  await admin('resource', 'create', 'shelf', 'below', '--parent', 'access-token/stolen') // It prevents a removal.
-  const login = JSON.parse(await admin('person', 'link', 'ann', '-o', 'json')).item.link
+  const token = (await site.a.run('access-token create stolen --permission admin')).trim()
+  await site.a.run('resource create shelf below --parent access-token/stolen') // It prevents a removal.
+  const login = (await site.a.json('person link ann')).item.link
   const backup = site.path('monday.hivebak')
-  await admin('backup', 'save', backup)
+  await site.a.run('backup save', backup)
   const { address } = await site.add('new')
   t.match(await site.node('new').try('backup restore', backup, '--name', 'new', '--listen', address), {
     code: 0,
@@ -324,19 +323,19 @@ export const role = defineRole({
 `
 
 t.test('a node that is cut off lets a token only read, and a recovery from its older log ends the token', async t => {
-  const token = await admin('access-token', 'create', 'late', '--permission', 'admin')
-  await admin('join-token', 'create')
+  const token = (await site.a.run('access-token create late --permission admin')).trim()
+  await site.a.run('join-token create')
   expectOk(await as('late', ['context', 'add', 'b', await openPort('b')]))
   expectOk(await withToken('late', token, 'state', 'export'))
   const directory = site.path('role')
   mkdirSync(directory)
   writeFileSync(join(directory, 'index.ts'), ROLE)
-  await admin('role', 'enable', directory, '--on', 'b')
+  await site.a.run('role enable', directory, '--on', 'b')
   const ask = (): Promise<CommandResult> => site.b.try('role ask safe open --on b', { env: { HIVEMIND_TOKEN: token } })
   expectOk(await ask())
   await site.b.kill()
   t.match(await withToken('late', token, 'status'), { code: 3, stderr: /the context b is on another machine/ })
-  await admin('access-token', 'revoke', 'late')
+  await site.a.run('access-token revoke late')
   await site.a.kill()
   await site.b.start()
   const backup = site.path('late.hivebak')

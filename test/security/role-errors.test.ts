@@ -6,22 +6,19 @@
 import { writeFileSync } from 'node:fs'
 import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
-import { freePort, lite, run, Site, until } from '../rig/index.ts'
+import { freePort, lite, Site, until } from '../rig/index.ts'
 
 const SECRET = /hunter2/
 const WAIT_MS = 180_000
-const site = new Site()
+const site = new Site({ t })
 let viewer: Client
 let operatorToken = ''
 t.teardown(async () => {
   viewer?.close()
-  await site.stop()
 })
 
-const asAdmin = async (line: string): Promise<string> => (await site.a.run(line)).trim()
-
 async function onMember(line: string, env: Record<string, string> = {}): Promise<string> {
-  const { stdout, stderr } = await run([...line.split(' '), '--data-dir', site.b.dataDir], undefined, { env })
+  const { stdout, stderr } = await site.b.try(line, { env })
   return stdout + stderr
 }
 const asOperator = async (line: string): Promise<string> => await onMember(line, { HIVEMIND_TOKEN: operatorToken })
@@ -54,19 +51,19 @@ t.test('roles fail in each of their functions', async t => {
   const { item } = await site.a.client.call('https-set', {
     body: { on: true, listen: `127.0.0.1:${await freePort()}` }
   })
-  const token = await asAdmin('access-token create v --permission viewer')
+  const token = (await site.a.run('access-token create v --permission viewer')).trim()
   viewer = connect({ addr: item.url, certificate: item.certificate, token })
-  operatorToken = await asAdmin('access-token create o --permission operator')
+  operatorToken = (await site.a.run('access-token create o --permission operator')).trim()
 
-  await asAdmin(`role enable ${saveRole('ledger', '1.0.0', LEDGER)} --on a --wait 2m`)
-  await asAdmin('log append --type shop.ordered 1')
+  await site.a.run(`role enable ${saveRole('ledger', '1.0.0', LEDGER)} --on a --wait 2m`)
+  await site.a.run('log append --type shop.ordered 1')
   await site.a.try('task run ledger bill --id bill-1 --tries 1')
-  await asAdmin(`role enable ${saveRole('pages', '1.0.0', '', "if (isBroken) fail('loading')")} --on a --wait 2m`)
-  await asAdmin(`role enable ${saveRole('cache', '1.0.0', '')} --on a --wait 2m`)
+  await site.a.run(`role enable ${saveRole('pages', '1.0.0', '', "if (isBroken) fail('loading')")} --on a --wait 2m`)
+  await site.a.run(`role enable ${saveRole('cache', '1.0.0', '')} --on a --wait 2m`)
   const unfit = "if (process.env.HIVEMIND_ROLE === 'cache') fail('updating')"
   const update = await site.a.try('role update cache', saveRole('cache', '1.0.1', '', unfit))
   t.match(update.stdout + update.stderr, /updating cannot reach/, 'the admin learns why the update has stopped')
-  await asAdmin(
+  await site.a.run(
     `role enable ${saveRole('users', '1.0.0', "...{ reconcile: () => fail('reconcile') }")} --on a --detach`
   )
   site.write('broken', '')

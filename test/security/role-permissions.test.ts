@@ -14,15 +14,10 @@ import { SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import t, { type Test } from 'tap'
 import { codeOf } from '../rig/clients/calls.ts'
 import { type CommandResult, expectOk, until } from '../rig/index.ts'
-import { type NodeName, PermissionCluster, type TestCaller } from './permission-cluster.ts'
+import { enableRoles, type NodeName, startWithCallers, type TestCaller } from './callers.ts'
 
-const cluster = new PermissionCluster()
-const { site } = cluster
-t.teardown(async () => await cluster.stop())
-t.before(async () => {
-  await cluster.start()
-  await cluster.enable('a')
-})
+const { site, callers, tokens, as } = await startWithCallers(t)
+await enableRoles(site, 'a')
 
 const REFUSED = ['HIVE_API_FORBIDDEN', 'HIVE_ROLE_FORBIDDEN', 'HIVE_WRITE_DENIED']
 const RANKS = ['viewer', 'operator', 'admin', 'root']
@@ -132,12 +127,12 @@ async function compare(
   call: (caller: TestCaller) => Promise<unknown>
 ): Promise<void> {
   const found = await Promise.all(
-    cluster.callers.map(async caller => {
+    callers.map(async caller => {
       const code = await codeOf(call(caller))
       return `${caller.name}: ${REFUSED.includes(code) ? 'refused' : passed.includes(code) ? 'allowed' : code}`
     })
   )
-  const wanted = cluster.callers.map(one => `${one.name}: ${isAllowed(permission, one, on) ? 'allowed' : 'refused'}`)
+  const wanted = callers.map(one => `${one.name}: ${isAllowed(permission, one, on) ? 'allowed' : 'refused'}`)
   t.same(found, wanted, title)
 }
 
@@ -154,7 +149,7 @@ async function compareAsks(t: Test, { name: role, asks }: ShippedRole, on: NodeN
       async ({ client }) => await client.askRole({ role, ask, reads, on, input: 'invalid' })
     )
     if (!reads) {
-      const query = cluster.as('viewer at a').askRole({ role, ask, on, reads: true })
+      const query = as('viewer at a').askRole({ role, ask, on, reads: true })
       await t.rejects(query, /only with write access/, `${title} is no query`)
     }
     const { stricter } = permission
@@ -209,11 +204,11 @@ t.test('each ask and action of a shipped role declares who may use it', async t 
 
 /** Run a command on a node, signed in as a person. */
 const by = async (person: string, node: NodeName, words: readonly string[], input = ''): Promise<CommandResult> =>
-  await site.node(node).try(words, { env: { HIVEMIND_TOKEN: cluster.tokens.get(person) ?? '' }, input })
+  await site.node(node).try(words, { env: { HIVEMIND_TOKEN: tokens.get(person) ?? '' }, input })
 
 /** The authors and reasons of the entries that some work writes. */
 async function entriesOf(type: string, work: () => Promise<unknown>): Promise<string[]> {
-  const client = cluster.as('root on a')
+  const client = as('root on a')
   const {
     meta: { index }
   } = await client.call('role-list')
@@ -236,7 +231,7 @@ t.test('what a role writes for a caller names the caller, the reason, the role a
       expectOk(await by('operator', 'b', ['user', 'add', 'ada', lineOf('ada').trim(), '--reason', 'hired']))
       expectOk(await by('admin', 'a', ['user', 'import', '-', '--reason', 'moved'], table))
       const ask = { role: 'accounts', ask: 'user-remove', input: { name: 'ada' }, reason: 'left' }
-      await cluster.as('operator at b').askRole(ask)
+      await as('operator at b').askRole(ask)
     }),
     [
       'person:operator@a via role:accounts@a: hired',
@@ -267,7 +262,8 @@ t.test('a secret names who set it, also if a role on another node writes it', as
     '-addext',
     'subjectAltName=DNS:shop.test'
   ])
-  await cluster.enable(
+  await enableRoles(
+    site,
     'b',
     SHIPPED_ROLES.filter(({ name }) => name === 'certificates')
   )
@@ -278,7 +274,8 @@ t.test('a secret names who set it, also if a role on another node writes it', as
     }),
     ['person:admin@a: new', 'person:operator@a via role:certificates@b via voter@a: bought']
   )
-  await cluster.enable(
+  await enableRoles(
+    site,
     'a',
     SHIPPED_ROLES.filter(({ name }) => name === 'certificates')
   )
@@ -287,10 +284,10 @@ t.test('a secret names who set it, also if a role on another node writes it', as
 t.test('the audit log has who asked for a change, and who was refused, without the input', async t => {
   const ask = { role: 'host', ask: 'register', on: 'a' }
   const check = { type: 'script', argv: ['/bin/true', 'hunter2'] }
-  await cluster.as('admin at a').askRole({ ...ask, input: { name: 'db', port: 1, check }, reason: 'moved' })
+  await as('admin at a').askRole({ ...ask, input: { name: 'db', port: 1, check }, reason: 'moved' })
   for (const who of ['operator at a', 'root on b'])
-    await t.rejects(cluster.as(who).askRole({ ...ask, input: { name: 'db', port: 1, check } }))
-  await cluster.as('viewer at a').askRole({ ...ask, ask: 'list', reads: true })
+    await t.rejects(as(who).askRole({ ...ask, input: { name: 'db', port: 1, check } }))
+  await as('viewer at a').askRole({ ...ask, ask: 'list', reads: true })
   const text = (): string => readFileSync(join(site.a.dataDir, 'audit.log'), 'utf8')
   const records = (): unknown[] =>
     text()
@@ -320,7 +317,7 @@ t.test('audit records name the object, and refusals say what would help', async 
   ])
     await by('operator', 'a', ['route', ...words])
   const removal = { role: 'nginx', ask: 'route-remove', input: { route: 'ok.test' } }
-  await t.rejects(cluster.as('viewer at a').askRole(removal), /of a role that changes something needs operator or more/)
+  await t.rejects(as('viewer at a').askRole(removal), /of a role that changes something needs operator or more/)
   const audited = async (node: NodeName, object: string): Promise<unknown> =>
     await until(object, async () =>
       readFileSync(join(site.node(node).dataDir, 'audit.log'), 'utf8').includes(`"object":"${object}"`)
@@ -333,18 +330,15 @@ t.test('audit records name the object, and refusals say what would help', async 
   ])
     await audited('a', object)
   await audited('b', 'certificates certificate-import shop.test')
-  await t.rejects(
-    cluster.as('admin at b').askRole({ role: 'package-server', ask: 'package-add', on: 'a', input: {} }),
-    {
-      message: /must be a voter; a answered/,
-      details: { hint: /^No token permits this/ }
-    }
-  )
+  await t.rejects(as('admin at b').askRole({ role: 'package-server', ask: 'package-add', on: 'a', input: {} }), {
+    message: /must be a voter; a answered/,
+    details: { hint: /^No token permits this/ }
+  })
 })
 
 t.test('an operator gets by a resource or a key no more than by a command', async t => {
-  const operator = cluster.as('operator at a')
-  const admin = cluster.as('admin at a')
+  const operator = as('operator at a')
+  const admin = as('admin at a')
   const pool = { provider: 'local', region: 'here', size: 'process', image: 'installed', maximum: 0 }
   const image = { sha256: 'a'.repeat(64), bytes: 1, format: 'raw' }
   for (const [kind, definition] of [
@@ -374,10 +368,10 @@ t.test('an operator gets by a resource or a key no more than by a command', asyn
     ),
     Array(3).fill('HIVE_API_FORBIDDEN')
   )
-  await cluster.onVoter('person', 'add', 'newadmin', '--admin')
+  await site.a.run('person add newadmin --admin')
 })
 
-const deployers = (): TestCaller[] => cluster.callers.filter(({ permission }) => permission === 'deployer')
+const deployers = (): TestCaller[] => callers.filter(({ permission }) => permission === 'deployer')
 
 t.test('each ask that is open to deployers refuses them another application', async t => {
   const open = SHIPPED_ROLES.flatMap(({ name: role, asks }) =>
@@ -396,7 +390,7 @@ t.test('each ask that is open to deployers refuses them another application', as
 })
 
 t.test('a deployer reads and writes no resource of any kind, and sees no settings of roles', async t => {
-  const { items } = await cluster.as('root on a').call('kind-list')
+  const { items } = await as('root on a').call('kind-list')
   const kinds = [...items.map(({ name }) => name), 'person', 'access-token', 'site']
   t.ok(kinds.includes('hivemind-app'))
   for (const { name: caller, client } of deployers().filter(({ isGranted }) => isGranted)) {
@@ -447,7 +441,7 @@ t.test('on a voter, each ask and action permits whom it declares', async t => aw
 
 t.test('on a member that does not vote, each ask and action permits whom it declares', async t => {
   const roles = SHIPPED_ROLES.filter(({ name }) => name !== 'fleet') // It lets nodes join, so only voters hold it.
-  await cluster.enable('b', roles)
+  await enableRoles(site, 'b', roles)
   await compareRoles(t, roles, 'b')
   t.match(await site.b.try('auth can register service'), { code: 0, stdout: /may on this node, b/ })
 })

@@ -23,7 +23,6 @@ t.teardown(async () => {
   rmSync(directory, { recursive: true })
 })
 
-const onVoter = async (...words: readonly string[]): Promise<string> => (await site.a.run(words)).trim()
 /** `root` has no token; the others are signed in on `b`, or with `@laptop` reach `a` by HTTPS. */
 async function as(who: string, words: readonly string[], input = ''): Promise<CommandResult> {
   const where = who.endsWith('@laptop') ? [] : ['--data-dir', site.b.dataDir]
@@ -33,17 +32,17 @@ async function as(who: string, words: readonly string[], input = ''): Promise<Co
 t.before(async () => {
   await site.init('a')
   await site.join('b', 'a')
-  await onVoter('agent', 'https', 'on', '--listen', `127.0.0.1:${await freePort()}`)
+  await site.a.run('agent https on --listen', `127.0.0.1:${await freePort()}`)
   for (const permission of ['operator', 'admin']) {
     for (const who of [permission, `${permission}@laptop`]) mkdirSync(join(directory, who))
     const {
       item: { link }
-    } = JSON.parse(await onVoter('person', 'add', permission, '--permission', permission, '--json'))
+    } = JSON.parse(await site.a.run('person add', permission, '--permission', permission, '--json'))
     expectOk(await as(`${permission}@laptop`, ['context', 'add', 'prod', link]))
-    const token = await onVoter('access-token', 'create', `${permission}-b`, '--permission', permission)
+    const token = (await site.a.run('access-token create', `${permission}-b`, '--permission', permission)).trim()
     expectOk(await as(permission, ['auth', 'login'], `${token}\n`))
   }
-  await onVoter('role', 'enable', 'host')
+  await site.a.run('role enable host')
 })
 
 const register = (name: string, on: string, check: object | null): string[] => [
@@ -60,7 +59,7 @@ const touching = (name: string): object => ({
   argv: ['/usr/bin/touch', join(directory, `ran-${name}`)]
 })
 const namesOn = async (node: string): Promise<string[]> =>
-  JSON.parse(await onVoter('service', 'list', '--on', node, '--json')).items.map(
+  JSON.parse(await site.a.run('service list --on', node, '--json')).items.map(
     (row: { service: { name: string } }) => row.service.name
   )
 
@@ -106,17 +105,16 @@ t.test('only root on a voter adds the package that new machines install', async 
   const file = join(directory, 'only-for-root')
   writeFileSync(file, 'secret', { mode: 0o600 })
   const enable = async (on: string): Promise<string> =>
-    await onVoter(
-      'role',
-      'enable',
-      'package-server',
-      '--on',
-      on,
-      '--set',
-      `port=${await freePort()}`,
-      '--set',
-      'address=127.0.0.1'
-    )
+    (
+      await site.a.run(
+        'role enable package-server --on',
+        on,
+        '--set',
+        `port=${await freePort()}`,
+        '--set',
+        'address=127.0.0.1'
+      )
+    ).trim()
   await enable('b')
   t.match(await as('root', ['package', 'add', file]), { code: 9, stderr: /HIVE_WRITE_DENIED/ }, 'not on its own node')
   await enable('a')
@@ -132,8 +130,8 @@ t.test('only root on a voter adds the package that new machines install', async 
     code: 4,
     stderr: /HIVE_API_FORBIDDEN/
   })
-  t.match(await onVoter('resource', 'list', 'package'), /no resources/)
-  t.match(await onVoter('package', 'add', file), /only-for-root.*\nindex \d+/)
+  t.match(await site.a.run('resource list package'), /no resources/)
+  t.match(await site.a.run('package add', file), /only-for-root.*\nindex \d+/)
 })
 
 const VAULT = `import { defineAsk, defineRole } from '@hivemind/role'
@@ -165,8 +163,8 @@ t.test('a role of a team that declares nothing answers every node, and its autho
   const path = written('bell', SILENT)
   const warning = /no permission is declared for ask ring, action polish:/
   t.match(await run(['role', 'test', path]), { code: 0, stderr: warning })
-  await onVoter('role', 'enable', path, '--on', 'a')
-  t.match(await onVoter('role', 'doctor', 'bell'), warning)
+  await site.a.run('role enable', path, '--on', 'a')
+  t.match(await site.a.run('role doctor bell'), warning)
   t.match(await as('root', ['role', 'ask', 'bell', 'ring']), { code: 0, stdout: /ding/ })
 })
 
@@ -179,8 +177,8 @@ export const role = defineRole({ name: 'ticker', version: '1.0.0', holders: 'one
 `
 
 t.test('a stream that a member has delegated from its socket ends with its token', async t => {
-  await onVoter('role', 'enable', written('ticker', TICKER), '--on', 'a')
-  const token = await onVoter('access-token', 'create', 'follower', '--permission', 'operator')
+  await site.a.run('role enable', written('ticker', TICKER), '--on', 'a')
+  const token = (await site.a.run('access-token create follower --permission operator')).trim()
   const [stream] = (await once(
     get({
       socketPath: join(site.b.dataDir, 'agent.sock'),
@@ -191,7 +189,7 @@ t.test('a stream that a member has delegated from its socket ends with its token
   )) as [IncomingMessage]
   t.equal(stream.statusCode, 200)
   const ended = finished(stream.resume(), { signal: AbortSignal.timeout(60_000) }).catch(error => error.code)
-  await onVoter('access-token', 'revoke', 'follower')
+  await site.a.run('access-token revoke follower')
   t.equal(await ended, 'ECONNRESET')
   stream.destroy()
 })
@@ -220,7 +218,7 @@ t.test('an operator has no code loaded by adding its processes', async t => {
 })
 
 t.test('a role of a team keeps asks, actions and kinds for admins and voters', async t => {
-  await onVoter('role', 'enable', written('vault', VAULT))
+  await site.a.run('role enable', written('vault', VAULT))
   const forbidden = { code: 4, stderr: /needs (an )?admin/ }
   t.match(await as('operator', ['vault', 'open']), forbidden)
   t.match(await as('operator', ['auth', 'can', 'open', 'vault']), { code: 4, stdout: /needs an admin/ })
@@ -243,7 +241,7 @@ t.test('what an action writes names who ordered the task or added the job, and w
   expectOk(await as('operator', ['task', 'run', 'vault', 'note', '--reason', 'audit']))
   expectOk(await as('admin', ['cron', 'add', 'w', '* * * * * *', 'vault', 'wipe', '--reason', 'routine']))
   await until('a tick', async () => (await authors()).length > 1)
-  await onVoter('cron', 'pause', 'w')
+  await site.a.run('cron pause w')
   t.same((await authors()).slice(0, 2), [
     'token:operator-b@a via role:vault@a: audit',
     'token:admin-b@a via role:vault@a: routine'
@@ -253,7 +251,7 @@ t.test('what an action writes names who ordered the task or added the job, and w
 
 t.test('a request about the node of a caller who is signed in never acts on a voter instead', async t => {
   expectOk(await as('operator', register('kept', 'a', null)))
-  await onVoter('role', 'enable', 'host', '--on', 'a')
+  await site.a.run('role enable host --on a')
   await until('b to lose the role', async () => (await as('root', ['service', 'list', '--on', 'b'])).code !== 0)
   t.not((await as('operator', ['service', 'deregister', 'kept'])).code, 0)
   t.ok((await namesOn('a')).includes('kept'))
@@ -261,11 +259,11 @@ t.test('a request about the node of a caller who is signed in never acts on a vo
 })
 
 t.test('the output of the programs of a role is for operators, and other nodes get it only if they vote', async t => {
-  await onVoter('role', 'enable', 'host', '--on', 'a,b')
-  const viewer = await onVoter('access-token', 'create', 'reader', '--permission', 'viewer')
+  await site.a.run('role enable host --on a,b')
+  const viewer = (await site.a.run('access-token create reader --permission viewer')).trim()
   const {
     item: { url, certificate }
-  } = JSON.parse(await onVoter('agent', 'https', '--json'))
+  } = JSON.parse(await site.a.run('agent https --json'))
   const laptop = connect({ addr: url, certificate, token: viewer })
   t.teardown(() => laptop.close())
   const nodesWithPrograms = async (client: Client): Promise<string[]> =>

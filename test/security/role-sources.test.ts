@@ -11,12 +11,9 @@ import { Desk } from '../rig/clients/role-dev.ts'
 import { expectOk, run, Site } from '../rig/index.ts'
 
 const FOLDER = '.hivemind-stripped'
-const site = new Site()
+const site = new Site({ t })
 const desk = new Desk()
-t.teardown(async () => {
-  await desk.clear()
-  await site.stop()
-})
+t.teardown(async () => await desk.clear())
 
 const sourceOf = (name: string, version: string): string => `import { defineAsk, defineRole } from '@hivemind/role'
 import { z } from 'zod'

@@ -8,13 +8,12 @@ import { createHash, randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
-import { type CommandResult, expectOk, freePort, run, Site, startCommand, until } from '../rig/index.ts'
+import { expectOk, freePort, run, Site, startCommand, until } from '../rig/index.ts'
 
-const site = new Site()
+const site = new Site({ t })
 t.teardown(async () => {
-  // The fleet does not know those that a command has started again.
+  // The site does not know those that a command has started again.
   for (const { dataDir } of site.nodes.values()) await run(['agent', 'stop', '--data-dir', dataDir])
-  await site.stop()
 })
 
 const NODES = ['a', 'b', 'c', 'd'] as const
@@ -22,12 +21,8 @@ type Name = (typeof NODES)[number]
 const values = Array.from({ length: 4 }, () => `value-${randomBytes(12).toString('hex')}`)
 const recoveryKeys: string[] = []
 
-const on = async (name: Name, words: readonly string[], input?: string): Promise<CommandResult> =>
-  expectOk(
-    await run([...words, '--data-dir', site.node(name).dataDir], undefined, input === undefined ? {} : { input })
-  )
 const json = async (name: Name, words: readonly string[]) =>
-  JSON.parse((await on(name, [...words, '-o', 'json'])).stdout) as {
+  (await site.node(name).json(words)) as {
     readonly item: Readonly<Record<string, never>>
     readonly items: ReadonlyArray<Readonly<Record<string, unknown>>>
   }
@@ -54,7 +49,7 @@ export const role = defineRole({
 
 const reads = async (name: Name, value: string): Promise<void> => {
   await until(`the role on ${name} has the value`, async () =>
-    (await on(name, ['role', 'show', 'fleet'])).stdout.includes(digest(value))
+    (await site.node(name).run('role show fleet')).includes(digest(value))
   )
 }
 
@@ -66,21 +61,21 @@ t.test('a secret reaches the role on every node, and each change of it', async t
   const directory = site.path('role')
   mkdirSync(directory)
   writeFileSync(join(directory, 'index.ts'), ROLE)
-  t.match(await on('a', ['role', 'enable', directory, '--config', JSON.stringify({ seen })]), {
+  t.match(expectOk(await site.a.try('role enable', directory, '--config', JSON.stringify({ seen }))), {
     stderr: /starts when it gets a secret: hivemind secret set token --add-roles fleet/
   })
   await until('the role misses the secret', async () =>
-    (await on('d', ['role', 'show', 'fleet'])).stdout.includes('there is no secret "token"')
+    (await site.d.run('role show fleet')).includes('there is no secret "token"')
   )
 
   t.match(await site.d.try('secret set token', { input: 'x\n' }), { code: 9, stderr: /HIVE_WRITE_DENIED/ })
-  await on('b', ['secret', 'set', 'token'], `${values[0]}\n`)
+  await site.b.run('secret set token', { input: `${values[0]}\n` })
   await until('the role may not read it', async () =>
-    (await on('d', ['role', 'show', 'fleet'])).stdout.includes('--keep-value --add-roles fleet')
+    (await site.d.run('role show fleet')).includes('--keep-value --add-roles fleet')
   )
-  await on('b', ['secret', 'set', 'token', '--keep-value', '--roles', 'fleet'])
+  await site.b.run('secret set token --keep-value --roles fleet')
   for (const name of NODES) await reads(name, values[0] ?? '')
-  await on('c', ['secret', 'set', 'token', '--file', '-'], values[1])
+  await site.c.run('secret set token --file -', { input: values[1] ?? '' })
   for (const name of NODES) await reads(name, values[1] ?? '')
   t.same(
     (await json('d', ['secret', 'list'])).items.map(({ name, version, roles, readable }) => ({
@@ -98,11 +93,11 @@ t.test('the key changes, and follows the voters', async t => {
     item: { recoveryKey }
   } = await json('b', ['secret', 'rotate'])
   recoveryKeys.push(recoveryKey ?? '')
-  await on('b', ['cp', 'replace', 'a', 'd', '--yes'])
+  await site.b.run('cp replace a d --yes')
   const keyFile = (name: Name): string => join(site.node(name).dataDir, 'secrets.key')
   await until('only voters have the key', async () => !existsSync(keyFile('a')) && existsSync(keyFile('d')))
   for (const name of ['b', 'c', 'd'] as const) t.equal(statSync(keyFile(name)).mode & 0o777, 0o600, name)
-  await on('b', ['secret', 'set', 'token'], `${values[2]}\r\n`)
+  await site.b.run('secret set token', { input: `${values[2]}\r\n` })
   for (const name of NODES) await reads(name, values[2] ?? '')
 })
 
@@ -118,22 +113,22 @@ t.test('a typed value is not shown', async t => {
 })
 
 t.test('a role gets a secret without a quorum, as long as a voter answers', async t => {
-  for (const name of ['a', 'b', 'c'] as const) await on(name, ['agent', 'stop'])
-  await on('d', ['agent', 'stop'])
-  await on('d', ['agent', 'start'])
+  for (const name of ['a', 'b', 'c'] as const) await site.node(name).run('agent stop')
+  await site.d.run('agent stop')
+  await site.d.run('agent start')
   await reads('d', values[3] ?? '')
-  const refused = await run(['secret', 'set', 'token', '--data-dir', site.d.dataDir], undefined, {
+  const refused = await site.d.try('secret set token', {
     input: 'x'
   })
   t.match(refused, { code: 7, stderr: /HIVE_DEGRADED/ })
-  for (const name of ['a', 'b', 'c'] as const) await on(name, ['agent', 'start'])
+  for (const name of ['a', 'b', 'c'] as const) await site.node(name).run('agent start')
   for (const name of NODES) await reads(name, values[3] ?? '')
 })
 
 t.test('a backup has readable secrets only with the recovery key', async t => {
   const backup = site.path('x.hivebak')
   const keyFile = site.path('recovery.key')
-  await on('b', ['backup', 'save', backup])
+  await site.b.run('backup save', backup)
   writeFileSync(keyFile, `recovery key  ${recoveryKeys[0]}\r\n`) // The line as it was printed.
   for (const [name, more, readable] of [
     ['with', ['--recovery-key-file', keyFile], true],
@@ -189,8 +184,8 @@ function searchFiles(t: Test, texts: ReturnType<typeof traces>): readonly string
 
 t.test('values and keys are only where they may be', async t => {
   for (const name of NODES) {
-    site.write(`${name}.log.json`, (await on(name, ['log', 'export'])).stdout)
-    site.write(`${name}.state.json`, (await on(name, ['state', 'export'])).stdout)
+    site.write(`${name}.log.json`, await site.node(name).run('log export'))
+    site.write(`${name}.state.json`, await site.node(name).run('state export'))
   }
   const texts = traces()
   t.same(searchFiles(t, texts), [

@@ -11,7 +11,7 @@ import { createServer } from 'node:http'
 import { type Client, connect } from '@hivemind/api'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { Cleanup, enterOwnNetwork, runSystem, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, runSystem, unavailable, until } from '../rig/index.ts'
 import { applyFile, appSite, appsUnavailable } from '../rig/steps/applications.ts'
 import { askStatus } from '../rig/steps/balancers.ts'
 
@@ -22,8 +22,7 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup, own: 'a' })
+const site = appSite({ t, own: 'a' })
 const { network } = site
 const LOCAL = 'http://127.0.0.1:9000'
 const BY_NAME = 'http://localhost:9000'
@@ -34,13 +33,8 @@ let inside = ''
 t.teardown(() => {
   operator?.close()
   local.close().closeAllConnections()
-  cleanup.run()
 })
 
-const write = (name: string, content: string | Buffer): string => {
-  site.write(name, content)
-  return site.path(name)
-}
 const askAsOperator = async (ask: string, input: object, name = 'nginx'): Promise<unknown> =>
   await operator?.call('role-ask', { params: { name, ask }, body: { input: input as never } }, { deadlineMs: 60_000 })
 const createAsOperator = async (kind: string, name: string, definition: object): Promise<unknown> =>
@@ -57,7 +51,7 @@ t.test('a node with an admin-only application, a balancer and an operator', asyn
   writeFileSync('/proc/sys/net/ipv4/ip_forward', '0')
   await site.init('a')
   await Promise.all(['hypervisor --set reservedMiB=0', 'host'].map(role => site.run(`role enable ${role}`)))
-  const image = write(
+  const image = site.write(
     'box.tar',
     dockerArchive({ Cmd: ['/bin/busybox', 'httpd', '-f', '-h', '/srv'] }, [
       [
@@ -72,7 +66,7 @@ t.test('a node with an admin-only application, a balancer and an operator', asyn
   } = await site.living.client.call('resource-list', { query: { kind: 'image' } })
   await applyFile(
     site,
-    write(
+    site.write(
       'compose.yaml',
       `name: ci
 services:
@@ -85,7 +79,7 @@ services:
     ),
     ['--yes']
   )
-  inside = JSON.parse(await site.run('vm list -o json')).item[0].address
+  inside = (await site.json('vm list')).item[0].address
   await site.run('role enable nginx')
   const {
     item: { url: addr, certificate }
@@ -100,7 +94,7 @@ services:
 t.test('the HTTP routes of an admin need no permit, by a command or from a file', async t => {
   await site.run(`route add admin.test --to ${BY_NAME} --https off`)
   const file = `hivemind: 1\nroutes:\n  file.test: { to: ["http://${inside}"], https: "off" }\n`
-  await site.run(`apply --yes -f ${write('routes.yaml', file)}`)
+  await site.run(`apply --yes -f ${site.write('routes.yaml', file)}`)
   for (const host of ['admin.test', 'file.test']) t.ok(await answers(host, 200))
   await t.rejects(site.run(`route add tcp:9001 --to tcp://${inside}:80`), /"tcpPermitted"/)
 })
@@ -166,7 +160,7 @@ t.test('an operator takes back its own rules for a path of a closed target, but 
   const rules = { to: ['service:x'], https: 'off', allow: ['192.0.2.0/24'] }
   await site.run('route add site.test/command --to service:x --https off --allow 192.0.2.0/24')
   const file = `hivemind: 1\nroutes:\n  site.test/file: ${JSON.stringify(rules)}\n`
-  await site.run(`apply --yes -f ${write('shield.yaml', file)}`)
+  await site.run(`apply --yes -f ${site.write('shield.yaml', file)}`)
   await site.run(`route add site.test --to ${LOCAL} --https off`)
   for (const path of ['own', 'confirmed']) await askAsOperator('route-add', { match: `site.test/${path}`, ...rules })
   await createAsOperator('route', 'direct', { host: 'site.test', path: '/direct', ...rules })
@@ -207,7 +201,7 @@ t.test('only an admin adds or opens a route to a service of the application', as
   await askAsOperator('route-add', { match: 'early.test', to, https: 'off' })
   const file = readFileSync(site.path('compose.yaml'), 'utf8')
   const routed = `${file}    x-hivemind: { route: ci.test, port: 80 }\n`
-  t.equal((await applyFile(site, write('compose.yaml', routed), ['--yes'])).code, 0)
+  t.equal((await applyFile(site, site.write('compose.yaml', routed), ['--yes'])).code, 0)
   t.ok(await answers('early.test', 200), 'a route from before keeps serving')
   await hasProblem(/no admin has confirmed service:ci-runner/)
   await site.run('route change early.test --to service:ci-runner --allow 192.0.2.0/24')

@@ -10,7 +10,7 @@ import { sendSignal } from '@hivemind/system'
 import t from 'tap'
 import { dockerArchive } from '../../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { codeOf } from '../../rig/clients/calls.ts'
-import { Cleanup, enterOwnNetwork, freePort, until } from '../../rig/index.ts'
+import { enterOwnNetwork, freePort, until } from '../../rig/index.ts'
 import { applyFile, appSite, appsUnavailable } from '../../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -20,20 +20,14 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup, own: 'a' })
+const site = appSite({ t, own: 'a' })
 const VOLUME = { params: { name: 'vm/volume.bank_data' } }
 const PATIENT = { deadlineMs: 60_000 }
 let operator: Client
 t.teardown(() => {
   operator?.close()
-  cleanup.run()
 })
 
-const write = (name: string, content: string | Buffer): string => {
-  site.write(name, content)
-  return site.path(name)
-}
 const reader = (name: string, volume: string) => ({
   kind: 'vm',
   name,
@@ -52,7 +46,7 @@ t.test('an admin-only application writes a marker into its volume', async t => {
   await until('the hypervisor', async () => /container/.test(await site.run('role facts hypervisor -o json')))
   const script = 'echo found $(/bin/busybox cat /data/marker || echo nothing); exec /bin/busybox sleep 999'
   await site.run(
-    `image import box ${write(
+    `image import box ${site.write(
       'box.tar',
       dockerArchive({ Cmd: ['/bin/busybox', 'sh', '-c', script] }, [
         [{ type: 'file', name: 'bin/busybox', text: readFileSync('/bin/busybox') }]
@@ -63,7 +57,7 @@ t.test('an admin-only application writes a marker into its volume', async t => {
   const { item: box } = await client.call('resource-show', { params: { name: 'image/box' } })
   const { code } = await applyFile(
     site,
-    write(
+    site.write(
       'compose.yaml',
       `name: bank
 services:

@@ -12,7 +12,7 @@ import t from 'tap'
 import { kinds as guestKinds } from '../../../packages/roles/hypervisor/src/placement/index.ts'
 import { codeOf } from '../../rig/clients/calls.ts'
 import { until } from '../../rig/until.ts'
-import { PermissionCluster } from '../permission-cluster.ts'
+import { enableRoles, startWithCallers } from '../callers.ts'
 
 /** The decisions against operators. A new field goes here, or into `operator-rights.ts` of the catalogue. */
 const CLOSED_FIELDS: Readonly<Record<string, string>> = {
@@ -81,10 +81,9 @@ const FIELDS = KINDS.flatMap(kind => [...fieldsOf(kind), 'ofALaterRelease'].map(
 const OPEN = FIELDS.filter(({ kind, field }) => operatorRightsOf(kind).fields.includes(field))
 const CLOSED = FIELDS.filter(one => !OPEN.includes(one))
 
-const cluster = new PermissionCluster()
-t.teardown(() => cluster.stop())
-const operator = (): Client => cluster.as('operator at a')
-const admin = (): Client => cluster.as('root on a')
+const { site, as } = await startWithCallers(t)
+const operator = (): Client => as('operator at a')
+const admin = (): Client => as('root on a')
 const create = async (client: Client, kind: string, name: string, rest: object = {}, options = PATIENT) =>
   await codeOf(client.call('resource-create', { body: { kind, name, ...rest } }, options))
 const change = async (name: string, body: object): Promise<string> =>
@@ -124,13 +123,12 @@ t.test('every field of every shipped kind has one decision', async t => {
 })
 
 t.test('a team keeps a kind with the name of a shipped one', async t => {
-  await cluster.start()
   t.equal(await create(operator(), 'machine', 'own', { id: 'own', definition: { rack: 7 } }), 'ok')
   t.equal(await remove('machine/own'), 'ok')
 })
 
 t.test('an operator sets only the listed fields', async t => {
-  await cluster.enable('a', OWNERS)
+  await enableRoles(site, 'a', OWNERS)
   for (const [kind, definition] of Object.entries(SEEDS))
     t.equal(await create(admin(), kind, 'seed', { definition }), 'ok')
   t.strictSame(await surprises(CLOSED, FORBIDDEN), [])
@@ -146,7 +144,7 @@ t.test('a batch, a delegated call, an ID, a parent, a tag and a future version l
       await codeOf(
         operator().call('resource-batch', { body: { resources: [{ kind: 'vm', name: 'web', definition }] } })
       ),
-      await create(cluster.as('operator on b'), 'vm', 'new', { definition }),
+      await create(as('operator on b'), 'vm', 'new', { definition }),
       await create(operator(), 'vm', 'new', { id: 'R1' }),
       await change('vm/web', { definition }),
       await change('vm/adopted', { definition: {} }),
@@ -182,7 +180,7 @@ t.test('a role that hangs lets no write through', async t => {
 
 t.test('one token has half of the queue of a role, through all nodes together', async t => {
   const ask = async (who: string): Promise<string> =>
-    await codeOf(cluster.as(who).askRole({ role: 'placement', ask: 'vm-disks', reads: true, ...PATIENT }))
+    await codeOf(as(who).askRole({ role: 'placement', ask: 'vm-disks', reads: true, ...PATIENT }))
   let flood = [] as Array<Promise<string>>
   let other = Promise.resolve('')
   let ended = 0
@@ -204,7 +202,7 @@ t.test('a node without the role still checks and accepts writes above 10,000 res
     }))
     await admin().call('resource-batch', { body: { resources } }, PATIENT)
   }
-  const remote = cluster.as('operator at b')
+  const remote = as('operator at b')
   await remote.call('resource-show', { params: { name: 'shelf/s19-500' } }, PATIENT)
   const renaming = { params: { name: 'vm/volume.bank_data' }, body: { name: 'volume.mine', dryRun: true } }
   await t.rejects(remote.call('resource-change', renaming, PATIENT), /belongs to the application bank/)
