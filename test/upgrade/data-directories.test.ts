@@ -6,13 +6,21 @@
  * Roles: dns, host.
  */
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { Clock, clocksUnavailable } from '../rig/hosts/clock.ts'
-import { HIVEMIND, unavailable, until } from '../rig/index.ts'
-import { archiveOf, RECORDED, type Recorded, SECRET, StoredNode, storedFields } from './data-directories/stored-node.ts'
+import { clocksUnavailable } from '../rig/hosts/clock.ts'
+import { Site, unavailable, until } from '../rig/index.ts'
+import {
+  addStoredNode,
+  archiveOf,
+  historyOf,
+  RECORDED,
+  type Recorded,
+  SECRET,
+  shownLists,
+  storedFields,
+  typeInside
+} from './data-directories/stored-node.ts'
 
 const skip = unavailable('unshare', 'mount', 'ip') || clocksUnavailable()
 
@@ -23,42 +31,43 @@ const OF_SHIPPED_ROLES = [
 
 for (const version of RECORDED) {
   t.test(`the data directory of ${version} opens`, { skip }, async t => {
-    const folder = mkdtempSync(join(tmpdir(), 'hm-'))
-    const node = new StoredNode(folder, HIVEMIND)
-    const read = (name: string): string => readFileSync(join(folder, name), 'utf8')
-    t.teardown(async () => {
-      await node.attempt(['agent', 'stop'])
-      rmSync(folder, { recursive: true })
-    })
-    execFileSync('tar', ['--extract', '--file', archiveOf(version), '-C', folder])
+    const site = new Site({ t, each: () => ({ clock: '+0' }) })
+    const node = await addStoredNode(site)
+    const read = (name: string): string => readFileSync(site.path(name), 'utf8')
+    t.teardown(async () => await typeInside(node, 'agent stop').catch(() => {}))
+    execFileSync('tar', ['--extract', '--file', archiveOf(version), '-C', site.directory])
     const { lists, history, accessToken, atMs } = JSON.parse(read('recorded.json')) as Recorded
 
     // The agent starts a minute after the recording. Otherwise its tokens and tasks would have expired by now.
     const offset = Math.round((atMs - Date.now()) / 1_000) + 60
-    const prefix = new Clock(join(folder, 'a.clock'), offset < 0 ? `${offset}` : `+${offset}`).prefix
-    await node.type('agent start --wait 3m', { prefix })
-    await node.type('resource create guest new')
+    node.setClock(offset < 0 ? `${offset}` : `+${offset}`)
+    await typeInside(node, 'agent start --wait 3m', { prefix: node.prefix })
+    await typeInside(node, 'resource create guest new')
     const greetings = 'hello ada,hello grace,hello new'
     await t.resolves(
       until('the greetings', () => read('greetings') === greetings),
       'the role of the team works'
     )
-    await node.type('resource remove guest/new --yes')
-    const shown = await node.lists(version)
+    await typeInside(node, 'resource remove guest/new --yes')
+    const shown = await shownLists(node, version)
     t.strictSame(storedFields(shown, version), storedFields(lists, version), 'the state is what the release has shown')
-    t.strictSame(await node.history(history.entries.length), history, 'so are the log and its hash')
+    t.strictSame(await historyOf(node, history.entries.length), history, 'so are the log and its hash')
 
-    await t.rejects(node.type('resource create server web-2 -d {"ip":"10.0.0.6"}'), /HIVE_KEY_/, 'the key is held')
-    await t.rejects(node.type('resource create server web-2 -d {}'), /definition\.ip/, 'the schema applies')
+    await t.rejects(
+      typeInside(node, 'resource create server web-2 -d {"ip":"10.0.0.6"}'),
+      /HIVE_KEY_/,
+      'the key is held'
+    )
+    await t.rejects(typeInside(node, 'resource create server web-2 -d {}'), /definition\.ip/, 'the schema applies')
     for (const [line, stored] of OF_SHIPPED_ROLES)
       await t.resolves(
-        until(line, async () => stored.test(await node.type(line))),
+        until(line, async () => stored.test(await typeInside(node, line))),
         `${line} shows what was stored`
       )
     if (accessToken === null) return
-    await node.type('task run greeter reveal')
+    await typeInside(node, 'task run greeter reveal')
     t.equal(read('secret'), SECRET, 'the role reads its secret')
-    const identity = await node.type('auth whoami', { env: { HIVEMIND_TOKEN: accessToken } })
+    const identity = await typeInside(node, 'auth whoami', { env: { HIVEMIND_TOKEN: accessToken } })
     t.match(identity, /^token +laptop, operator,/m, 'the agent knows the access token')
   })
 }

@@ -12,7 +12,7 @@ import { until } from '../rig/until.ts'
 import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.4')
-const { addClient, cluster, step } = await import('./cluster/upgrade-steps.ts')
+const { addClient, site, step } = await import('./cluster/upgrade-steps.ts')
 const { addDataSteps, addUpgradeSteps, applyText, BOX, request, start, type } = await import(
   './cluster/protected-application.ts'
 )
@@ -37,8 +37,8 @@ const apply = async (release: Release, schema: number): Promise<unknown> =>
   await applyText(release, 'wiki', composeOf(schema))
 
 async function storeMotto(release: Release, motto: string): Promise<void> {
-  writeFileSync(cluster.path('motto.env'), `MOTTO=${motto}\n`)
-  await type(release, `hive:app env set wiki --file ${cluster.path('motto.env')}`)
+  site.write('motto.env', `MOTTO=${motto}\n`)
+  await type(release, `hive:app env set wiki --file ${site.path('motto.env')}`)
 }
 
 let firstPage = ''
@@ -59,7 +59,7 @@ t.test(
     })
 )
 
-const OTHER = cluster.path('wiki/other.yaml')
+const OTHER = site.path('wiki/other.yaml')
 
 /** These are refused whichever release the deployer has. */
 async function refuseNewOrders(t: Test): Promise<void> {

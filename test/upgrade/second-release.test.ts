@@ -14,8 +14,7 @@ import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.1')
 const upgrade = await import('./cluster/upgrade-steps.ts')
-const { clientsGoOn, cluster, hivemind, json, showsAll, step } = upgrade
-const { site } = cluster
+const { clientsGoOn, site, hivemind, json, showsAll, step } = upgrade
 
 t.test('a cluster of 0.1.1 stores data of every kind', async t => {
   await upgrade.startCluster(old)
@@ -81,7 +80,7 @@ step('upgrade finish gives the shipped roles their manifests, and clients notice
   )
   await hivemind('new', 'a', GUARDED)
   await until('the guarded route', async () =>
-    /^403 /.test(await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'guarded.test' } }))
+    /^403 /.test(await get({ host: site.network.ip('b'), port: 8080, headers: { host: 'guarded.test' } }))
   )
 })
 

@@ -11,17 +11,17 @@ import { until } from '../rig/until.ts'
 import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.6')
-const { cluster, hivemind, step } = await import('./cluster/upgrade-steps.ts')
+const { site, hivemind, step } = await import('./cluster/upgrade-steps.ts')
 const { addDataSteps, addUpgradeSteps, applyText, start, type } = await import('./cluster/protected-application.ts')
 const { findPresentUse, MEASURED, measureReplica } = await import('./cluster/measured-replica.ts')
 const { retireField, useRetiredField } = await import('./cluster/retired-field.ts')
 
-const ledger = new Ledger(cluster.site.directory, 'ledger')
+const ledger = new Ledger(site.directory, 'ledger')
 const ordered: number[] = []
 
 /** Append an event through each voter, whichever release it runs. */
 async function consumeEvents(t: Test): Promise<void> {
-  for (const node of ['a', 'b', 'c']) await order(cluster.site, node, ordered.push(ordered.length + 1))
+  for (const node of ['a', 'b', 'c']) await order(site, node, ordered.push(ordered.length + 1))
   t.strictSame(await ledger.through(ordered.length), ordered, 'the store has each event once, in order')
   // Without `resume`, an event may arrive again.
   t.strictSame([...new Set(await ledger.through(ordered.length, 'copies'))], ordered)

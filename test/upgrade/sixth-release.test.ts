@@ -1,17 +1,9 @@
-/**
- * Goal: a cluster of release 0.1.5 (data format 6) is upgraded node by node; its clients notice nothing, and all its
- * data stays. Method: as for 0.1.3, with an application behind a password, a stopped one, a closed month of traffic,
- * and tasks that are open throughout the upgrade.
- *
- * Roles: all.
- */
-import { mkdirSync, writeFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import { until } from '../rig/until.ts'
 import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.5')
-const { addClient, cluster, json, step } = await import('./cluster/upgrade-steps.ts')
+const { addClient, site, json, step } = await import('./cluster/upgrade-steps.ts')
 const { addDataSteps, addUpgradeSteps, applyText, BOX, request, start, type } = await import(
   './cluster/protected-application.ts'
 )
@@ -42,8 +34,7 @@ volumes:
 let guardedPage = ''
 
 async function addGuardedApplication(t: Test): Promise<void> {
-  mkdirSync(cluster.path('staff'))
-  writeFileSync(cluster.path('staff/htpasswd'), ANN.line)
+  site.write('staff/htpasswd', ANN.line)
   t.hasStrict(await applyText('old', 'staff', GUARDED), { outcome: 'serving' })
   guardedPage = await request('staff.test', ANN.login)
   t.match(guardedPage, /^200 [\w-]+\n$/)
@@ -68,7 +59,7 @@ async function applyUnchanged(t: Test): Promise<void> {
 
 /** The page of the wiki is read when that starts again. */
 async function refuseDeletion(t: Test): Promise<void> {
-  const line = `hive:app cp wiki --archive --delete ${cluster.path('staff')}/. web:/pages`
+  const line = `hive:app cp wiki --archive --delete ${site.path('staff')}/. web:/pages`
   await t.rejects(type('new', line), /0\.1\.5 knows no --delete.*hivemind upgrade finish/s)
 }
 

@@ -17,8 +17,8 @@ import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.2')
 const upgrade = await import('./cluster/upgrade-steps.ts')
-const { cluster, hivemind, json, step } = upgrade
-const FILE = cluster.path('notes/compose.yaml')
+const { site, hivemind, json, step } = upgrade
+const FILE = site.path('notes/compose.yaml')
 
 /** Each start of the service adds a line to a file in its volume, which it serves. Release 0.1.2 ignores `ulimits`. */
 const composeOf = (version: string, volume: string): string => `name: notes
@@ -43,7 +43,7 @@ async function apply(release: Release, version: string, volume = '{}'): Promise<
 }
 
 const notes = async (): Promise<string> =>
-  await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'notes.test' } })
+  await get({ host: site.network.ip('b'), port: 8080, headers: { host: 'notes.test' } })
 
 const logs = async (release: Release, ...words: readonly string[]): Promise<string> =>
   await hivemind(release, 'a', ['hive:app', 'logs', 'notes', ...words])
@@ -53,7 +53,7 @@ const nodeOfVolume = async (): Promise<string> => (await listed('volume list'))[
 
 /** `node drain` would report that `fleet` and `certificates` have no other node. */
 async function setDraining(name: string, draining: boolean): Promise<void> {
-  await cluster.site.a.client.call('member-drain', { params: { name }, body: { draining } })
+  await site.a.client.call('member-drain', { params: { name }, body: { draining } })
 }
 
 /** Drain the nodes of one release, that of the volume last, so that it can only go to the other release. */
@@ -74,7 +74,7 @@ let lastNode = ''
 
 t.test('a cluster of 0.1.2 serves its clients', async t => {
   await upgrade.startCluster(old)
-  mkdirSync(cluster.path('notes'))
+  mkdirSync(site.path('notes'))
   t.match(await apply('old', 'one'), { outcome: 'serving', release: 1 })
   await upgrade.addClient('the application', notes, /^200 start one\n$/)
   await upgrade.startClients()
@@ -123,7 +123,7 @@ step('the upgrade is finished, and clients notice nothing', async t => {
   await hivemind('old', 'a', ['route', 'add', 'local.test', '--to', 'http://127.0.0.1:9000', '--https', 'off'])
   // For a moment after a reload, workers that do not know the route accept connections beside the new ones.
   await until('the end of the reload', async () => !acceptingWorkers().some(pid => earlier.includes(pid)))
-  const request = { host: cluster.ip('a'), port: 8080, headers: { host: 'local.test' } }
+  const request = { host: site.network.ip('a'), port: 8080, headers: { host: 'local.test' } }
   await upgrade.addClient('a route to loopback', async () => await get(request), /^200 local$/)
   await hivemind('new', 'b', ['upgrade', 'finish'])
   await until('the report of the route', async () =>
@@ -157,14 +157,14 @@ step('the next release of the application finds the data in its volume', async t
   t.equal(await until('its answer', async () => /^200 .*two.*/s.exec(await notes())?.[0]), `${MOVED}start two\n`)
   t.match(await logs('new', '--release', '1'), /start one/, 'the log outlives a replica that 0.1.2 has made')
   t.match(await logs('old'), /start two/, 'the old command reads the logs of new nodes')
-  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.site.a.dataDir]
+  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', site.a.dataDir]
   const limits = await run([...exec, '--', '/bin/busybox', 'cat', '/proc/1/limits'])
   t.match(limits, { stdout: /open files +777 / }, 'it runs as under Docker')
 })
 
 step('the volume of 0.1.2 is converted for backups, with its data', async t => {
   t.match(await apply('new', 'three', PROTECTED), { outcome: 'serving', release: 3 })
-  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.site.a.dataDir]
+  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', site.a.dataDir]
   await until('btrfs', async () =>
     (await run([...exec, '--', '/bin/busybox', 'cat', '/proc/mounts'])).stdout.includes('/data btrfs')
   )

@@ -8,7 +8,7 @@ import { SSH_USAGE } from '@hivemind/contracts'
 import { monthOf } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import { ROOT } from '../../packaging/assemble.ts'
-import { expectOk, Site, until } from '../rig/index.ts'
+import { Site, until } from '../rig/index.ts'
 import { Installations, type Release } from '../rig/installations.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
@@ -16,12 +16,8 @@ const old = oldRelease(RELEASES['0.1.7'])
 const skip = old === null && 'the history does not contain the commit'
 const MONTH = monthOf(Date.now())
 
-const site: Site = new Site({ each: name => ({ hivemind: programs.hivemind(name) }) })
+const site: Site = new Site({ t, timeout: '60s', each: name => ({ hivemind: programs.hivemind(name) }) })
 const programs = new Installations(site.directory)
-t.teardown(async () => await site.stop())
-
-const attempt = async (line: string) => await site.a.try(line, '--timeout', '60s')
-const type = async (line: string): Promise<string> => expectOk(await attempt(line)).stdout
 
 async function install(node: string, release: Release): Promise<void> {
   const versionOf = async (): Promise<string | undefined> =>
@@ -31,13 +27,13 @@ async function install(node: string, release: Release): Promise<void> {
   for (const verb of ['stop', 'start']) await site.node(node).run('agent', verb)
   site.node(node).adoptAgent()
   await until(`the release of ${node}`, async () => (await versionOf()) !== before)
-  await until('the accounts role', async () => /eve/.test(await type(`user usage --month ${MONTH}`)))
+  await until('the accounts role', async () => /eve/.test(await site.a.run(`user usage --month ${MONTH}`)))
 }
 
 /** Another setting can be changed, and that change does not open the way for the new one. */
 async function refusesSetting(t: Test, megabits: number): Promise<void> {
-  await type(`role update accounts --set megabitsMax=${megabits}`)
-  const { stderr } = await attempt('role update accounts --set usageEvents=1s')
+  await site.a.run(`role update accounts --set megabitsMax=${megabits}`)
+  const { stderr } = await site.a.try('role update accounts --set usageEvents=1s')
   t.match(stderr, /"usageEvents" of accounts is new in release 0\.1\.8, .* run: hivemind upgrade finish/)
 }
 
@@ -47,24 +43,24 @@ t.test('the setting is refused until the upgrade is finished, and then works', {
   for (const node of ['a', 'b']) programs.install(node, 'old')
   await site.init('a')
   await site.join('b', 'a')
-  await type('role enable accounts')
+  await site.a.run('role enable accounts')
   const counts = { node: 'former', at: Date.now(), users: [['eve', 42, { [`${MONTH}-01`]: 42 }]] }
-  await type(`resource create ssh-usage former.0 -d ${JSON.stringify(counts)}`)
+  await site.a.run(`resource create ssh-usage former.0 -d ${JSON.stringify(counts)}`)
 
   await install('a', 'new')
   await refusesSetting(t, 100)
-  const forged = await attempt(`log append --type ${SSH_USAGE.type} {"totals":[]}`)
+  const forged = await site.a.try(`log append --type ${SSH_USAGE.type} {"totals":[]}`)
   t.match(forged.stderr, 'may be appended only by the accounts role')
   await install('b', 'new')
   await refusesSetting(t, 200)
 
   await install('a', 'old')
   await install('a', 'new')
-  t.match(await type('upgrade finish'), 'updated accounts')
-  await type('role update accounts --set usageEvents=1s')
+  t.match(await site.a.run('upgrade finish'), 'updated accounts')
+  await site.a.run('role update accounts --set usageEvents=1s')
   const { payload } = await until(
     'an event',
-    async () => JSON.parse(await type(`log tail --type ${SSH_USAGE.type} -o json`)).items[0]
+    async () => (await site.a.json(`log tail --type ${SSH_USAGE.type}`)).items[0]
   )
   t.strictSame(payload, { totals: [{ user: 'eve', month: MONTH, bytes: 42 }] })
 })

@@ -6,7 +6,7 @@
 import { addMonths, previousMonth } from '@hivemind/system'
 import type { Test } from 'tap'
 import { until } from '../../rig/until.ts'
-import { cluster, hivemind, json } from './upgrade-steps.ts'
+import { hivemind, json, site } from './upgrade-steps.ts'
 
 interface ReportRow {
   readonly name: string
@@ -37,7 +37,7 @@ export async function closeMonth(): Promise<void> {
   await create('former.0', { node: 'former', at: Date.now(), users })
   await create(`month.${MONTH}`, { month: MONTH, awaited: [], isClosed: false, isEarlier: false })
   await until('the closed month', async () => {
-    const { items } = await cluster.site.a.client.call('resource-list', { query: { kind: KIND } })
+    const { items } = await site.a.client.call('resource-list', { query: { kind: KIND } })
     return items.some(({ definition }) => definition['month'] === MONTH && definition['isClosed'] === true)
   })
   // Without the counts, a report can only come from what the old release has written.

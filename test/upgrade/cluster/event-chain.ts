@@ -9,9 +9,7 @@ import { Recorder } from '../../rig/fixtures/roles/recorder.ts'
 import type { Release } from '../../rig/installations.ts'
 import { HOSTS } from '../../rig/steps/guests.ts'
 import { until } from '../../rig/until.ts'
-import { cluster, hivemind, json } from './upgrade-steps.ts'
-
-const { site } = cluster
+import { hivemind, json, site } from './upgrade-steps.ts'
 
 const billing = new Recorder(site, 'billing', {
   events: '[USED]',

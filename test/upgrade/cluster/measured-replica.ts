@@ -7,7 +7,7 @@
 import type { Test } from 'tap'
 import { until } from '../../rig/until.ts'
 import { applyText, request, type } from './protected-application.ts'
-import { addClient, cluster } from './upgrade-steps.ts'
+import { addClient, site } from './upgrade-steps.ts'
 
 const PEAK_MIB = 48
 
@@ -43,7 +43,7 @@ async function settledMiB(): Promise<number> {
 export async function measureReplica(t: Test): Promise<void> {
   t.hasStrict(await applyText('old', 'cache', MEASURED), { outcome: 'serving' })
   await until('the peak of the replica', async () => (await settledMiB()) >= PEAK_MIB, 120_000)
-  await cluster.site.a.run('hive:app exec cache web -- /bin/busybox touch /free')
+  await site.a.run('hive:app exec cache web -- /bin/busybox touch /free')
   const page = await until(
     'the end of its peak',
     async () => /^200 [\w-]{36}\n$/.exec(await request('cache.test'))?.[0]

@@ -4,13 +4,13 @@
  *
  * Load it only after `requireRelease`, like `upgrade-steps.ts`.
  */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { until } from '../../rig/until.ts'
-import { cluster, hivemind } from './upgrade-steps.ts'
+import { hivemind, site } from './upgrade-steps.ts'
 
-const BOOKS = cluster.path('books')
+const BOOKS = site.path('books')
 
 /** Each action adds the ID of its task to a file. Until the folder exists, `book` fails and `audit` waits. */
 const ROLE = `import { appendFileSync, existsSync } from 'node:fs'
@@ -48,14 +48,13 @@ const TASKS = [
 ] as const
 
 async function stateOf(id: string): Promise<string> {
-  const { item } = await cluster.site.a.client.call('task-show', { params: { id } })
+  const { item } = await site.a.client.call('task-show', { params: { id } })
   return item.ledger.map(({ state }) => state).join()
 }
 
 export async function openTasks(): Promise<void> {
-  mkdirSync(cluster.path('clerk'))
-  writeFileSync(cluster.path('clerk/index.ts'), ROLE)
-  await hivemind('old', 'a', ['role', 'enable', cluster.path('clerk'), '--on', 'c'])
+  site.write('clerk/index.ts', ROLE)
+  await hivemind('old', 'a', ['role', 'enable', site.path('clerk'), '--on', 'c'])
   for (const { id, words, state } of TASKS) {
     await hivemind('old', 'a', ['task', 'run', 'clerk', ...words, '--id', id, '--detach'])
     await until(`the state ${state} of task ${id}`, async () => (await stateOf(id)) === state)

@@ -5,7 +5,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Test } from 'tap'
-import { cluster } from './upgrade-steps.ts'
+import { site } from './upgrade-steps.ts'
 
 const PAUSE_MS = 500
 
@@ -17,14 +17,14 @@ interface Problem {
 
 /** @returns a step that ends the watch, and fails if a node has listed a problem of that type */
 export function watchFor(type: string): (t: Test) => Promise<void> {
-  const agents = cluster.site.nodes
+  const agents = site.nodes
   const nodes = [...agents.keys()]
   const answered = new Set<string>()
   const sightings = new Map<string, string>()
   let isWatching = true
 
   async function read(node: string, route: 'problem-list' | 'problem-history'): Promise<void> {
-    const problems: readonly Problem[] = (await cluster.site.node(node).client.call(route)).items
+    const problems: readonly Problem[] = (await site.node(node).client.call(route)).items
     for (const { object, cause } of problems.filter(one => one.type === type))
       sightings.set(`${object} in the ${route} of ${node}`, cause)
   }

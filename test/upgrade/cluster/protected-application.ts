@@ -11,7 +11,7 @@ import type { Release } from '../../rig/installations.ts'
 import type { OldRelease, Version } from '../../rig/old-release.ts'
 import * as upgrade from './upgrade-steps.ts'
 
-const { cluster, hivemind, json, step } = upgrade
+const { site, hivemind, json, step } = upgrade
 const VARIABLES = { NOTES_KEY: 'a key' }
 /** The keys of a small service that stops at once. */
 export const BOX = 'image: box, mem_limit: 32M, stop_signal: SIGKILL'
@@ -34,8 +34,8 @@ volumes:
 
 /** Save a Compose file in the folder of its application, and apply it. @returns the result of the rollout */
 export async function applyText(release: Release, app: string, text: string, env: object = {}): Promise<unknown> {
-  const file = cluster.path(`${app}/compose.yaml`)
-  mkdirSync(cluster.path(app), { recursive: true })
+  const file = site.path(`${app}/compose.yaml`)
+  mkdirSync(site.path(app), { recursive: true })
   writeFileSync(file, text)
   const output = await hivemind(release, 'a', ['apply', '-f', file, '--yes', '--wait', '5m', '-o', 'json'], env)
   return JSON.parse(output).item
@@ -48,14 +48,14 @@ export const type = async (release: Release, line: string): Promise<string> =>
   await hivemind(release, 'a', line.split(' '))
 
 async function write(release: Release, note: string): Promise<void> {
-  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', cluster.site.a.dataDir]
+  const exec = ['hive:app', 'exec', 'notes', 'web', '--data-dir', site.a.dataDir]
   const command = ['/bin/busybox', 'sh', '-c', `echo ${note} > /data/index.html`]
-  expectOk(await run([...exec, '--', ...command], cluster.programs.hivemind(release)))
+  expectOk(await run([...exec, '--', ...command], upgrade.programs.hivemind(release)))
 }
 
 /** @param auth - NAME:PASSWORD */
 export const request = async (host = 'notes.test', auth?: string): Promise<string> =>
-  await get({ host: cluster.ip('b'), port: 8080, headers: { host }, auth })
+  await get({ host: site.network.ip('b'), port: 8080, headers: { host }, auth })
 
 const nodeOfVolume = async (): Promise<unknown> =>
   (await json<ReadonlyArray<{ readonly name: string; readonly node: string }>>('new', 'a', 'volume list')).item.find(
@@ -65,9 +65,9 @@ const nodeOfVolume = async (): Promise<unknown> =>
 /** @param storeMore - adds what only later releases have, before the clients start */
 export async function start(t: Test, old: OldRelease, storeMore?: () => Promise<void>): Promise<void> {
   await upgrade.startCluster(old)
-  mkdirSync(cluster.path('repository'))
-  writeFileSync(cluster.path('recovery.key'), String((await json('old', 'a', 'secret rotate')).item['recoveryKey']))
-  await type('old', `backup enable ${cluster.path('repository')} --recovery-key-file ${cluster.path('recovery.key')}`)
+  mkdirSync(site.path('repository'))
+  site.write('recovery.key', String((await json('old', 'a', 'secret rotate')).item['recoveryKey']))
+  await type('old', `backup enable ${site.path('repository')} --recovery-key-file ${site.path('recovery.key')}`)
   t.hasStrict(await apply('old', 'one'), { outcome: 'serving', release: 1 })
   await write('old', 'saved')
   await type('old', 'hive:app backup notes')

@@ -6,11 +6,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'
-import { cluster, hivemind, json } from './upgrade-steps.ts'
+import { hivemind, json, site } from './upgrade-steps.ts'
 
 /** @returns the folder of its code */
 function writeRole(version: string, fields: string): string {
-  const folder = cluster.path(`sites-${version}`)
+  const folder = site.path(`sites-${version}`)
   mkdirSync(folder)
   writeFileSync(
     join(folder, 'index.ts'),

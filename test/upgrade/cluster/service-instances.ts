@@ -10,13 +10,13 @@ import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
 import { until } from '../../rig/until.ts'
 import { request, type } from './protected-application.ts'
-import { addClient, cluster, hivemind } from './upgrade-steps.ts'
+import { addClient, hivemind, site } from './upgrade-steps.ts'
 
 /** The port of each instance, by `ID.NODE`. */
 const ports = new Map<string, number>()
 
 async function register(id: string, node: string): Promise<void> {
-  const address = cluster.ip('a')
+  const address = site.network.ip('a')
   const server = createServer((_, answer) => answer.end(`${id}.${node}`))
   await once(server.listen(0, address).unref(), 'listening')
   const { port } = server.address() as AddressInfo
@@ -39,7 +39,7 @@ export async function findInstances(t: Test): Promise<void> {
   const expected = [...ports].map(([instance, port]) => `${instance}.wiki.service.hive.test:${port}`).sort()
   for (const node of ['a', 'b']) {
     const resolver = new Resolver({ timeout: 5_000 })
-    resolver.setServers([`${cluster.ip(node)}:7453`])
+    resolver.setServers([`${site.network.ip(node)}:7453`])
     const records = await until(`${expected.length} instances in the DNS of ${node}`, async () => {
       const found = await resolver.resolveSrv('wiki.service.hive.test')
       return found.length === expected.length && found

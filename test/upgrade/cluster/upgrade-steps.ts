@@ -10,11 +10,11 @@ import t, { type Test } from 'tap'
 import { ROOT } from '../../../packaging/assemble.ts'
 import { readManifest } from '../../../packaging/dependencies.ts'
 import { get, SteadyClient, Tunnel } from '../../rig/clients/steady-clients.ts'
-import { Cleanup, expectOk, run, until } from '../../rig/index.ts'
+import { expectOk, run, until } from '../../rig/index.ts'
 import type { Release } from '../../rig/installations.ts'
 import type { OldRelease, Version } from '../../rig/old-release.ts'
 import { askGuest, awaitAnswer, guestOf, HOSTS } from '../../rig/steps/guests.ts'
-import { APP_TOKEN, BusyCluster, POOL } from './busy-cluster.ts'
+import { APP_TOKEN, busySite, machinesReady, POOL, startBusySite } from './busy-site.ts'
 import { ADDED_SECRETS, KINDS, LISTS, type Lists } from './stored-data.ts'
 
 type Row = Readonly<Record<string, unknown>>
@@ -22,20 +22,17 @@ const { version: VERSION } = readManifest(ROOT)
 /** What a starting role or a pool may take on a busy machine. */
 const READY_MS = 300_000
 
-const cleanup = new Cleanup()
-export const cluster = new BusyCluster(cleanup)
-const { site, programs } = cluster
+const busy = busySite(t)
+export const { site, programs } = busy
+let echoTarget = ''
+let accessToken = ''
 const clients: SteadyClient[] = []
 const tunnels: Tunnel[] = []
 /** What the old release has shown of its data. */
 let stored: Row | null = null
 let lists: Lists = LISTS
 
-t.teardown(async () => {
-  stopClients()
-  await cluster.stop()
-  cleanup.run()
-})
+t.teardown(stopClients)
 
 /** Run a command with the program of a release, whichever the agent of the node has. */
 export async function hivemind(release: Release, node: string, words: readonly string[], env = {}): Promise<string> {
@@ -82,7 +79,7 @@ async function rolesReady(): Promise<void> {
 }
 
 function openTunnel(user: string, node: string): Tunnel {
-  const tunnel = new Tunnel(cluster.path(user), `${cluster.ip(node)}:2222`, cluster.echoTarget)
+  const tunnel = new Tunnel(site.path(user), `${site.network.ip(node)}:2222`, echoTarget)
   tunnels.push(tunnel)
   return tunnel
 }
@@ -94,9 +91,9 @@ export async function addClient(name: string, request: () => Promise<string>, ex
 
 /** Clients of the web sites, of the ssh proxies and of the virtual machine. */
 export async function startClients(): Promise<void> {
-  const ca = readFileSync(cluster.path('shop.crt'))
+  const ca = readFileSync(site.path('shop.crt'))
   for (const node of ['a', 'b']) {
-    const host = cluster.ip(node)
+    const host = site.network.ip(node)
     const plain = { host, port: 8080, path: '/api/x', headers: { host: 'plain.test' } }
     const secure = { host, port: 8443, ca, servername: 'shop.test', headers: { host: 'shop.test' } }
     await addClient(`HTTP through ${node}`, async () => await get(plain), /^200 shop$/)
@@ -175,8 +172,10 @@ export async function showsAll(t: Test, release: Release, node: string, what: st
 export async function startCluster(old: OldRelease): Promise<void> {
   await programs.assemble('old', old.root)
   await programs.assemble('new', ROOT)
-  await cluster.start()
-  await cluster.machinesReady(1)
+  const started = await startBusySite(busy)
+  echoTarget = started.echoTarget
+  accessToken = started.accessToken
+  await machinesReady(busy, 1)
   await rolesReady()
   const { address } = await guestOf(site, 'web')
   await awaitAnswer(site, 'a', address, /"boots":1/)
@@ -229,19 +228,19 @@ export async function upgradeOtherNodes(t: Test): Promise<void> {
     Array.from(site.nodes, () => VERSION)
   )
   for (const release of ['old', 'new'] as const) await showsAll(t, release, 'c', `the ${release} program shows it`)
-  t.equal(cluster.provider.machines.size, 1, 'the pool has kept its machine')
+  t.equal(busy.pool.provider.machines.size, 1, 'the pool has kept its machine')
 }
 
 export async function useSecretsAndUsers(t: Test): Promise<void> {
   t.equal((await json('new', 'b', 'app token')).item, APP_TOKEN)
   const [, , , machine = ''] = site.nodes.keys() // On a voter, root needs no token.
-  await hivemind('new', machine, ['node', 'tag', 'a', 'zone=ams'], { HIVEMIND_TOKEN: cluster.accessToken })
+  await hivemind('new', machine, ['node', 'tag', 'a', 'zone=ams'], { HIVEMIND_TOKEN: accessToken })
   await until('the change of ann', async () =>
     /member-tagged/.test(await hivemind('new', 'a', ['log', 'search', '--actor', 'person:ann', '-o', 'json']))
   )
   for (const node of ['a', 'b']) {
     const resolver = new Resolver({ timeout: 5_000 })
-    resolver.setServers([`${cluster.ip(node)}:7453`])
+    resolver.setServers([`${site.network.ip(node)}:7453`])
     t.same(await resolver.resolve4('www.hive.test'), ['192.0.2.7'])
     await until('both instances', async () => (await resolver.resolveSrv('shop.service.hive.test')).length === 2)
   }
@@ -271,14 +270,14 @@ export async function changeWithOldProgram(t: Test): Promise<void> {
   await hivemind('old', 'a', ['route', 'add', 'late.test', '--to', 'service:shop', '--timeoutSeconds', '90'])
   await until(
     'the route',
-    async () => (await get({ host: cluster.ip('b'), port: 8080, headers: { host: 'late.test' } })) === '200 shop'
+    async () => (await get({ host: site.network.ip('b'), port: 8080, headers: { host: 'late.test' } })) === '200 shop'
   )
   await hivemind('old', 'a', ['user', 'enable', 'bob'])
   await until('the user', async () => (await openTunnel('bob', 'c').echo()) === 'echoed')
-  cluster.machineRelease = 'new'
+  busy.pool.release = 'new'
   const larger = JSON.stringify({ ...POOL, minimum: 2, maximum: 2 })
   await hivemind('old', 'a', ['resource', 'change', 'pool/px', '-d', larger])
-  await cluster.machinesReady(2)
+  await machinesReady(busy, 2)
   await hivemind('old', 'a', ['vm', 'stop', 'box'])
   t.equal((await guestOf(site, 'box')).state, 'stopped')
 }

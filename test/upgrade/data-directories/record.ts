@@ -6,12 +6,23 @@
  * Needs root and the git history. Runs agents, cp and tar.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expectOk, until } from '../../rig/index.ts'
+import { type Node, Site, until } from '../../rig/index.ts'
 import { oldRelease, RELEASES, type Version } from '../../rig/old-release.ts'
-import { archiveOf, HOME, hasAccessControl, RECORDED, type Recorded, SECRET, StoredNode } from './stored-node.ts'
+import {
+  addStoredNode,
+  archiveOf,
+  HOME,
+  hasAccessControl,
+  historyOf,
+  RECORDED,
+  type Recorded,
+  SECRET,
+  shownLists,
+  typeInside
+} from './stored-node.ts'
 
 /** An idle agent takes a snapshot once a thousand entries have come. */
 const EVENTS_BEFORE_SNAPSHOT = 1_000
@@ -39,17 +50,17 @@ export const role = defineRole({
 })
 `
 
-async function append(node: StoredNode, payloads: readonly unknown[]): Promise<void> {
-  await node.type('log append --type counted -', { input: payloads.map(one => JSON.stringify(one)).join('\n') })
+async function append(node: Node, payloads: readonly unknown[]): Promise<void> {
+  await typeInside(node, 'log append --type counted -', { input: payloads.map(one => JSON.stringify(one)).join('\n') })
 }
 
 /** What the snapshot will have. */
-async function fillState(node: StoredNode, version: Version): Promise<void> {
-  mkdirSync(join(node.folder, 'greeter'))
-  writeFileSync(join(node.folder, 'greeter/index.ts'), roleFor(version))
+async function fillState(node: Node, version: Version): Promise<void> {
+  mkdirSync(join(node.dataDir, '../greeter'))
+  writeFileSync(join(node.dataDir, '../greeter/index.ts'), roleFor(version))
   if (hasAccessControl(version)) {
-    await node.type('secret set token --roles greeter', { input: 'its first value' })
-    await node.type('person add ann --permission admin')
+    await typeInside(node, 'secret set token --roles greeter', { input: 'its first value' })
+    await typeInside(node, 'person add ann --permission admin')
   }
   for (const line of [
     'kind define server {"type":"object","required":["ip"],"properties":{"ip":{"type":"string","key":"ip"}}}',
@@ -64,14 +75,14 @@ async function fillState(node: StoredNode, version: Version): Promise<void> {
     `role enable ${HOME}/greeter --config {"word":"hello"}`,
     'epoch bump --reason second --yes'
   ])
-    await node.type(line)
+    await typeInside(node, line)
   // `role enable` of the first releases returns before the role is ready.
   for (const line of ['service register web --port 8080', 'dns set www.hive.test A 192.0.2.7'])
-    await until(line, async () => expectOk(await node.attempt(line.split(' '))))
+    await until(line, async () => await typeInside(node, line))
 }
 
 /** What only the log will have. @returns an access token */
-async function changeState(node: StoredNode, version: Version): Promise<string | null> {
+async function changeState(node: Node, version: Version): Promise<string | null> {
   await append(node, [{ text: 'after the snapshot: ü€😀', list: [1.5, null, true] }])
   for (const line of [
     'resource change server/web-1 -d {"ip":"10.0.0.6"}',
@@ -80,18 +91,18 @@ async function changeState(node: StoredNode, version: Version): Promise<string |
     'node tag a zone=ams ssd',
     'cron add monthly @monthly greeter reveal --catch-up skip'
   ])
-    await node.type(line)
-  await node.type('task run greeter reveal')
+    await typeInside(node, line)
+  await typeInside(node, 'task run greeter reveal')
   if (!hasAccessControl(version)) return null
-  await node.type('secret set token --roles greeter', { input: SECRET })
-  return (await node.type('access-token create laptop --person ann --permission operator')).trim()
+  await typeInside(node, 'secret set token --roles greeter', { input: SECRET })
+  return (await typeInside(node, 'access-token create laptop --person ann --permission operator')).trim()
 }
 
-async function write(node: StoredNode, version: Version): Promise<Recorded> {
+async function write(node: Node, version: Version): Promise<Recorded> {
   const snapshots = (): number =>
-    readFileSync(join(node.folder, 'data/agent.log'), 'utf8').split('snapshot taken').length - 1
+    readFileSync(join(node.dataDir, 'agent.log'), 'utf8').split('snapshot taken').length - 1
   let recorded: Recorded
-  await node.type('init --name a --cluster stored --listen 127.0.0.1:7400 --wait 3m')
+  await typeInside(node, 'init --name a --cluster stored --listen 127.0.0.1:7400 --wait 3m')
   try {
     await fillState(node, version)
     await append(
@@ -100,9 +111,9 @@ async function write(node: StoredNode, version: Version): Promise<Recorded> {
     )
     await until('a snapshot', () => snapshots() === 1)
     const accessToken = await changeState(node, version)
-    recorded = { lists: await node.lists(version), history: await node.history(), accessToken, atMs: Date.now() }
+    recorded = { lists: await shownLists(node, version), history: await historyOf(node), accessToken, atMs: Date.now() }
   } finally {
-    await node.type('agent stop')
+    await typeInside(node, 'agent stop')
   }
   if (snapshots() !== 1) throw new Error('a second snapshot has left no entries that only the log has')
   return recorded
@@ -118,17 +129,18 @@ function checkPaths(folder: string, paths: readonly string[]): void {
 async function record(version: Version, scratch: string): Promise<void> {
   const old = oldRelease(RELEASES[version])
   if (old === null) throw new Error(`the history does not contain release ${version}`)
-  const written = join(scratch, 'written')
+  await using site = new Site({ each: () => ({ hivemind: old.hivemind }) })
+  const written = site.directory
+  chmodSync(written, 0o755) // The archive keeps this mode.
   const packed = join(scratch, 'packed')
-  mkdirSync(written)
-  const recorded = await write(new StoredNode(written, old.hivemind), version)
+  const recorded = await write(await addStoredNode(site), version)
   writeFileSync(join(written, 'recorded.json'), JSON.stringify(recorded))
   for (const name of LEFT_OUT) rmSync(join(written, 'data', name), { recursive: true, force: true })
   // The role must write these again under the agent that is tested.
   for (const name of ['greetings', 'secret']) rmSync(join(written, name), { force: true })
   // The log reserves its space with zeros.
   execFileSync('cp', ['--archive', '--sparse=always', written, packed])
-  checkPaths(packed, [old.root, join(import.meta.dirname, '../../..'), scratch, homedir()])
+  checkPaths(packed, [old.root, join(import.meta.dirname, '../../..'), written, scratch, homedir()])
   const form = ['--gzip', '--sparse', '--sort=name']
   execFileSync('tar', ['--create', ...form, '--file', archiveOf(version), '-C', packed, '.'])
 }

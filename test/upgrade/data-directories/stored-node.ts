@@ -5,8 +5,8 @@
  * The data has absolute paths and an address. So each command runs in namespaces of its own, where these are the same
  * on every machine. That needs root.
  */
-import { join } from 'node:path'
-import { type CommandResult, expectOk, type RunOptions, run } from '../../rig/index.ts'
+import { dirname, join } from 'node:path'
+import { expectOk, type Node, type RunOptions, run, type Site } from '../../rig/index.ts'
 import type { Version } from '../../rig/old-release.ts'
 
 export const RECORDED: readonly Version[] = ['0.1.0', '0.1.1', '0.1.2', '0.1.3', '0.1.4', '0.1.5']
@@ -83,42 +83,31 @@ export const storedFields = (lists: Lists, version: Version): Lists =>
     })
   )
 
-export class StoredNode {
-  /** What the node sees as `HOME`. */
-  readonly folder: string
-  readonly #program: string
+/** The node sees the directory of its site as `HOME`, so its data directory is the one of a node named `data`. */
+export const addStoredNode = (site: Site): Promise<Node> => site.add('data')
 
-  /** @param program - the `hivemind` of a release */
-  constructor(folder: string, program: string) {
-    this.folder = folder
-    this.#program = program
-  }
+/** Type a command in the namespaces of the node. @param line - words without spaces in them @throws when it fails */
+export async function typeInside(node: Node, line: string, given: RunOptions = {}): Promise<string> {
+  const enter = ['unshare', '--mount', '--net', '--uts', 'sh', '-c', ENTER, dirname(node.dataDir)]
+  const prefix = [...enter, ...(given.prefix ?? [])]
+  const env = { HIVEMIND_DATA_DIR: `${HOME}/data`, ...given.env }
+  return expectOk(await run([...line.split(' '), '--timeout', '60s'], node.hivemind, { ...given, env, prefix })).stdout
+}
 
-  attempt(words: readonly string[], given: RunOptions = {}): Promise<CommandResult> {
-    const prefix = ['unshare', '--mount', '--net', '--uts', 'sh', '-c', ENTER, this.folder, ...(given.prefix ?? [])]
-    const env = { HIVEMIND_DATA_DIR: `${HOME}/data`, ...given.env }
-    return run([...words, '--timeout', '60s'], this.#program, { ...given, env, prefix })
-  }
+/** @param version - the release that has written the data */
+export async function shownLists(node: Node, version: Version): Promise<Lists> {
+  const shown: Record<string, readonly Row[]> = {}
+  for (const line of Object.keys(listsOf(version)))
+    shown[line] = JSON.parse(await typeInside(node, `${line} -o json`)).items
+  return shown
+}
 
-  /** @param line - words without spaces in them */
-  async type(line: string, given?: RunOptions): Promise<string> {
-    return expectOk(await this.attempt(line.split(' '), given)).stdout
-  }
-
-  /** @param version - the release that has written the data */
-  async lists(version: Version): Promise<Lists> {
-    const shown: Record<string, readonly Row[]> = {}
-    for (const line of Object.keys(listsOf(version))) shown[line] = JSON.parse(await this.type(`${line} -o json`)).items
-    return shown
-  }
-
-  /** @param count - of the first entries; by default all */
-  async history(count?: number): Promise<History> {
-    const rows = (await this.type('log export'))
-      .trim()
-      .split('\n')
-      .slice(0, count)
-      .map(line => JSON.parse(line) as Row)
-    return { entries: rows.map(row => pick(row, ENTRY_FIELDS)), last: pick(rows.at(-1) ?? {}, ['hash']) }
-  }
+/** @param count - of the first entries; by default all */
+export async function historyOf(node: Node, count?: number): Promise<History> {
+  const rows = (await typeInside(node, 'log export'))
+    .trim()
+    .split('\n')
+    .slice(0, count)
+    .map(line => JSON.parse(line) as Row)
+  return { entries: rows.map(row => pick(row, ENTRY_FIELDS)), last: pick(rows.at(-1) ?? {}, ['hash']) }
 }
