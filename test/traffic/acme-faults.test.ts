@@ -6,14 +6,14 @@ import type { Harness } from '@hivemind/role/harness'
 import t from 'tap'
 import type { Fault, Pebble } from '../rig/programs/pebble.ts'
 import { until } from '../rig/until.ts'
-import { AcmeCluster, resource, skip } from './acme-cluster.ts'
+import { AcmeHarness, resource, skip } from './acme-harness.ts'
 
 // By default pebble refuses some good nonces, which looks like a request that it has seen before.
 process.env['PEBBLE_WFE_NONCEREJECT'] = '0'
-const cluster = new AcmeCluster()
-const { pebble } = cluster
-t.teardown(async () => await cluster.stop())
-if (skip === false) await cluster.start()
+const acme = new AcmeHarness()
+const { pebble } = acme
+t.teardown(async () => await acme.stop())
+if (skip === false) await acme.start()
 
 const problem = (type: string): object => ({ type: `urn:ietf:params:acme:error:${type}`, detail: type })
 let hosts = 0
@@ -21,7 +21,7 @@ let hosts = 0
 async function order(fault: Pebble['fault']): Promise<Harness> {
   pebble.orders = 0
   pebble.fault = fault
-  return await cluster.hold([resource('route', 'all', { host: `*.shop${++hosts}.hive.example` })])
+  return await acme.hold([resource('route', 'all', { host: `*.shop${++hosts}.hive.example` })])
 }
 
 /** Fail the first request for each of these paths. */

@@ -7,12 +7,12 @@ import type { Harness } from '@hivemind/role/harness'
 import t from 'tap'
 import type { RenewalAnswer } from '../rig/programs/pebble.ts'
 import { until } from '../rig/until.ts'
-import { AcmeCluster, resource, skip } from './acme-cluster.ts'
+import { AcmeHarness, resource, skip } from './acme-harness.ts'
 
-const cluster = new AcmeCluster()
-const { pebble } = cluster
-t.teardown(async () => await cluster.stop())
-if (skip === false) await cluster.start()
+const acme = new AcmeHarness()
+const { pebble } = acme
+t.teardown(async () => await acme.stop())
+if (skip === false) await acme.start()
 t.beforeEach(() => {
   pebble.orders = 0
   pebble.renewalInfo = null
@@ -43,7 +43,7 @@ const when = async (holder: Harness, name: string, holds: (shown: Shown) => bool
   )
 const hasEnded = ({ state }: Shown): boolean => state !== 'waiting' && state !== 'ordering'
 const noTexts = async (name: string): Promise<boolean> =>
-  await until(`the end of ${name}`, async () => (await cluster.texts(name)).length === 0)
+  await until(`the end of ${name}`, async () => (await acme.texts(name)).length === 0)
 
 /** Change all certificates, as if time had passed. */
 const edit = (holder: Harness, fields: object): Harness =>
@@ -56,17 +56,17 @@ const edit = (holder: Harness, fields: object): Harness =>
   })
 
 t.test('a wildcard and its base name are checked through a CNAME, once the name server has both', { skip }, async t => {
-  const holder = await cluster.hold()
+  const holder = await acme.hold()
   const name = '_acme-challenge.good.customer.example'
-  cluster.isNameServerBehind = true
-  const held = pebble.hold(/^\/chalZ/).then(async () => await cluster.texts(name))
+  acme.isNameServerBehind = true
+  const held = pebble.hold(/^\/chalZ/).then(async () => await acme.texts(name))
   await holder.ask('certificate-add', { names: ['*.good.customer.example', 'good.customer.example'] })
   await until('the records', async () => holder.resources[0]?.definition['challenges'])
   const writes = holder.written.length
   await holder.restart().settled()
   await until('the records of the next process', async () => holder.written.length > writes)
-  t.same([await cluster.texts(name), pebble.waiting], [[], 0])
-  cluster.isNameServerBehind = false
+  t.same([await acme.texts(name), pebble.waiting], [[], 0])
+  acme.isNameServerBehind = false
   t.equal((await held).length, 2)
   holder.crash()
   holder.grant()
@@ -77,7 +77,7 @@ t.test('a wildcard and its base name are checked through a CNAME, once the name 
 })
 
 t.test('a missing or wrong CNAME is named, and the CA is not asked', { skip }, async t => {
-  const holder = await cluster.hold()
+  const holder = await acme.hold()
   for (const [label, found] of [
     ['none', 'has no CNAME'],
     ['wrong', 'is a CNAME to elsewhere.customer.example']
@@ -100,14 +100,14 @@ t.test('a route of 0.1.1 for a wildcard whose DNS is elsewhere is only a note', 
   const host = '*.none.customer.example'
   const problem = `${host}: a CA only gives a certificate for a wildcard by DNS-01; order it elsewhere and import it`
   const stored = { names: [host], automatic: true, failures: 40, problem, nextAt: at(HOUR_MS) }
-  const holder = await cluster.hold([resource('route', 'all', { host }), resource('certificate', 'wildcard', stored)])
+  const holder = await acme.hold([resource('route', 'all', { host }), resource('certificate', 'wildcard', stored)])
   await when(holder, host, ({ state }) => state === 'needs DNS')
   t.same([(await holder.problems()).map(({ severity }) => severity), pebble.orders], [['info'], 0])
 })
 
 t.test('a route whose wildcard the CA cannot check gets three orders, and leaves no records', { skip }, async t => {
   const host = '*.hidden.customer.example'
-  const holder = await cluster.hold([resource('route', 'all', { host })])
+  const holder = await acme.hold([resource('route', 'all', { host })])
   for (const count of [1, 2]) {
     await when(holder, host, ({ failures }) => failures === count)
     t.notOk(holder.resources.some(({ definition }) => 'challenges' in definition))
@@ -123,7 +123,7 @@ const HOST = '*.shop.hive.example'
 
 /** @returns a holder with a certificate that was ordered yesterday */
 async function issued(): Promise<Harness> {
-  const holder = await cluster.hold([resource('route', 'all', { host: HOST })])
+  const holder = await acme.hold([resource('route', 'all', { host: HOST })])
   await when(holder, HOST, ({ state }) => state === 'valid')
   await noTexts('_acme-challenge.shop.hive.example')
   await edit(holder, { orderedAt: at(-DAY_MS) }).settled()
@@ -174,7 +174,7 @@ t.test('an order whose predecessor is replaced already is placed without it', { 
 })
 
 t.test('a name gets its own certificate if the CA refuses the other name of a shared one', { skip }, async t => {
-  const holder = await cluster.hold([
+  const holder = await acme.hold([
     resource('certificate', 'shared', {
       names: ['*.hidden.customer.example', HOST],
       fingerprint: 'f',
@@ -227,7 +227,7 @@ t.test('of the certificates of 0.1.1, those of a staging CA are replaced, within
       expiresAt: at(80 * DAY_MS),
       nextAt: at(50 * DAY_MS)
     })
-  const holder = await cluster.hold([
+  const holder = await acme.hold([
     ...['s1', 's2'].map(label => stored(label, '(STAGING) Counterfeit Cashew R10', -DAY_MS)),
     ...Array.from({ length: 99 }, (_, nth) => stored(`good${nth}`, 'R11', -1_000))
   ])

@@ -38,7 +38,6 @@ t.teardown(async () => {
   await stopBalancers(site)
 })
 
-const file = (name: string): string => site.path(name)
 const shows = async (expected: RegExp, ...words: readonly string[]): Promise<boolean> =>
   await until(`${expected} in ${words.join(' ')}`, async () => expected.test(await site.a.run(words, '-o', 'json')))
 
@@ -58,31 +57,31 @@ function startPrograms(): void {
       '-addext',
       'subjectAltName=DNS:shop.test',
       '-keyout',
-      file('shop.crt.key'),
+      site.path('shop.crt.key'),
       '-out',
-      file('shop.crt')
+      site.path('shop.crt')
     ],
     { stdio: 'ignore' }
   )
   writeFileSync(
-    file('haproxy.cfg'),
+    site.path('haproxy.cfg'),
     `defaults
   mode http
   timeout connect 1m
   timeout client 1m
   timeout server 1m
 listen header
-  bind 127.0.0.1:${ports.header} ssl crt ${file('shop.crt')}
+  bind 127.0.0.1:${ports.header} ssl crt ${site.path('shop.crt')}
   option forwardfor
   http-request set-header X-Forwarded-Proto https
   server a 127.0.0.1:${ports.nginx} source ${PROXY}
 listen protocol
-  bind 127.0.0.1:${ports.protocol} ssl crt ${file('shop.crt')}
+  bind 127.0.0.1:${ports.protocol} ssl crt ${site.path('shop.crt')}
   http-request set-header X-Forwarded-Proto https
   server a 127.0.0.1:${ports.nginx} source ${PROXY} send-proxy-v2
 `
   )
-  programs.push(spawn(HAPROXY, ['-db', '-f', file('haproxy.cfg')], { stdio: ['ignore', 'ignore', 'inherit'] }))
+  programs.push(spawn(HAPROXY, ['-db', '-f', site.path('haproxy.cfg')], { stdio: ['ignore', 'ignore', 'inherit'] }))
 }
 
 /** A request of a browser to HAProxy, which claims another address. @param form - makes it a POST */
@@ -93,7 +92,7 @@ async function browse(port: number, more: OutgoingHttpHeaders = {}, form?: URLSe
         host: '127.0.0.1',
         port,
         localAddress: CLIENT,
-        ca: readFileSync(file('shop.crt')),
+        ca: readFileSync(site.path('shop.crt')),
         agent: false,
         method: form === undefined ? 'GET' : 'POST',
         headers: { host: `shop.test:${port}`, 'x-forwarded-for': '192.0.2.1', ...more }

@@ -15,7 +15,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import { Shop } from '../rig/fixtures/shop.ts'
-import { Cleanup, enterOwnNetwork, expectOk, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, until } from '../rig/index.ts'
 import { applyFile, appSite, appStatus, appsUnavailable, balancersOf } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -25,13 +25,11 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
+const site = appSite({ t })
 const folder = dirname(new Shop(site.directory).file)
 const [address = ''] = balancersOf(site)
 const STYLE = 'p { color: red }\n'.repeat(100)
 const ANN = { authorization: `Basic ${btoa('ann:secret')}` }
-t.teardown(() => cleanup.run())
 
 function save(name: string, text: string): string {
   writeFileSync(join(folder, name), text)

@@ -14,15 +14,12 @@ import { expectOk, freePort, Site, until } from '../rig/index.ts'
 
 const skip = !existsSync('/usr/lib/nginx/modules/ngx_http_lua_module.so') && 'needs nginx with its Lua module'
 const address = { a: '127.0.0.1', b: '127.0.0.2' }
-const site = new Site()
+const site = new Site({ t })
 const squatter = createServer()
 t.teardown(async () => {
   squatter.close()
   await site.stopProcesses()
-  await site.stop()
 })
-
-const hivemind = async (line: string) => expectOk(await site.a.try(line))
 
 t.test('updates of balancers', { skip }, async t => {
   await site.init('a')
@@ -37,17 +34,20 @@ t.test('updates of balancers', { skip }, async t => {
     'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=shop.test -addext ' +
     `subjectAltName=DNS:shop.test -keyout ${key} -out ${certificate}`
   execFileSync('openssl', request.split(' '), { stdio: 'ignore' })
-  t.match((await hivemind(`role enable dns --on a --set listen=${listen}`)).stderr, 'begins with clients=local')
-  await hivemind(`role enable nginx --config ${JSON.stringify({ port, httpsPort, address })}`)
-  await hivemind('role enable certificates')
-  await hivemind(`certificate import ${certificate} --key ${key}`)
+  t.match(
+    expectOk(await site.a.try(`role enable dns --on a --set listen=${listen}`)).stderr,
+    'begins with clients=local'
+  )
+  await site.a.run(`role enable nginx --config ${JSON.stringify({ port, httpsPort, address })}`)
+  await site.a.run('role enable certificates')
+  await site.a.run(`certificate import ${certificate} --key ${key}`)
   const resolver = new Resolver()
   resolver.setServers([listen])
   const balancers = async (): Promise<string> => (await resolver.resolve4('web.service.hive.internal')).sort().join()
 
   await t.test('a balancer without HTTPS leaves DNS until an update repairs it', async t => {
     await until('only the good balancer', async () => (await balancers()) === address.a)
-    const { stderr } = await hivemind(`role update nginx --set httpsPort=${await freePort()}`)
+    const { stderr } = expectOk(await site.a.try(`role update nginx --set httpsPort=${await freePort()}`))
     t.match(stderr, `warning: this stops HTTPS on port ${httpsPort} of nginx`)
     await until('both balancers', async () => (await balancers()) === `${address.a},${address.b}`)
   })
@@ -57,7 +57,7 @@ t.test('updates of balancers', { skip }, async t => {
       code: 10,
       stderr: /failed on b, .*the last ones remain.*role update nginx --abort/s
     })
-    await hivemind('role update nginx --abort')
+    await site.a.run('role update nginx --abort')
   })
 
   await t.test('a new critical problem stops the update at the first node', async t => {
@@ -65,10 +65,10 @@ t.test('updates of balancers', { skip }, async t => {
       code: 10,
       stderr: /new problem with role\/nginx: there is no certificate for other\.test/
     })
-    t.equal(JSON.parse((await hivemind('role show nginx -o json')).stdout).item.update.done, 0)
+    t.equal((await site.a.json('role show nginx')).item.update.done, 0)
   })
 
   await t.test('an agent that stops says what ends with it', async t => {
-    t.match((await hivemind('agent stop')).stderr, 'warning: this stops the name server on a')
+    t.match(expectOk(await site.a.try('agent stop')).stderr, 'warning: this stops the name server on a')
   })
 })

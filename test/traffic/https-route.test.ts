@@ -10,22 +10,18 @@ import type { AddressInfo } from 'node:net'
 import t from 'tap'
 import { skip as lacksNginx } from '../../packages/roles/nginx/test/nginx.ts'
 import { get } from '../rig/clients/steady-clients.ts'
-import { expectOk, freePort, Site, until } from '../rig/index.ts'
+import { freePort, Site, until } from '../rig/index.ts'
 import { hasPebble, Pebble } from '../rig/programs/pebble.ts'
 
 const skip = lacksNginx || (!hasPebble && 'needs pebble')
-const site = new Site()
+const site = new Site({ t, timeout: '60s' })
 const pebble = new Pebble(site.directory)
 const server = createServer(({ headers }, answer) => answer.end(`${headers['x-forwarded-proto']} ${headers.host}`))
 t.teardown(async () => {
   server.close().closeAllConnections()
   await site.stopProcesses()
   await pebble.stop()
-  await site.stop()
 })
-
-const hivemind = async (...words: readonly string[]): Promise<unknown> =>
-  expectOk(await site.a.try(words, '--timeout', '60s'))
 
 t.test('a new route is served by HTTPS, to which HTTP redirects', { skip }, async t => {
   const host = '127.0.0.1'
@@ -33,9 +29,9 @@ t.test('a new route is served by HTTPS, to which HTTP redirects', { skip }, asyn
   const httpsPort = await freePort()
   await Promise.all([site.init('a'), pebble.start(port), once(server.listen(0, host), 'listening')])
   const authority = { agreed: true, directory: pebble.url, caFile: pebble.caFile }
-  await hivemind('role', 'enable', 'nginx', '--config', JSON.stringify({ port, httpsPort, address: host }))
-  await hivemind('role', 'enable', 'certificates', '--config', JSON.stringify(authority))
-  await hivemind('route', 'add', 'shop.test', '--to', `http://${host}:${(server.address() as AddressInfo).port}`)
+  await site.a.run('role enable nginx --config', JSON.stringify({ port, httpsPort, address: host }))
+  await site.a.run('role enable certificates --config', JSON.stringify(authority))
+  await site.a.run('route add shop.test --to', `http://${host}:${(server.address() as AddressInfo).port}`)
   const plain = { host, port, headers: { host: 'shop.test' } }
   const secure = { ...plain, port: httpsPort, servername: 'shop.test', ca: await pebble.root() }
   await until('the redirect', async () => /^308 /.test(await get(plain)))

@@ -20,7 +20,7 @@ import { hasPebble, Pebble } from '../rig/programs/pebble.ts'
 const FILES = ['/usr/sbin/nginx', '/usr/lib/nginx/modules/ngx_http_lua_module.so', '/usr/share/lua/5.1/cjson']
 const skip = (!hasPebble || spawnSync('ls', FILES).status !== 0) && 'needs pebble, and nginx with its Lua module'
 
-const site = new Site()
+const site = new Site({ t })
 const pebble = new Pebble(site.directory)
 const successor = new Pebble(mkdtempSync(site.path('ca-')))
 const server = createServer(({ headers }, answer) => answer.end(`${headers['x-forwarded-proto']} ${headers.host}`))
@@ -29,7 +29,6 @@ t.teardown(async () => {
   await site.stopProcesses()
   await pebble.stop()
   await successor.stop()
-  await site.stop()
 })
 
 const ADDRESSES = { a: '127.0.0.1', b: '127.0.0.2' } as const
@@ -39,9 +38,8 @@ let httpsPort = 0
 let root = ''
 
 let via = 'a'
-const hivemind = async (...words: readonly string[]): Promise<string> => await site.node(via).run(words)
 const holderOf = async (role: string): Promise<string> => {
-  const { item } = JSON.parse(await hivemind('role', 'show', role, '-o', 'json')) as Shown
+  const { item } = (await site.node(via).json('role show', role)) as Shown
   return item.holding[0]?.name ?? ''
 }
 
@@ -83,7 +81,7 @@ interface Shown {
 }
 type Row = Readonly<Record<string, string>>
 const certificates = async (): Promise<readonly Row[]> =>
-  (JSON.parse(await hivemind('certificate', 'list', '-o', 'json')) as { readonly item: readonly Row[] }).item
+  ((await site.node(via).json('certificate list')) as { readonly item: readonly Row[] }).item
 /** nginx is only reloaded to change this. */
 const configuration = (node: Balancer): string =>
   readFileSync(join(site.node(node).dataDir, 'roles/nginx/nginx.conf'), 'utf8')
@@ -98,12 +96,12 @@ t.test('HTTPS by ACME', { skip }, async t => {
   const to = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const listen = JSON.stringify({ port, httpsPort, address: ADDRESSES })
   const enable = ['role', 'enable', '--timeout', '60s', '--config'] // A busy machine needs long to load the code.
-  await hivemind(...enable, listen, 'nginx', '--on', 'a,b')
+  await site.node(via).run(enable, listen, 'nginx', '--on', 'a,b')
   const settings = { agreed: true, contact: 'ops@example.com', directory: pebble.url, caFile: pebble.caFile }
-  await hivemind(...enable, JSON.stringify(settings), 'certificates')
+  await site.node(via).run(enable, JSON.stringify(settings), 'certificates')
 
   await t.test('a new route gets a certificate, which both balancers serve', async t => {
-    await hivemind('route', 'add', 'shop.test', '--to', to)
+    await site.node(via).run('route add shop.test --to', to)
     for (const node of ['a', 'b'] as const) {
       const answer = await until(`HTTPS on ${node}`, async () => await ask(node, 'shop.test'))
       t.match(answer, { status: 200, text: 'https shop.test' })
@@ -124,14 +122,14 @@ t.test('HTTPS by ACME', { skip }, async t => {
       if (status !== 200) throw new Error(`status ${status}`)
       return fingerprint !== before
     }
-    await hivemind('certificate', 'renew', 'shop.test')
+    await site.node(via).run('certificate renew shop.test')
     while (!((await isRenewed('a')) && (await isRenewed('b'))));
     t.same([configuration('a'), configuration('b')], loaded)
   })
 
   await t.test('a CA that is away is tried again', async t => {
     await pebble.close()
-    await hivemind('certificate', 'add', 'api.test,www.api.test')
+    await site.node(via).run('certificate add api.test,www.api.test')
     const found = async (): Promise<Row | undefined> => (await certificates()).find(({ name }) => name === 'api.test')
     t.match(await until('the reason', async () => ((await found())?.['problem'] ? await found() : null)), {
       state: 'failed',
@@ -139,7 +137,7 @@ t.test('HTTPS by ACME', { skip }, async t => {
       next: /^20/
     })
     await pebble.open()
-    await hivemind('certificate', 'renew', 'www.api.test')
+    await site.node(via).run('certificate renew www.api.test')
     await until('the certificate', async () => (await found())?.['state'] === 'valid')
     t.match(await until('HTTPS on b', async () => await ask('b', 'www.api.test')), { status: 404 }, 'it has no route')
   })
@@ -151,14 +149,14 @@ t.test('HTTPS by ACME', { skip }, async t => {
     const name = ['-addext', 'subjectAltName=DNS:own.test', '-keyout', key, '-out', cert]
     execFileSync('openssl', [...words, ...name], { stdio: 'ignore' })
     t.match((await site.a.try('certificate import', cert)).stderr, /no private key; add it with --key/)
-    await hivemind('certificate', 'import', cert, '--key', key)
+    await site.node(via).run('certificate import', cert, '--key', key)
     await until('the certificate', async () => await ask('b', 'own.test', '/', readFileSync(cert, 'utf8')))
   })
 
   await t.test('a new holder continues the order of a killed one', async t => {
     const { orders } = pebble
     const held = pebble.hold(/^\/finalize-order/)
-    await hivemind('route', 'add', 'new.test', '--to', to)
+    await site.node(via).run('route add new.test --to', to)
     await held
     const holder = await holderOf('certificates')
     via = holder === 'c' ? 'b' : 'c'
@@ -176,21 +174,20 @@ t.test('HTTPS by ACME', { skip }, async t => {
 
   await t.test('a new CA replaces the certificates of the former one, which are served until then', async t => {
     const listen = { a: nameServer, b: `127.0.0.2:${dnsPort}` }
-    await hivemind(...enable, JSON.stringify({ zone: 'test', listen }), 'dns', '--on', 'a,b')
-    await hivemind('dns', 'set', '*.test', 'A', '127.0.0.1')
+    await site.node(via).run(enable, JSON.stringify({ zone: 'test', listen }), 'dns', '--on', 'a,b')
+    await site.node(via).run('dns set *.test A 127.0.0.1')
     await successor.start(port, nameServer)
     const held = successor.hold(/^\/finalize-order/)
-    await hivemind(
-      'role',
-      'update',
-      'certificates',
-      '--set',
-      `directory=${successor.url}`,
-      '--set',
-      `caFile=${successor.caFile}`,
-      '--set',
-      `resolvers=${nameServer}`
-    )
+    await site
+      .node(via)
+      .run(
+        'role update certificates --set',
+        `directory=${successor.url}`,
+        '--set',
+        `caFile=${successor.caFile}`,
+        '--set',
+        `resolvers=${nameServer}`
+      )
     await held
     t.match(await ask('a', 'shop.test'), { status: 200 })
     successor.release()
@@ -204,9 +201,9 @@ t.test('HTTPS by ACME', { skip }, async t => {
   })
 
   await t.test('a route for a wildcard gets its certificate through our name servers', async t => {
-    await hivemind('dns', 'set', '*.apps.test', 'A', '127.0.0.1')
-    await hivemind('route', 'add', '*.apps.test', '--to', to)
-    await hivemind('route', 'add', 'one.apps.test', '--to', to)
+    await site.node(via).run('dns set *.apps.test A 127.0.0.1')
+    await site.node(via).run('route add *.apps.test --to', to)
+    await site.node(via).run('route add one.apps.test --to', to)
     for (const [node, host] of [
       ['a', 'one.apps.test'],
       ['b', 'any.apps.test']
@@ -229,9 +226,9 @@ t.test('HTTPS by ACME', { skip }, async t => {
   })
 
   await t.test('certificate show names the CNAME that a wildcard outside our zones needs', async t => {
-    await hivemind('certificate', 'add', '*.shop.example,shop.example')
+    await site.node(via).run('certificate add *.shop.example,shop.example')
     const shown = await until('the reason', async () =>
-      /^.*needs DNS.*$/s.exec(await hivemind('certificate', 'show', 'shop.example'))
+      /^.*needs DNS.*$/s.exec(await site.node(via).run('certificate show shop.example'))
     )
     t.match(shown[0], /cnames +_acme-challenge\.shop\.example\. CNAME shop\.example\._acme-challenge\.test\./)
     t.equal(successor.orders, 4)
@@ -239,7 +236,7 @@ t.test('HTTPS by ACME', { skip }, async t => {
 
   await t.test('clients without SNI get the default certificate, also after its renewal', async t => {
     const loaded = configuration('a')
-    await hivemind('role', 'update', 'nginx', '--set', 'defaultCertificate=shop.test')
+    await site.node(via).run('role update nginx --set defaultCertificate=shop.test')
     const isDefault = async (): Promise<string | false> => {
       const { fingerprint } = await ask('a', 'shop.test')
       const socket = connect({ host: ADDRESSES.a, port: httpsPort, rejectUnauthorized: false })
@@ -249,7 +246,7 @@ t.test('HTTPS by ACME', { skip }, async t => {
       return fingerprint256 === fingerprint && fingerprint
     }
     const before = await until('the default certificate', isDefault)
-    await hivemind('certificate', 'renew', 'shop.test')
+    await site.node(via).run('certificate renew shop.test')
     await until('its successor', async () => ![false, before].includes(await isDefault()))
     t.equal(configuration('a'), loaded)
   })

@@ -30,7 +30,6 @@ const SECURE_PORT = 9_002
 const CLOSED_PORT = 9_003
 
 const site = new Site()
-const inFleet = (name: string): string => site.path(name)
 const home = (file = ''): string => join(site.a.dataDir, 'roles/nginx', file)
 const master = (): number => Number(readFileSync(home(FILES.pid), 'utf8'))
 
@@ -126,7 +125,7 @@ async function listen(t: Test, server: Server, port: number): Promise<void> {
 }
 
 function isolate(): void {
-  const layers = inFleet('layers')
+  const layers = site.path('layers')
   mkdirSync(layers)
   runSystem('mount', '-t', 'tmpfs', 'tmpfs', layers)
   for (const name of ['upper', 'work']) mkdirSync(join(layers, name))
@@ -167,7 +166,7 @@ const shop = createServer((asked, answer) => asked.resume().on('end', () => answ
 t.test('a node has a route', { skip, bail: true }, async () => {
   isolate()
   await once(shop.listen(SHOP_PORT, '127.0.0.1'), 'listening')
-  const pem = inFleet('shop.pem')
+  const pem = site.path('shop.pem')
   runSystem(
     'openssl',
     ...(
@@ -246,7 +245,7 @@ t.test('a disk with too little room for an upload is named', { skip }, async t =
 })
 
 t.test('a dead name server, a closed port and a wrong certificate of a server are named', { skip }, async t => {
-  const pem = readFileSync(inFleet('shop.pem'))
+  const pem = readFileSync(site.path('shop.pem'))
   await listen(
     t,
     createSecureServer({ key: pem, cert: pem }, (_, answer) => answer.end()),

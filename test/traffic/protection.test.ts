@@ -11,7 +11,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
 import { get } from '../rig/clients/load.ts'
 import { Shop } from '../rig/fixtures/shop.ts'
-import { Cleanup, enterOwnNetwork, expectOk } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk } from '../rig/index.ts'
 import { applyFile, appSite, appsUnavailable, balancersOf } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -21,8 +21,7 @@ if (skip !== false) {
 }
 enterOwnNetwork()
 
-const cleanup = new Cleanup()
-const site = appSite({ cleanup })
+const site = appSite({ t })
 const { file } = new Shop(site.directory)
 const [address = ''] = balancersOf(site)
 const PAGE = '/cgi-bin/about'
@@ -34,7 +33,6 @@ const strangers = ['a.test', 'b.test', 'c.test'].map(async host => {
 t.teardown(async () => {
   isOver = true
   await Promise.all(strangers)
-  cleanup.run()
 })
 
 function save(name: string, text: string): string {

@@ -17,15 +17,13 @@ t.teardown(async () => {
   await stopBalancers(site)
 })
 
-const file = (name: string): string => site.path(name)
-
 /** It notes the node of each test that it gets. @returns its directory */
 function writeRole(version: string, status: number): string {
-  mkdirSync(file(version))
-  writeFileSync(file(`${version}.status`), String(status))
-  writeFileSync(file(`${version}.tests`), '')
+  mkdirSync(site.path(version))
+  site.write(`${version}.status`, String(status))
+  site.write(`${version}.tests`, '')
   writeFileSync(
-    file(`${version}/index.ts`),
+    site.path(`${version}/index.ts`),
     `import { once } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -34,8 +32,8 @@ import { z } from 'zod'
 
 let node = ''
 const server = createServer(({ url }, answer) => {
-  if (url === '/healthz') appendFileSync('${file(version)}.tests', node)
-  answer.writeHead(Number(readFileSync('${file(version)}.status', 'utf8')) || 503).end(node + ' ${version}')
+  if (url === '/healthz') appendFileSync('${site.path(version)}.tests', node)
+  answer.writeHead(Number(readFileSync('${site.path(version)}.status', 'utf8')) || 503).end(node + ' ${version}')
 })
 
 export const role = defineRole({
@@ -50,10 +48,10 @@ export const role = defineRole({
 })
 `
   )
-  return file(version)
+  return site.path(version)
 }
 
-const testsAt = (version: string): string => readFileSync(file(`${version}.tests`), 'utf8')
+const testsAt = (version: string): string => readFileSync(site.path(`${version}.tests`), 'utf8')
 const shop = async () => (await site.a.client.call('role-show', { params: { name: 'shop' } })).item
 
 async function servedBy(balancers: readonly Balancer[], version: string): Promise<void> {
@@ -85,12 +83,12 @@ t.test('updates of a role whose route has a test', { skip }, async t => {
   await t.test('after a repair it is resumed, and the next node waits for an instance that starts', async t => {
     const port = `port=${await freePort()}`
     t.equal((await site.a.try('role update shop', writeRole('1.2.0', 500), '--set', port)).code, 10)
-    writeFileSync(file('1.2.0.status'), '503')
+    site.write('1.2.0.status', '503')
     const before = testsAt('1.2.0').length
     await site.a.run('role update shop --resume --detach')
     await until('more tests than a wrong answer gets', async () => testsAt('1.2.0').length > before + 12)
     t.match((await shop()).update, { turn: 'a', done: 0, failed: null })
-    writeFileSync(file('1.2.0.status'), '200')
+    site.write('1.2.0.status', '200')
     await until('the end of the turn of a', async () => (await shop()).update?.turn !== 'a')
     for (const { agent } of balancers) {
       const query = { input: JSON.stringify({ url: 'http://shop.test' }) }

@@ -30,11 +30,7 @@ t.teardown(async () => {
   await stopBalancers(site)
 })
 
-/** Run a command, with words that have no spaces and others. */
-const on = async (node: string, line: string, ...more: readonly string[]): Promise<string> =>
-  await site.node(node).run(line, ...more)
-const hivemind = async (line: string, ...more: readonly string[]): Promise<string> => await on('a', line, ...more)
-const shown = async (route: string) => JSON.parse(await hivemind(`route show ${route} -o json`)).item
+const shown = async (route: string) => (await site.a.json(`route show ${route}`)).item
 
 async function serve(handler: RequestListener): Promise<{ readonly server: Server; readonly port: number }> {
   const server = createServer(handler).listen(0, '127.0.0.1')
@@ -65,7 +61,7 @@ const hasProblem = async (type: string, meanwhile: () => Promise<unknown> = asyn
 async function readRouteStatus(name: string): Promise<RouteStatus> {
   const [row, { items }] = await Promise.all(
     [`resource show route/${name}`, `role facts ${ROUTE_GROUPS.name}`].map(async line =>
-      JSON.parse(await hivemind(`${line} -o json`))
+      JSON.parse(await site.a.run(`${line} -o json`))
     )
   )
   const members = [{ id: 'a', name: 'a', reachable: true, publishes: [ROUTE_GROUPS.name] }]
@@ -101,31 +97,31 @@ function startClients(host: string): () => Promise<ReadonlySet<string>> {
 t.test('applications behind routes', { skip }, async t => {
   await site.init()
   await site.join('b', 'a')
-  await hivemind('role enable host')
-  await hivemind(`role enable nginx --on a --set port=${port} --set address=127.0.0.1`)
+  await site.a.run('role enable host')
+  await site.a.run(`role enable nginx --on a --set port=${port} --set address=127.0.0.1`)
   const echo = await serve(({ headers }, answer) => answer.setHeader('x-powered-by', 'x').end(JSON.stringify(headers)))
   const to = `http://127.0.0.1:${echo.port}`
 
   await t.test('an application may have the name of the balancers, also on their node', async t => {
-    await hivemind('route add web.test --to service:web')
+    await site.a.run('route add web.test --to service:web')
     await answer(503, 'web.test')
-    await until('the offer', async () => (await hivemind('role facts nginx -o json')).includes('hivemind-balancer'))
+    await until('the offer', async () => (await site.a.run('role facts nginx -o json')).includes('hivemind-balancer'))
     t.same((await shown('web.test')).instances, [])
-    await hivemind(`service register web --port ${echo.port} --address 127.0.0.1`)
+    await site.a.run(`service register web --port ${echo.port} --address 127.0.0.1`)
     await answer(200, 'web.test')
-    await hivemind(
+    await site.a.run(
       'role update nginx --set trustedProxies=192.0.2.0/24,127.0.0.0/8,2001:db8::/32',
       '--set',
       `sockets=${sockets}`
     )
     t.match((await shown('web.test')).instances, [{ port: echo.port }], 'the role has started beside it')
-    await hivemind('service deregister web')
+    await site.a.run('service deregister web')
     await answer(503, 'web.test')
-    t.match(await hivemind('role facts nginx -o json'), 'hivemind-balancer', 'it is in DNS again')
+    t.match(await site.a.run('role facts nginx -o json'), 'hivemind-balancer', 'it is in DNS again')
   })
 
   await t.test('headers are set, listed with commas, and cleared', async t => {
-    await hivemind(
+    await site.a.run(
       `route add shop.test --to ${to}`,
       '--request-header',
       'X-List: a, b',
@@ -150,7 +146,7 @@ t.test('applications behind routes', { skip }, async t => {
       [headers['cache-control'], headers['x-powered-by'], headers['strict-transport-security']],
       ['no-store, private', undefined, 'max-age=31536000; includeSubDomains']
     )
-    const removed = await hivemind(
+    const removed = await site.a.run(
       'route change shop.test',
       '--request-header',
       '',
@@ -171,8 +167,8 @@ t.test('applications behind routes', { skip }, async t => {
     const path = join(sockets, 'web.sock')
     servers.push(createServer((_, answer) => answer.end('socket')).listen({ path, writableAll: true }))
     chmodSync(sockets, 0o711)
-    await hivemind('route add www.shop.test --to redirect:https://shop.test')
-    await hivemind(`route add socket.test --to unix:${path}`)
+    await site.a.run('route add www.shop.test --to redirect:https://shop.test')
+    await site.a.run(`route add socket.test --to unix:${path}`)
     t.equal((await answer(308, 'www.shop.test', {}, '/a?b=c')).headers.location, 'https://shop.test/a?b=c')
     t.equal((await answer(200, 'socket.test')).text, 'socket')
   })
@@ -180,16 +176,16 @@ t.test('applications behind routes', { skip }, async t => {
   await t.test('a route admits some networks, and users of a secret', async t => {
     const file = site.path('users.txt')
     writeFileSync(file, `ann:${execFileSync('openssl', ['passwd', '-6', 'open'])}`)
-    await hivemind(`secret set nginx.staff --roles nginx --file ${file}`)
-    await hivemind(`route add admin.test --to ${to} --auth nginx.staff --allow 10.0.0.0/8,2001:db8::/32`)
+    await site.a.run(`secret set nginx.staff --roles nginx --file ${file}`)
+    await site.a.run(`route add admin.test --to ${to} --auth nginx.staff --allow 10.0.0.0/8,2001:db8::/32`)
     const office = { 'x-forwarded-for': '10.1.2.3' }
     const ann = { authorization: `Basic ${btoa('ann:open')}` }
     await answer(200, 'admin.test', { ...office, ...ann })
     await endOfReload(site.a)
     t.same([(await ask('admin.test', office)).status, (await ask('admin.test', ann)).status], [401, 403])
-    await hivemind('route change admin.test --allow', '')
+    await site.a.run('route change admin.test --allow', '')
     await answer(200, 'admin.test', ann)
-    await hivemind('secret remove nginx.staff')
+    await site.a.run('secret remove nginx.staff')
     await answer(403, 'admin.test', ann)
   })
 
@@ -197,22 +193,22 @@ t.test('applications behind routes', { skip }, async t => {
     const file = site.path('team.txt')
     const setRounds = async (rounds: number): Promise<void> => {
       writeFileSync(file, `ann:${execFileSync('openssl', ['passwd', '-6', '-salt', `rounds=${rounds}$salt`, 'open'])}`)
-      await hivemind(`secret set nginx.team --roles nginx --file ${file}`)
+      await site.a.run(`secret set nginx.team --roles nginx --file ${file}`)
     }
     const add = `route add team.test --to ${to} --auth nginx.team`
     await setRounds(50_001)
     t.match((await site.a.try(add)).stderr, /user number 1 is so costly/)
     await setRounds(50_000)
-    await hivemind(add)
+    await site.a.run(add)
     await setRounds(50_001)
     t.match(await hasProblem('costly-hash'), { object: 'route/team.test', cause: /1 can log in only slowly/ })
-    await hivemind('route change team.test --compress on')
+    await site.a.run('route change team.test --compress on')
     await answer(200, 'team.test', { authorization: `Basic ${btoa('ann:open')}` })
   })
 
   await t.test('a removed secret and an ejected instance are problems', async t => {
     const broken = await serve((_, answer) => answer.writeHead(500).end())
-    await hivemind(`route add flaky.test --to ${to},http://127.0.0.1:${broken.port}`)
+    await site.a.run(`route add flaky.test --to ${to},http://127.0.0.1:${broken.port}`)
     const requests = async () => await Promise.all(Array.from({ length: 50 }, async () => await ask('flaky.test')))
     t.match(await hasProblem('instance-ejected', requests), { object: 'route/flaky.test', cause: String(broken.port) })
     t.match(await hasProblem('auth-secret'), { object: 'secret/nginx.staff', cause: /admit nobody/ })
@@ -222,14 +218,14 @@ t.test('applications behind routes', { skip }, async t => {
     let status = 500
     const old = await serve((_, answer) => setTimeout(() => answer.end('old'), 20))
     const next = await serve(({ url }, answer) => answer.writeHead(url === '/up' ? status : 200).end('new'))
-    await on('a', `service register store --port ${old.port} --address 127.0.0.1`)
-    await on('b', `service register store --port ${next.port} --address 127.0.0.1 --tags canary`)
+    await site.a.run(`service register store --port ${old.port} --address 127.0.0.1`)
+    await site.b.run(`service register store --port ${next.port} --address 127.0.0.1 --tags canary`)
     const tcpPort = await freePort()
     const routes = { store: { host: 'store.test', test: 'GET /up' }, plain: { host: `tcp:${tcpPort}` } }
     const admit = async (verb: string, node: string): Promise<void> => {
       const groups = ['a', 'b'].map(name => ({ name, weight: name === node ? 1 : 0, instances: [name] }))
       for (const [name, fields] of Object.entries(routes))
-        await hivemind(`resource ${verb}${name} -d`, JSON.stringify({ ...fields, to: ['service:store'], groups }))
+        await site.a.run(`resource ${verb}${name} -d`, JSON.stringify({ ...fields, to: ['service:store'], groups }))
     }
     const reaches = async (route: string, name: string, state: string, open = 0) =>
       await until(`${name} is ${state} at ${route}`, async () => {
@@ -258,33 +254,35 @@ t.test('applications behind routes', { skip }, async t => {
     const { group } = await reaches('store', 'b', 'serving')
     t.same(await stop(), new Set(['old', 'new']))
     t.ok(group('a').requests > 0 && group('b').requests > 0 && group('a').errors + group('b').errors === 0)
-    await hivemind('route remove plain')
-    await hivemind('route change store --weights canary=1,*=0')
+    await site.a.run('route remove plain')
+    await site.a.run('route change store --weights canary=1,*=0')
     t.match((await shown('store')).instances, [{ node: 'b', group: 'canary' }])
     await until('the group', async () =>
-      /drawn by weight.*"group": ?"canary"/s.test(await hivemind('route test store.test -o json'))
+      /drawn by weight.*"group": ?"canary"/s.test(await site.a.run('route test store.test -o json'))
     )
-    await hivemind('route change store --weights', '')
+    await site.a.run('route change store --weights', '')
     t.equal((await shown('store')).groups, undefined)
-    await hivemind('route remove store')
+    await site.a.run('route remove store')
   })
 
   await t.test('an instance stays while only its agent is away, and goes with its application', async t => {
     const application = await serve((_, answer) => answer.end('far'))
-    await on('b', `service register far --port ${application.port} --address 127.0.0.1 --check tcp:${application.port}`)
-    await hivemind('route add far.test --to service:far')
+    await site.b.run(
+      `service register far --port ${application.port} --address 127.0.0.1 --check tcp:${application.port}`
+    )
+    await site.a.run('route add far.test --to service:far')
     await answer(200, 'far.test')
     await endOfReload(site.a)
     const statuses = new Set<number | undefined>()
     const watching = async (what: string, look: () => Promise<boolean>): Promise<void> =>
       void (await until(what, async () => statuses.add((await ask('far.test')).status).size > 0 && (await look())))
     const hasLogged = (type: string) => async (): Promise<boolean> =>
-      (await hivemind('log tail -o json')).includes(type)
-    await on('b', 'agent stop')
+      (await site.a.run('log tail -o json')).includes(type)
+    await site.b.run('agent stop')
     await watching('the verdict', hasLogged('member-failed'))
     const started = site.b.start()
     await watching('its return', hasLogged('member-returned'))
-    await watching('the check', async () => (await on('b', 'service list')).includes('passing'))
+    await watching('the check', async () => (await site.b.run('service list')).includes('passing'))
     await started
     await site.b.kill()
     t.same(statuses, new Set([200]))

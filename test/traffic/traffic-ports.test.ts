@@ -47,7 +47,7 @@ t.teardown(async () => {
 })
 
 const refusal = async (line: string): Promise<string> => (await site.a.try(line)).stderr
-const item = async (line: string) => JSON.parse(await site.a.run(`${line} -o json`)).item
+const item = async (line: string) => (await site.a.json(`${line}`)).item
 const set = async (settings: object): Promise<void> => {
   const all = { port: 8_080, tcpPermitted: [LOCAL_DATABASE], ...settings }
   await site.a.run(`role update nginx --config ${JSON.stringify(all)}`)

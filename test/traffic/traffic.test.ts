@@ -27,7 +27,7 @@ t.teardown(async () => {
 
 type Rows = ReadonlyArray<Readonly<Record<string, unknown>>>
 const rowsOf = async (...words: readonly string[]): Promise<Rows> =>
-  (JSON.parse(await site.a.run(words, '-o', 'json')) as { readonly item: Rows }).item
+  ((await site.a.json(words)) as { readonly item: Rows }).item
 
 type Handler = (asked: IncomingMessage, answer: ServerResponse) => void
 /** A web server that answers with its name. */
@@ -160,7 +160,7 @@ t.test('web traffic', { skip }, async t => {
     )
     await until(
       'its unique key',
-      async () => (JSON.parse(await site.a.run('route show good -o json')) as { item: { key: string } }).item.key !== ''
+      async () => ((await site.a.json('route show good')) as { item: { key: string } }).item.key !== ''
     )
   })
 
@@ -237,7 +237,7 @@ t.test('web traffic', { skip }, async t => {
       const answers = await both('cached.test')
       return answers.every(({ headers }) => headers['x-cache'] === 'HIT') && answers
     })
-    t.match(JSON.parse(await site.a.run('route purge cached.test -o json')), {
+    t.match(await site.a.json('route purge cached.test'), {
       item: { routes: ['cached.test'], balancers: ['a', 'b'], missing: { length: 0 } }
     })
     for (const [at, { text, headers }] of (await both('cached.test')).entries()) {

@@ -66,7 +66,7 @@ export const resource = (kind: string, name: string, definition: object): Resour
   version: 1
 })
 
-export class AcmeCluster {
+export class AcmeHarness {
   readonly #directory = mkdtempSync(join(tmpdir(), 'hm-acme-'))
   readonly pebble = new Pebble(this.#directory)
   /** While it is set, the name server learns of no changes. */
