@@ -13,17 +13,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
 import type { Instructions } from '../../packages/roles/ssh-proxy/src/ssh-proxy/discovery/connection.ts'
-import { Network } from '../rig/hosts/network.ts'
-import {
-  Cleanup,
-  enterOwnNetwork,
-  expectOk,
-  networkUnavailable,
-  runSystem,
-  Site,
-  unavailable,
-  until
-} from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, networkUnavailable, runSystem, Site, unavailable, until } from '../rig/index.ts'
 
 const skip = networkUnavailable() || unavailable('sshd', 'ssh')
 if (skip !== false) {
@@ -33,9 +23,12 @@ if (skip !== false) {
 enterOwnNetwork({ hidesMounts: true })
 
 const NAME = 'ssh-proxy.service.hive.test'
-const cleanup = new Cleanup()
-const network = new Network(cleanup, ['a', 'b', 'customer'], 'customer', [{ hosts: ['b'] }])
-const site = new Site({ each: name => ({ address: network.address(name), prefix: network.prefix(name) }) })
+const site = new Site({
+  t,
+  timeout: '60s',
+  network: { hosts: ['a', 'b', 'customer'], own: 'customer', routers: [{ hosts: ['b'] }] }
+})
+const { network } = site
 const home = site.path('home')
 mkdirSync(join(home, '.ssh'), { recursive: true })
 runSystem('sh', '-ec', 'cp -a /etc "$0"; mount --bind "$0" /etc', site.path('etc'))
@@ -45,12 +38,9 @@ writeFileSync(join(home, '.ssh/config'), 'StrictHostKeyChecking yes\nBatchMode y
 t.teardown(async () => {
   await site.stopProcesses()
   runSystem('umount', '--lazy', '/etc')
-  await site.stop()
-  cleanup.run()
 })
 
-const hivemind = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
-const shown = async (): Promise<Instructions> => JSON.parse(await hivemind('user', 'show', 'ada', '--json')).item
+const shown = async (): Promise<Instructions> => JSON.parse(await site.a.run('user show ada --json')).item
 const natProblem = async (): Promise<string> =>
   /^.*proxy-behind-nat.*$/m.exec((await site.a.try('problems')).stdout)?.[0] ?? ''
 
@@ -63,7 +53,7 @@ const offers = async (node: string): Promise<unknown> =>
  * Do what the text of `user show` says, and call `use` with the first bytes of the target, which is the proxy's port.
  */
 async function follow(use: (greeting: string) => Promise<void> | void): Promise<void> {
-  const text = await hivemind('user', 'show', 'ada')
+  const text = await site.a.run('user show ada')
   writeFileSync(join(home, '.ssh/known_hosts'), text.match(/\[\S+\]:2222 .*/g)?.join('\n') ?? '')
   const command = /command +(.*)/.exec(text)?.[1] ?? ''
   const ssh = spawn('sh', ['-c', `exec ${command}`], { stdio: ['ignore', 'ignore', 'inherit'] })
@@ -84,11 +74,11 @@ async function follow(use: (greeting: string) => Promise<void> | void): Promise<
 
 await site.init('a')
 await site.join('b', 'a')
-await hivemind('role', 'enable', 'dns', '--on', 'a', '--config', '{"zone":"hive.test"}')
-await hivemind('role', 'enable', 'ssh-proxy', '--config', '{"targets":["127.0.0.1:2222"],"capacity":1}')
+await site.a.run('role enable dns --on a --config {"zone":"hive.test"}')
+await site.a.run('role enable ssh-proxy --config {"targets":["127.0.0.1:2222"],"capacity":1}')
 runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', join(home, '.ssh/id_ed25519'))
-await hivemind('user', 'add', 'ada', readFileSync(join(home, '.ssh/id_ed25519.pub'), 'utf8'))
-await until('the user on both proxies', async () => (await hivemind('user', 'sync')).match(/ synced /g)?.length === 2)
+await site.a.run('user add ada', readFileSync(join(home, '.ssh/id_ed25519.pub'), 'utf8'))
+await until('the user on both proxies', async () => (await site.a.run('user sync')).match(/ synced /g)?.length === 2)
 
 await t.test('DNS offers the public proxy, although it votes, and even when it is full', async t => {
   t.match(await until(async () => (await natProblem()) || null), /^info +node\/b /)
@@ -125,12 +115,12 @@ await t.test('it gives the name once that resolves, with the keys of all proxies
 })
 
 await t.test('a proxy behind NAT is the last resort, with a warning that its remedy ends', async t => {
-  await hivemind('role', 'update', 'ssh-proxy', '--on', 'b', '--yes')
+  await site.a.run('role update ssh-proxy --on b --yes')
   await offers('b')
   await until('the warning', async () => (await natProblem()).startsWith('warning'))
   t.match((await site.a.try('status')).stdout, 'WARNING')
   t.match((await shown()).notes.join(), 'b is behind NAT')
   const [, remedy = ''] = /hivemind (role update .*)/.exec((await site.a.try('problems')).stdout) ?? []
-  await hivemind(...remedy.split(' '))
+  await site.a.run(remedy)
   await until('the end of the warning', async () => (await natProblem()).startsWith('info'))
 })

@@ -13,8 +13,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import type { Connection, ListenerState } from '../../packages/roles/ssh-proxy/src/ssh-proxy/sessions.ts'
 import { Client, serveEcho } from '../rig/clients/ssh-clients.ts'
-import { Network } from '../rig/hosts/network.ts'
-import { Cleanup, enterOwnNetwork, networkUnavailable, runSystem, Site, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, networkUnavailable, runSystem, Site, unavailable, until } from '../rig/index.ts'
 
 const skip = networkUnavailable() || unavailable('sshd', 'ssh', 'tc')
 if (skip !== false) {
@@ -26,21 +25,21 @@ enterOwnNetwork({ hidesMounts: true })
 const USERS = ['ada', 'bob', 'cyd', 'dan', 'eve', 'fay', 'gus', 'hal']
 const REFUSAL = 'Access refused: a user may have 1 session on this proxy.'
 const PAM_FILE = '/etc/pam.d/hm-sshd-shared'
-const cleanup = new Cleanup()
-const network = new Network(cleanup, ['proxy', 'desk', 'train', 'modem', 'laptop'], 'proxy', [{ hosts: ['laptop'] }])
-const site = new Site()
-const pathOf = (name: string): string => site.path(name)
-runSystem('sh', '-ec', 'cp -a /etc "$0"; mount --bind "$0" /etc', pathOf('etc'))
+const site = new Site({
+  t,
+  timeout: '60s',
+  network: { hosts: ['proxy', 'desk', 'train', 'modem', 'laptop'], own: 'proxy', routers: [{ hosts: ['laptop'] }] },
+  each: () => ({ host: 'proxy', address: '127.0.0.1:7400' })
+})
+const { network } = site
+runSystem('sh', '-ec', 'cp -a /etc "$0"; mount --bind "$0" /etc', site.path('etc'))
 const clients: Client[] = []
 t.teardown(async () => {
   for (const { child } of clients) child.kill('SIGKILL')
-  await site.a.try('agent stop --processes')
+  await site.stopProcesses()
   runSystem('umount', '--lazy', '/etc')
-  await site.stop()
-  cleanup.run()
 })
 
-const hivemind = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
 const roleFile = (name: string): string => join(site.a.dataDir, 'roles', 'ssh-proxy', name)
 const read = (name: string): string => readFileSync(roleFile(name), 'utf8')
 const state = (): ListenerState => JSON.parse(read('connections.json'))
@@ -71,20 +70,14 @@ const ECHO = `127.0.0.1:${(await serveEcho()).port}`
 const FLOOD = `127.0.0.1:${(flood.address() as AddressInfo).port}`
 
 await site.init()
-await hivemind(
-  'role',
-  'enable',
-  'ssh-proxy',
-  '--config',
-  JSON.stringify({ targets: [ECHO, FLOOD], sessionsPerUser: 1 })
-)
-for (const user of USERS) runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-C', user, '-f', pathOf(user))
-writeFileSync(pathOf('keys'), USERS.map(user => readFileSync(pathOf(`${user}.pub`), 'utf8')).join(''))
-await hivemind('user', 'import', pathOf('keys'))
-await until('the users on the proxy', async () => / synced /.test(await hivemind('user', 'sync')))
+await site.a.run('role enable ssh-proxy --config', JSON.stringify({ targets: [ECHO, FLOOD], sessionsPerUser: 1 }))
+for (const user of USERS) runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-C', user, '-f', site.path(user))
+site.write('keys', USERS.map(user => readFileSync(site.path(`${user}.pub`), 'utf8')).join(''))
+await site.a.run('user import', site.path('keys'))
+await until('the users on the proxy', async () => / synced /.test(await site.a.run('user sync')))
 
 function ssh(key: string, host: string, to = ECHO): Client {
-  const login = ['-i', pathOf(key), '-p', '2222', '-W', to, `nobody@${network.ip('proxy')}`]
+  const login = ['-i', site.path(key), '-p', '2222', '-W', to, `nobody@${network.ip('proxy')}`]
   const client = new Client(login, network.prefix(host))
   clients.push(client)
   return client
@@ -113,7 +106,7 @@ async function download(user: string, host: string): Promise<Client> {
 
 /** Have sshd log a login, with the text of an SSH_MSG_DISCONNECT (RFC 4253 6 and 11.1) before the key exchange. */
 async function forgeLogin(user: string): Promise<void> {
-  const [, fingerprint] = runSystem('ssh-keygen', '-lf', pathOf(user)).split(' ')
+  const [, fingerprint] = runSystem('ssh-keygen', '-lf', site.path(user)).split(' ')
   const text = Buffer.from(`\nAccepted publickey for nobody ssh2: ED25519 ${fingerprint}\n`)
   const number = (value: number): Buffer => Buffer.from(Uint32Array.of(value).buffer).reverse()
   const payload = Buffer.concat([Buffer.of(1), number(11), number(text.length), text, number(0)])
@@ -135,7 +128,7 @@ network.cut([
 const outage = delay(60_000).then(() => network.cut([]))
 
 await t.test('a public key alone is no login, and neither is a line in the log of sshd', async t => {
-  copyFileSync(pathOf('dan.pub'), pathOf('stolen.pub'))
+  copyFileSync(site.path('dan.pub'), site.path('stolen.pub'))
   t.match(await attempt('stolen.pub', 'desk'), 'Permission denied (publickey)')
   const rules = readFileSync(PAM_FILE)
   writeFileSync(PAM_FILE, 'account required pam_permit.so\nsession required pam_permit.so\n')
@@ -159,7 +152,7 @@ await t.test('a client with a new address gets in at its first attempt, whether 
   t.strictSame(await Promise.all(['fay', 'gus'].map(user => attempt(user, 'laptop'))), ['in', 'in'])
   await until('one session each', () => pidsOf('fay').length === 1 && pidsOf('gus').length === 1)
   const reason = `of fay: its client does not answer, and the user has logged in from ${network.publicIp('laptop')}`
-  await until('the reason in the log', async () => (await hivemind('role', 'logs', 'ssh-proxy')).includes(reason))
+  await until('the reason in the log', async () => (await site.a.run('role logs ssh-proxy')).includes(reason))
 })
 
 await t.test('a live session keeps a second login out, however idle, slow or stalled it is', async t => {
@@ -184,7 +177,7 @@ await t.test('a live session keeps a second login out, however idle, slow or sta
   await until('the end of the probes', () => /timer:\(keepalive,\d+min/.test(socketOf('ada')))
   const line = `${network.publicIp('laptop')}: user ada: a user may have 1 session on this proxy`
   t.match(read('logins.log'), `refused ${line}\n`)
-  await until('the refusal in the log', async () => (await hivemind('role', 'logs', 'ssh-proxy')).includes(line))
+  await until('the refusal in the log', async () => (await site.a.run('role logs ssh-proxy')).includes(line))
   for (const { child } of [slow, stalled]) child.kill('SIGKILL')
 })
 
@@ -204,10 +197,10 @@ await t.test('the same holds for the sessions that the listener of an earlier re
   await logIn('hal', 'laptop')
   const earlier = state()
   writeFileSync(roleFile('connections.json'), JSON.stringify({ ...earlier, version: 5 }))
-  await hivemind('user', 'remove', 'bob')
+  await site.a.run('user remove bob')
   await until(
     'a new listener',
-    async () => state().pid !== earlier.pid && / synced /.test(await hivemind('user', 'sync'))
+    async () => state().pid !== earlier.pid && / synced /.test(await site.a.run('user sync'))
   )
   t.match(await attempt('hal', 'desk'), REFUSAL)
   network.renumberRouter('laptop')

@@ -13,13 +13,9 @@ import { freePort, Site, until } from '../rig/index.ts'
 
 const skip = !['/usr/sbin/sshd', '/usr/bin/ssh'].every(path => existsSync(path)) && 'needs sshd and ssh'
 const account = process.getuid?.() === 0 ? 'nobody' : userInfo().username
-const site = new Site()
-t.teardown(async () => {
-  await site.stopProcesses()
-  await site.stop()
-})
+const site = new Site({ t, timeout: '60s' })
+t.teardown(async () => await site.stopProcesses())
 
-const hivemind = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
 const keyOf = (user: string): string => site.path(`${user}.key`)
 
 t.test('a user reaches the target through the proxy, and a stranger does not', { skip }, async t => {
@@ -28,11 +24,11 @@ t.test('a user reaches the target through the proxy, and a stranger does not', {
   const port = await freePort()
   const target = `127.0.0.1:${echo.port}`
   const settings = { port, address: '127.0.0.1', targets: [target] }
-  await hivemind('role', 'enable', 'ssh-proxy', '--on', 'a', '--config', JSON.stringify(settings))
+  await site.a.run('role enable ssh-proxy --on a --config', JSON.stringify(settings))
   for (const user of ['ada', 'eve']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', keyOf(user)])
-  await until('the role accounts', async () => await hivemind('user', 'list', '-o', 'json'))
-  await hivemind('user', 'add', 'ada', readFileSync(`${keyOf('ada')}.pub`, 'utf8'))
-  await until('the user on the proxy', async () => /"state": ?"synced"/.test(await hivemind('user', 'sync', '--json')))
+  await until('the role accounts', async () => await site.a.run('user list -o json'))
+  await site.a.run('user add ada', readFileSync(`${keyOf('ada')}.pub`, 'utf8'))
+  await until('the user on the proxy', async () => /"state": ?"synced"/.test(await site.a.run('user sync --json')))
   const connect = (user: string): Client =>
     new Client(['-i', keyOf(user), '-p', String(port), '-W', target, `${account}@127.0.0.1`])
 

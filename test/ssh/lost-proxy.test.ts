@@ -70,13 +70,13 @@ t.test('two proxies and one voter', { skip }, async t => {
     t.notOk(await send('eve', 'b', 1), 'the command has waited for the proxies')
     await hivemind('user', 'enable', 'eve')
     await synced()
-    process.kill(site.b.pid, 'SIGSTOP')
+    site.b.freeze()
     try {
       const said = await hivemind('user', 'disable', 'eve')
       t.same(said.match(/proxy \S+(?= .* may still admit eve)/g), ['proxy b'], said)
       t.same([await send('eve', 'b', 1), await send('eve', 'c', 1)], [true, false])
     } finally {
-      process.kill(site.b.pid, 'SIGCONT')
+      site.b.thaw()
     }
     await synced()
     t.notMatch(await hivemind('user', 'remove', 'eve'), /warning/)

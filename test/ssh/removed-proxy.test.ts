@@ -29,45 +29,39 @@ export const role = defineRole({
 /** Far more than the logins of a test need. */
 const MOVED_BYTES = 200_000
 
-type Type = (node: string, line: string) => Promise<string>
-
-const ENDS: Readonly<Record<string, (type: Type, site: Site) => Promise<void>>> = {
-  async 'is removed'(type, site) {
-    await type('a', 'node remove b --yes')
+const ENDS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
+  async 'is removed'(site) {
+    await site.a.run('node remove b --yes')
     await until('the end of its agent', async () => !isAlive(site.b.pid))
   },
-  async 'learns of its removal at its next start'(type, site) {
+  async 'learns of its removal at its next start'(site) {
     await site.b.kill()
-    await type('a', 'node remove b --yes')
+    await site.a.run('node remove b --yes')
     await site.b.runToEnd()
   },
-  async 'is reset'(type, site) {
+  async 'is reset'(site) {
     await site.b.kill()
-    await type('b', 'agent reset --yes')
+    await site.b.run('agent reset --yes')
   }
 }
 
 for (const [title, end] of Object.entries(ENDS)) {
   t.test(`a proxy that ${title} ends its sessions and closes its port`, { skip }, async t => {
-    const site = new Site()
-    t.teardown(async () => {
-      await site.b.try('agent stop --processes')
-      await site.stop()
-    })
-    const type: Type = async (node, line) => await site.node(node).run(line, '--timeout', '60s')
+    const site = new Site({ t, timeout: '60s' })
+    t.teardown(async () => await site.b.try('agent stop --processes'))
     await site.init('a')
     await site.join('b', 'a')
     const target = `127.0.0.1:${(await serveEcho()).port}`
     const port = await freePort()
     const settings = JSON.stringify({ port, address: '127.0.0.1', targets: [target] })
-    await type('a', `role enable ssh-proxy --on b --config ${settings}`)
+    await site.a.run(`role enable ssh-proxy --on b --config ${settings}`)
     site.write('slow.ts', SLOW_ROLE)
-    await type('a', `role enable ${site.path('slow.ts')} --on b`)
+    await site.a.run(`role enable ${site.path('slow.ts')} --on b`)
     const key = site.path('ada.key')
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key])
-    await until('the role accounts', async () => await type('a', 'user list -o json'))
+    await until('the role accounts', async () => await site.a.run('user list -o json'))
     await site.a.run('user add ada', readFileSync(`${key}.pub`, 'utf8'))
-    await until('the user on the proxy', async () => /"state": ?"synced"/.test(await type('a', 'user sync --json')))
+    await until('the user on the proxy', async () => /"state": ?"synced"/.test(await site.a.run('user sync --json')))
     const connect = (): Client => {
       const client = new Client(['-i', key, '-p', String(port), '-W', target, `${account}@127.0.0.1`])
       t.teardown(() => {
@@ -78,7 +72,7 @@ for (const [title, end] of Object.entries(ENDS)) {
     const session = connect()
     await session.echo('before')
     const usage = async (): Promise<number> =>
-      Number(/"bytes": ?(\d+)/.exec(await type('a', 'user usage ada -o json'))?.[1])
+      Number(/"bytes": ?(\d+)/.exec(await site.a.run('user usage ada -o json'))?.[1])
     const move = async (client: Client, total: number, bytes = total): Promise<void> => {
       await client.echo('x'.repeat(bytes / 2))
       await until('the report of the usage', async () => (await usage()) >= total)
@@ -86,14 +80,14 @@ for (const [title, end] of Object.entries(ENDS)) {
     const returns = title === 'is removed'
     if (returns) await move(session, MOVED_BYTES)
 
-    await end(type, site)
+    await end(site)
     await t.rejects(connect().echo('after'), /Connection refused/)
     await t.rejects(session.echo('after'), /ssh has ended/)
     if (!returns) return
 
-    await type('b', 'agent reset --yes')
+    await site.b.run('agent reset --yes')
     await site.join('b', 'a')
-    await type('a', 'node add b --role ssh-proxy')
+    await site.a.run('node add b --role ssh-proxy')
     const next = await until('a new session', async () => {
       const client = connect()
       await client.echo('again')

@@ -23,6 +23,8 @@ type Node = keyof typeof HOSTS
 /** Each node has an /etc of its own, because the role creates accounts. */
 const OWN_ETC = '[ -d "$0" ] || cp -a /etc "$0"; mount --bind "$0" /etc && exec "$@"'
 const site: Site = new Site({
+  t,
+  timeout: '60s',
   each: name =>
     isRoot
       ? {
@@ -34,7 +36,6 @@ const clients: Client[] = []
 t.teardown(async () => {
   for (const { child } of clients) child.kill()
   await site.stopProcesses()
-  await site.stop()
 })
 
 /** An ssh client, with the key of a user. */
@@ -45,10 +46,9 @@ function ssh(user: string, node: Node, port: number, words: readonly string[], a
 }
 
 const keyOf = (user: string): string => site.path(`${user}.key`)
-const hivemind = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
 type Rows = ReadonlyArray<Readonly<Record<string, unknown>>>
 const rowsOf = async (...words: readonly string[]): Promise<Rows> =>
-  (JSON.parse(await hivemind(...words, '-o', 'json')) as { readonly item: Rows }).item
+  ((await site.a.json(words)) as { readonly item: Rows }).item
 
 const roleDirectory = (role = 'ssh-proxy'): string => join(site.a.dataDir, 'roles', role)
 /** The program that accepts connections on node a. */
@@ -80,7 +80,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
   const port = await freePort()
   const targets = [permitted, sink].map(({ port }) => `127.0.0.1:${port}`)
   const settings = { port, address: HOSTS, capacity: { a: 3 }, hysteresis: 1, targets }
-  await hivemind('role', 'enable', 'ssh-proxy', '--on', 'a,b', '--config', JSON.stringify(settings))
+  await site.a.run('role enable ssh-proxy --on a,b --config', JSON.stringify(settings))
   const synced = async (): Promise<void> => {
     await until('the users on both nodes', async () => {
       const rows = await rowsOf('user', 'sync')
@@ -90,7 +90,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
   await synced()
   for (const user of ['ada', 'bob']) {
     spawnSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', keyOf(user)])
-    await hivemind('user', 'add', user, readFileSync(`${keyOf(user)}.pub`, 'utf8'))
+    await site.a.run('user add', user, readFileSync(`${keyOf(user)}.pub`, 'utf8'))
   }
   await synced()
   const connect = (user: string, node: Node, to = permitted.port): Client =>
@@ -132,12 +132,12 @@ t.test('users of an ssh proxy', { skip }, async t => {
     const bob = connect('bob', 'a')
     for (const client of [ada, adaOnB, bob]) await client.echo('in')
     t.same((await rowsOf('user', 'sessions', '--on', 'a')).map(({ user }) => user).toSorted(), ['ada', 'bob'])
-    await hivemind('user', 'disable', 'ada', '--reason', 'left')
+    await site.a.run('user disable ada --reason left')
     await until('the end of both sessions', async () => [ada, adaOnB].every(({ child }) => child.exitCode !== null))
     await bob.echo('still here')
     await synced()
     t.equal(await connect('ada', 'b').ended, 255, 'and there is no way back in')
-    await hivemind('user', 'enable', 'ada')
+    await site.a.run('user enable ada')
     await synced()
     await connect('ada', 'b').echo('back')
   })
@@ -168,10 +168,10 @@ t.test('users of an ssh proxy', { skip }, async t => {
   await t.test('a user whose quota is used up is out, until somebody raises it', async t => {
     const ada = connect('ada', 'b')
     await ada.echo('x'.repeat(2_000))
-    await hivemind('user', 'quota', 'ada', '1KB/day')
+    await site.a.run('user quota ada 1KB/day')
     await ada.ended
     t.match((await rowsOf('user', 'list')).find(({ name }) => name === 'ada')?.['access'], /^quota of 1KB\/day used up/)
-    await hivemind('user', 'quota', 'ada', '1GB/day')
+    await site.a.run('user quota ada 1GB/day')
     await synced()
     await connect('ada', 'b').echo('back')
   })
@@ -185,14 +185,14 @@ t.test('users of an ssh proxy', { skip }, async t => {
         socket.on('data', () => socket.destroy())
       })
     t.notOk(await accepts())
-    await hivemind('user', 'disable', 'ada')
+    await site.a.run('user disable ada')
     t.match((await rowsOf('user', 'sync')).find(({ node }) => node === 'b')?.['state'], /unreachable|behind/)
     await site.b.start()
     await until('its sshd', accepts)
     const ada = connect('ada', 'b')
     t.equal(await ada.ended, 255)
     t.equal(ada.output, '')
-    await hivemind('user', 'enable', 'ada')
+    await site.a.run('user enable ada')
     await synced()
   })
 
@@ -214,8 +214,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
   })
 
   await t.test('what users have moved through a node still counts when it is gone', async t => {
-    const used = async (): Promise<number> =>
-      JSON.parse(await hivemind('user', 'usage', 'ada', '-o', 'json')).item.bytes as number
+    const used = async (): Promise<number> => (await site.a.json('user usage ada')).item.bytes as number
     const client = connect('ada', 'b', sink.port)
     await sink.send(client, 2_000_000)
     client.child.stdin?.end()
@@ -228,7 +227,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
     await synced()
     t.ok((await used()) >= before)
     await until('it to be in the log', async () =>
-      JSON.parse(await hivemind('resource', 'list', '--kind', 'ssh-usage', '-o', 'json')).items.some(
+      (await site.a.json('resource list --kind ssh-usage')).items.some(
         ({
           name,
           definition: { users }
@@ -252,7 +251,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
         .map(line => line.split(':')[0] ?? '')
         .sort()
     }
-    await hivemind('role', 'update', 'ssh-proxy', '--config', JSON.stringify({ ...settings, accounts: 'system' }), '-y')
+    await site.a.run('role update ssh-proxy --config', JSON.stringify({ ...settings, accounts: 'system' }), '-y')
     await synced()
     const connectAs = (user: string, account: string): Client =>
       ssh(user, 'a', port, ['-W', `127.0.0.1:${permitted.port}`], account)
@@ -260,11 +259,11 @@ t.test('users of an ssh proxy', { skip }, async t => {
     await ada.echo('as ada')
     t.same(accounts(), ['ada', 'bob'])
     for (const account of ['bob', 'nobody', 'root']) t.equal(await connectAs('ada', account).ended, 255, account)
-    await hivemind('user', 'remove', 'ada')
+    await site.a.run('user remove ada')
     t.equal(await ada.ended, 255)
     await synced()
     t.same(accounts(), ['bob'])
-    await hivemind('role', 'disable', 'ssh-proxy', '-y')
+    await site.a.run('role disable ssh-proxy -y')
     await until('no account', async () => accounts().length === 0)
     t.equal(readFileSync('/etc/passwd', 'utf8'), etcBefore)
   })

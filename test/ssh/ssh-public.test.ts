@@ -28,14 +28,13 @@ if (process.env['HIVEMIND_TEST_NAMESPACE'] === undefined) {
 const PUBLIC = '203.0.113.5'
 const PRIVATE = '10.9.0.5'
 const OWN = '198.51.100.1'
-const site = new Site()
-const pathOf = (name: string): string => site.path(name)
+const site = new Site({ t, timeout: '60s' })
 execFileSync('sh', [
   '-ec',
   `ip link set lo up; ip address add ${OWN}/32 dev lo
   for address in ${PUBLIC} ${PRIVATE}; do ip route add local $address dev lo; done
   mount -t tmpfs none /run; cp -a /etc "$0"; mount --bind "$0" /etc`,
-  pathOf('etc')
+  site.path('etc')
 ])
 writeFileSync('/etc/hosts', `127.0.0.1 localhost inside.test\n${PUBLIC} www.test\n${PRIVATE} db.test\n`)
 
@@ -44,10 +43,8 @@ t.teardown(async () => {
   for (const { child } of clients) child.kill()
   await site.stopProcesses()
   execFileSync('umount', ['--lazy', '/etc'])
-  await site.stop()
 })
 
-const hivemind = async (...words: readonly string[]): Promise<string> => await site.a.run(words, '--timeout', '60s')
 const roleFile = (name: string): string => join(site.b.dataDir, 'roles', 'ssh-proxy', name)
 const read = (name: string): string => readFileSync(roleFile(name), 'utf8')
 const applied = async (file: string, form: RegExp): Promise<void> => {
@@ -55,15 +52,15 @@ const applied = async (file: string, form: RegExp): Promise<void> => {
   await synced()
 }
 const synced = async (): Promise<void> => {
-  await until('the users on the proxy', async () => / synced /.test(await hivemind('user', 'sync')))
+  await until('the users on the proxy', async () => / synced /.test(await site.a.run('user sync')))
 }
 const factOf = async (name: string): Promise<Readonly<Record<string, unknown>> | undefined> =>
   (await site.a.client.call('role-facts', { params: { name } })).items[0]?.facts
 
 /** @returns the public key */
 function makeKey(name: string, passphrase = ''): string {
-  execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', passphrase, '-f', pathOf(name)])
-  return readFileSync(pathOf(`${name}.pub`), 'utf8').trim()
+  execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', passphrase, '-f', site.path(name)])
+  return readFileSync(site.path(`${name}.pub`), 'utf8').trim()
 }
 
 await site.init()
@@ -73,16 +70,16 @@ const sink = await serveSink()
 const port = await freePort()
 const ECHO = `127.0.0.1:${echo.port}`
 const BASE = { port, address: '127.0.0.1', targets: [ECHO, `127.0.0.1:${sink.port}`], loginSeconds: 600 }
-await hivemind('role', 'enable', 'ssh-proxy', '--on', 'b', '--config', JSON.stringify(BASE))
-for (const user of ['ada', 'bob']) await hivemind('user', 'add', user, makeKey(user))
+await site.a.run('role enable ssh-proxy --on b --config', JSON.stringify(BASE))
+for (const user of ['ada', 'bob']) await site.a.run('user add', user, makeKey(user))
 await applied('authorized_keys', / bob /)
 
 const configure = async (settings: object, file: string, form: RegExp): Promise<void> => {
-  await hivemind('role', 'update', 'ssh-proxy', '--config', JSON.stringify({ ...BASE, ...settings }), '-y')
+  await site.a.run('role update ssh-proxy --config', JSON.stringify({ ...BASE, ...settings }), '-y')
   await applied(file, form)
 }
 function ssh(user: string, words: readonly string[] = [], to = ECHO): Client {
-  const client = new Client([...words, '-i', pathOf(user), '-p', String(port), '-W', to, 'nobody@127.0.0.1'])
+  const client = new Client([...words, '-i', site.path(user), '-p', String(port), '-W', to, 'nobody@127.0.0.1'])
   clients.push(client)
   return client
 }
@@ -98,12 +95,12 @@ async function attempt(...given: Parameters<typeof ssh>): Promise<string> {
 await t.test('a host key from Windows is repaired, and a wrong file is a problem that changes nothing', async t => {
   const [type, blob] = makeKey('host').split(' ')
   makeKey('locked', 'a passphrase')
-  writeFileSync(pathOf('known'), `[127.0.0.1]:${port} ${type} ${blob}\n`)
-  const strict = ['-o', 'StrictHostKeyChecking=yes', '-o', `UserKnownHostsFile=${pathOf('known')}`]
-  const key = readFileSync(pathOf('host'), 'utf8')
-  writeFileSync(pathOf('windows'), `\ufeff${key.replaceAll('\n', '\r\n')}`)
+  site.write('known', `[127.0.0.1]:${port} ${type} ${blob}\n`)
+  const strict = ['-o', 'StrictHostKeyChecking=yes', '-o', `UserKnownHostsFile=${site.path('known')}`]
+  const key = readFileSync(site.path('host'), 'utf8')
+  site.write('windows', `\ufeff${key.replaceAll('\n', '\r\n')}`)
   const set = async (file: string): Promise<string> =>
-    await hivemind('secret', 'set', 'ssh-proxy-host-key', '--file', pathOf(file), '--roles', 'ssh-proxy')
+    await site.a.run('secret set ssh-proxy-host-key --file', site.path(file), '--roles', 'ssh-proxy')
   await set('windows')
   await until('the shared key', async () => read('host_key') === key)
   t.equal(await attempt('ada', strict), 'in')
@@ -173,7 +170,7 @@ await t.test('a client who has sshd log a second login loses his session', async
 await t.test('a user and a source have a number of sessions', async t => {
   await configure({ sessionsPerUser: 1, sessionsPerSource: 2 }, 'listener.json', /"sessionsPerUser":1/)
   await until('no session', async () => read('connections.json').includes('"connections":[]'))
-  await hivemind('user', 'add', 'cyd', makeKey('cyd'))
+  await site.a.run('user add cyd', makeKey('cyd'))
   await applied('authorized_keys', / cyd /)
   const open = [ssh('ada'), ssh('bob')]
   for (const client of open) await client.echo('in')
@@ -185,7 +182,7 @@ await t.test('a user and a source have a number of sessions', async t => {
 
 await t.test('* stands for public addresses, and others are open only for those whose targets name them', async t => {
   const groups = { dba: [`db.test:${echo.port}`], ops: ['127.0.0.0/30:*'] }
-  await hivemind('user', 'group', 'bob', 'dba,ops')
+  await site.a.run('user group bob dba,ops')
   await configure({ targets: ['*:*'], groups }, 'authorized_keys', /db\.test/)
   const reaches = async (user: string, host: string): Promise<string> => await attempt(user, [], `${host}:${echo.port}`)
   for (const host of [PUBLIC, 'www.test']) t.equal(await reaches('ada', host), 'in', host)
@@ -249,7 +246,7 @@ await t.test('the listener of an earlier release is replaced, and its sessions s
   await until('one session', async () => JSON.parse(read('connections.json')).connections.length === 1)
   const { version: _version, ...state } = JSON.parse(read('connections.json'))
   writeFileSync(roleFile('connections.json'), JSON.stringify(state))
-  await hivemind('user', 'remove', 'cyd')
+  await site.a.run('user remove cyd')
   await applied('connections.json', /"version"/)
   t.not(JSON.parse(read('connections.json')).pid, state.pid)
   await ada.echo('still in')
@@ -258,16 +255,16 @@ await t.test('the listener of an earlier release is replaced, and its sessions s
 
 await t.test('the owner of a key learns why he is refused, and nobody else', async t => {
   await configure({}, 'authorized_keys', /127\.0\.0\.1/)
-  await hivemind('user', 'disable', 'bob', '--reason', 'a note for admins')
+  await site.a.run('user disable bob --reason', 'a note for admins')
   t.match(
-    await hivemind('user', 'add', 'old', makeKey('old'), '--expires', '2020-12-25'),
+    await site.a.run('user add old', makeKey('old'), '--expires', '2020-12-25'),
     'access ends when 2020-12-25 begins, at 00:00 UTC; to include that day, give "2020-12-25 24:00"'
   )
   await applied('refused_keys', / old /)
   t.match(await attempt('bob'), /^Access refused: user bob: disabled\.\r?$/m)
   t.match(await attempt('old'), 'Access refused: user old: expired on 2020-12-25.')
   makeKey('stranger')
-  rmSync(pathOf('old')) // Its public half stays, which anybody may have.
+  rmSync(site.path('old')) // Its public half stays, which anybody may have.
   for (const key of ['stranger', 'old.pub']) {
     const said = await attempt(key, ['-v'])
     t.match(said, 'Permission denied (publickey)')
@@ -281,11 +278,11 @@ await t.test('a key works as the seventh, and with from= only from there', async
   t.equal(
     await attempt(
       'ada',
-      others.flatMap(name => ['-i', pathOf(name)])
+      others.flatMap(name => ['-i', site.path(name)])
     ),
     'in'
   )
-  await hivemind('user', 'add', 'dan', `from="127.0.0.16/28,!127.0.0.18" ${makeKey('dan')}`)
+  await site.a.run('user add dan', `from="127.0.0.16/28,!127.0.0.18" ${makeKey('dan')}`)
   await applied('authorized_keys', / dan /)
   t.equal(await attempt('dan', ['-b', '127.0.0.17']), 'in')
   for (const from of ['127.0.0.18', '127.0.0.1'])
@@ -294,7 +291,7 @@ await t.test('a key works as the seventh, and with from= only from there', async
 
 await t.test('a quota ends a transfer; a reset and a new user of that name begin at zero', async t => {
   const key = makeKey('eve')
-  await hivemind('user', 'add', 'eve', key, '--quota', '20MB/month')
+  await site.a.run('user add eve', key, '--quota', '20MB/month')
   await applied('authorized_keys', / eve /)
   const useUp = async (): Promise<void> => {
     const eve = ssh('eve', [], `127.0.0.1:${sink.port}`)
@@ -307,20 +304,20 @@ await t.test('a quota ends a transfer; a reset and a new user of that name begin
     t.ok(sink.received() - before > 19_000_000, `${sink.received() - before} bytes at up to 100 Mbit/s`)
     await applied('refused_keys', / eve /)
   }
-  const used = async (): Promise<number> => JSON.parse(await hivemind('user', 'usage', 'eve', '-o', 'json')).item.bytes
+  const used = async (): Promise<number> => (await site.a.json('user usage eve')).item.bytes
   await useUp()
   t.match(await attempt('eve'), 'Access refused: user eve: quota of 20MB/month used up.')
-  t.match(endsOf(JSON.parse(await hivemind('why', 'user/eve', '-o', 'json')).items[0]), [
+  t.match(endsOf((await site.a.json('why user/eve')).items[0]), [
     /^measurement: .* accounts changed user\/eve: the user is suspended \(quota of 20MB\/month used up: .*reported by/,
     /^person: .* created user\/eve/
   ])
-  await hivemind('user', 'reset', 'eve', '--dry-run')
+  await site.a.run('user reset eve --dry-run')
   t.ok((await used()) >= 20_000_000)
-  await hivemind('user', 'reset', 'eve')
+  await site.a.run('user reset eve')
   await applied('authorized_keys', / eve /)
   await useUp()
-  await hivemind('user', 'remove', 'eve')
-  await hivemind('user', 'add', 'eve', key, '--quota', '20MB/month from 15')
+  await site.a.run('user remove eve')
+  await site.a.run('user add eve', key, '--quota', '20MB/month from 15')
   await applied('authorized_keys', / eve /)
   t.equal(await attempt('eve'), 'in')
   t.ok((await used()) < 100_000)

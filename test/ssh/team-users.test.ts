@@ -55,8 +55,7 @@ async function write(users: readonly Order[], { way = 'create', node = 'b', opti
 
 const HEADER = Buffer.from('AAAAC3NzaC1lZDI1NTE5AAAAIA==', 'base64')
 const newKey = () => `ssh-ed25519 ${Buffer.concat([HEADER, randomBytes(32)]).toString('base64')}`
-const userNamed = async (name: string) =>
-  JSON.parse(await site.a.run('resource show', `user/${name}`, '-o', 'json')).item
+const userNamed = async (name: string) => (await site.a.json('resource show', `user/${name}`)).item
 const ZOE = newKey()
 
 await site.init('a')
@@ -98,7 +97,7 @@ t.test('every invalid user is refused for good, and changes nothing', async t =>
   }
   t.match(await write([['aaa', { keys: [ZOE] }]], { options: ['--dry-run'] }), [/belongs to zoe/], 'also in a dry run')
   t.strictSame(await userNamed('zoe'), before)
-  t.equal(JSON.parse(await site.a.run('resource list user -o json')).items.length, 1)
+  t.equal((await site.a.json('resource list user')).items.length, 1)
 })
 
 t.test('the commands refuse a taken name and a blank quota in the same words', async t => {
@@ -148,7 +147,7 @@ t.test('the remedies bring back accounts and its usage events, and keep the sett
     await site.a.run((steps[0]?.command ?? []).slice(1))
     await until(`the end of ${type}`, async () => (await find(type)) === undefined)
   }
-  const configOf = async (role: string) => JSON.parse(await site.a.run('role show', role, '-o', 'json')).item.config
+  const configOf = async (role: string) => (await site.a.json('role show', role)).item.config
   await site.a.run('role enable ssh-proxy -l proxy=yes --set targets=db:5432')
   await site.a.run('role update accounts --set usageEvents=5m')
   await enable('bill', "holders: 'one', consumes: { totals: { events: [SSH_USAGE], each() {} } }")

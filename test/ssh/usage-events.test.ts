@@ -44,7 +44,7 @@ const offsetOf = (hours: number): string =>
 
 const room = mkdtempSync(join(tmpdir(), 'hm-usage-'))
 const firstOffset = offsetOf(-2)
-const site = new Site({ each: () => ({ clock: firstOffset }) })
+const site = new Site({ timeout: '60s', each: () => ({ clock: firstOffset }) })
 const postgres = new Postgres()
 t.teardown(async () => {
   await site.stopProcesses()
@@ -53,11 +53,6 @@ t.teardown(async () => {
   rmSync(room, { recursive: true, force: true })
 })
 
-const living = (): string => NODES.find(name => site.node(name).pid !== 0) ?? ''
-const attempt = async (...words: readonly string[]) => await site.node(living()).try(words, '--timeout', '60s')
-const hivemind = async (...words: readonly string[]) => expectOk(await attempt(...words))
-const json = async (...words: readonly string[]) => JSON.parse((await hivemind(...words, '-o', 'json')).stdout)
-
 interface Total {
   readonly user: string
   readonly month: string
@@ -65,7 +60,7 @@ interface Total {
 }
 
 async function totalsInLog(): Promise<readonly Total[]> {
-  const { items } = await json('log', 'tail', '--type', SSH_USAGE.type, '-n', '5000')
+  const { items } = await site.json('log tail --type', SSH_USAGE.type, '-n', '5000')
   return items.flatMap(({ payload }: { payload: { totals: Total[] } }) => payload.totals)
 }
 
@@ -112,7 +107,7 @@ function lastTotals(totals: readonly Total[]): Record<string, number> {
 async function totalsOfCommand(): Promise<Record<string, number>> {
   const totals: Total[] = []
   for (const month of months) {
-    const { item: rows } = await json('user', 'usage', '--month', month)
+    const { item: rows } = await site.json('user usage --month', month)
     for (const { name: user, bytes } of rows) totals.push({ user, month, bytes })
   }
   return lastTotals(totals)
@@ -158,19 +153,19 @@ async function send(user: string, proxy: keyof typeof HOSTS, megabytes: number):
 }
 
 async function proxiesReady(): Promise<void> {
-  await until('both proxies', async () => (await hivemind('user', 'sync')).stdout.match(/synced/g)?.length === 2)
+  await until('both proxies', async () => (await site.run('user sync')).match(/synced/g)?.length === 2)
 }
 
 async function addUser(user: string): Promise<void> {
   execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(room, user)])
-  await hivemind('user', 'add', user, readFileSync(join(room, `${user}.pub`), 'utf8'))
+  await site.run('user add', user, readFileSync(join(room, `${user}.pub`), 'utf8'))
   await proxiesReady()
 }
 
-const holder = async (): Promise<string> => (await json('role', 'show', 'accounts')).item.holding[0].name
+const holder = async (): Promise<string> => (await site.json('role show accounts')).item.holding[0].name
 
 async function holdOn(node: string): Promise<void> {
-  if ((await holder()) !== node) await hivemind('role', 'move', 'accounts', node)
+  if ((await holder()) !== node) await site.run('role move accounts', node)
 }
 
 /** Stop the agent together with its sshd. */
@@ -183,34 +178,34 @@ await site.voters(3)
 await postgres.start(['127.0.0.1'])
 const input = 'postgres://postgres@127.0.0.1/postgres'
 await site.a.run('secret set ssh-billing-url --roles ssh-billing', { input })
-await hivemind('role', 'enable', join(copyExample('accounting', room), 'ssh-billing'))
+await site.run('role enable', join(copyExample('accounting', room), 'ssh-billing'))
 observers.set('the bills of the accounting example', billedTotals)
 
 await t.test('a consumer can come first, and is told that the events are off', async t => {
-  const { stderr } = await hivemind('role', 'enable', writeConsumer('early'))
+  const { stderr } = expectOk(await site.try('role enable', writeConsumer('early')))
   t.match(stderr, 'hivemind role enable ssh-proxy, and then: hivemind role update accounts --set usageEvents=1h')
   observers.set('a consumer that came before the setting', consumedBy('early'))
-  const forged = await attempt('log', 'append', '--type', SSH_USAGE.type, '{"totals":[]}')
+  const forged = await site.try('log append --type', SSH_USAGE.type, '{"totals":[]}')
   t.match(forged.stderr, 'may be appended only by the accounts role', 'also before the type is declared')
 })
 
 await t.test('the events begin with the setting, and include earlier traffic', async t => {
   const settings = { port, address: HOSTS, targets: [target] }
-  await hivemind('role', 'enable', 'ssh-proxy', '--on', 'b,c', '--config', JSON.stringify(settings))
+  await site.run('role enable ssh-proxy --on b,c --config', JSON.stringify(settings))
   for (const user of ['ada', 'bob', 'idle']) await addUser(user)
   await send('ada', 'b', 2)
   await until('the report', async () => `${FIRST_MONTH} ada` in (await totalsOfCommand()))
   t.strictSame(await totalsInLog(), [])
-  t.match((await attempt('role', 'update', 'accounts', '--set', 'usageEvents=10ms')).stderr, 'expected at least 1s')
-  await hivemind('role', 'update', 'accounts', '--set', 'usageEvents=1s')
+  t.match((await site.try('role update accounts --set usageEvents=10ms')).stderr, 'expected at least 1s')
+  await site.run('role update accounts --set usageEvents=1s')
   await send('bob', 'c', 1)
   await allAgree(t)
 })
 
 await t.test('a later consumer gets all totals after the command that its warning names', async t => {
-  const { stderr } = await hivemind('role', 'enable', writeConsumer('late'))
+  const { stderr } = expectOk(await site.try('role enable', writeConsumer('late')))
   const [, remedy = ''] = /afterwards: hivemind ([\w ]+)/.exec(stderr) ?? []
-  await hivemind(...remedy.split(' '))
+  await site.run(remedy)
   observers.set('a consumer that came after the setting', consumedBy('late'))
   await allAgree(t)
 })
@@ -244,8 +239,8 @@ await t.test('traffic goes on while the quorum is lost', async t => {
 await t.test('a reset and a removal take nothing away', async t => {
   await proxiesReady()
   await send('bob', 'c', 1)
-  await hivemind('user', 'reset', 'ada')
-  await hivemind('user', 'remove', 'bob', '--yes')
+  await site.run('user reset ada')
+  await site.run('user remove bob --yes')
   await send('ada', 'b', 1)
   await allAgree(t)
 })
@@ -263,7 +258,7 @@ await t.test('no total has decreased so far, and the idle user has none', async 
 })
 
 await t.test('a month ends, and gets its last counts in the next one', async t => {
-  await hivemind('role', 'update', 'accounts', '--set', 'usageEvents=1h')
+  await site.run('role update accounts --set usageEvents=1h')
   await send('ada', 'c', 2)
   await until('the last counts', completeTotals)
   // A running agent would doubt a step of its clock.
@@ -273,7 +268,7 @@ await t.test('a month ends, and gets its last counts in the next one', async t =
   await Promise.all(NODES.map(async node => await site.node(node).start()))
   months.push(SECOND_MONTH)
   await allAgree(t)
-  await hivemind('role', 'update', 'accounts', '--set', 'usageEvents=1s')
+  await site.run('role update accounts --set usageEvents=1s')
   await proxiesReady()
   await send('ada', 'b', 4)
   await allAgree(t)
@@ -284,7 +279,7 @@ await t.test('unsaved counts of a removed user are lost with their proxy, and th
   await send('ada', 'c', 1)
   // Once a month is saved, the next counts of a proxy wait for an hour.
   await until('the saved month', async () => {
-    const { item } = await json('resource', 'show', `ssh-usage/month.${FIRST_MONTH}`)
+    const { item } = await site.json('resource show', `ssh-usage/month.${FIRST_MONTH}`)
     return item.definition.awaited.length === 0
   })
   await addUser('eve')
@@ -294,10 +289,10 @@ await t.test('unsaved counts of a removed user are lost with their proxy, and th
   for (const node of ['a', 'c']) await site.node(node).kill()
   await switchOff('b')
   await Promise.all(['a', 'c'].map(async node => await site.node(node).start()))
-  await until('the role', async () => (await hivemind('user', 'usage')).stdout.includes('counts of b are missing'))
-  await hivemind('user', 'remove', 'eve', '--yes')
+  await until('the role', async () => (await site.run('user usage')).includes('counts of b are missing'))
+  await site.run('user remove eve --yes')
   // The next process has never seen eve as a user, and waits in vain for a report of b.
-  await hivemind('role', 'restart', 'accounts')
+  await site.run('role restart accounts')
   delete expected[`${SECOND_MONTH} eve`]
   const { [`${SECOND_MONTH} ada`]: left = 0 } = await until('the report of c', async () => {
     const totals = await totalsOfCommand()

@@ -10,14 +10,10 @@ import t from 'tap'
 import { freePort, Site, until } from '../rig/index.ts'
 
 const skip = spawnSync('ls', ['/usr/sbin/sshd', '/usr/bin/ssh-keygen']).status !== 0 && 'needs sshd'
-const site = new Site()
-t.teardown(async () => {
-  await site.stopProcesses()
-  await site.stop()
-})
+const site = new Site({ t })
+t.teardown(async () => await site.stopProcesses())
 
-const users = async (): Promise<unknown> =>
-  (JSON.parse(await site.a.run('user list -o json')) as { readonly items: unknown }).items
+const users = async (): Promise<unknown> => ((await site.a.json('user list')) as { readonly items: unknown }).items
 
 t.test('commands for users', { skip }, async t => {
   await site.init()

@@ -9,9 +9,8 @@ import { expectOk, Site, until } from '../rig/index.ts'
 import { countsOf, UserImports, userTable } from '../rig/steps/user-imports.ts'
 
 const USERS = 5_000
-const site = new Site()
+const site = new Site({ t })
 const imports = new UserImports(site)
-t.teardown(async () => await site.stop())
 t.before(async () => await imports.start())
 
 t.test('the role keeps its lease during an import', async t => {
