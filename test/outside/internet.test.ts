@@ -20,16 +20,7 @@ import { lacksForRegistry, push, startRegistry } from '../../packages/roles/hype
 import { tarArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
 import { get } from '../rig/clients/steady-clients.ts'
-import {
-  Cleanup,
-  type CommandResult,
-  enterOwnNetwork,
-  expectOk,
-  run,
-  runSystem,
-  unavailable,
-  until
-} from '../rig/index.ts'
+import { type CommandResult, enterOwnNetwork, expectOk, run, runSystem, unavailable, until } from '../rig/index.ts'
 import { Pebble } from '../rig/programs/pebble.ts'
 import { applyFile, appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 import { Front } from './front.ts'
@@ -41,10 +32,8 @@ if (skip !== false) {
 }
 enterOwnNetwork({ hidesMounts: true })
 
-const cleanup = new Cleanup()
-const cluster = appSite({ cleanup })
-t.teardown(() => cleanup.run())
-const { network, directory } = cluster
+const site = appSite({ t })
+const { network, directory } = site
 
 /** Two addresses of this process. No node has a route to the second. */
 const NEAR = network.ip('client')
@@ -94,12 +83,9 @@ async function listen(server: Server): Promise<number> {
 async function openFront(target: string, address: string, fails: boolean): Promise<Front> {
   const front = new Front(target, { key: readFileSync(keyFile), cert: readFileSync(caFile) }, fails)
   await front.listen(address)
-  cleanup.add(() => front.close())
+  site.cleanup.add(() => front.close())
   return front
 }
-
-const hivemind = async (node: string, line: string, input = ''): Promise<string> =>
-  await cluster.node(node).run(line, { input })
 
 const SITES = [
   { node: 'a', how: 'although every third request fails', address: NEAR, fails: true, env: { HTTPS_PROXY: DEAD } },
@@ -108,12 +94,12 @@ const SITES = [
 
 t.before(async () => {
   for (const { node, env } of SITES) {
-    const { address, prefix } = await cluster.add(node)
+    const { address, prefix } = await site.add(node)
     const words = ['init', '--name', node, '--listen', address]
-    await cluster.node(node).run(words, { prefix, env: { ...env, NODE_EXTRA_CA_CERTS: caFile } })
-    cluster.node(node).adoptAgent()
+    await site.node(node).run(words, { prefix, env: { ...env, NODE_EXTRA_CA_CERTS: caFile } })
+    site.node(node).adoptAgent()
     for (const role of ['hypervisor', 'nginx', 'hivemind-notifier --set afterSeconds=0'])
-      await hivemind(node, `role enable ${role}`)
+      await site.node(node).run(`role enable ${role}`)
   }
 })
 
@@ -122,8 +108,8 @@ for (const { node, how, address, fails } of SITES) {
     const front = await openFront(`http://127.0.0.1:${registry.port}`, address, fails)
     const web = { image: `${front.host}/web:1`, mem_limit: '32M', stop_signal: 'SIGKILL' }
     writeFileSync(`${directory}/compose.yaml`, JSON.stringify({ name: 'shop', services: { web } }))
-    expectOk(await applyFile(cluster, `${directory}/compose.yaml`, ['--yes'], node))
-    t.equal(containersOf(cluster, node).length, 1)
+    expectOk(await applyFile(site, `${directory}/compose.yaml`, ['--yes'], node))
+    t.equal(containersOf(site, node).length, 1)
     t.strictSame(front.faults, fails ? [429, 503, 'cut'] : [])
   })
 
@@ -133,12 +119,12 @@ for (const { node, how, address, fails } of SITES) {
     t.teardown(async () => await pebble.stop())
     await pebble.start(await listen(createTcpServer(socket => pipeline(socket, connect(80, host), socket, () => {}))))
     const front = await openFront(pebble.url, address, fails)
-    await hivemind(node, `role enable certificates --set agreed=true --set directory=https://${front.host}/dir`)
-    const site = createServer((_, answer) => answer.end('hi'))
+    await site.node(node).run(`role enable certificates --set agreed=true --set directory=https://${front.host}/dir`)
+    const shop = createServer((_, answer) => answer.end('hi'))
       .listen(0, NEAR)
       .unref()
-    await once(site, 'listening')
-    await hivemind(node, `route add shop.test --to http://${NEAR}:${(site.address() as AddressInfo).port}`)
+    await once(shop, 'listening')
+    await site.node(node).run(`route add shop.test --to http://${NEAR}:${(shop.address() as AddressInfo).port}`)
     const visit = { host, port: 443, headers: { host: 'shop.test' }, servername: 'shop.test', ca: await pebble.root() }
     t.equal(await until('the certificate', async () => await get(visit), WAIT_MS), '200 hi')
     t.equal(new Set(front.faults).size, fails ? 3 : 0)
@@ -152,8 +138,10 @@ for (const { node, how, address, fails } of SITES) {
       })
     )
     const front = await openFront(`http://127.0.0.1:${port}`, address, fails)
-    await hivemind(node, 'secret set hivemind-webhook --roles hivemind-notifier', `https://${front.host}/hook`)
-    await hivemind(node, `route add dead.test --to http://${NEAR}:9`) // The CA is gone, so its order fails.
+    await site
+      .node(node)
+      .run('secret set hivemind-webhook --roles hivemind-notifier', { input: `https://${front.host}/hook` })
+    await site.node(node).run(`route add dead.test --to http://${NEAR}:9`) // The CA is gone, so its order fails.
     await until('the alert', async () => notices.some(notice => notice.includes('dead.test')), WAIT_MS)
     t.equal(front.faults.length > 0, fails)
   })
@@ -162,14 +150,13 @@ for (const { node, how, address, fails } of SITES) {
     await using provider = await new FakeProvider('hetzner').listen()
     const front = await openFront(provider.url, address, fails)
     front.cutsNextPost = fails // The worst case: the machine exists, and the role has not heard of it.
-    await hivemind(node, 'secret set hetzner-token --roles fleet', TOKEN)
-    await hivemind(node, 'secret set fleet-user-data --roles fleet', '{{token}}')
-    await hivemind(node, `role enable fleet --set providers.hetzner.url=https://${front.host}/v1`)
-    await hivemind(
-      node,
-      'pool add px --provider hetzner --region ams3 --size small --image 2136 --minimum 1 --maximum 2'
-    )
-    await until('the machine', async () => /booting/.test(await hivemind(node, 'fleet list')), WAIT_MS)
+    await site.node(node).run('secret set hetzner-token --roles fleet', { input: TOKEN })
+    await site.node(node).run('secret set fleet-user-data --roles fleet', { input: '{{token}}' })
+    await site.node(node).run(`role enable fleet --set providers.hetzner.url=https://${front.host}/v1`)
+    await site
+      .node(node)
+      .run('pool add px --provider hetzner --region ams3 --size small --image 2136 --minimum 1 --maximum 2')
+    await until('the machine', async () => /booting/.test(await site.node(node).run('fleet list')), WAIT_MS)
     t.strictSame(
       provider.requests.filter(line => !line.startsWith('GET')),
       ['POST /v1/servers']
@@ -194,24 +181,26 @@ t.test('a role reaches a server with several addresses whose handshake takes a s
       `add rule inet far arriving tcp dport ${front.port} tcp sport != @seen add @seen { tcp sport } drop`
     ].join('; ')
   )
-  await hivemind('a', 'secret set hivemind-webhook --roles hivemind-notifier', `https://far.test:${front.port}/`)
-  t.match(await cluster.a.try('notice test'), { code: 0 })
+  await site.a.run('secret set hivemind-webhook --roles hivemind-notifier', {
+    input: `https://far.test:${front.port}/`
+  })
+  t.match(await site.a.try('notice test'), { code: 0 })
 })
 
 /** Type a command on host c, which has no agent. */
 const onLaptop = async (line: string, env: NodeJS.ProcessEnv = {}): Promise<CommandResult> =>
-  await run(line.split(' '), cluster.b.hivemind, {
+  await run(line.split(' '), site.b.hivemind, {
     prefix: network.prefix('c'),
     env: { HOME: directory, XDG_CONFIG_HOME: directory, NO_PROXY: 'none', ...env }
   })
 
 async function linkFor(person: string): Promise<string> {
-  const printed = await hivemind('b', `person add ${person} --permission admin -o json`)
+  const printed = await site.b.run(`person add ${person} --permission admin -o json`)
   return (JSON.parse(printed) as { readonly item: { readonly link: string } }).item.link
 }
 
 t.test('a context that was not added through the proxy stays direct', async t => {
-  await hivemind('b', `agent https on --listen ${network.ip('b')}:7443`)
+  await site.b.run(`agent https on --listen ${network.ip('b')}:7443`)
   expectOk(await onLaptop(`context add direct ${await linkFor('ann')}`, { HTTPS_PROXY: DEAD }))
   t.match(await onLaptop('auth whoami --context direct', { HTTPS_PROXY: DEAD }), { code: 0, stdout: /ann/ })
 })

@@ -10,9 +10,8 @@ import { convergedLogs } from '../rig/clients/logs.ts'
 import { appendNumbers, logErrors, newLedger } from '../rig/clients/writers.ts'
 import { type Node, run, Site, until } from '../rig/index.ts'
 
-const site = new Site()
+const site = new Site({ t })
 const ledger = newLedger()
-t.teardown(() => site.stop())
 
 t.before(async () => {
   const agents = await site.voters(3)

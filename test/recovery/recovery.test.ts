@@ -105,7 +105,7 @@ t.test(
   async t => {
     const site = new Site({ t })
     const [a, b] = await site.voters(4)
-    if (a === undefined || b === undefined) throw new Error('the fleet has no voters')
+    if (a === undefined || b === undefined) throw new Error('the site has no voters')
     const member = await site.join('m', 'a')
     await until('four voters', async () => (await a.client.status()).quorum.voters === 4)
     await a.client.log.append({ type: 'test.before', payload: 1 })

@@ -6,18 +6,14 @@
  */
 import { execFileSync } from 'node:child_process'
 import t from 'tap'
-import { Network } from '../rig/hosts/network.ts'
-import { Cleanup, expectOk, networkUnavailable, run, Site, unavailable, until } from '../rig/index.ts'
+import { expectOk, networkUnavailable, run, Site, unavailable, until } from '../rig/index.ts'
 
 const ADDRESS = '198.18.0.100'
 const skip = networkUnavailable() || unavailable('perl')
 
 t.test('a restored cluster takes a floating address only when it is moved there', { skip }, async t => {
-  const cleanup = new Cleanup()
-  t.teardown(() => cleanup.run())
-  const network = new Network(cleanup, ['a', 'copy'])
-  const site = new Site({ cleanup, each: name => ({ address: network.address(name), prefix: network.prefix(name) }) })
-  const onOriginal = async (line: string) => expectOk(await site.a.try(line))
+  const site = new Site({ t, network: { hosts: ['a', 'copy'] } })
+  const { network } = site
   const onCopy = async (line: string) =>
     expectOk(
       await run([...line.split(' '), '--data-dir', site.path('copy')], undefined, {
@@ -30,16 +26,16 @@ t.test('a restored cluster takes a floating address only when it is moved there'
   }
 
   await site.init('a')
-  await onOriginal('role enable floating-ip')
-  await onOriginal(`address add ${ADDRESS}/24`)
+  await site.a.run('role enable floating-ip')
+  await site.a.run(`address add ${ADDRESS}/24`)
   await until('the address on the original', async () => hasAddress('a'))
   const file = site.path('backup')
-  await onOriginal(`backup save ${file}`)
+  await site.a.run(`backup save ${file}`)
   await onCopy(`backup restore ${file} --name copy --listen ${network.address('copy')}`)
   await onCopy('agent start')
   try {
     await until('the problem', async () => (await onCopy('address list -o json')).stdout.includes('its original may'))
-    await onOriginal('agent stop')
+    await site.a.run('agent stop')
     t.equal(hasAddress('copy'), false)
     await onCopy(`address move ${ADDRESS} --to copy`)
     await until('the address on the copy', async () => hasAddress('copy'))

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { get } from '../rig/clients/load.ts'
-import { enterOwnNetwork, expectOk, run, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, until } from '../rig/index.ts'
 import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable()
@@ -53,10 +53,8 @@ function write(version: string, { api = '', parent = 'one' } = {}): string {
   return join(directory, 'compose.yaml')
 }
 
-const type = async (line: string, ...last: readonly string[]) =>
-  await run([...line.split(' '), '--data-dir', site.living.dataDir, '--timeout', '60s', ...last])
 const inside = async (service: string, script: string) =>
-  await type(`app exec shop ${service}`, '--', '/bin/sh', '-c', script)
+  await site.try(`app exec shop ${service}`, '--', '/bin/sh', '-c', script)
 const answers = async () => [
   (await get(site.network.ip('a'), 'shop.test')).body,
   (await inside('probe', 'sh /site/call.sh')).stdout
@@ -68,21 +66,21 @@ t.before(async () => {
   writeFileSync(archive, dockerArchive({}, [[{ type: 'file', name: 'bin/sh', text: readFileSync('/bin/busybox') }]]))
   await site.run('role enable hypervisor')
   await site.run('image import box', archive)
-  expectOk(await type('apply --yes --wait 3m', '-f', write('1')))
+  await site.run('apply --yes --wait 3m', '-f', write('1'))
 })
 
 t.test('the dependents work with a new peer when apply returns', async t => {
-  t.notMatch(expectOk(await type('apply', '-f', write('2'))).stderr, /warning: this/)
+  t.notMatch(expectOk(await site.try('apply', '-f', write('2'))).stderr, /warning: this/)
   t.same(await answers(), ['2', '2'])
 })
 
 t.test('stopping a service ends the rollout that it cannot pass, and its dependents return with it', async t => {
-  expectOk(await type('apply --detach', '-f', write('3', { api: 'healthcheck: { test: "false", start_period: 1h }' })))
-  const { stdout, stderr } = expectOk(await type('app scale shop api=0'))
+  await site.run('apply --detach', '-f', write('3', { api: 'healthcheck: { test: "false", start_period: 1h }' }))
+  const { stdout, stderr } = expectOk(await site.try('app scale shop api=0'))
   t.match(stderr, /^warning: this ends the rollout of release 3 of shop, so that release 2 serves again$/m)
   t.match(stderr, /^warning: this stops shop\/api, and so interrupts what depends on it: front, probe$/m)
   t.match(stdout, /release 2 of shop serves.*, but front does not work: .*status 502.*; probe does not work/)
-  expectOk(await type('app scale shop api=1'))
+  await site.run('app scale shop api=1')
   t.same(await answers(), ['2', '2'])
 })
 
@@ -90,7 +88,7 @@ t.test('a restart says that it deletes what was written to a copied folder', asy
   expectOk(await inside('front', 'echo photo > /site/upload'))
   const lines = await until(
     'the warning',
-    async () => (await type('app restart shop --dry-run')).stderr.match(/^warning: .*/gm) ?? false
+    async () => (await site.try('app restart shop --dry-run')).stderr.match(/^warning: .*/gm) ?? false
   )
   t.same(lines, [
     'warning: this deletes what front has written to /site, which is a copy from the project and in no volume'
@@ -98,10 +96,13 @@ t.test('a restart says that it deletes what was written to a copied folder', asy
 })
 
 t.test('a script cannot stop that service without --yes', async t => {
-  t.match(await type('app stop shop'), { code: 6, stderr: /has written to \/site.*use --yes/s })
+  t.match(await site.try('app stop shop'), { code: 6, stderr: /has written to \/site.*use --yes/s })
   t.match(expectOk(await inside('front', 'read line < /site/upload; echo $line')).stdout, 'photo')
 })
 
 t.test('another project in a folder of the same name is told what it would replace', async t => {
-  t.match((await type('plan', '-f', write('4', { parent: 'other' }))).stderr, /^warning: this replaces shop, which/m)
+  t.match(
+    (await site.try('plan', '-f', write('4', { parent: 'other' }))).stderr,
+    /^warning: this replaces shop, which/m
+  )
 })

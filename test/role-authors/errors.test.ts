@@ -17,20 +17,17 @@ const SDK = fileURLToPath(new URL('../../packages/sdk/role/dist/provide-sdk.js',
 /** It only limits a test that hangs. */
 const HANG_MS = 50_000
 
-const site = new Site()
-t.teardown(async () => {
-  await site.stop()
-})
+const site = new Site({ t })
+t.teardown(async () => {})
 t.before(async () => {
   await site.init()
 })
-const type = async (line: string) => expectOk(await site.a.try(line))
 
 async function logsWith(role: string, text: RegExp): Promise<string> {
   return await until(
     `${text} in the log of ${role}`,
     async () => {
-      const { stdout } = await type(`role logs ${role}`)
+      const { stdout } = expectOk(await site.a.try(`role logs ${role}`))
       return text.test(stdout) && stdout
     },
     HANG_MS
@@ -55,11 +52,11 @@ for (const bug of BUGS) {
   })
 
   t.test(`role logs locates the bug of a role that ${bug.name}`, async t => {
-    await type(`role enable ${directory} ${bug.part === 'reconcile' ? '--detach' : '--wait 2m'}`)
+    await site.a.run(`role enable ${directory} ${bug.part === 'reconcile' ? '--detach' : '--wait 2m'}`)
     if (bug.part === 'action') await site.a.try('task run', bug.name, 'work')
-    if (bug.part === 'consumer') await type(`log append --type ${bug.name}.ordered {}`)
+    if (bug.part === 'consumer') await site.a.run(`log append --type ${bug.name}.ordered {}`)
     t.match(await logsWith(bug.name, bug.says), line)
-    await type(`role disable ${bug.name} --yes`)
+    await site.a.run(`role disable ${bug.name} --yes`)
   })
 }
 
@@ -85,7 +82,7 @@ t.test('role logs locates a logged error, an interval, a refused write and an as
       asks: { crash: { about: 'crashes', reads: true, input: z.object({}), answer: input => input.no.field } }
     })`
   )
-  await type(`role enable ${path} --detach`)
+  await site.a.run(`role enable ${path} --detach`)
   await logsWith('others', /every\.write failed/)
   await site.a.try('role ask others crash')
   const logs = await logsWith('others', /ask crash failed/)

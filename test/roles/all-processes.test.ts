@@ -7,22 +7,17 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { expectOk as ok, Site, startCommand, until } from '../rig/index.ts'
 
-const site = new Site()
-t.teardown(async () => {
-  await site.stopProcesses()
-  await site.stop()
-})
-
-const pathOf = (name: string): string => site.path(name)
+const site = new Site({ t })
+t.teardown(async () => await site.stopProcesses())
 
 /** A process of the role fails at once while the file `ROLE.broken` exists. */
 function role(name: string, capabilities: string, more = ''): string {
-  const note = (word: string): string => `echo ${word} ${name} >> ${pathOf('notes')}`
+  const note = (word: string): string => `echo ${word} ${name} >> ${site.path('notes')}`
   const script =
-    `test -e ${pathOf(`${name}.broken`)} && exit 3; trap "${note('stop')}; exit" TERM; ${note('start')}; ` +
+    `test -e ${site.path(`${name}.broken`)} && exit 3; trap "${note('stop')}; exit" TERM; ${note('start')}; ` +
     'while :; do sleep 1; done'
   writeFileSync(
-    pathOf(`${name}.ts`),
+    site.path(`${name}.ts`),
     `import { defineRole } from '@hivemind/role'
   import { z } from 'zod'
   export const role = defineRole({
@@ -31,12 +26,12 @@ function role(name: string, capabilities: string, more = ''): string {
     processes: { ${name}: { command: ['/bin/sh', '-c', ${JSON.stringify(script)}], restarts: 0 }, ${more} }
   })`
   )
-  return pathOf(`${name}.ts`)
+  return site.path(`${name}.ts`)
 }
 
 function takeNotes(): readonly string[] {
-  const notes = readFileSync(pathOf('notes'), 'utf8').trim().split('\n')
-  writeFileSync(pathOf('notes'), '')
+  const notes = readFileSync(site.path('notes'), 'utf8').trim().split('\n')
+  site.write('notes', '')
   return notes
 }
 
@@ -51,10 +46,10 @@ async function results(line: string): Promise<Record<string, unknown>> {
 t.before(async () => {
   await site.init('a')
   await site.join('b', 'a')
-  const watched = `backup: { managed: false, check: { type: 'pid-file', path: '${pathOf('backup.pid')}' } }`
+  const watched = `backup: { managed: false, check: { type: 'pid-file', path: '${site.path('backup.pid')}' } }`
   ok(await site.a.try(`role enable ${role('store', 'performs: ["store/1"]')} --timeout 60s`))
   ok(await site.a.try(`role enable ${role('app', 'requires: ["store/1"]', watched)} --timeout 60s`))
-  writeFileSync(pathOf('backup.pid'), String(process.pid))
+  site.write('backup.pid', String(process.pid))
   for (const line of ['store --on a', 'app --on a --template app', 'app --on b'])
     ok(await site.a.try(`process add ${line}`))
 })
@@ -104,13 +99,13 @@ t.test('all stop and start in the order of their roles, except one that was stop
 
 t.test('a failed process holds back those that need it, and is reset without a start', async t => {
   ok(await site.a.try('process stop --all --yes --on a'))
-  writeFileSync(pathOf('store.broken'), '')
+  site.write('store.broken', '')
   t.same(await results('process start --all --on a'), {
     code: 10,
     'a.store-1': 'failed FAILED',
     'a.app-1': 'blocked OFFLINE'
   })
-  rmSync(pathOf('store.broken'))
+  rmSync(site.path('store.broken'))
   t.same(await results('process reset --all'), { code: 0, 'a.store-1': 'done OFFLINE' })
   t.match((await site.a.client.call('process-show', { params: { name: 'a.store-1' } })).item, {
     ends: 0,
@@ -166,11 +161,11 @@ function shop(version: number): string {
   const web = {
     opens: ['instances'],
     settings: { release: String(version) },
-    command: ['/bin/sh', '-c', `echo {{name}} {{release}} >> ${pathOf('notes')}; exec sleep 3600`]
+    command: ['/bin/sh', '-c', `echo {{name}} {{release}} >> ${site.path('notes')}; exec sleep 3600`]
   }
   const processes = { web, ...(version === 1 && { mail: { command: ['/bin/sleep', '3600'] } }) }
   writeFileSync(
-    pathOf(`shop-${version}.ts`),
+    site.path(`shop-${version}.ts`),
     `import { defineRole } from '@hivemind/role'
   import { z } from 'zod'
   export const role = defineRole({
@@ -178,7 +173,7 @@ function shop(version: number): string {
     processes: ${JSON.stringify(processes)}
   })`
   )
-  return pathOf(`shop-${version}.ts`)
+  return site.path(`shop-${version}.ts`)
 }
 const UPDATE = 'process update --all --role shop --steady 0s'
 
@@ -211,7 +206,7 @@ t.test('processes keep their template until they are updated, and a stopped one 
 t.test('an update continues after Ctrl-C, skips an unreachable node, and needs a quorum', async t => {
   ok(await site.a.try(`role update shop ${shop(3)} --timeout 60s`))
   const { child, ended } = startCommand(['process', 'update', '--all', '--steady', '1h', '--data-dir', site.a.dataDir])
-  await until('the first process', () => readFileSync(pathOf('notes'), 'utf8') !== '')
+  await until('the first process', () => readFileSync(site.path('notes'), 'utf8') !== '')
   child.kill('SIGINT')
   await ended
   t.equal(child.exitCode, 130)
@@ -235,7 +230,7 @@ t.test('an update continues after Ctrl-C, skips an unreachable node, and needs a
 })
 
 t.test('an update fails if the role has none of the templates of its processes any more', async t => {
-  const renamed = pathOf('shop-renamed.ts')
+  const renamed = site.path('shop-renamed.ts')
   writeFileSync(renamed, readFileSync(shop(4), 'utf8').replace('"web":', '"site":'))
   ok(await site.a.try(`role update shop ${renamed} --timeout 60s`))
   t.match(await site.a.try(UPDATE), { code: 10, stdout: /shop no longer has its template.*incomplete: 4 blocked/s })

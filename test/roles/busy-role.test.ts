@@ -36,10 +36,8 @@ export const role = defineRole({
 })
 `
 
-const site = new Site()
-t.teardown(async () => {
-  await site.stop()
-})
+const site = new Site({ t })
+t.teardown(async () => {})
 const ask = async (name: string): Promise<CommandResult> => await site.a.try('role ask worker', name, '--timeout', '2m')
 const pid = async (): Promise<string> => expectOk(await ask('pid')).stdout
 const shown = async (): Promise<string> => await site.a.run('role show worker')
@@ -67,10 +65,9 @@ t.test('a request that fails says that nothing was changed only if it has not wr
 
 t.test('a role whose agent stalls loses its lease, and the log and role show say so', async t => {
   const role = Number(/\d+/.exec(await pid()))
-  const { pid: agent } = site.a
-  process.kill(agent, 'SIGSTOP')
+  site.a.freeze()
   await until('the end of the role', async () => /\) Z /.test(readFileSync(`/proc/${role}/stat`, 'utf8'))).finally(() =>
-    process.kill(agent, 'SIGCONT')
+    site.a.thaw()
   )
   await until('the reason', async () => /last exit +its lease expired/.test(await shown()))
   await until('the line in the log', async () => /role process exited: its lease expired/.test(logged()))

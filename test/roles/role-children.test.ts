@@ -8,7 +8,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { isAlive, Site, until } from '../rig/index.ts'
 
-const site = new Site()
+const site = new Site({ t })
 const SCRIPT = site.path('script')
 const PIDS = site.path('pids')
 const ROLES = {
@@ -76,7 +76,6 @@ t.before(async () => {
 t.teardown(async () => {
   if (site.a.pid !== 0) await site.a.kill()
   for (const { pid } of running()) process.kill(pid, 'SIGKILL')
-  await site.stop()
 })
 
 t.test('a killed role takes its children with it, if it has a lease or declares that', async t => {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { ran } from '../../packages/node/cli/test/running.ts'
-import { expectOk, Site } from '../rig/index.ts'
+import { Site } from '../rig/index.ts'
 
 const site = new Site()
 const directory = mkdtempSync(join(tmpdir(), 'hm-role-commands-'))
@@ -59,8 +59,7 @@ const POOL = `
     level: { about: 'Measure the level.' }
   }`
 
-const out = async (...words: readonly string[]): Promise<string> => expectOk(await site.a.try(words)).stdout
-const json = async (...words: readonly string[]) => JSON.parse(await out(...words, '-o', 'json'))
+const json = async (...words: readonly string[]) => await site.a.json(words)
 
 t.before(async () => {
   await site.init('a')
@@ -72,12 +71,12 @@ t.test('role enable returns when the role is ready', async t => {
     code: 0,
     stderr: /pool is ready on b/
   })
-  t.equal(await out('pool', 'level', '--on', 'b'), '3\n')
+  t.equal(await site.a.run('pool level --on b'), '3\n')
 })
 
 t.test('a write prints its position, and the log has its reason', async t => {
   t.match(
-    await out('pool', 'add', 'north', '--fill', '2m'),
+    await site.a.run('pool add north --fill 2m'),
     /^NAME +FILLSECONDS\nnorth +120\nindex \d+ +term \d+ +epoch \d+ +txid \w+\n$/
   )
   const { item } = await json('pool', 'add', 'south', '--fillSeconds', '5', '--reason', 'it is hot')
@@ -93,7 +92,7 @@ t.test('a value that the role refuses is named by its option', async t => {
 })
 
 t.test('a dry run checks and writes nothing, and only where the ask declares it', async t => {
-  t.match(await out('pool', 'add', 'west', '--dry-run'), /west +1\nvalid \(dry run: nothing was changed\)/)
+  t.match(await site.a.run('pool add west --dry-run'), /west +1\nvalid \(dry run: nothing was changed\)/)
   t.match(await site.a.try('pool add north --dry-run'), { stderr: /HIVE_KEY_TAKEN/ })
   t.match(await site.a.try('pool drain --dry-run'), { code: 2, stderr: /cannot be tried with --dry-run/ })
   t.match(await site.a.try('role ask pool drain --dry-run'), {
@@ -111,39 +110,39 @@ t.test('lists have items, show prints text, and what is not found exits with 5',
   t.equal(items.length, 2)
   t.same(item, items)
   t.same(
-    (await out('pool', 'ls', '-o', 'ndjson'))
+    (await site.a.run('pool ls -o ndjson'))
       .trim()
       .split('\n')
       .map(line => JSON.parse(line)),
     items
   )
-  t.equal(await out('pool', 'show', 'north'), 'name  north\n\ndefinition\n  fillSeconds  120\n')
+  t.equal(await site.a.run('pool show north'), 'name  north\n\ndefinition\n  fillSeconds  120\n')
   t.match(await site.a.try('pool show east'), { code: 5, stderr: /HIVE_ROLE_DECLINED: there is no basin east/ })
-  t.match(await out('pool', 'drain'), /^drained\nindex \d+/)
+  t.match(await site.a.run('pool drain'), /^drained\nindex \d+/)
 })
 
 t.test('the team keeps its word, and ours has a second spelling', async t => {
-  t.match(await out('pool', 'add', '--help'), /Add a basin/)
+  t.match(await site.a.run('pool add --help'), /Add a basin/)
   t.match(await site.a.try('hive:pool list'), { code: 2, stderr: /needs the role fleet/ })
-  t.match(await out('help', 'pool'), /\n {2}list +List basins.*\n {2}hive:pool list /s)
+  t.match(await site.a.run('help pool'), /\n {2}list +List basins.*\n {2}hive:pool list /s)
 })
 
 t.test('role update changes one setting, and says which others a new --config resets', async t => {
   const settings = async (): Promise<unknown> => (await json('role', 'show', 'pool')).item.config
-  await out('role', 'update', 'pool', '--set', 'title=007,x', '--set', 'idleSeconds=5m')
+  await site.a.run('role update pool --set title=007,x --set idleSeconds=5m')
   t.same(await settings(), { depth: 2, title: '007,x', idleSeconds: 300 })
   t.match(await site.a.try('role update pool --set dept=3'), {
     code: 2,
     stderr: /no setting dept; did you mean "depth"/
   })
-  await out('role', 'update', 'pool', '--set', 'depth=3', '--dry-run')
+  await site.a.run('role update pool --set depth=3 --dry-run')
   t.match(await site.a.try('role enable', join(directory, 'pool.ts'), '--dry-run'), {
     code: 0,
     stderr: /depth was 2, and would get its default.*would run pool on all nodes and not only on b/s
   })
   const again = ['role', 'enable', join(directory, 'pool.ts'), '--data-dir', site.a.dataDir]
   t.match(await ran(again, { typed: 'no\n' }), { exit: 6, err: /reset these settings of pool.*depth/ })
-  await out('role', 'update', 'pool', '--unset', 'title')
+  await site.a.run('role update pool --unset title')
   t.match(await site.a.try('role update pool --config {"depth":4}'), {
     code: 0,
     stderr: /the setting idleSeconds was 300, and gets its default/
@@ -162,18 +161,18 @@ t.test('role update changes the nodes alone, and undoes a reset by role enable',
     stderr: /would disable role pool on b/
   })
   t.match(await site.a.try('role update pool --on a --set depth=1'), { code: 2 })
-  await out('node', 'tag', 'b', 'pool=yes')
-  await out('role', 'update', 'pool', '-l', 'pool=yes')
+  await site.a.run('node tag b pool=yes')
+  await site.a.run('role update pool -l pool=yes')
   t.match(await shown(), { selector: 'pool=yes', holding: { length: 1, 0: { name: 'b' } }, config: { depth: 4 } })
-  await out('role', 'update', 'pool', '--on', 'a,b')
+  await site.a.run('role update pool --on a,b')
   t.notMatch(await shown(), { selector: 'pool=yes' })
   t.match(await shown(), { members: ['a', 'b'], config: { depth: 4 } })
   t.match(await site.a.try('role enable', join(directory, 'pool.ts'), '--on', 'a,b'), {
     code: 0,
     stderr: /warning: these settings of pool were reset: depth\n.*role update pool --rollback/
   })
-  await out('role', 'update', 'pool', '--on', 'b', '--detach', '--yes')
-  await out('role', 'update', 'pool', '--rollback')
+  await site.a.run('role update pool --on b --detach --yes')
+  await site.a.run('role update pool --rollback')
   t.match(await shown(), { members: ['b'], config: { depth: 4 } })
 })
 
@@ -189,7 +188,7 @@ t.test('on a terminal, commands say what they lose before they do it', async t =
 })
 
 t.test('a command that replaces a list says what has dropped out', async t => {
-  await out('auth', 'provider', 'https://127.0.0.1:1', '--groups', 'admins=admin')
+  await site.a.run('auth provider https://127.0.0.1:1 --groups admins=admin')
   t.match(await site.a.try('auth provider https://127.0.0.1:1 --groups ops=operator'), {
     code: 0,
     stderr: /cannot sign in any more: admins=admin/
@@ -207,7 +206,7 @@ t.test('role enable says why a role is not ready, and which packages it lacks', 
     code: 10,
     stderr: /pump is not ready on a, b: the pump is missing.*missing on a, b; run there: apt-get install pumpd\n/s
   })
-  await out('role', 'disable', 'pump', '--yes')
+  await site.a.run('role disable pump --yes')
   const idle = write(
     'tap',
     `config: z.object({}), select: () => 0, ready: () => false,
@@ -217,7 +216,7 @@ t.test('role enable says why a role is not ready, and which packages it lacks', 
 })
 
 t.test('what only reads the log works while the holder is frozen or gone', async t => {
-  process.kill(site.b.pid, 'SIGSTOP')
+  site.b.freeze()
   const expected = { code: 0, stdout: /north +-\n/, stderr: /the role pool does not answer; this is what the log says/ }
   t.match(await site.a.try('pool list'), expected)
   await site.b.kill()

@@ -22,11 +22,8 @@ const PROGRAMS = ['/usr/sbin/nginx', '/usr/sbin/sshd', '/usr/bin/ssh']
 const isMissing = process.getuid?.() !== 0 || spawnSync('ls', PROGRAMS).status !== 0
 const skip = isMissing && 'needs root, nginx and sshd'
 
-const site = new Site()
-t.teardown(async () => {
-  if (site.nodes.size > 0) await site.a.try('agent stop --processes')
-  await site.stop()
-})
+const site = new Site({ t })
+t.teardown(async () => await site.stopProcesses())
 
 const enable = async (name: keyof typeof ROLES, config: object, path: string = ROLES[name]) =>
   expectOk(await site.a.try('role enable', path, '--config', JSON.stringify(config)))

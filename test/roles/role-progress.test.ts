@@ -5,16 +5,13 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { expectOk, Site, until } from '../rig/index.ts'
+import { Site, until } from '../rig/index.ts'
 
-const site = new Site()
-t.teardown(async () => {
-  await site.stop()
-})
+const site = new Site({ t })
+t.teardown(async () => {})
 const shown = async (name: string, on = 'a') =>
   (await site.node(on).client.call('role-show', { params: { name } })).item
 const holders = async (name: string): Promise<string> => (await shown(name)).holding.map(one => one.name).join()
-const fault = (name: string): string => site.path(name)
 
 async function enable(name: string, options: string, code: string): Promise<void> {
   const path = site.path(`${name}.ts`)
@@ -31,13 +28,13 @@ async function enable(name: string, options: string, code: string): Promise<void
       ${code}
     })`
   )
-  expectOk(await site.a.try(`role enable ${path} ${options}`))
+  await site.a.run(`role enable ${path} ${options}`)
 }
 
 t.before(async () => {
   await site.init('a')
   await site.join('b', 'a')
-  for (const name of ['silence', 'crash-on-a']) writeFileSync(fault(name), '')
+  for (const name of ['silence', 'crash-on-a']) site.write(name, '')
   await enable(
     'older',
     '--on b --detach',
@@ -83,12 +80,12 @@ t.test('role move fails if the role does not work on the new node', async t => {
 })
 
 t.test('role move returns when the role is ready on the new node, and can be repeated', async t => {
-  rmSync(fault('crash-on-a'))
-  expectOk(await site.a.try('role move single a --reason repaired'))
+  rmSync(site.path('crash-on-a'))
+  await site.a.run('role move single a --reason repaired')
   const { here } = await shown('single')
   t.strictSame([here?.state, (await shown('single', 'b')).here], ['ready', null])
   t.match((await site.a.try('log search --object single --actor account --json')).stdout, '"repaired"')
-  expectOk(await site.a.try('role move single a'))
+  await site.a.run('role move single a')
   t.equal((await shown('single')).here?.fence, here?.fence)
 })
 
@@ -108,7 +105,7 @@ t.test('wrong commands, and those of a node that does not vote, change nothing',
 
 t.test('role restart returns when a new process is ready', async t => {
   const before = (await shown('single')).here
-  expectOk(await site.a.try('role restart single'))
+  await site.a.run('role restart single')
   const { here } = await shown('single')
   t.strictSame([here?.state, here?.crashes, here?.pid === before?.pid], ['ready', 0, false])
 })
@@ -130,8 +127,8 @@ t.test('a hang without a limit and a loop are only reported, and long work is le
 })
 
 t.test('role restart ends a hang on another node, which audits it', async t => {
-  rmSync(fault('silence'))
-  expectOk(await site.a.try('role restart older --on b --reason stuck'))
+  rmSync(site.path('silence'))
+  await site.a.run('role restart older --on b --reason stuck')
   t.hasStrict((await shown('older', 'b')).here, { state: 'ready', problem: '' })
   const audited = readFileSync(join(site.b.dataDir, 'audit.log'), 'utf8')
   t.match(audited, /"event":"role-restarted","actor":"account:\w+","from":"a","object":"older","reason":"stuck"/)

@@ -136,19 +136,18 @@ t.test('a role follows the tags of nodes, and a token gives a new node its tags'
 
 const old = oldRelease(RELEASES['0.1.0'])
 t.test('a node of the first release is answered as before', { skip: old === null }, async t => {
-  const cluster = new Site()
+  const other = new Site({ t })
   const port = await freePort()
   t.teardown(async () => {
     await run(['agent', 'stop', '--data-dir', join(directory, 'old')], old?.hivemind)
-    await cluster.stop()
   })
-  await cluster.init('a')
-  const token = await cluster.token()
+  await other.init('a')
+  const token = await other.token()
   expectOk(
     await run(
       [
         'join',
-        cluster.a.address,
+        other.a.address,
         '--name',
         'old',
         '--data-dir',
@@ -163,14 +162,14 @@ t.test('a node of the first release is answered as before', { skip: old === null
   )
   const answers = 'reconcile () {}, asks: { name: defineAsk(z.object({}), (_, { self }) => self.name) }'
   const plain = write('plain', ONE, answers)
-  await cluster.a.run('role enable', plain, '--on', 'old')
+  await other.a.run('role enable', plain, '--on', 'old')
   const ask = ['role', 'ask', 'plain', 'name', '--data-dir', join(directory, 'old')]
   await until('the role there', async () => (await run(ask, old?.hivemind)).stdout === '"old"\n')
-  const { code, stderr } = await cluster.a.try('role ask plain name')
+  const { code, stderr } = await other.a.try('role ask plain name')
   t.equal(code, 5)
   t.match(stderr, /HIVE_ROLE_ELSEWHERE: old runs release 0\.1\.0[\s\S]*hint +Find its holders: hivemind role list/)
   t.match(stderr, /see why: hivemind problems\n/)
   const later = write('later', EVERY, 'reconcile () {}')
-  const selecting = await cluster.a.try('role enable', later, '-l', 'zone=ams')
+  const selecting = await other.a.try('role enable', later, '-l', 'zone=ams')
   t.match(selecting.stderr, /HIVE_NOT_FOUND: no node has the tags/)
 })
