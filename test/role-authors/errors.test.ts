@@ -18,7 +18,6 @@ const SDK = fileURLToPath(new URL('../../packages/sdk/role/dist/provide-sdk.js',
 const HANG_MS = 50_000
 
 const site = new Site({ t })
-t.teardown(async () => {})
 t.before(async () => {
   await site.init()
 })

@@ -135,7 +135,6 @@ t.test('SIGUSR1 opens no inspector in a role', async t => {
 
 t.test('the agent of a real node refuses the options of role dev', async t => {
   const site = new Site({ t })
-  t.teardown(async () => {})
   const { dataDir } = await site.init()
   await site.a.kill()
   const exitOf = async (directory: string, channel: 'ipc' | 'ignore'): Promise<unknown> => {

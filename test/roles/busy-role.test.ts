@@ -37,7 +37,6 @@ export const role = defineRole({
 `
 
 const site = new Site({ t })
-t.teardown(async () => {})
 const ask = async (name: string): Promise<CommandResult> => await site.a.try('role ask worker', name, '--timeout', '2m')
 const pid = async (): Promise<string> => expectOk(await ask('pid')).stdout
 const shown = async (): Promise<string> => await site.a.run('role show worker')

@@ -8,7 +8,6 @@ import t from 'tap'
 import { Site, until } from '../rig/index.ts'
 
 const site = new Site({ t })
-t.teardown(async () => {})
 const shown = async (name: string, on = 'a') =>
   (await site.node(on).client.call('role-show', { params: { name } })).item
 const holders = async (name: string): Promise<string> => (await shown(name)).holding.map(one => one.name).join()

@@ -12,7 +12,6 @@ import { expectOk, freePort, run, Site, until } from '../rig/index.ts'
 const IDLE = 1_000
 const OUTSIDE = '127.0.0.2'
 const site = new Site({ t })
-t.teardown(async () => {})
 const a = await site.init()
 const b = await site.join('b', 'a')
 

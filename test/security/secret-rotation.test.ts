@@ -8,7 +8,6 @@ import t from 'tap'
 import { type CommandResult, expectOk, run, Site, until } from '../rig/index.ts'
 
 const site = new Site({ t })
-t.teardown(async () => {})
 
 const SECRETS = 41
 const backup = site.path('x.hivebak')
