@@ -81,7 +81,7 @@ async function lastBackup(bank: Bank, backups: Backups): Promise<number> {
 }
 
 async function loseDatabaseNode(bank: Bank, backups: Backups): Promise<void> {
-  const { cluster: site } = bank
+  const { site } = bank
   const node = await bank.avoidDatabaseNode()
   const atMs = await lastBackup(bank, backups)
   await loseNode(site, node)
@@ -105,7 +105,7 @@ async function loseDatabaseNode(bank: Bank, backups: Backups): Promise<void> {
 }
 
 async function loseCluster(bank: Bank, backups: Backups): Promise<void> {
-  const site = bank.cluster
+  const site = bank.site
   const { network } = site
   const atMs = await lastBackup(bank, backups)
   await backups.rotateKey()
@@ -133,7 +133,7 @@ async function loseCluster(bank: Bank, backups: Backups): Promise<void> {
 }
 
 /** The most memory that any agent or hypervisor has had, in bytes. */
-async function peakMemory({ cluster: site }: Bank): Promise<number> {
+async function peakMemory({ site }: Bank): Promise<number> {
   const pids = await Promise.all(
     [...site.nodes.values()].map(async ({ pid, client }) => [
       pid,
@@ -154,7 +154,7 @@ async function withFiles(bank: Bank, backups: Backups, files: number) {
   const startMs = performance.now()
   await backups.take()
   const backupMs = performance.now() - startMs
-  await bank.cluster.run('app restore bank --yes')
+  await bank.site.run('app restore bank --yes')
   const restoreMs = performance.now() - startMs - backupMs
   const bytes = await peakMemory(bank)
   const found = await until('the files', async () => await bank.query("SELECT count(*) FROM pg_ls_dir('files')"))
@@ -182,7 +182,7 @@ const cleanup = new Cleanup()
 try {
   const bank = await Bank.start(cleanup, values.growth ? { backup: 'hourly' } : {}, values.growth ? 1 : scale)
   if (!values.growth) await protect(bank)
-  const backups = await Backups.enable(cleanup, bank.cluster)
+  const backups = await Backups.enable(cleanup, bank.site)
   for (const step of values.growth ? [grow] : [backUpUnderLoad, loseDatabaseNode, loseCluster])
     await step(bank, backups)
 } finally {

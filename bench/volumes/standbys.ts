@@ -135,7 +135,7 @@ async function full(bank: Bank, standby: Standby): Promise<void> {
 
 /** @param promote - @returns when the time until the site is back begins to count */
 async function powerOff(bank: Bank, standby: Standby, cause: string, promote: () => Promise<number>): Promise<void> {
-  const { cluster: site } = bank
+  const { site } = bank
   const old = await standby.volume()
   let offMs = 0
   let orderedMs = 0
@@ -187,7 +187,7 @@ async function command(bank: Bank, standby: Standby): Promise<void> {
 /** This process plays the power switch, which the fence command calls. The node is off by then. */
 async function fence(bank: Bank, standby: Standby): Promise<void> {
   const { node } = await standby.volume()
-  const host = bank.cluster.network.ip('client')
+  const host = bank.site.network.ip('client')
   let fencedMs: number | undefined
   await using powerSwitch = createServer(({ url }, response) => {
     if (url === `/${node}`) fencedMs ??= Date.now()
@@ -203,7 +203,7 @@ async function fence(bank: Bank, standby: Standby): Promise<void> {
 }
 
 async function partition(bank: Bank, standby: Standby): Promise<void> {
-  const { cluster: site } = bank
+  const { site } = bank
   const old = await standby.volume()
   const hasFork = async (host?: string): Promise<boolean> =>
     (await until('an answer', async () => await bank.query("SELECT to_regclass('fork') IS NOT NULL", host))) === 't'

@@ -2,8 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
-import { type CommandResult, expectOk, type Site } from '../rig/index.ts'
-import { upgradeCommands } from '../rig/steps/applications.ts'
+import { type CommandResult, expectOk, HIVEMIND, type Site } from '../rig/index.ts'
 
 /** Start the node, and deploy the volume `dbdata` with the marker `orders` and the key `live`. */
 export async function startShop(site: Site): Promise<void> {
@@ -16,7 +15,7 @@ export async function startShop(site: Site): Promise<void> {
   ])
   await site.run('role enable hypervisor')
   await site.run('image import box', site.write('box.tar', image))
-  upgradeCommands(site.a) // The rest uses today's command line, whichever release the agent has.
+  site.a.hivemind = HIVEMIND // The rest uses today's command line, whichever release the agent has.
   site.write('.env', 'STRIPE_KEY=live\n')
   writeCompose(site, 'dbdata', 'x-hivemind: { size: 64M }')
   expectOk(await apply(site))

@@ -18,7 +18,7 @@ if (skip === false) enterOwnNetwork()
 /** Longer than a volume without a standby waits for the log. */
 const WATCH_MS = 35_000
 
-async function cutPower({ cluster: site }: Bank, hosts: readonly string[]): Promise<void> {
+async function cutPower({ site }: Bank, hosts: readonly string[]): Promise<void> {
   const running = hosts.filter(host => site.node(host).pid !== 0)
   await Promise.all(running.map(async host => await loseNode(site, host)))
   for (const host of hosts) {
@@ -27,7 +27,7 @@ async function cutPower({ cluster: site }: Bank, hosts: readonly string[]): Prom
   }
 }
 
-async function boot({ cluster: site }: Bank, hosts: readonly string[]): Promise<void> {
+async function boot({ site }: Bank, hosts: readonly string[]): Promise<void> {
   await Promise.all(hosts.map(async host => await bringBack(site, host)))
 }
 
@@ -38,7 +38,7 @@ await t.test('a database with a standby', { skip }, async t => {
   const cleanup = new Cleanup()
   t.teardown(() => cleanup.run())
   const bank = await Bank.start(cleanup, { standby: '5s', size: '256m' }, 1)
-  const { cluster: site } = bank
+  const { site } = bank
   const standby = new Standby(bank)
   const old = await standby.caughtUp()
   const others = HOSTS.filter(host => host !== old.node)

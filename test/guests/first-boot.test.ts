@@ -10,9 +10,8 @@
 import { readFileSync } from 'node:fs'
 import { run as runProgram } from '@hivemind/system'
 import t, { type Test } from 'tap'
-import { type Site, until } from '../rig/index.ts'
+import { HIVEMIND, type Site, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
-import { upgradeCommands } from '../rig/steps/applications.ts'
 import { guestSite, guestsUnavailable } from '../rig/steps/guests.ts'
 import { debianDisk } from './debian-guest.ts'
 
@@ -30,7 +29,7 @@ async function startHypervisor(t: Test, hivemind?: string): Promise<Site> {
 
 async function upgrade(site: Site): Promise<void> {
   await site.run('agent stop')
-  upgradeCommands(site.a)
+  site.a.hivemind = HIVEMIND
   await site.a.start()
   await until('the end of the upgrade', async () => await site.run('upgrade finish'))
 }

@@ -5,9 +5,9 @@
  * Roles: backup, deployer, hypervisor, nginx.
  */
 import t from 'tap'
-import { enterOwnNetwork, unavailable } from '../rig/index.ts'
+import { enterOwnNetwork, HIVEMIND, unavailable } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
-import { appSite, appsUnavailable, containersOf, upgradeCommands } from '../rig/steps/applications.ts'
+import { appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'
 import { apply, deploy, enableBackups, type Page, pages, publish, receive, WAIT } from './servers.ts'
 import { fetchServers } from './servers-image.ts'
 
@@ -43,7 +43,7 @@ t.before(async () => {
 t.test('the upgrade replaces no replica', async t => {
   const containers = containersOf(site)
   await site.a.restart()
-  upgradeCommands(site.a)
+  site.a.hivemind = HIVEMIND
   t.match(await apply(site, '1'), /nothing changes/)
   t.same([await pages(site), await receive(site, 'upgrade'), containersOf(site)], [first, 'upgrade', containers])
 })

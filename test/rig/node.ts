@@ -50,8 +50,9 @@ export class Node {
   readonly name: string
   readonly dataDir: string
   readonly address: string
-  readonly hivemind: string
   readonly client: Client
+  /** The program that runs its commands. An upgrade replaces it. */
+  hivemind: string
   /** Of its agent; 0 while none runs. */
   pid = 0
   readonly #site: Site

@@ -6,22 +6,28 @@
  */
 import t from 'tap'
 import { expectOk, Site, until } from '../rig/index.ts'
-import { countsOf, UserImports, userTable } from '../rig/steps/user-imports.ts'
+import {
+  accountsHolder,
+  checkImport,
+  countsOf,
+  importUsers,
+  startAccounts,
+  userTable
+} from '../rig/steps/user-imports.ts'
 
 const USERS = 5_000
 const site = new Site({ t })
-const imports = new UserImports(site)
-t.before(async () => await imports.start())
+t.before(async () => await startAccounts(site))
 
 t.test('the role keeps its lease during an import', async t => {
-  t.same(await imports.check('a', 'first', USERS), [])
+  t.same(await checkImport(site, 'a', 'first', USERS), [])
 })
 
 t.test('an import continues on another node when the holder is killed', async t => {
-  const { node: holder } = await imports.holder()
+  const { node: holder } = await accountsHolder(site)
   const other = holder === 'a' ? 'b' : 'a'
   const table = userTable('second', USERS)
-  const importing = imports.send(other, table)
+  const importing = importUsers(site, other, table)
   await until(
     'the first user',
     async () => await site.node(other).client.call('resource-show', { params: { name: 'second0' } })
@@ -31,5 +37,5 @@ t.test('an import continues on another node when the holder is killed', async t 
   t.match(result.stderr, /the import was interrupted/)
   const { created, unchanged, refused } = countsOf(result)
   t.same([created + unchanged, refused], [USERS, 0])
-  t.equal(countsOf(await imports.send(other, table)).unchanged, USERS)
+  t.equal(countsOf(await importUsers(site, other, table)).unchanged, USERS)
 })

@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process'
 import { newLedger } from '../rig/clients/writers.ts'
 import { Site } from '../rig/index.ts'
-import { UserImports } from '../rig/steps/user-imports.ts'
+import { checkImport, startAccounts } from '../rig/steps/user-imports.ts'
 import type { Fault } from './fault.ts'
 
 const USERS = 5_000
@@ -20,8 +20,7 @@ export const imports: Fault = {
   cyclesMax: 5,
   async start(cleanup) {
     const site = new Site({ cleanup })
-    const users = new UserImports(site)
-    await users.start()
+    await startAccounts(site)
     for (let count = 0; count < BUSY_LOOPS; count++) {
       // Linux may share the processors among sessions, so each loop gets its own, as each agent has.
       const loop = spawn('sh', ['-c', BUSY_LOOP], { stdio: 'ignore', detached: true })
@@ -33,7 +32,7 @@ export const imports: Fault = {
       ledger: newLedger(),
       async cycle(nth) {
         const startMs = performance.now()
-        const errors = await users.check(VOTERS[nth % VOTERS.length] ?? 'a', `user${nth}-`, USERS)
+        const errors = await checkImport(site, VOTERS[nth % VOTERS.length] ?? 'a', `user${nth}-`, USERS)
         return { summary: `${USERS} users in ${Math.round(performance.now() - startMs)} ms`, errors }
       },
       stop: () => site.stop()

@@ -6,43 +6,36 @@
  *
  * Roles: host.
  */
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { connect } from '@hivemind/api'
 import t, { type Test } from 'tap'
 import type { Row } from '../rig/clients/logs.ts'
 import { keepAppending, logErrors, newLedger } from '../rig/clients/writers.ts'
-import { type CommandResult, expectOk, freePort, run, until } from '../rig/index.ts'
+import { type CommandResult, expectOk, HIVEMIND, run, Site, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
-const HIVEMIND = fileURLToPath(new URL('../../packages/node/cli/bin/hivemind.js', import.meta.url))
 const { version: VERSION } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
   version: string
 }
 const old = oldRelease(RELEASES['0.1.0'])
-const directory = mkdtempSync(join(tmpdir(), 'hm-first-'))
+/** The commands for a node are of the release that it runs. */
+const site = new Site({ t, each: name => ({ hivemind: name === 'new' ? HIVEMIND : old?.hivemind }) })
+const { directory } = site
 const NODES = ['a', 'b', 'c', 'd'] as const
 const NEWCOMERS = ['old', 'new', 'late'] as const
 type Name = (typeof NODES)[number] | (typeof NEWCOMERS)[number]
 
-const dataDir = (name: Name): string => join(directory, name)
-/** Which program each node runs; commands for it are of the same release. */
-const program = new Map<Name, string>([...NODES, 'old' as const].map(name => [name, old?.hivemind ?? '']))
-program.set('new', HIVEMIND)
-program.set('late', old?.hivemind ?? '')
+const dataDir = (name: Name): string => site.node(name).dataDir
 /** Made when only `a` voted, so it names no other voter. */
 let firstToken = ''
-const on = async (name: Name, words: readonly string[], input?: string): Promise<CommandResult> =>
-  expectOk(await run([...words, '--data-dir', dataDir(name)], program.get(name), input === undefined ? {} : { input }))
-const json = async (name: Name, words: readonly string[]): Promise<Answer> =>
-  JSON.parse((await on(name, [...words, '-o', 'json'])).stdout) as Answer
+const json = (name: Name, words: readonly string[]): Promise<Answer> => site.node(name).json(words)
 /** What the log holds of an event type, as a node exports it: each payload's `n`. */
 const numbersOn = async (name: Name): Promise<number[]> =>
   (await exported(name)).filter(row => row.type === 'counted').map(row => (row.payload as { n: number }).n)
 const exported = async (name: Name): Promise<Row[]> =>
-  (await on(name, ['log', 'export'])).stdout
+  (await site.node(name).run('log export'))
     .trim()
     .split('\n')
     .map(line => JSON.parse(line) as Row)
@@ -86,54 +79,45 @@ export const role = defineRole({
 })
 `
 
-t.teardown(async () => {
-  for (const name of program.keys()) await run(['agent', 'stop', '--data-dir', dataDir(name)], program.get(name))
-  rmSync(directory, { recursive: true, force: true })
-})
-
 /** Make the cluster with the old programs, and something of every kind in its state. */
 async function fill(): Promise<void> {
-  const address = new Map<Name, string>()
-  for (const name of NODES) address.set(name, `127.0.0.1:${await freePort()}`)
-  const own = (name: Name): string[] => ['--name', name, '--listen', address.get(name) ?? '']
-  await on('a', ['init', ...own('a'), '--cluster', 'first'])
+  await site.init('a')
   firstToken = (await json('a', ['join-token', 'create'])).item['token'] ?? ''
   for (const name of NODES.slice(1)) {
     const voter = name === 'd' ? [] : ['--voter']
     const {
       item: { token = '' }
     } = await json('a', ['join-token', 'create', ...voter])
-    await on(name, ['join', address.get('a') ?? '', ...own(name), ...voter, '--token', token])
+    await site.join(name, 'a', [...voter, '--token', token])
   }
   mkdirSync(join(directory, 'greeter'))
   mkdirSync(join(directory, 'seen'))
   writeFileSync(join(directory, 'greeter', 'index.ts'), ROLE)
   await count('a', 1, 200)
   const schema = '{"type":"object","required":["ip"],"properties":{"ip":{"type":"string","key":"ip"}}}'
-  await on('b', ['kind', 'define', 'vm', schema])
-  await on('a', ['resource', 'create', 'vm', 'web-1', '-d', '{"ip":"10.0.0.5"}', '--parent', 'b', '--tags', 'zone=ams'])
-  await on('a', ['resource', 'create', 'guest', 'ada'])
-  await on('c', ['key', 'claim', 'port-b/8080', '--holder', 'shop'])
-  await on('d', ['node', 'tag', 'd', 'zone=ams', 'ssd'])
-  await on('a', ['config', 'set', 'members.failed', 'remove-after=72h'])
-  await on('a', ['role', 'enable', 'host'])
+  await site.b.run('kind define vm', schema)
+  await site.a.run('resource create vm web-1 -d {"ip":"10.0.0.5"} --parent b --tags zone=ams')
+  await site.a.run('resource create guest ada')
+  await site.c.run('key claim port-b/8080 --holder shop')
+  await site.d.run('node tag d zone=ams ssd')
+  await site.a.run('config set members.failed remove-after=72h')
+  await site.a.run('role enable host')
   // `role enable` of the first release returns before the role is ready.
-  await until('the role host works on b', async () => await on('b', ['service', 'register', 'web', '--port', '8080']))
+  await until('the role host works on b', async () => await site.b.run('service register web --port 8080'))
   const config = JSON.stringify({ folder: join(directory, 'seen') })
-  await on('a', ['role', 'enable', join(directory, 'greeter'), '--config', config])
-  await on('a', ['cron', 'add', 'nightly', '30 2 * * *', 'greeter', 'count', '-i', '{"line":"night"}'])
-  await on('a', ['task', 'run', 'greeter', 'count', '-i', '{"line":"old"}'])
-  await on('a', ['epoch', 'bump', '--reason', 'to have two', '--yes'])
+  await site.a.run('role enable', join(directory, 'greeter'), '--config', config)
+  await site.a.run('cron add nightly', '30 2 * * *', 'greeter', 'count', '-i', '{"line":"night"}')
+  await site.a.run('task run greeter count -i {"line":"old"}')
+  await site.a.run('epoch bump --reason', 'to have two', '--yes')
 }
 
 async function count(name: Name, from: number, to: number): Promise<void> {
   const lines = Array.from({ length: to - from + 1 }, (_, at) => JSON.stringify({ n: from + at }))
-  const words = ['log', 'append', '--type', 'counted', '-', '--data-dir', dataDir(name)]
   // The node that was just stopped may have been the leader, and the first release does not wait for the next one.
   // A write that was repeated after all shows in the count.
   expectOk(
     await until('a leader', async () => {
-      const result = await run(words, program.get(name), { input: lines.join('\n') })
+      const result = await site.node(name).try('log append --type counted -', { input: lines.join('\n') })
       return !/HIVE_DEGRADED.*nothing was changed/s.test(result.stderr) && result
     })
   )
@@ -175,11 +159,17 @@ async function plan(name: Name): Promise<Plan> {
   return (JSON.parse(expectOk(await run(words)).stdout) as { readonly item: Plan }).item
 }
 
+async function startWith(name: Name, hivemind: string): Promise<void> {
+  const node = site.node(name)
+  node.hivemind = hivemind
+  await node.run('agent start')
+  node.adoptAgent()
+}
+
 /** Stop the agent, and start it with a program of either release. */
 async function restartWith(name: Name, hivemind: string): Promise<void> {
-  await on(name, ['agent', 'stop'])
-  program.set(name, hivemind)
-  await on(name, ['agent', 'start'])
+  await site.node(name).run('agent stop')
+  await startWith(name, hivemind)
 }
 
 const setSecret = async (name: Name): Promise<CommandResult> =>
@@ -187,19 +177,15 @@ const setSecret = async (name: Name): Promise<CommandResult> =>
 
 /** With `via` as leader, which the first token does not name. */
 async function joinBoth(t: Test, via: Name): Promise<void> {
-  await until(`${via} leads`, async () => await on(via, ['cp', 'transfer', via]))
+  await until(`${via} leads`, async () => await site.node(via).run('cp transfer', via))
   const {
     item: { token = '' }
   } = await json(via, ['join-token', 'create'])
-  const {
-    listen: [peer = '']
-  } = JSON.parse(readFileSync(join(dataDir(via), 'agent.json'), 'utf8')) as { listen: readonly string[] }
   for (const [name, secret] of [
     ['old', token],
     ['new', firstToken]
   ] as const) {
-    const listenOn = `127.0.0.1:${await freePort()}`
-    await on(name, ['join', peer, '--name', name, '--listen', listenOn, '--token', secret])
+    await site.join(name, via, ['--token', secret])
     t.pass(`a node of the ${name} release joined`)
   }
 }
@@ -220,10 +206,9 @@ t.test('a cluster of the first release is upgraded node by node', { skip }, asyn
   for (let left = await plan('a'); left.remaining.length > 0; left = await plan('a')) {
     const name = left.next?.name
     if (name === undefined || upgraded.includes(name)) continue // It waits for the one before.
-    await on(name, ['agent', 'stop'])
+    await site.node(name).run('agent stop')
     await count(name === 'a' ? 'b' : 'a', counted + 1, counted + 10) // Missed by the node that is down.
-    program.set(name, HIVEMIND)
-    await on(name, ['agent', 'start'])
+    await startWith(name, HIVEMIND)
     await until(`${name} follows`, async () => (await numbersOn(name)).length === counted + 10)
     for (const [at, writer] of NODES.entries()) await count(writer, counted + 11 + at, counted + 11 + at)
     counted += 10 + NODES.length
@@ -262,11 +247,11 @@ t.test('a cluster of the first release is upgraded node by node', { skip }, asyn
 
 t.test('the role works without changes', { skip }, async t => {
   const seen = (file: string): string => readFileSync(join(directory, 'seen', file), 'utf8')
-  await on('b', ['resource', 'create', 'guest', 'grace'])
+  await site.b.run('resource create guest grace')
   for (const name of NODES) await until(`${name} greets`, async () => seen(name) === 'hello ada,hello grace')
-  await on('c', ['task', 'run', 'greeter', 'count', '-i', '{"line":"new"}'])
+  await site.c.run('task run greeter count -i {"line":"new"}')
   for (const name of NODES) t.equal(seen(`${name}.lines`), 'old\nnew\n')
-  t.match((await on('a', ['role', 'test', join(directory, 'greeter')])).stdout, /./)
+  t.match(await site.a.run('role test', join(directory, 'greeter')), /./)
 })
 
 t.test('programs of the first release work with the old and the new client', { skip }, async t => {
@@ -291,9 +276,5 @@ t.test('after the first secret no node of the first release can join', { skip },
   const {
     item: { token = '' }
   } = await json('a', ['join-token', 'create'])
-  const {
-    listen: [peer = '']
-  } = JSON.parse(readFileSync(join(dataDir('a'), 'agent.json'), 'utf8')) as { listen: readonly string[] }
-  const words = ['join', peer, '--name', 'late', '--listen', `127.0.0.1:${await freePort()}`, '--token', token]
-  t.match(await run([...words, '--data-dir', dataDir('late')], program.get('late')), { stderr: /HIVE_JOIN_VERSION/ })
+  t.match((await site.tryJoin('late', 'a', ['--token', token])).result, { stderr: /HIVE_JOIN_VERSION/ })
 })

@@ -8,9 +8,8 @@ import { type AppStatus, DEPLOYER, type RunStatus } from '@hivemind/contracts'
 import type { Rollout } from '../../../packages/roles/deployer/src/client/rollout/result.ts'
 import { skip as lacksNginx } from '../../../packages/roles/nginx/test/nginx.ts'
 import { unavailable } from '../cleanup.ts'
-import { type CommandResult, HIVEMIND } from '../commands.ts'
+import type { CommandResult } from '../commands.ts'
 import { cutsBetween } from '../hosts/network.ts'
-import type { Node } from '../node.ts'
 import { containersBelow, endContainers, unmountBelow } from '../processes.ts'
 import { type NetworkOptions, Site, type SiteOptions } from '../site.ts'
 
@@ -33,11 +32,6 @@ export function appSite({ own = OWN, routers, hivemind, ...options }: Options): 
   const settings = `[storage]\ndriver = "vfs"\ngraphroot = "${storage}"\nrunroot = "${storage}-run"\n`
   site.commandEnv['CONTAINERS_STORAGE_CONF'] = site.write('storage.conf', settings) // For the images of buildah.
   return site
-}
-
-/** From now on, a node of an older release types its commands with the program of this checkout. */
-export function upgradeCommands(node: Node): void {
-  Object.assign(node, { hivemind: HIVEMIND })
 }
 
 /** The addresses of the balancers. */

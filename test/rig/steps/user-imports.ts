@@ -30,43 +30,31 @@ interface Counts {
 
 export const countsOf = ({ stdout }: CommandResult): Counts => (JSON.parse(stdout) as { item: Counts }).item
 
-export class UserImports {
-  readonly #site: Site
+export async function startAccounts(site: Site): Promise<void> {
+  await site.voters(3)
+  await site.a.run('role enable accounts')
+}
 
-  constructor(site: Site) {
-    this.#site = site
-  }
+export const accountsHolder = (site: Site): Promise<Holder> =>
+  until('a holder of accounts', async () => {
+    for (const { name: node, client } of site.nodes.values()) {
+      const { here } = (await client.call('role-show', { params: { name: 'accounts' } })).item
+      if (here?.state === 'ready' && here.pid !== null) return { node, pid: here.pid, fence: here.fence }
+    }
+    return null
+  })
 
-  async start(): Promise<void> {
-    await this.#site.voters(3)
-    await this.#site.a.run('role enable accounts')
-  }
+export const importUsers = (site: Site, node: string, table: string): Promise<CommandResult> =>
+  site.node(node).try('user import - -o json', { input: table })
 
-  async holder(): Promise<Holder> {
-    return await until('a holder of accounts', async () => {
-      for (const { name: node, client } of this.#site.nodes.values()) {
-        const {
-          item: { here }
-        } = await client.call('role-show', { params: { name: 'accounts' } })
-        if (here?.state === 'ready' && here.pid !== null) return { node, pid: here.pid, fence: here.fence }
-      }
-      return null
-    })
-  }
-
-  async send(node: string, table: string): Promise<CommandResult> {
-    return await this.#site.node(node).try('user import - -o json', { input: table })
-  }
-
-  /** Import new users. An import that had to continue counts as a violation. @returns one sentence for each */
-  async check(node: string, prefix: string, count: number): Promise<readonly string[]> {
-    const before = JSON.stringify(await this.holder())
-    const result = await this.send(node, userTable(prefix, count))
-    const after = JSON.stringify(await this.holder())
-    const isWhole = result.code === 0 && countsOf(result).created === count && !result.stderr.includes('interrupted')
-    return [
-      ...(isWhole ? [] : [`the import exited with ${result.code}: ${result.stderr}${result.stdout.slice(0, 500)}`]),
-      ...(before === after ? [] : [`the holder was ${before}, and is ${after}`])
-    ]
-  }
+/** Import new users. An import that had to continue counts as a violation. @returns one sentence for each */
+export async function checkImport(site: Site, node: string, prefix: string, count: number): Promise<readonly string[]> {
+  const before = JSON.stringify(await accountsHolder(site))
+  const result = await importUsers(site, node, userTable(prefix, count))
+  const after = JSON.stringify(await accountsHolder(site))
+  const isWhole = result.code === 0 && countsOf(result).created === count && !result.stderr.includes('interrupted')
+  return [
+    ...(isWhole ? [] : [`the import exited with ${result.code}: ${result.stderr}${result.stdout.slice(0, 500)}`]),
+    ...(before === after ? [] : [`the holder was ${before}, and is ${after}`])
+  ]
 }

@@ -36,7 +36,7 @@ interface Target {
   readonly restic: number
 }
 
-async function restartAgent({ cluster: site }: Bank, host: string): Promise<void> {
+async function restartAgent({ site }: Bank, host: string): Promise<void> {
   await site.node(host).kill()
   await site.node(host).start()
 }
@@ -51,7 +51,7 @@ const FAULTS: Readonly<Record<string, (target: Target) => Promise<unknown>>> = {
   'restic is killed': async ({ restic }) => sendSignal(restic, 'SIGKILL'),
   'the agent of the database is killed': async ({ bank }) => await restartAgent(bank, bank.databaseNodes()[0] ?? ''),
   'the agent of the backup role is killed': async ({ bank }) =>
-    await restartAgent(bank, (await bank.cluster.holder(BACKUP_ROLE)).name),
+    await restartAgent(bank, (await bank.site.holder(BACKUP_ROLE)).name),
   'the S3 server is killed': async ({ backups }) => await restartServer(backups),
   async 'the keys are wrong'({ backups }) {
     await restartServer(backups, 'another key')
@@ -86,7 +86,7 @@ function useOwnDisk(cleanup: Cleanup): void {
 }
 
 /** `until` looks too seldom for a program that runs for half a second. @returns its pid */
-async function awaitRestic({ cluster: site }: Bank, { name, role, command }: Step): Promise<number> {
+async function awaitRestic({ site }: Bank, { name, role, command }: Step): Promise<number> {
   for (const endMs = performance.now() + STEP_MS; performance.now() < endMs; await delay(LOOK_MS)) {
     const found = processIds().find(pid => {
       const [program, ...words] = commandLineOf(pid)
@@ -121,9 +121,9 @@ class Cycles {
   /** The command may fail, but the cluster must finish the restore. The service stops for the switch. */
   async duringRestore(hurt: () => Promise<unknown>): Promise<Cycle> {
     const bank = this.#bank
-    const volume = async (): Promise<string> => (await bank.cluster.json('volume show bank_data')).item.id
+    const volume = async (): Promise<string> => (await bank.site.json('volume show bank_data')).item.id
     const old = await volume()
-    await Promise.all([bank.cluster.try('app restore bank --yes'), hurt()])
+    await Promise.all([bank.site.try('app restore bank --yes'), hurt()])
     await until('the restored volume', async () => (await volume()) !== old)
     await bank.served()
     const errors = await bank.audit(this.#lastGood.at)
@@ -131,7 +131,7 @@ class Cycles {
   }
 
   async lastingFailure(): Promise<Cycle> {
-    const { cluster: site } = this.#bank
+    const { site } = this.#bank
     await restartServer(this.#backups, 'another key')
     const service = await this.#bank.underLoad(async () => {
       await site.try('app backup bank')
@@ -154,7 +154,7 @@ export async function tortureBackups(say: (line: string) => void, count: number,
   try {
     useOwnDisk(cleanup)
     const bank = await Bank.start(cleanup, { backup: 'hourly' }, 1)
-    const backups = await Backups.enable(cleanup, bank.cluster)
+    const backups = await Backups.enable(cleanup, bank.site)
     const cycles = new Cycles(bank, backups, await backups.take())
     const faults = Object.entries(FAULTS)
     for (let nth = seed; nth < seed + count; nth++) {

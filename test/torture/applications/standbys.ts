@@ -97,7 +97,7 @@ class Cycles {
     const standby = this.#standby
     const isRunning = (pid: number): boolean => {
       const [program, ...words] = commandLineOf(pid)
-      return program === 'btrfs' && btrfs.test(words.join(' ')) && words.join().includes(bank.cluster.directory)
+      return program === 'btrfs' && btrfs.test(words.join(' ')) && words.join().includes(bank.site.directory)
     }
     const killAtStep = async (then = (): void => {}): Promise<string> => {
       const kill = await this.#aim(victim, old)
@@ -121,7 +121,7 @@ class Cycles {
   /** The command may fail, but the cluster must finish the promotion, or give it up and serve as before. */
   async #duringPromotion(victim: Victim, old: VolumeState, step: Exclude<Step, { btrfs: RegExp }>) {
     const bank = this.#bank
-    const site = this.#bank.cluster
+    const site = this.#bank.site
     const standby = this.#standby
     const sets = async () => replacementSets(await this.#guests())
     if (step.isCutOff) {
@@ -166,7 +166,7 @@ class Cycles {
 
   /** Find the processes in advance, so that the step does not pass. @returns what kills them and brings them back */
   async #aim(victim: Victim, volume: VolumeState): Promise<(then?: () => void) => Promise<string>> {
-    const { agent, cluster: site } = this.#bank
+    const { agent, site } = this.#bank
     const role = victim === 'placement' ? victim : 'hypervisor'
     const shown = async (client = agent) => (await client.call('role-show', { params: { name: role } })).item
     const name = await until(
@@ -206,7 +206,7 @@ class Cycles {
       standby: { node }
     } = await this.#standby.volume()
     const { id = '' } = (await this.#guests()).find(({ definition }) => 'follows' in definition) ?? {}
-    const record = join(this.#bank.cluster.node(node).dataDir, 'roles/hypervisor/disks', id, 'standby.json')
+    const record = join(this.#bank.site.node(node).dataDir, 'roles/hypervisor/disks', id, 'standby.json')
     if (!existsSync(record)) throw new Error(`expected a record at ${record}`)
     let wasMissing = false
     const watch = setInterval(() => {
