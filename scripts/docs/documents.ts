@@ -21,7 +21,6 @@ import { EVENTS_PAGE, eventsPage } from './events-page.ts'
 import { metricsPage } from './metrics-page.ts'
 import type { Pages } from './page-checks.ts'
 import { problemsPage } from './problems-page.ts'
-import { printedRedirects } from './redirects.ts'
 import { kindsPage, rolesPage } from './role-pages.ts'
 
 export interface Documents {
@@ -89,7 +88,6 @@ export async function generatedPages(
     [EVENTS_PAGE, { type: 'page', text: eventsPage(root, pages.get(EVENTS_PAGE) ?? '') }],
     [PAGE, { type: 'page', text: updatePage(pages.get(PAGE) ?? '', MUTANTS, []) }]
   ])
-  for (const [path, text] of printedRedirects([...pages.keys()])) made.set(path, { type: 'page', text })
   const cli = join('packages', 'node', 'cli', 'src', 'program', 'docs.ts')
   if (existsSync(join(root, cli))) made.set('docs/reference/cli.md', printed(root, cli))
   return made

@@ -1,23 +1,8 @@
 /**
  * A redirect is a one-line page at a path that an earlier release had, which links to the page of today. Releases up to
- * 0.1.2 had every page directly in `docs`. `docs/errors.md` needs none: every error names it, so it stays. Pure.
+ * 0.1.2 had every page directly in `docs`. Only the packages have redirects. Pure.
  */
 import { posix } from 'node:path'
-
-/** The programs and units of releases name the following pages, so the repository has their redirects too. */
-const PRINTED = [
-  'backups',
-  'checking',
-  'compose',
-  'guest-data',
-  'install',
-  'monitoring',
-  'operations',
-  'recovery',
-  'traffic',
-  'vms',
-  'wal-format'
-]
 
 /** Pages that were renamed, joined with another, or moved beside their code. Both paths start at `docs`. */
 const MOVED: Readonly<Record<string, string>> = {
@@ -87,6 +72,3 @@ export function installedRedirects(paths: readonly string[]): Redirect[] {
     return [`docs/${name}.md`, `This page is at [${link}](${link}).\n`]
   })
 }
-
-export const printedRedirects = (paths: readonly string[]): Redirect[] =>
-  installedRedirects(paths).filter(([path]) => PRINTED.some(name => path === `docs/${name}.md`))

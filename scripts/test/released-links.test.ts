@@ -13,6 +13,7 @@ const files = installedManual(ROOT)
 const pages = new Map([...files].filter(([path]) => path.endsWith('.md')).map(([path, text]) => [path, `${text}`]))
 
 const isInRepository = (path: string): boolean => existsSync(join(ROOT, path))
+const isRedirect = (path: string): boolean => pages.get(path)?.startsWith('This page is at [') === true
 const git = (...words: readonly string[]): string[] =>
   execFileSync('git', words, { cwd: ROOT, encoding: 'utf8' }).trimEnd().split('\n')
 
@@ -36,12 +37,12 @@ t.test('the links between the installed pages work', async t => {
 for (const [version, commit] of Object.entries(RELEASES)) {
   const skip = spawnSync('git', ['cat-file', '-e', commit], { cwd: ROOT }).status !== 0 && 'needs the git history'
 
-  t.test(`the links that ${version} printed work in the repository and in the package`, { skip }, async t => {
+  t.test(`the links that ${version} printed work in the package`, { skip }, async t => {
     const links = [...new Set(printedBy(commit))].map(link => `[link](${link})`).join('\n')
     const targets = [...pages].filter(([path]) => links.includes(path))
     const problems = linkProblems(
       new Map([...targets, [version, links]]),
-      path => files.has(path) && isInRepository(path)
+      path => files.has(path) && (isInRepository(path) || isRedirect(path))
     )
     t.strictSame(
       problems.filter(problem => problem.startsWith(version)),
