@@ -1,5 +1,5 @@
 /**
- * Checks that all shipped roles have the same inner layout (CONTRIBUTING.md, "A shipped role").
+ * Checks that all shipped roles have the same inner layout (packages/README.md, "Add a shipped role").
  *
  * Pure.
  */
