@@ -1,5 +1,6 @@
 /**
- * The commands of the tutorial on members, roles and the log work as they stand.
+ * Three machines join, publish a service, serve an ssh user, lose their quorum and begin a new epoch. The commands are
+ * in `examples/members-and-roles.md`.
  *
  * Roles: dns, host, nginx, ssh-proxy.
  */

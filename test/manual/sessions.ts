@@ -4,7 +4,7 @@ const installed = (...names: readonly string[]): readonly string[] =>
   ['install', ...names].map(name => `docs/how-to/${name}.md`)
 
 export const SESSIONS = {
-  core: [['docs/start/cluster-tutorial.md']],
+  core: [['test/manual/examples/members-and-roles.md']],
   cluster: [
     installed(
       'access',
@@ -24,7 +24,7 @@ export const SESSIONS = {
     installed('events', 'debug-a-role')
   ],
   applications: [
-    ['docs/start/tutorial.md', 'docs/how-to/setup.md', 'docs/how-to/patch-day.md'],
+    ['docs/start/tutorial.md', 'docs/how-to/setup.md'],
     installed('applications', 'releases', 'logs', 'restores', 'standbys', 'jobs', 'previews', 'fencing')
   ],
   guests: [
