@@ -24,8 +24,10 @@ const MOVED: Readonly<Record<string, string>> = {
   'how-to/images': 'how-to/containers.md#images',
   'how-to/load-tests': 'how-to/shadows.md#load-tests',
   'how-to/mute': 'how-to/monitoring.md#mute-a-problem',
+  'how-to/patch-day': 'how-to/nodes.md#patch-the-operating-system',
   'how-to/processes': 'how-to/tasks.md#run-a-managed-process',
   'internals/backup-format': '../packages/node/agent/src/backup/README.md',
+  'internals/divergence': '../packages/core/raft/README.md',
   'internals/feeds': '../packages/core/feed/README.md',
   'internals/machine': '../test/machine/README.md',
   'internals/mutants': '../scripts/mutants/README.md',
@@ -44,6 +46,7 @@ const MOVED: Readonly<Record<string, string>> = {
   'reference/health': 'how-to/monitoring.md',
   'reference/host-checks': 'reference/evidence.md',
   'reference/jobs': 'how-to/jobs.md',
+  'reference/names': 'concepts/cluster.md#names-and-renaming',
   'reference/pools': 'how-to/machine-pools.md',
   'reference/providers': 'how-to/machine-pools.md#providers',
   'reference/roles': 'how-to/roles.md',
@@ -52,6 +55,7 @@ const MOVED: Readonly<Record<string, string>> = {
   'reference/traffic-tests': 'how-to/shadows.md',
   'reference/web-applications': 'reference/routes.md',
   'reference/why': 'how-to/why.md',
+  'start/cluster-tutorial': 'concepts/cluster.md',
   'start/comparison': 'start/migrating.md#comparison-with-other-products'
 }
 

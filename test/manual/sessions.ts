@@ -24,7 +24,7 @@ export const SESSIONS = {
     installed('events', 'debug-a-role')
   ],
   applications: [
-    ['docs/start/tutorial.md', 'docs/how-to/setup.md'],
+    ['docs/start/tutorial.md', 'docs/how-to/setup.md', 'test/manual/examples/patch-day.md'],
     installed('applications', 'releases', 'logs', 'restores', 'standbys', 'jobs', 'previews', 'fencing')
   ],
   guests: [
