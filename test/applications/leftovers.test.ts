@@ -109,7 +109,6 @@ t.test('the listed command also removes variables that are named like options', 
   for (const name of ['--help', '--dry-run']) await withToken(`app env set blog -- ${name}`, 'theirs')
   t.match(await site.a.run('app env list blog'), '--help')
   const commands = commandsIn(expectOk(await site.a.try('access-token revoke odd')))
-  // `admin` would append an option, which is one more name after the `--`.
   for (const command of commands.filter(one => one.includes('blog'))) await site.a.run(command)
   t.strictSame((await site.a.json('app env list blog')).items, [])
 })

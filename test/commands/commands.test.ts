@@ -1,3 +1,7 @@
+/**
+ * Goal: every command works through a leader, a follower and a plain member, in every output format, and explains wrong
+ * arguments. Method: a real cluster of three voters and a member, driven as by a user.
+ */
 import t from 'tap'
 import { convergedLogs } from '../rig/clients/logs.ts'
 import { type CommandResult, lite, run, Site, startCommand, until } from '../rig/index.ts'

@@ -68,7 +68,6 @@ async function serve(port: number, host: string, status = 200): Promise<void> {
   await once(server, 'listening')
 }
 
-/** Run a command on a voter, with words that have no spaces and others. */
 const setToken = async (input: string): Promise<unknown> =>
   expectOk(await site.a.try('secret set hetzner-token --roles fleet,floating-ip', { input }))
 

@@ -1,3 +1,9 @@
+/**
+ * Goal: disks cross a router in both directions, and a guest whose disks cannot be fetched is not stopped.
+ * Method: a public node and one behind NAT, with a container, a volume and a virtual machine.
+ *
+ * Roles: hypervisor.
+ */
 import t from 'tap'
 import { enterOwnNetwork, runSystem, unavailable, until } from '../rig/index.ts'
 import { appSite, appsUnavailable, containersOf } from '../rig/steps/applications.ts'

@@ -1,3 +1,9 @@
+/**
+ * Goal: all hypervisors get tunnels: `a` advertises a host name, `b` and `c` share a router, and `d` has the private
+ * address of `b` behind another one. Method: each node pings the others in an encrypted network.
+ *
+ * Roles: hypervisor.
+ */
 import t from 'tap'
 import { networkUnavailable, runSystem, Site, unavailable, until } from '../rig/index.ts'
 

@@ -1,3 +1,8 @@
+/**
+ * Goal: after `backup restore` and after `recover`, a consumer with a store waits for an admin. A position that
+ * survived then continues without a gap, although the store has a higher fence, and a lost one stops, although the new
+ * log has outgrown it. Method: real agents, at which the test types the remedies of the problems.
+ */
 import t, { type Test } from 'tap'
 import { Ledger, order, stopAgent, typeAt } from '../rig/fixtures/roles/ledger.ts'
 import { expectOk, run, type Site, startSite, until } from '../rig/index.ts'

@@ -1,3 +1,9 @@
+/**
+ * Goal: a cluster that is restored with --paused does no work beside the real one until an operator starts it, and one
+ * without that option says what it starts. Method: a real agent with a role and a job, and its backup.
+ *
+ * Roles: certificates, host.
+ */
 import t from 'tap'
 import { writeIdleRole } from '../rig/fixtures/roles/idle-role.ts'
 import { freePort, expectOk as ok, run, Site, until } from '../rig/index.ts'

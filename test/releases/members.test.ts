@@ -109,8 +109,8 @@ t.test('a token that a shared network locks out is named, whichever comes first'
 t.test('a node shows the logs of its own member while the voter is off', async t => {
   const { service = '' } = (await appStatus(site, 'store')).replicas.find(({ node }) => node === 'b') ?? {}
   await loseNode(site, 'a')
-  t.match(await site.b.try('app logs store', service), { code: 0, stdout: /ready to serve/ })
-  t.match(await site.b.try('app logs store'), {
+  t.match(await site.b.try('app logs store --timeout 10s', service), { code: 0, stdout: /ready to serve/ })
+  t.match(await site.b.try('app logs store --timeout 10s'), {
     code: 10,
     stdout: /ready to serve/,
     stderr: /lines may be missing from node a/

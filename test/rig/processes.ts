@@ -22,15 +22,17 @@ export function hasClosedFiles(pid: number): boolean {
   }
 }
 
-/** @returns the pid of the agent that runs in a data directory, or 0. The pid in its file may be another's by now. */
-export function agentIn(dataDir: string): number {
+function pidInFile(dataDir: string): number {
   try {
-    const pid = Number(readFileSync(join(dataDir, 'agent.pid'), 'utf8'))
-    return commandLineOf(pid).includes(dataDir) ? pid : 0
+    return Number(readFileSync(join(dataDir, 'agent.pid'), 'utf8'))
   } catch {
     return 0
   }
 }
+
+/** The running agents of a node, also if a command has started them. An old pid may be another process's by now. */
+export const agentsOf = ({ pid, dataDir }: { readonly pid: number; readonly dataDir: string }): readonly number[] =>
+  [pid, pidInFile(dataDir)].filter(one => commandLineOf(one).includes(dataDir))
 
 /** The directories of the running containers below a directory. */
 export function containersBelow(directory: string): readonly string[] {

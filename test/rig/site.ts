@@ -14,7 +14,7 @@ import type { Router } from './hosts/nat-router.ts'
 import { Network } from './hosts/network.ts'
 import { Node, type NodeOptions } from './node.ts'
 import { freePort } from './ports.ts'
-import { agentIn, containersBelow, endContainers, isAlive, unmountBelow } from './processes.ts'
+import { agentsOf, containersBelow, endContainers, isAlive, unmountBelow } from './processes.ts'
 import { until } from './until.ts'
 
 export interface NetworkOptions {
@@ -236,7 +236,7 @@ export class Site<Kind extends Node = Node> implements AsyncDisposable {
 
   /** Kill the agents, wait for their end, and remove what the site has made. */
   async stop(): Promise<void> {
-    const pids = [...this.nodes.values()].map(({ pid }) => pid).filter(pid => pid !== 0 && isAlive(pid))
+    const pids = this.#created.flatMap(agentsOf)
     this.cleanup.run()
     await until('the end of all agents', () => !pids.some(isAlive))
   }
@@ -268,7 +268,7 @@ export class Site<Kind extends Node = Node> implements AsyncDisposable {
   #end(): void {
     for (const node of this.#created) {
       node.client.close()
-      for (const pid of [node.pid, agentIn(node.dataDir)]) if (pid !== 0) sendSignal(pid, 'SIGKILL')
+      for (const pid of agentsOf(node)) sendSignal(pid, 'SIGKILL')
       node.pid = 0
     }
     if (this.#network !== undefined) {

@@ -1,3 +1,8 @@
+/**
+ * Upgrades a cluster of an earlier release node by node while clients write, and takes each node back once.
+ *
+ * Builds the earlier release from the history (needs npm), and starts agents in a temporary directory.
+ */
 import type { Row } from '../rig/clients/logs.ts'
 import { keepAppending, type Ledger, logErrors, newLedger } from '../rig/clients/writers.ts'
 import { expectOk, HIVEMIND, type Node, run, Site, until } from '../rig/index.ts'

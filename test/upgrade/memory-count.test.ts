@@ -10,16 +10,18 @@ import { join } from 'node:path'
 import t from 'tap'
 import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-archive.ts'
 import { ROOT } from '../../packaging/assemble.ts'
-import { expectOk, until } from '../rig/index.ts'
+import { Cleanup, expectOk, until } from '../rig/index.ts'
 import { Installations } from '../rig/installations.ts'
 import { applyFile, appSite, appStatus, containersOf } from '../rig/steps/applications.ts'
 import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.5')
 const folder = mkdtempSync(join(tmpdir(), 'hivemind-programs-'))
-t.teardown(() => rmSync(folder, { recursive: true }))
+const cleanup = new Cleanup()
+cleanup.add(() => rmSync(folder, { recursive: true }))
+t.teardown(() => cleanup.run())
 const programs = new Installations(folder)
-const site = appSite({ t, hivemind: programs.hivemind('a') })
+const site = appSite({ cleanup, hivemind: programs.hivemind('a') })
 
 const COMPOSE = 'name: shop\nservices: { web: { image: box, command: [/sleep, "3600"], stop_signal: SIGKILL } }'
 

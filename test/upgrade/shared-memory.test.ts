@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { memoryLimitOf } from '../../packages/roles/hypervisor/src/hypervisor/os/cgroups.ts'
 import { ROOT } from '../../packaging/assemble.ts'
-import { expectOk, run, until } from '../rig/index.ts'
+import { Cleanup, expectOk, run, until } from '../rig/index.ts'
 import { Installations } from '../rig/installations.ts'
 import { appSite, appStatus, containersOf } from '../rig/steps/applications.ts'
 import { importTools } from '../rig/steps/own-disk.ts'
@@ -19,9 +19,11 @@ import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.7')
 const folder = mkdtempSync(join(tmpdir(), 'hivemind-programs-'))
-t.teardown(() => rmSync(folder, { recursive: true }))
+const cleanup = new Cleanup()
+cleanup.add(() => rmSync(folder, { recursive: true }))
+t.teardown(() => cleanup.run())
 const programs = new Installations(folder)
-const site = appSite({ t, hivemind: programs.hivemind('a') })
+const site = appSite({ cleanup, hivemind: programs.hivemind('a') })
 
 const capMiB = (): number => memoryLimitOf(sharedGroupOf(site)) / 2 ** 20
 const facts = async (): Promise<string> => await site.run('role facts hypervisor -o json')

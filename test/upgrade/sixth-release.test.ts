@@ -1,3 +1,10 @@
+/**
+ * Goal: a cluster of release 0.1.5 (data format 6) is upgraded node by node; its clients notice nothing, and all its
+ * data stays. Method: as for 0.1.3, with an application behind a password, a stopped one, a closed month of traffic,
+ * and tasks that are open throughout the upgrade.
+ *
+ * Roles: all.
+ */
 import t, { type Test } from 'tap'
 import { until } from '../rig/until.ts'
 import { requireRelease } from './cluster/require-release.ts'

@@ -1,3 +1,6 @@
+/**
+ * Sends the first day's highest rise of a trace, in three minutes, to real agents: nginx, `fleet`, and its machines.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import { local, MachineDirectory } from '../../../packages/roles/fleet/src/local/local.ts'
 import { HttpClients } from '../../../packages/tools/lab/src/clients/http-clients.ts'

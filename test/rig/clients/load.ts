@@ -1,3 +1,4 @@
+/** Clients that send one request after the other to balancers, and count the answers by their text. */
 import { globalAgent } from 'node:http'
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Answer, send } from './http.ts'

@@ -1,3 +1,9 @@
+/**
+ * A shop on a public node and on two nodes behind different routers, with a buyer outside who remembers each order that
+ * was confirmed. Every order passes the public balancer, a replica of `web` and the database, which has a standby.
+ *
+ * Starts what `appSite` starts. Call `enterOwnNetwork` first.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import { get } from '../../rig/clients/steady-clients.ts'
 import type { VolumeState } from '../../rig/fixtures/database/standby.ts'

@@ -1,7 +1,7 @@
 /**
  * A soak: nodes deploy, back up, run jobs and serve requests round after round, and what they hold must level off.
  *
- * Uses what `AppHosts` and the workloads use. Call `enterOwnNetwork` first.
+ * Uses what `appSite` and the workloads use. Call `enterOwnNetwork` first.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { Heaps } from '../../rig/hosts/heaps.ts'

@@ -1,3 +1,4 @@
+/** The database of one example, which can be copied and later replaced by that copy. */
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import pg from 'pg'

@@ -1,3 +1,4 @@
+/** The faults that aim at the examples: databases that go back, broken transactions, and nodes that come and go. */
 import { setTimeout as pause } from 'node:timers/promises'
 
 import { until } from '../../../rig/until.ts'
