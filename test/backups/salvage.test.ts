@@ -16,8 +16,8 @@ import { salvageFiles } from '../../packages/roles/hypervisor/src/hypervisor/bac
 import { pathIn } from '../../packages/roles/hypervisor/src/hypervisor/os/untrusted-paths.ts'
 import { shell } from '../../packages/roles/hypervisor/test/support/odd-files.ts'
 import { Cleanup } from '../rig/index.ts'
+import { NEW_RESTIC } from '../rig/programs/damage.ts'
 import { S3_KEYS, S3Server } from '../rig/programs/s3.ts'
-import { NEW_RESTIC } from '../rig/repository.ts'
 import { flipByte, packsOf } from './packs.ts'
 
 const isSweep = process.env['SWEEP'] === 'all'

@@ -7,6 +7,8 @@ import { type ResticAccess, restic } from '@hivemind/system/restic'
 import { NEW_RESTIC } from '../../../scripts/setup/conda.js'
 import { S3_KEYS } from './s3.ts'
 
+export { NEW_RESTIC }
+
 export const OBJECTS = ['config', 'keys', 'index', 'snapshots', 'tree', 'data'] as const
 export const HARMS = ['changed', 'shortened', 'removed'] as const
 export const RESTICS = ['of the system', '0.18'] as const
