@@ -165,7 +165,7 @@ t.test('a trace that begins in mid-run starts with the state, and the checker re
   await client.log.append({ type: 'test.untraced', payload: {} })
   t.equal(fileOf(name, 'trace.ndjson'), trace, 'nothing is written afterwards')
   t.match(await run([(await settingsOf(name)).trace.file], CHECKER), { code: 0, stdout: /1 terms with one leader/ })
-  t.match(await site.c.run('debug trace on'), /nothing is written while this node is no voter/)
+  t.match(await site.c.run('debug trace on'), /nothing is written while this node is neither a voter/)
 })
 
 t.test('a bundle has all nodes and no secret', async t => {

@@ -158,7 +158,7 @@ t.test('a role that fails or hangs is named by the command that concerns it, and
   await site.run('role enable', code)
   const warningOf = async (line: string): Promise<string> => expectOk(await site.try(line)).stderr
   const lag = (cause: string): string =>
-    `warning: b has not followed yet: its role slow ${cause}. See: hivemind role doctor slow\n`
+    `warning: b has not applied the change yet: its role slow ${cause}. See: hivemind role doctor slow\n`
   t.equal(await warningOf('resource create brake error -d {}'), lag('fails'))
   t.equal(await warningOf('resource remove brake/error --yes'), '', 'the repair is awaited')
   t.equal(await warningOf('resource create brake hang -d {}'), lag('is still at work'))

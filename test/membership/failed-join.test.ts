@@ -88,7 +88,7 @@ t.test('the approver of a replacement is told that it ends the old node', async 
     'the request',
     async () => (await client.call('join-request-list', { query: { status: 'waiting' } })).items[0]
   )
-  const told = `remove the present d (${old}) for good`
+  const told = `remove the existing d (${old}) permanently`
   t.match((await site.a.try('join-request list')).stdout, 'd (replaces the present one)')
   t.match((await site.a.try('join-request show', id)).stdout, told)
   t.match(await ran(['join-request', 'approve', id, '--data-dir', dataDir], { typed: 'no\n' }), { exit: 6, err: told })

@@ -144,7 +144,7 @@ t.test('a member with an old epoch is refused and stops if the cluster is config
   t.match(back.stderr, /HIVE_EPOCH_STALE/)
 
   const again = await site.d.try('agent start --peer', site.a.address)
-  t.match(again.stderr, /moves it to .*archive/, 'the command of the hint lets it join again')
+  t.match(again.stderr, /will move the log to .*archive/, 'the command of the hint lets it join again')
   const { client } = site.d.adoptAgent()
   const { epoch } = await site.a.client.status()
   await until('d to be in the new epoch', async () => (await client.status()).epoch === epoch)

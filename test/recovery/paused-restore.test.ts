@@ -37,7 +37,7 @@ t.test('a paused restore runs no roles and jobs until they are started', async t
     )
   const plain = await restore('plain', [])
   t.match(plain.stdout, /starts +roles (idle, certificates|certificates, idle); jobs beat\nnowhere +roles host: /)
-  t.match(plain.stderr, /runs nowhere.*hivemind node add NODE --role ROLE/)
+  t.match(plain.stderr, /role that has none.*hivemind node add NODE --role ROLE/)
   t.match(plain.stderr, /restore with --paused/)
   t.match((await restore('n', ['--paused'])).stdout, /paused +roles (idle, certificates|certificates, idle); jobs beat/)
 

@@ -57,7 +57,7 @@ t.before(async () => {
 t.test('a command that is unclear or not confirmed changes nothing', async t => {
   const refusals = [
     ['process stop', 2, /NAME is missing/],
-    ['process stop a.app-1 --all', 2, /exclude each other/],
+    ['process stop a.app-1 --all', 2, /cannot be used together/],
     ['process stop --on b', 2, /need --all/],
     ['process stop --all --yes --selector=', 2, /empty filter/],
     ['process stop --all --yes --role ap', 5, /HIVE_NOT_FOUND/],

@@ -151,7 +151,7 @@ t.test('a role that is too large is refused, with the folders that make it so', 
   await machine.install(huge, [])
   const { code, stderr } = await enable('a', huge, ...config)
   t.equal(code, 2)
-  t.match(stderr, /HIVE_CLI_PACK.*more than 64\.0 MiB when it is packed; the largest are films \(70/)
+  t.match(stderr, /HIVE_CLI_PACK.*larger than 64\.0 MiB when packed; the largest are films \(70/)
   t.equal((await shown('a')).version, '1.3.0')
 })
 

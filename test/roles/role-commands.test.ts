@@ -184,7 +184,7 @@ t.test('on a terminal, commands say what they lose before they do it', async t =
     err: /This will run pool on all nodes and not only on b/
   })
   t.match(await refused('role', 'disable', 'pool'), { exit: 6, err: /on all nodes, and forget its settings/ })
-  t.match(await refused('secret', 'remove', 'token'), { exit: 6, err: /no command can show or bring back/ })
+  t.match(await refused('secret', 'remove', 'token'), { exit: 6, err: /cannot be shown or recovered/ })
 })
 
 t.test('a command that replaces a list says what has dropped out', async t => {

@@ -122,7 +122,7 @@ t.test('a token with wrong types or other rights is refused', async t => {
     ['--events node:joined', /"node:joined" is a type that only the cluster appends/],
     ['--events customer.*', /"customer\.\*" is no event type/],
     ['--events x --permission viewer', /remove --permission viewer/],
-    ['--events x --person admin', /a producer has rights of its own/],
+    ['--events x --person admin', /a producer token has its own permissions/],
     ['--permission producer', /a producer needs --events/]
   ] as const)
     t.match(await site.a.try('access-token create wrong', ...options.split(' ')), { code: 2, stderr })

@@ -140,7 +140,7 @@ t.test('a context and a token make commands work without an agent', async t => {
   t.match(await as('otto', ['node', 'list']), { code: 0, stdout: /\bb\b/ })
   expectOk(await as('otto', ['resource', 'create', 'shelf', 'left']))
   t.match(await as('otto', ['config', 'set', 'members.write', 'all']), { code: 4, stderr: /HIVE_API_FORBIDDEN/ })
-  t.match(await as('otto', ['agent', 'start']), { code: 2, stderr: /works on the machine where it runs/ })
+  t.match(await as('otto', ['agent', 'start']), { code: 2, stderr: /works only on the local machine/ })
 })
 
 t.test('a login link signs a person in once, and the certificate is pinned', async t => {
@@ -296,7 +296,7 @@ t.test('a restore ends all tokens and login links, and says how an admin gets in
   const { address } = await site.add('new')
   t.match(await site.node('new').try('backup restore', backup, '--name', 'new', '--listen', address), {
     code: 0,
-    stderr: /tokens and login links have ended.*hivemind person link NAME/
+    stderr: /tokens and login links are now invalid.*hivemind person link NAME/
   })
   await site.node('new').start()
   expectOk(await as('thief', ['context', 'add', 'new', await openPort('new')]))
@@ -364,7 +364,7 @@ t.test('a node that is cut off lets a token only read, and a recovery from its o
     item: { hash }
   } = JSON.parse(expectOk(await run(['recover', 'plan', dataDir, '-o', 'json'])).stdout)
   const apply = ['recover', 'apply', dataDir, '--plan', hash, '--yes']
-  t.match(await run(apply), { code: 0, stderr: /tokens and login links have ended/ })
+  t.match(await run(apply), { code: 0, stderr: /tokens and login links are now invalid/ })
   t.match(await run(apply), { code: 0, stdout: /already been applied/ })
   await site.b.start()
   t.match(await withToken('late', token, 'status'), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED/ })

@@ -27,7 +27,7 @@ export const lacksDebugReport = (error: unknown): boolean => hasCode(error, 'HIV
  * @param lack - completes "this agent is older than RELEASE, and ..."
  */
 export const explainOldAgent =
-  (release: string, lack: string, hint = 'Upgrade it, or ask a node that is upgraded: hivemind upgrade status.') =>
+  (release: string, lack: string, hint = 'Upgrade it, or ask an upgraded node: hivemind upgrade status.') =>
   (error: unknown): never => {
     if (!hasCode(error, 'HIVE_API_NO_ROUTE')) throw error
     throw new HivemindError({ ...error.details, message: `this agent is older than ${release}, and ${lack}`, hint })

@@ -103,9 +103,9 @@ export async function findLeftovers(client: Client, subject: Subject): Promise<L
     for (const find of finders) leftovers.push(...(await find(client, revoked)))
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    return { leftovers: null, notes: [`what ${actor} has left in use cannot be listed: ${error.message}`, search] }
+    return { leftovers: null, notes: [`cannot list what ${actor} left in use: ${error.message}`, search] }
   }
-  const heading = `${actor} has left this in use. If you do not trust it, as after a leak, run these in their order:`
+  const heading = `${actor} left these in use. If you do not trust them, as after a leak, run these in order:`
   const lines = leftovers.flatMap(({ what, command }) => [`  # ${what}`, `  ${command}`])
   return { leftovers, notes: [...(lines.length === 0 ? [] : [heading]), ...lines, search] }
 }

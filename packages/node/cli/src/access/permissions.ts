@@ -69,14 +69,18 @@ export const scopeOptions = {
     kind: 'text',
     value: 'GRANTS',
     repeats: ',',
-    about: `For a deployer: what else it may use: ${SCOPE_GRANTS.join(', ')}.`
+    about: `For a deployer: additional grants: ${SCOPE_GRANTS.join(', ')}.`
   },
   memory: {
     kind: 'text',
     value: 'SIZE',
-    about: `For a deployer: memory of all its applications; by default ${QUOTA.memory}.`
+    about: `For a deployer: the memory quota for all its applications; by default ${QUOTA.memory}.`
   },
-  disk: { kind: 'text', value: 'SIZE', about: `For a deployer: their disks and volumes; by default ${QUOTA.disk}.` }
+  disk: {
+    kind: 'text',
+    value: 'SIZE',
+    about: `For a deployer: the quota for disks and volumes; by default ${QUOTA.disk}.`
+  }
 } as const satisfies OptionTable
 
 const itemsIn = (text: string | undefined): string[] => [...new Set(text?.split(',').map(one => one.trim()))]
@@ -85,7 +89,7 @@ function patternsIn(option: string, text: string | undefined, isValid: typeof is
   const patterns = itemsIn(text)
   const wrong = patterns.find(one => !isValid(one))
   if (wrong !== undefined)
-    throw usageError(`${option} has "${wrong}", expected a name in lower case with at most one *, such as ${like}`)
+    throw usageError(`${option} contains "${wrong}", expected a lower-case name with at most one *, such as ${like}`)
   if (patterns.length > SCOPE_PATTERNS_MAX) throw usageError(`${option} has more than ${SCOPE_PATTERNS_MAX} names`)
   return patterns
 }
@@ -125,7 +129,9 @@ export const eventsOption = {
 export function eventsIn(permission: string, text: string | undefined): string[] | undefined {
   if (permission !== 'producer') {
     if (text === undefined) return undefined
-    throw usageError(`--events makes a producer, which has no other permission: remove --permission ${permission}`)
+    throw usageError(
+      `--events creates a producer token, which has no other permission: remove --permission ${permission}`
+    )
   }
   if (text === undefined) throw usageError('a producer needs --events, such as --events customer.signed-up')
   const types = itemsIn(text)

@@ -4,10 +4,10 @@ import type { RecoveryKeyFile } from './recovery-key-file.ts'
 
 /** How a recovery key relates to those that were shown before. */
 const KEY_NOTES = {
-  first: 'It stays the key of this cluster until "hivemind secret rotate".',
-  new: 'It replaces any earlier one, which only older backups need. It is not shown again.',
+  first: `It remains this cluster's recovery key until you run "hivemind secret rotate".`,
+  new: 'It replaces any earlier key, which is still needed for older backups. It is not shown again.',
   /** An agent of 0.1.1 does not tell which it is. */
-  unknown: 'If "hivemind init" showed another one, this one counts. It is not shown again.'
+  unknown: 'If "hivemind init" showed a different key, use this one instead. It is not shown again.'
 } as const
 
 /** The output of `init` may have gone unread, and a rotation needs no old key. */

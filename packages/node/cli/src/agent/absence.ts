@@ -37,7 +37,7 @@ const labUpHint = ({ dir }: Lab, env: Environment): string =>
   `Start the lab with: hivemind lab up${dir === defaultLabDir(env) ? '' : ` --dir ${shellWord(dir)}`}`
 
 const runningText = ({ running }: Lab): string =>
-  `a running node of the lab with --data-dir or HIVEMIND_DATA_DIR: ${running.map(shellWord).join(', ')}`
+  `a running lab node with --data-dir or HIVEMIND_DATA_DIR: ${running.map(shellWord).join(', ')}`
 
 /** What is wrong with a directory in which no agent was set up. */
 function flawOf({ dataDir, from }: Pick<AgentLocation, 'dataDir' | 'from'>, env: Environment, lab: Lab | null): string {

@@ -16,14 +16,14 @@ export const addressOptions = {
     value: 'ADDR',
     repeats: ',',
     about:
-      'Listen addresses, as host[:port][,host[:port]]. The default is port 7400 at the address of the default route; ' +
-      'the agent follows when that changes. 0.0.0.0:7400 listens on all IPv4 interfaces, [::]:7400 on all.'
+      'Listen addresses, as host[:port][,host[:port]]. The default is port 7400 on the address of the default route, ' +
+      'even if that address changes. 0.0.0.0:7400 listens on all IPv4 interfaces, [::]:7400 on all.'
   },
   advertise: {
     kind: 'text',
     value: 'ADDR',
     about:
-      'Address at which other nodes reach this one, as host[:port], such as that of a forwarded port. ' +
+      'Address at which other nodes reach this one, as host[:port], for example a forwarded port. ' +
       'A host name is allowed.'
   }
 } as const
@@ -88,7 +88,7 @@ export async function assertReachable(
     const found = await lookup(host).catch(() => null) // The join itself reports an unknown name.
     if (found === null || LOOPBACK.test(withPort(found.address, 0)) || own.has(found.address)) continue
     throw usageError(
-      `${peer} is on another machine, from where nodes cannot reach ${advertise.join(', ')}`,
+      `${peer} is on another machine, and nodes there cannot reach ${advertise.join(', ')}`,
       'Choose an address of this machine with --listen, or leave it out. For a forwarded port, add --advertise.'
     )
   }
@@ -108,7 +108,7 @@ export function explainIpv6(error: ErrorDetails, peers: readonly string[], own =
   if (!isUnanswered || !(isIpv6(own) || peers.every(isIpv6))) return error
   const hint =
     `${isIpv6(own) ? 'This machine has only IPv6, and an' : 'An'} agent listens only on IPv4 by default. ` +
-    `Stop the agent of each voter in turn, and run there: hivemind agent start --listen '[::]:${DEFAULT_PORT}' ` +
+    `On each voter in turn, stop the agent and run: hivemind agent start --listen '[::]:${DEFAULT_PORT}' ` +
     "--advertise 'IPV4,[IPV6]'. Then join through an IPv6 address."
   return { ...error, hint }
 }

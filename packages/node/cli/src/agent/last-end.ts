@@ -100,7 +100,7 @@ export function explainEnd({ log, pidFile, bootedAt, kernelLog }: Traces, start:
   }
   if (pidFile.writtenAt < bootedAt) {
     const found = `the machine restarted at ${new Date(bootedAt).toISOString()}, and the agent has not started since`
-    return { found, remedy: `Start it, and let a service do that at boot: ${start}` }
+    return { found, remedy: `Start the agent, and set up a service to start it at boot: ${start}` }
   }
   const { pid } = pidFile
   const [kill] = new RegExp(`(Memory cgroup out|Out) of memory.*: Killed process ${pid} \\S+`).exec(kernelLog) ?? []

@@ -46,8 +46,8 @@ export async function localChecks(dataDir: string): Promise<Check[]> {
 function unusableRow(dataDir: string, { code, message }: NodeJS.ErrnoException): CheckRow {
   const row = (found: string, remedy: string): CheckRow => ['directory', 'failing', found, remedy]
   const repair =
-    'Look for disk errors in dmesg. Repair the file system, or replace the node. When it is mounted for ' +
-    `writing again: ${startAdvice(dataDir)}`
+    'Look for disk errors in dmesg. Repair the file system, or replace the node. Once the file system is writable ' +
+    `again: ${startAdvice(dataDir)}`
   switch (code) {
     case 'ENOENT':
       return row(
@@ -58,7 +58,7 @@ function unusableRow(dataDir: string, { code, message }: NodeJS.ErrnoException):
     case 'EPERM':
       return row(
         `the current user cannot read and write ${dataDir}`,
-        'Run doctor as the user of the agent, or correct the owner of the directory.'
+        "Run doctor as the agent's user, or correct the owner of the directory."
       )
     case 'EROFS':
       return row(`the file system of ${dataDir} is read-only (EROFS)`, repair)

@@ -109,10 +109,7 @@ export function showRestored(context: Context, kind: string, restored: Restored,
     text: style =>
       fields(style, [
         ['cluster', `${cluster.name} (${cluster.id})`],
-        [
-          'log',
-          entries === 0 ? `none; the state is the one after entry ${index}` : `${entries} entries, up to ${index}`
-        ],
+        ['log', entries === 0 ? `none; the state is as of entry ${index}` : `${entries} entries, up to ${index}`],
         ['epoch', written.epoch],
         ['voter', id],
         ['excluded', `${lost} old nodes; they can join again after hivemind agent reset`],
@@ -133,7 +130,7 @@ export function showRestored(context: Context, kind: string, restored: Restored,
     )
   if (work.rolesWithoutNode.length > 0)
     context.progress.hint(
-      'then give each role that runs nowhere a node; it keeps its settings: hivemind node add NODE --role ROLE'
+      'then assign a node to each role that has none (its settings are kept): hivemind node add NODE --role ROLE'
     )
   if (work.roles.length + work.jobs.length === 0) return
   context.progress.hint(
@@ -161,8 +158,9 @@ function workText({ roles, jobs }: Restored['work']): string {
 export function explainRevoked({ progress }: Pick<Context, 'progress'>, tokens: number, dataDir: string): void {
   if (tokens === 0) return
   progress.hint(
-    `All tokens and login links have ended (${tokens}). Commands on this machine need none: check ` +
-      `"hivemind person list" for people who were removed since, then let an admin in: hivemind person link NAME --data-dir ${shellWord(dataDir)}`
+    `All tokens and login links are now invalid (${tokens}). Commands on this machine need no token. Check ` +
+      '"hivemind person list" for people who were removed in the meantime, then create a login link for an admin: ' +
+      `hivemind person link NAME --data-dir ${shellWord(dataDir)}`
   )
 }
 

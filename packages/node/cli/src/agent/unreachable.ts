@@ -30,7 +30,7 @@ export async function explainUnreachable(error: unknown, location: AgentLocation
     const hint =
       `The agent of the context ${location.context.name} is on another machine. Check that it runs there, ` +
       'and that its HTTPS port can be reached. If it is down, move the context (hivemind setup root@OTHER). ' +
-      'The voters that it knows, and other contexts: hivemind context list'
+      'To see its known voters and other contexts: hivemind context list'
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }
   if (!isUnreachable) return error
@@ -39,7 +39,7 @@ export async function explainUnreachable(error: unknown, location: AgentLocation
   if (location.addr !== socketAddr(dataDir)) return error
   if (!isLinux()) {
     const hint =
-      'An agent needs Linux. Make a cluster elsewhere with: hivemind setup root@HOST; or choose one with: ' +
+      'An agent needs Linux. Create a cluster elsewhere with: hivemind setup root@HOST; or choose one with: ' +
       'hivemind context add, or hivemind context use.'
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }

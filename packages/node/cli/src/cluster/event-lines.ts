@@ -81,7 +81,7 @@ function eventOf(text: string, type: string | undefined, line: number, hint: () 
     found = parseJson(text, line)
   } catch (cause) {
     if (text.trim() === '{')
-      throw usageError(`the object in line ${line} of stdin has several lines`, 'Put each event on one line: jq -c .')
+      throw usageError(`the object in line ${line} of stdin spans several lines`, 'Put each event on one line: jq -c .')
     const advice = text.trim() === '[' ? 'Write the items of an array as lines, with: jq -c ".[]"' : hint()
     throw usageError(`line ${line} of stdin is not valid JSON: ${(cause as Error).message}`, advice)
   }

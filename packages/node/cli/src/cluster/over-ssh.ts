@@ -145,7 +145,10 @@ export async function overSsh(
   try {
     return await work({ ssh, reporter: progress })
   } catch (error) {
-    throwIfInterrupted(io.stop, 'A step that has begun goes on to its end. Run the command again for the rest.')
+    throwIfInterrupted(
+      io.stop,
+      'A step that has already started will run to completion. Run the command again for the remaining steps.'
+    )
     throw error
   } finally {
     await ssh.close()

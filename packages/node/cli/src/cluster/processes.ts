@@ -192,7 +192,7 @@ const templateAdvice = ({ name, role, templateState = 'current' }: Process): str
   ({
     current: '',
     outdated: `outdated; run: hivemind process update ${name}`,
-    removed: `removed: role ${role} is disabled, or no longer has it`
+    removed: `removed: role ${role} is disabled, or no longer defines this process`
   })[templateState]
 
 export function processText(style: Style, process: Process): string {

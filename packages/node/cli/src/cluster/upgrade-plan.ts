@@ -45,7 +45,7 @@ export function planUpgrade(
     remaining.length === 0
       ? ''
       : next === undefined
-        ? `no node that is left can be reached: ${listed(remaining)}`
+        ? `none of the remaining nodes is reachable: ${listed(remaining)}`
         : degraded
           ? 'the control plane has no quorum; start its missing voters first'
           : reasonToWait(next, members, peers)

@@ -41,8 +41,8 @@ export async function waitForVoterChange(
 /** A former voter deletes its keys only if it is running and honest, and a copy of its disk keeps them anyway. */
 export function adviseRotation({ progress }: Context, formerVoter: string): void {
   progress.print(
-    `note: ${formerVoter} had the key of the secrets, and may still have it. Make a new one, and keep ` +
-      'its recovery key: hivemind secret rotate'
+    `note: ${formerVoter} may still have the encryption key for secrets. Create a new key, and save its recovery ` +
+      'key: hivemind secret rotate'
   )
 }
 

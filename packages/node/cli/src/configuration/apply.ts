@@ -29,7 +29,7 @@ export async function applyConfiguration(context: Context, options: Configuratio
   const removals = steps.filter(({ change }) => actionOf(change) === 'remove').length
   await announce(context, plan.losses, { yes: options.yes === true || removals > 0 })
   if (removals > 0)
-    await confirm(context, options.yes === true, source, `remove ${removals} of the things that ${source} has created`)
+    await confirm(context, options.yes === true, source, `remove ${removals} of the objects that ${source} created`)
   try {
     await plan.write(async losses => await announce(context, losses, { yes: options.yes }))
   } catch (error) {
@@ -49,7 +49,10 @@ async function makePlan(context: Context, { files, prune, reason }: Configuratio
   const configuration = readConfiguration(texts, sectionsWith)
   const { source, secrets, entries } = configuration
   if (prune && source === undefined)
-    throw usageError('--prune needs to know whose things to remove', 'Add a line such as "source: main" to the file.')
+    throw usageError(
+      '--prune needs a source name to know what it may remove',
+      'Add a line such as "source: main" to the file.'
+    )
   const client = await context.client()
   // Also read the kinds that the file does not name: their last resource may have left it, and must be pruned.
   const defined = (await client.call('kind-list', {})).items.map(({ name }) => name).filter(isTeamKind)

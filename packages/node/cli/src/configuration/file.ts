@@ -67,7 +67,7 @@ class Reader {
     const kinds = Object.keys(resources).filter(isTeamKind)
     for (const kind of Object.keys(resources)) {
       if (isTeamKind(kind)) this.#kinds.add(kind)
-      else this.#refuse([RESOURCES, kind], 'expected a kind of your own; those of hivemind have sections or commands')
+      else this.#refuse([RESOURCES, kind], 'expected a custom kind; built-in kinds have their own sections or commands')
     }
     for (const section of this.#sectionsWith(kinds)) {
       const [first = '', kind] = section.path

@@ -87,8 +87,8 @@ function restoreValue(wanted: Value, present: unknown, shown: unknown, path: rea
   }
   if (!isObject(wanted))
     throw new SyntaxError(
-      `${path.join('.')}: export has left out this value, and the cluster does not have it; ` +
-        `write it in place of ${HIDDEN}`
+      `${path.join('.')}: this value was hidden by export and is not stored in the cluster; replace ${HIDDEN} with ` +
+        'the real value'
     )
   return Object.fromEntries(
     Object.entries(wanted).map(([name, value]) => [

@@ -69,7 +69,7 @@ export class Plan {
       else if (role === ANY_ROLE)
         return true // Its section says that nothing defines the kind.
       else if (change.wanted === undefined) return true
-      else problems.push(remarkOn(change, `it needs the role ${role}; add that under roles`))
+      else problems.push(remarkOn(change, `it needs the role ${role}; add the role under roles`))
       return change.section.checksWithoutRole === true && this.#dependsOnPlan(change)
     })
     await this.#dryRun(tried, problems, (change, error) => {
@@ -134,7 +134,7 @@ export class Plan {
     const held = new Set(this.#changesIn('waiting').map(({ section }) => section))
     for (const change of this.#changesIn('planned'))
       if (change.wanted === undefined && held.has(change.section))
-        this.#set(change, 'waiting', ['it stays until the other changes of its section are made'])
+        this.#set(change, 'waiting', ['it is kept until the other changes in its section are applied'])
   }
 
   #accept(change: Change, { notes, losses = [], spec }: Outcome): void {

@@ -177,7 +177,7 @@ async function readSummary<Summary>(path: string, deadlineMs: number): Promise<S
     throw await liteError(
       'HIVE_AGENT_UNREACHABLE',
       `the agent of this machine does not answer at ${path}`,
-      'It is stopped, or has no cluster yet. Root can find out: sudo hivemind doctor.'
+      'It is stopped, or has no cluster yet. To find the cause: sudo hivemind doctor.'
     )
   }
   if (summary !== null) return summary
@@ -197,7 +197,7 @@ export const liteError = async (
 
 async function timeoutError(name: Read, deadlineMs: number): Promise<HivemindError> {
   const { errorOf } = await import('./on-demand.ts')
-  const hint = 'The agent runs, but may be frozen or wait for its disk. Find out with: hivemind doctor.'
+  const hint = 'The agent runs, but may be frozen or waiting for its disk. Find out with: hivemind doctor.'
   return new HivemindError(
     errorOf('HIVE_TIMEOUT', `no response to ${name} within ${deadlineMs} ms`, { changed: 'no', hint })
   )

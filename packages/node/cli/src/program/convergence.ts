@@ -15,7 +15,7 @@ const CANNOT_WAIT: ReadonlySet<string> = new Set([
 const CAUSES: Readonly<Record<LaggingNode['cause'], string>> = {
   silent: 'does not answer',
   log: 'is behind the log',
-  services: 'lacks the newest services of other nodes',
+  services: 'does not have the latest services of other nodes yet',
   starting: 'does not run yet',
   working: 'is still at work',
   failing: 'fails'
@@ -23,8 +23,8 @@ const CAUSES: Readonly<Record<LaggingNode['cause'], string>> = {
 
 const lagText = ({ node, role, cause }: LaggingNode): string =>
   role === undefined
-    ? `${node} has not followed yet: its agent ${CAUSES[cause]}. See: hivemind node show ${node}`
-    : `${node} has not followed yet: its role ${role} ${CAUSES[cause]}. See: hivemind role doctor ${role}`
+    ? `${node} has not applied the change yet: its agent ${CAUSES[cause]}. See: hivemind node show ${node}`
+    : `${node} has not applied the change yet: its role ${role} ${CAUSES[cause]}. See: hivemind role doctor ${role}`
 
 /** The change itself is stored, so nothing here changes the command's exit code. */
 export async function awaitConvergence({ client, io, progress }: Context, changedAtMs: number): Promise<void> {
@@ -37,10 +37,11 @@ export async function awaitConvergence({ client, io, progress }: Context, change
     const options = { deadlineMs: API_TIMES.convergenceMs, signal: io.stop }
     const { items } = await (await client()).call('convergence-wait', { query }, options)
     for (const lagging of items.slice(0, SHOWN_MAX)) warn(lagText(lagging))
-    if (items.length > SHOWN_MAX) warn(`${items.length - SHOWN_MAX} more nodes or roles have not followed yet`)
+    if (items.length > SHOWN_MAX)
+      warn(`${items.length - SHOWN_MAX} more nodes or roles have not applied the change yet`)
   } catch (error) {
     if (io.stop.aborted) return
     if (!(error instanceof HivemindError)) throw error
-    if (!CANNOT_WAIT.has(error.code)) warn(`it is unknown whether all nodes have followed: ${error.message}`)
+    if (!CANNOT_WAIT.has(error.code)) warn(`it is unknown whether all nodes have applied the change: ${error.message}`)
   }
 }

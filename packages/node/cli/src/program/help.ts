@@ -135,8 +135,8 @@ async function overview(ofTeam: readonly AnyCommand[]): Promise<string> {
     ...sections.flat(),
     ...(teamWords.length === 0 ? [] : wrap(`${TEAM_TITLE}: ${teamWords.join(', ')}`, WIDTH)),
     '',
-    '"hivemind app" lists the commands of a noun, and "hivemind app logs --help" explains one.',
-    '"hivemind help --all" has every command, the global options and the exit codes.',
+    '"hivemind app" lists the commands in a group, and "hivemind app logs --help" explains one.',
+    '"hivemind help --all" lists every command, the global options and the exit codes.',
     '"hivemind-lite" quickly shows the status, the nodes and the health, and changes nothing.\n'
   ].join('\n')
 }

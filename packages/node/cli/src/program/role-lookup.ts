@@ -99,7 +99,7 @@ function unknownWithoutAgent(word: string, hasVerb: boolean, { message, hint }: 
   if (!hasVerb)
     return usageError(
       `there is no command "${word}"${didYouMean(word, firstWords())}`,
-      `Show the commands: hivemind help. Those of your roles are unknown: ${message}. ${hint}`
+      `Show the commands: hivemind help. The commands of your own roles could not be loaded: ${message}. ${hint}`
     )
   const meant = nearest(word, firstWords())
   return usageError(
@@ -159,7 +159,7 @@ function withRoleChecks(command: AnyCommand, enabled: Enabled | null, doubt: Hiv
     if (doubt !== undefined && (!onlyReads || enabled === null)) throw doubt
     if (doubt !== undefined) context.progress.hint(`(${doubt.message})`)
     if (enabled?.team.includes(role) === true)
-      throw usageError(`"hivemind ${name}" needs the shipped role ${role}, and yours has that name`)
+      throw usageError(`"hivemind ${name}" needs the shipped role ${role}, but one of your roles uses that name`)
     const operands = await ROLE_CLIENTS.operandsFor(command, given.operands)
     // The role may have been enabled a moment ago on another node, so the agent is asked in any case.
     return await command.run({ ...given, operands }, context).catch((error: unknown) => {

@@ -62,8 +62,8 @@ async function perform(argv: readonly string[], io: CommandIo): Promise<ExitCode
   const context = contextOf(io, globals, PROGRAM)
   if (command.isLocal === true && context.location.context !== undefined)
     throw usageError(
-      `"${command.name}" works on the machine where it runs, and the context "${context.location.context.name}" is ` +
-        'a cluster elsewhere',
+      `"${command.name}" works only on the local machine, but the context "${context.location.context.name}" is a ` +
+        'remote cluster',
       'Run it on the node itself. For an agent on this machine, add --data-dir DIR.'
     )
   for (const name of overridden.filter(name => !(name in globalOptions)))

@@ -147,7 +147,7 @@ function readOption(option: FieldOption, given: Given, warnings: Warnings): unkn
   if (name === undefined && field.required)
     throw usageError(`--${names[0]} is missing: ${field.about || 'the role needs it'}`)
   if (other !== undefined && !repeats(field))
-    throw usageError(`--${name} and --${other} are one option; give one of them`)
+    throw usageError(`--${name} and --${other} are the same option; use only one of them`)
   const words = used.flatMap(one => given[one] as string)
   return name === undefined ? undefined : readValue(field, `--${name}`, words, warnings)
 }
@@ -196,7 +196,7 @@ function readFileText(path: string): string {
   if (bytes <= FILE_BYTES_MAX) return text
   throw usageError(
     'the file is too large; expected less than 4 MiB',
-    'Split it, and give one part after the other. Each part of a table needs the header.'
+    'Split it, and send the parts one at a time. Each part of a table needs the header.'
   )
 }
 

@@ -31,5 +31,7 @@ export async function forecastRun(client: Client, name: string): Promise<readonl
   const query = { state: 'open', role: job.task.role, limit: LIMITS.tasksMax } as const
   const { items } = await client.call('task-list', { query }).catch(asEmpty)
   const open = items.find(({ cause }) => cause === `cron ${name}`)
-  return open === undefined ? [] : [`starts ${name} beside its open run ${open.id}, although the job has no --overlap`]
+  return open === undefined
+    ? []
+    : [`starts ${name} in parallel with its open run ${open.id}, although the job has no --overlap`]
 }

@@ -76,7 +76,8 @@ export const forecastAutomaticRemoval = async (context: Context): Promise<readon
   (await listNodes(context))
     .filter(({ condition, raft }) => condition === 'unreachable' && raft === 'none')
     .map(
-      ({ name }) => `removes the unreachable node ${name} for good once it has been away that long, unless it has data`
+      ({ name }) =>
+        `removes the unreachable node ${name} permanently once it has been down that long, unless it has data`
     )
 
 interface RoleChange {
@@ -105,7 +106,7 @@ export async function forecastRole(
     ...(departure === null ? [] : await lossesOfRole(context, role, [{ type: 'disabled', ...departure }])),
     ...(config === undefined ? [] : await lossesOfRole(context, role, [{ type: 'settings', config }])),
     ...(config !== undefined && (await awaitsUpgrade(context, role))
-      ? [`finishes the upgrade of ${role.name}, so that no node can go back to the release before`]
+      ? [`finishes the upgrade of ${role.name}, so that no node can go back to the previous release`]
       : [])
   ]
 }

@@ -44,7 +44,7 @@ function waitText(role: string, backlog: ConsumerBacklog): string[] {
     `hivemind role seek ${role} ${consumer} --to ${to}${node === null ? '' : ` --node ${shellWord(node)}`}`
   const lines = [`${subjectOf(backlog)} waits for an admin: ${wait.reason}.`]
   if (wait.unreadFrom !== null)
-    lines.push(`  Unless you have made up for the events that it had left, apply them first: ${seek(wait.unreadFrom)}`)
+    lines.push(`  Unless you have already handled its unread events, apply them first: ${seek(wait.unreadFrom)}`)
   return [[...lines, `  To continue, run: ${seek(wait.offer ?? 'next')}`].join('\n')]
 }
 
@@ -122,7 +122,7 @@ export async function lostBySeeking(client: Client, name: string, { consumer, to
       return `makes ${consumer} on ${holder} apply the events in entries ${to} to ${last} a second time`
     const left = backlogs.find(one => one.consumer === consumer && (one.node ?? holder) === holder)?.wait?.unreadFrom
     return left != null && left < to
-      ? `gives up the events from entry ${left} that ${consumer} on ${holder} had left`
+      ? `gives up the events from entry ${left} that ${consumer} on ${holder} had not read`
       : []
   })
 }

@@ -12,7 +12,7 @@ export function lostByDisabling(role: Role, member: string | undefined): string[
   const isOpen = selector !== null || members.length === 0
   return [
     ...cancelledUpdate(role),
-    ...(isOpen ? ['keep it to its other present nodes, so that later ones do not get it'] : [])
+    ...(isOpen ? ['restrict it to its other current nodes, so that new nodes do not get it'] : [])
   ]
 }
 

@@ -79,7 +79,7 @@ function linksIn(entries: readonly TarballEntry[]): readonly ArchiveEntry[] {
       if (target !== null) return [linkTo(target, path)]
       // Package managers link to tools on the machine that built it. `checkBundled` finds a dependency among those.
       if (path.startsWith('node_modules/')) return []
-      throw new Error(`the link ${path} leads to nothing in it`)
+      throw new Error(`the link ${path} points to a file that is not in the tarball`)
     })
 }
 
@@ -112,8 +112,7 @@ async function pack(
         `with ${formatSize(LIMITS.codeBytesMax)} are allowed`
     )
   const archive = await writeArchive([...files, ...links], LIMITS.codeArchiveBytesMax)
-  if (archive === null)
-    throw tooLarge(files, `has more than ${formatSize(LIMITS.codeArchiveBytesMax)} when it is packed`)
+  if (archive === null) throw tooLarge(files, `is larger than ${formatSize(LIMITS.codeArchiveBytesMax)} when packed`)
   return { sha256: hash('sha256', archive, 'hex'), archive, notes: notesOn(leftOut, files, system) }
 }
 

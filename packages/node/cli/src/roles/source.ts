@@ -34,7 +34,7 @@ const TARBALL = /\.(tgz|tar|tar\.gz)$/
 /** @throws {HivemindError} HIVE_CLI_USAGE if it names a tarball that does not exist */
 export function namesTarball(path: string): boolean {
   if (!TARBALL.test(path)) return false
-  if (!existsSync(path)) throw usageError(`there is no file ${path}`, 'Name a tarball on this machine.')
+  if (!existsSync(path)) throw usageError(`there is no file ${path}`, 'Specify a tarball on this machine.')
   return !statSync(path).isDirectory()
 }
 
@@ -70,7 +70,7 @@ export async function distributeSource(
     return { type: 'archive', at: packed.sha256, packedFrom: path }
   } catch (error) {
     if (isTarball || !lacksCodeDistribution(error)) throw error
-    const reason = lacksRoute(error) ? 'the agent is of an older release' : error.message
+    const reason = lacksRoute(error) ? 'the agent runs an older release' : error.message
     context.progress.hint(`The code is not distributed, and must be at ${path} on every node: ${reason}.`)
     return inPlaceSource
   } finally {
@@ -100,12 +100,12 @@ async function sendArchive(
     return (await client.call('role-code-send', { params, body })).item.received
   }
   for (let received = await send(0, new Uint8Array()); received < bytes; ) {
-    throwIfInterrupted(stop, 'The role is as it was.')
+    throwIfInterrupted(stop, 'The role is unchanged.')
     received = await send(received, archive.subarray(received, received + PART_BYTES))
   }
   if (dryRun) return // The agent needs the code to check it; the voters do not.
   for (let before = -1; ; ) {
-    throwIfInterrupted(stop, 'The role is as it was.')
+    throwIfInterrupted(stop, 'The role is unchanged.')
     const {
       item: { enough, copies }
     } = await client.call('role-code-share', { params, body: { waitMs: WAIT_MS } })

@@ -49,7 +49,7 @@ export async function readTarball(path: string): Promise<readonly TarballEntry[]
   }
   const entries = [...contents.entries.values()]
   const misplaced = [...foldersIn(entries)].find(folder => contents.entries.has(folder))
-  if (misplaced !== undefined) throw new Error(`it has entries below ${misplaced}, which is no folder`)
+  if (misplaced !== undefined) throw new Error(`it has entries below ${misplaced}, which is not a folder`)
   const top = `${entries[0]?.path.split('/')[0]}/`
   return entries.every(({ path }) => path.startsWith(top))
     ? entries.map(entry => ({ ...entry, path: entry.path.slice(top.length) }))

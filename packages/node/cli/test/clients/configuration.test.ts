@@ -206,7 +206,7 @@ t.test('a mistake is refused with its file, line and reason', t => {
     ['dns:\n  a.example CNAME: { values: [b.example] }\n  a.example A: { values: [10.0.0.1] }', /^f:5: .*CNAME/],
     [`users:\n  ada: { keys: [${KEY}] }\n  bob: { keys: [${KEY} too] }`, /^f:5: .*ada has the same key/],
     ['users:\n  ada: { enabled: no }', /^f:4: .*true or false/],
-    ['resources:\n  person: { eve: { permission: admin } }', /^f:4: .*a kind of your own/],
+    ['resources:\n  person: { eve: { permission: admin } }', /^f:4: .*a custom kind/],
     ['secrets: { db: hunter2 }', /^f:3: secrets: expected a list of names/]
   ]
   for (const [text, reason] of cases) {
@@ -310,7 +310,7 @@ t.test('passwords reach neither the file nor the plan, and a change keeps them',
   t.notMatch(JSON.stringify(changes.map(fieldsOf)), 'hunter2')
   t.match(
     reasonsOf(() => planOf(text, clusterOf([]))),
-    [/^f:4: .*export has left out/, /requestHeaders|directives/]
+    [/^f:4: .*was hidden by export/, /requestHeaders|directives/]
   )
   t.end()
 })
@@ -340,6 +340,6 @@ t.test('passwords are found in lists, numbers, commands and JSON', t => {
 t.test('a hidden password does not move to another option', t => {
   const present = { command: ['-P', 'one', '--token', 'two'] }
   t.same(restore({ command: ['--token', HIDDEN] }, present), { command: ['--token', 'two'] })
-  t.throws(() => restore({ command: ['--secret', HIDDEN] }, present), /export has left out/)
+  t.throws(() => restore({ command: ['--secret', HIDDEN] }, present), /was hidden by export/)
   t.end()
 })

@@ -82,6 +82,6 @@ t.test('the removal and the replacement of a voter ask for a new key of the secr
     ['replace', 'b', 'd']
   ]) {
     const { err } = await withAgent(t, answers, ['cp', ...words, '--yes', '--detach'])
-    t.match(err, /b had the key of the secrets.*hivemind secret rotate/)
+    t.match(err, /b may still have the encryption key for secrets.*hivemind secret rotate/)
   }
 })

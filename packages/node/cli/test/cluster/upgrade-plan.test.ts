@@ -27,7 +27,7 @@ const CASES: ReadonlyArray<readonly [nodes: string, next: string | null, wait: R
   ['a=0.1.0 b=0.1.1 c=0.1.1,down d=0.1.0,plain', 'd', /^$/],
   ['a=0.1.0 b=0.1.0 c=0.1.1 d=0.1.1 e=0.1.1,down', 'b', /^$/],
   ['a=0.1.0 b=0.1.1', 'a', /^$/],
-  ['a=0.1.1 b=0.1.1 c=0.1.0,down', null, /no node that is left can be reached: c/]
+  ['a=0.1.1 b=0.1.1 c=0.1.0,down', null, /none of the remaining nodes is reachable: c/]
 ]
 
 t.test('the next node is one that may stop', async t => {

@@ -76,6 +76,6 @@ t.test('--all-contexts needs a known cluster, and excludes the options that sele
   t.match(await ran(WORDS, { env: laptop(t, {}) }), { exit: 2, err: /there is no context/ })
   t.match(await ran([...WORDS, '--context', 'eu'], { env: laptop(t, { eu: GONE }) }), {
     exit: 2,
-    err: /does not go with/
+    err: /cannot be used with/
   })
 })

@@ -161,7 +161,7 @@ t.test('doctor asks for no approval of a node that has one', async t => {
   } as const
   const quorum = { voters: 0, needed: 1, reachable: 0, tolerates: 0 }
   const out = await doctorOf(t, { phase: 'joining', leader: null, joining: { ...joining, lacks: [] }, quorum })
-  t.match(out, 'It is approved')
+  t.match(out, 'This node is approved')
   t.notMatch(out, /Approve it|reaches all voters|Add voters/)
 })
 
@@ -178,13 +178,13 @@ t.test('doctor shows a critical problem as failing', async t => {
 
 t.test('a full disk is critical in doctor and in the verdict, and does not stop the agent', async t => {
   const out = await doctorOf(t, { agent: { ...status().agent, diskNotes: ['no room'], diskFull: 'no room' } })
-  t.match(out, /failing +disk note +no room\n.*The agent goes on by itself/)
+  t.match(out, /failing +disk note +no room\n.*The agent resumes automatically/)
   t.match(out, /health +CRITICAL/)
 })
 
 t.test('the disk of doctor has the thresholds and remedies of the problems', async t => {
   for (const [freeMiB, ...expected] of [
-    [0, 'failing', 'Free some space on this node. The agent goes on by itself.'],
+    [0, 'failing', 'Free some space on this node. The agent resumes automatically.'],
     [511, 'failing', 'On this node, free some space'],
     [2_047, 'warning', 'On this node, free some space'],
     [2_048, 'ok', '']

@@ -38,8 +38,8 @@ async function typed(t: Test, line: string, waited: NonNullable<Answers['converg
 t.test('a change names the nodes that have not followed, and keeps its exit code', async t => {
   t.strictSame(await typed(t, 'shop open', lagging), [
     0,
-    'warning: b has not followed yet: its agent does not answer. See: hivemind node show b',
-    'warning: c has not followed yet: its role shop fails. See: hivemind role doctor shop'
+    'warning: b has not applied the change yet: its agent does not answer. See: hivemind node show b',
+    'warning: c has not applied the change yet: its role shop fails. See: hivemind role doctor shop'
   ])
 })
 
@@ -51,7 +51,7 @@ t.test('a read, a dry run and --detach wait for nothing', async t => {
 t.test('a wait that fails is a warning, unless the agent is too old for it', async t => {
   t.strictSame(await typed(t, 'shop open', () => ({ problem: problem({ detail: 'no quorum' }) })), [
     0,
-    'warning: it is unknown whether all nodes have followed: no quorum'
+    'warning: it is unknown whether all nodes have applied the change: no quorum'
   ])
   const noRoute = problem({ code: 'HIVE_API_NO_ROUTE', status: 404, retry: 'no' })
   t.strictSame(await typed(t, 'shop open', () => ({ problem: noRoute })), [0])

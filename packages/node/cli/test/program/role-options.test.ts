@@ -71,7 +71,7 @@ t.test('a value that is typed is sent, also if it is the default', async t => {
 t.test('values that could mean two things are refused', async t => {
   t.throws(() => read('--idle', '90'), { message: '--idle must be a number with a unit, such as 90s' })
   t.throws(() => read('--body', '5M'), { message: /may be 5MB/ })
-  t.throws(() => read('--rate-by', 'a', '--rateBy', 'b'), { message: /one option/ })
+  t.throws(() => read('--rate-by', 'a', '--rateBy', 'b'), { message: /the same option/ })
   t.throws(() => read('--labels', 'a=1', '--labels', 'a=2'), { message: /two values/ })
   t.throws(() => read('--labels', '{"a":"1"}', '--labels', 'a=2'), { message: /two values/ })
 })

@@ -24,7 +24,7 @@ t.test('cron run warns of an overlap that the job does not allow', async t => {
     })
   t.same(await run('cron nightly'), [
     0,
-    'warning: this starts nightly beside its open run T1, although the job has no --overlap'
+    'warning: this starts nightly in parallel with its open run T1, although the job has no --overlap'
   ])
   t.same(await run('cron other'), [0])
   t.same(await run('cron nightly', { overlaps: true }), [0])

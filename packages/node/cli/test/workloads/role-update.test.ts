@@ -26,15 +26,15 @@ t.test('role update NAME asks before it rolls out the same path again', async t 
 t.test('a script rolls out the same path again without a question', async t => {
   const { exit, err } = await withAgent(t, idle, ['role', 'update', 'pages', '--detach'])
   t.equal(exit, 0)
-  t.match(err, /The old code is not kept: version 1\.0\.0 runs whatever is at \/r/)
+  t.match(err, /The old code is not stored: version 1\.0\.0 runs whatever is at \/r/)
 })
 
-t.test('role update --abort says that the old code is not kept', async t => {
+t.test('role update --abort says that the old code is not stored', async t => {
   const { err } = await withAgent(t, { ...idle, 'role-update-decide': answers['role-update-decide'] } as Answers, [
     'role',
     'update',
     'pages',
     '--abort'
   ])
-  t.match(err, /The old code is not kept/)
+  t.match(err, /The old code is not stored/)
 })

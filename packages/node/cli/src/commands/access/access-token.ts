@@ -33,7 +33,7 @@ function networksIn(text: string): string[] {
     const widest = ipFamily(address) === 4 ? 32 : 128
     const fits = ipFamily(address) !== 0 && more.length === 0 && (bits === undefined || /^\d{1,3}$/.test(bits))
     if (!fits || Number(bits ?? 0) > widest)
-      throw usageError(`--from has "${network}", expected a network such as 10.0.9.0/24, or an address`)
+      throw usageError(`--from contains "${network}", expected a network such as 10.0.9.0/24, or an address`)
   }
   return networks
 }
@@ -55,10 +55,10 @@ async function undeclaredWarnings(client: Client, types: readonly string[]): Pro
 
 export const accessTokenCreate = defineCommand({
   name: 'access-token create',
-  about: 'Create a token with which a person or a program may use the cluster from anywhere.',
+  about: 'Create an access token that lets a person or program use the cluster remotely.',
   details:
     'The token is shown only once, as the only output on stdout; the cluster stores a hash of it. With ' +
-    '--person it may do at most what that person may do, and is not valid any more when the person is removed.',
+    "--person it is limited to that person's permission, and becomes invalid when the person is removed.",
   examples: [
     'hivemind access-token create ann-laptop --person ann --permission admin',
     'hivemind access-token create ci --permission operator --ttl 30d > token',
@@ -75,7 +75,7 @@ export const accessTokenCreate = defineCommand({
       kind: 'text',
       value: 'NETWORKS',
       repeats: ',',
-      about: 'Where it is valid, such as 10.0.9.0/24,192.0.2.7. The default is everywhere.'
+      about: 'Networks that may use the token, such as 10.0.9.0/24,192.0.2.7. The default is everywhere.'
     },
     ttl: {
       kind: 'duration',
@@ -95,7 +95,9 @@ export const accessTokenCreate = defineCommand({
     const events = eventsIn(permission, options.events)
     const scope = scopeIn(permission, options)
     if ((scope ?? events) !== undefined && owner !== '')
-      throw usageError(`a ${permission} has rights of its own: remove --person, and name the token after its user`)
+      throw usageError(
+        `a ${permission} token has its own permissions: remove --person, and name the token after its user`
+      )
     const client = await context.client()
     const warnings = [
       ...(scope === undefined ? [] : await checkScope(context, scope)),
@@ -177,8 +179,8 @@ export const accessTokenRevoke = defineCommand({
   name: 'access-token revoke',
   about: 'Revoke an access token at once, or all tokens and login links of a person.',
   details:
-    'It then lists what the token has left in use, such as releases and stored variables, with the commands ' +
-    'that remove it after a leak. It removes none of that itself.',
+    'The command then lists what the token has left in use, such as releases and stored variables, with the commands ' +
+    'that remove it after a leak. It does not remove them itself.',
   examples: ['hivemind access-token revoke ann-laptop', 'hivemind access-token revoke --person ann'],
   operands: [{ name: 'NAME', about: 'Name of the token.', optional: true }],
   options: {

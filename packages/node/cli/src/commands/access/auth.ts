@@ -14,8 +14,8 @@ export const authLogin = defineCommand({
   name: 'auth login',
   about: 'Sign in to an agent with a login link or an access token.',
   details:
-    'You must sign in to use a context, or to change the cluster from a node that does not vote. ' +
-    'Without a link, a token is read from --file, from stdin, or from a prompt that does not show it. It is kept in ' +
+    'You must sign in to use a context, or to change the cluster from a node that does not vote. Without a link, a ' +
+    'token is read from --file, from stdin, or from a prompt that does not show it. The token is stored in ' +
     '~/.hivemind for this agent. Anyone who controls this machine can read it, so sign out when you are done.',
   examples: [
     "hivemind auth login 'https://10.0.0.1:7443/#hml_ann....'",
@@ -26,7 +26,7 @@ export const authLogin = defineCommand({
   operands: [{ name: 'LINK', about: 'A login link, in quotes: hivemind person link NAME.', optional: true }],
   options: {
     file: { kind: 'text', short: 'f', value: 'FILE', about: 'File with an access token; - for stdin.' },
-    sso: { kind: 'flag', about: 'Sign in at the OpenID provider of the cluster.' }
+    sso: { kind: 'flag', about: "Sign in with the cluster's OpenID provider (SSO)." }
   },
   async run({ operands: [link], options: { file, sso } }, context) {
     const {
@@ -34,7 +34,7 @@ export const authLogin = defineCommand({
       io: { env },
       output
     } = context
-    if (sso && (link !== undefined || file !== undefined)) throw usageError('--sso needs neither a link nor a file')
+    if (sso && (link !== undefined || file !== undefined)) throw usageError('--sso takes neither a link nor a file')
     const token = sso
       ? await signOn(context)
       : link === undefined
@@ -51,7 +51,7 @@ export const authLogin = defineCommand({
 async function readToken(context: Context, file: string | undefined): Promise<string> {
   const token = (await readSecretValue(context, file, 'the token')).toString().trim()
   if (readAccessToken(token) !== null) return token
-  throw usageError('this is no access token: it starts with hma_', 'Copy the whole token again.')
+  throw usageError('this is not an access token: access tokens start with hma_', 'Copy the whole token again.')
 }
 
 /** Exchange the login in a link for a token. The address in the link is ignored in favour of the current agent. */
@@ -77,7 +77,9 @@ export const authWhoami = defineCommand({
         ['token', token === null ? '-' : `${token.name}, ${permits(token)}expires ${ageText(style, token.expiresAt)}`],
         [
           'node',
-          votes ? `${node}, a voter` : `${node}, which does not vote: with a token, a voter does what it may not`
+          votes
+            ? `${node}, a voter`
+            : `${node}, which does not vote: with a token, it forwards restricted requests to a voter`
         ]
       ])
     )
@@ -92,8 +94,8 @@ export const authCan = defineCommand({
   name: 'auth can',
   about: 'Check whether you are allowed to do something, and show why.',
   details:
-    'VERB and OBJECT are those of a command, such as "remove node" for "hivemind node remove"; or the object ' +
-    'is a kind of resources. Exit code 0 for yes, 4 for no. Nothing is changed.',
+    'VERB and OBJECT come from a command, such as "remove node" for "hivemind node remove"; OBJECT can also be a ' +
+    'resource kind. Exit code 0 for yes, 4 for no. Nothing is changed.',
   examples: ['hivemind auth can remove node', 'hivemind auth can add user', 'hivemind auth can enable role'],
   operands: [
     { name: 'VERB', about: 'What to do, such as add, remove or enable.' },
@@ -164,15 +166,15 @@ export const authProvider = defineCommand({
       repeats: ',',
       about: 'Permissions of groups, separated by commas.'
     },
-    claim: { kind: 'text', value: 'NAME', default: 'groups', about: 'The claim with the groups.' },
+    claim: { kind: 'text', value: 'NAME', default: 'groups', about: 'Name of the claim that lists the groups.' },
     scope: { kind: 'text', value: 'TEXT', default: 'openid profile groups', about: 'OAuth scopes to request.' },
     reason: reasonOption
   },
   async run({ operands: [issuer = ''], options: { 'client-id': clientId, groups, claim, scope, reason } }, context) {
-    if (!URL.canParse(issuer) || !/^https?:/.test(issuer)) throw usageError(`"${issuer}" is no URL of a provider`)
+    if (!URL.canParse(issuer) || !/^https?:/.test(issuer)) throw usageError(`"${issuer}" is not a provider URL`)
     const definition = { issuer, clientId, scope, claim, groups: groupsIn(groups) }
     const client = await context.client()
-    const sentence = `people of ${issuer} can sign in with: hivemind auth login --sso`
+    const sentence = `users of ${issuer} can sign in with: hivemind auth login --sso`
     try {
       const before = await client.call('resource-show', { params: { name: `access-token/${PROVIDER_RESOURCE}` } })
       const changed = {
@@ -208,7 +210,7 @@ function groupsIn(text = ''): Record<string, string> {
     .filter(pair => pair.trim() !== '')
     .map(pair => pair.split('='))
   if (pairs.length === 0 || pairs.some(pair => pair.length !== 2))
-    throw usageError('--groups must have groups and their permissions', 'Such as --groups admins=admin,ops=operator.')
+    throw usageError('--groups must list groups and their permissions', 'Such as --groups admins=admin,ops=operator.')
   return Object.fromEntries(
     pairs.map(([group = '', permission = '']) => [
       group.trim(),
@@ -219,7 +221,7 @@ function groupsIn(text = ''): Record<string, string> {
 
 export const authLogout = defineCommand({
   name: 'auth logout',
-  about: 'Forget the access token for this agent. To end its use everywhere, revoke it.',
+  about: 'Forget the access token for this agent. To invalidate it everywhere, revoke it.',
   examples: ['hivemind auth logout'],
   operands: [],
   options: {},

@@ -20,18 +20,18 @@ const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/i
 
 export const contextAdd = defineCommand({
   name: 'context add',
-  about: 'Add a remote cluster, so that commands on this machine can reach it.',
+  about: 'Add a remote cluster as a context, so that you can manage it from this machine.',
   details:
-    'An admin makes the link with "hivemind person add" or "hivemind person link"; one from "hivemind agent ' +
-    'https" needs "hivemind auth login" afterwards. This machine needs no agent. It keeps the certificate of the ' +
-    'agent, and learns from it the other voters with an open HTTPS port, which commands use while it is down. If the ' +
-    'agent answers through the proxy in HTTPS_PROXY, the context goes on following that variable.',
+    'An admin creates the link with "hivemind person add" or "hivemind person link"; a link from "hivemind agent ' +
+    `https" needs "hivemind auth login" afterwards. This machine needs no agent. The context stores the agent's ` +
+    'certificate and the other voters that have an open HTTPS port; commands use those voters while the agent is ' +
+    'down. If the agent answers through the proxy in HTTPS_PROXY, the context keeps using that variable.',
   examples: ["hivemind context add prod 'https://10.0.0.1:7443/#hml_ann....'"],
   operands: [
     { name: 'NAME', about: 'A name for the cluster on this machine.' },
     { name: 'LINK', about: 'The link, in quotes.' }
   ],
-  options: { replace: { kind: 'flag', about: 'Replace the context of that name.' } },
+  options: { replace: { kind: 'flag', about: 'Replace an existing context with the same name.' } },
   async run({ operands: [name = '', link = ''], options: { replace } }, { io: { env }, globals, output, closing }) {
     if (!NAME.test(name)) throw usageError(`the name is "${name}", expected letters, digits, dots and dashes`)
     const before = readContexts(env)

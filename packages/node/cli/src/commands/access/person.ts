@@ -68,8 +68,8 @@ function explainLogin({ progress, output }: Pick<Context, 'progress' | 'output'>
   if (output.form !== 'table') return
   progress.hint(
     link.startsWith('https://')
-      ? `valid for 10 minutes, and once: hivemind context add NAME '${link.split('#')[0]}#...'`
-      : 'valid for 10 minutes, and once, with "hivemind auth login" on any node. ' +
+      ? `single use, valid for 10 minutes: hivemind context add NAME '${link.split('#')[0]}#...'`
+      : 'single use, valid for 10 minutes, with "hivemind auth login" on any node. ' +
           'For links that work elsewhere: hivemind agent https on'
   )
 }
@@ -78,8 +78,8 @@ export const personAdd = defineCommand({
   name: 'person add',
   about: 'Add a person who may use the cluster from anywhere, and print a login link.',
   details:
-    'The link works once, and expires after ten minutes. With it, the person gets an access token. A new ' +
-    'link: hivemind person link NAME. Commands on a voter, run as root or as the account of its agent, need neither.',
+    'The link works once, and expires after ten minutes. It gives the person an access token. To create a new link: ' +
+    "hivemind person link NAME. On a voter, root and the agent's account need no link or token.",
   examples: ['hivemind person add ann --admin', 'hivemind person add otto --permission operator'],
   operands: [{ name: 'NAME', about: 'Name of the person.' }],
   options: {
@@ -118,8 +118,8 @@ export const personChange = defineCommand({
   name: 'person change',
   about: 'Change the permission of a person.',
   details:
-    'A lower permission limits the tokens that the person has, at once. A higher one needs a new token: ' +
-    'hivemind person link NAME.',
+    "A lower permission applies to the person's existing tokens immediately. A higher permission requires a new " +
+    'token: hivemind person link NAME.',
   examples: ['hivemind person change ann --permission viewer'],
   operands: [{ name: 'NAME', about: 'Name of the person.' }],
   options: { permission: requiredPermissionOption, reason: reasonOption },
@@ -135,7 +135,9 @@ export const personChange = defineCommand({
     const reply = await client.call('resource-change', { params, body })
     showWritten(context, reply, `changed ${name} from ${String(definition['permission'])} to ${permission}`)
     if ('subject' in definition)
-      context.progress.hint('The next single sign-on sets it by the groups at the provider: change them as well.')
+      context.progress.hint(
+        "The next single sign-on resets the permission from the person's groups at the provider, so change those too."
+      )
     return EXIT.ok
   }
 })
@@ -197,7 +199,9 @@ export const personList = defineCommand({
 export const personRemove = defineCommand({
   name: 'person remove',
   about: 'Remove a person. All access tokens of the person stop working at once.',
-  details: 'It then lists what the person has left in use, and the tokens of hivemind setup, which stay valid.',
+  details:
+    'The command then lists what the person has left in use, and the tokens created by hivemind setup, which stay ' +
+    'valid.',
   examples: ['hivemind person remove ann'],
   operands: [{ name: 'NAME', about: 'Name of the person.' }],
   options: { reason: reasonOption },

@@ -46,14 +46,20 @@ export const secretSet = defineCommand({
       repeats: ',',
       about: 'All roles that may read it, separated by commas. By default they stay the same; a new secret has none.'
     },
-    'add-roles': { kind: 'text', value: 'ROLES', repeats: ',', about: 'More roles that may read it; the others stay.' },
+    'add-roles': {
+      kind: 'text',
+      value: 'ROLES',
+      repeats: ',',
+      about: 'Additional roles that may read it. Existing roles keep their access.'
+    },
     'keep-value': { kind: 'flag', about: 'Keep the value, and change only the roles.' },
     reason: reasonOption,
     yes: yesOption
   },
   async run({ operands: [name = ''], options }, context) {
     const { file, roles: all, 'add-roles': more, reason, 'keep-value': keeps } = options
-    if (all !== undefined && more !== undefined) throw usageError('--roles names all roles, so it excludes --add-roles')
+    if (all !== undefined && more !== undefined)
+      throw usageError('--roles replaces the whole list, so it cannot be used with --add-roles')
     const listed = all ?? more
     if (keeps && (listed === undefined || file !== undefined)) {
       throw usageError(
@@ -170,14 +176,11 @@ export const secretRemove = defineCommand({
     const [readers, roles] = await Promise.all([readersOf(client, name), listRoles(context)])
     const losses = roles
       .filter(role => readers.includes(role.name))
-      .map(role => `takes the secret ${name} from the role ${role.name}, which fails wherever it needs it`)
+      .map(
+        role => `removes the secret ${name} from the ${role.name} role, which will fail wherever it needs the secret`
+      )
     await announce(context, losses, { yes: true })
-    await confirmOnTerminal(
-      context,
-      yes,
-      name,
-      `remove the secret ${name}, whose value no command can show or bring back`
-    )
+    await confirmOnTerminal(context, yes, name, `remove the secret ${name}, whose value cannot be shown or recovered`)
     const reply = await client.call('secret-remove', { params: { name }, query: { ...reasonOf(reason) } })
     showWritten(context, reply, `removed ${name}`)
     return EXIT.ok
@@ -232,7 +235,7 @@ function saveKey(key: string, file: RecoveryKeyFile): void {
     file.write(key)
   } catch (error) {
     file.abandon(false)
-    throw usageError(`cannot write ${file.path}: ${(error as Error).message}`, 'The old recovery key still counts.')
+    throw usageError(`cannot write ${file.path}: ${(error as Error).message}`, 'The old recovery key is still valid.')
   }
 }
 
@@ -244,11 +247,11 @@ function withKeyAdvice(error: unknown, key: string | null, { output }: Context, 
   const named = `the new recovery key ${place}`
   const hint =
     details.changed === 'no'
-      ? `${details.hint} The old recovery key still counts.`
+      ? `${details.hint} The old recovery key is still valid.`
       : key === null
         ? 'Run the command again: the cluster may use a key that was not shown.'
         : `Keep the old key and ${named}. If the rotation has begun, the leader finishes it; hivemind backup verify ` +
-          '--recovery-key-file tells which key a new backup needs.'
+          '--recovery-key-file shows which key a new backup needs.'
   return new HivemindError({ ...details, hint }, { cause: error })
 }
 
@@ -280,6 +283,6 @@ function parseRoles(text: string): string[] {
     .map(role => role.trim())
     .filter(role => role !== '')
   const wrong = roles.find(role => !/^[a-z][a-z0-9-]{0,62}$/.test(role))
-  if (wrong !== undefined) throw usageError(`--roles has "${wrong}", expected names of roles such as fleet,web`)
+  if (wrong !== undefined) throw usageError(`--roles contains "${wrong}", expected role names such as fleet,web`)
   return roles
 }

@@ -68,7 +68,7 @@ export const agentStart = defineCommand({
   name: 'agent start',
   about: 'Start the agent in the background.',
   details:
-    'If systemd has the service hivemind for the data directory, this starts the service. Otherwise the ' +
+    'If the hivemind systemd service is set up for the data directory, this starts the service. Otherwise the ' +
     'agent logs to agent.log in the data directory, and keeps three older files of 16 MiB. If it is ' +
     'already running, only --peer has an effect. With --listen or --advertise, it gets new addresses and announces ' +
     'them to the other nodes.',
@@ -86,9 +86,9 @@ export const agentStart = defineCommand({
       value: 'ADDR',
       repeats: ',',
       about:
-        'Addresses of other members, as host:port[,host:port], after a recovery or when several voters have ' +
-        'moved or were replaced. You vouch for these members: until it has caught up with a leader, this node ' +
-        'believes what they say about the cluster. Also for a running agent. One that ended with HIVE_EPOCH_STALE ' +
+        'Addresses of other members, as host:port[,host:port], after a recovery or when several voters have moved or ' +
+        'were replaced. You vouch for these members: until it has caught up with a leader, this node believes what ' +
+        'they say about the cluster. This also works on a running agent. An agent that exited with HIVE_EPOCH_STALE ' +
         'archives its log, and joins again through them.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '30s', about: 'Maximum time to wait until the agent answers.' }
@@ -105,13 +105,16 @@ export const agentStart = defineCommand({
     const archive =
       peer === undefined || running !== null ? null : rejoinIfStale(dataDir, checkedAddresses(peer, '--peer'))
     if (archive !== null)
-      context.progress.hint(`${firstName} has the log of an earlier epoch: it moves it to ${archive}, and joins again`)
+      context.progress.hint(
+        `${firstName} has a log from an earlier epoch; it will move the log to ${archive} and join again`
+      )
     const pid = running ?? (await startAndWait(context, dataDir, wait))
     const name = (await presentName(dataDir)) ?? firstName
     const told =
       peer === undefined || running === null
         ? ''
-        : `\nyou vouched for ${checkedAddresses(peer, '--peer').join(', ')}: if ${name} has no leader, it asks there now`
+        : `\nyou vouched for ${checkedAddresses(peer, '--peer').join(', ')}: if ${name} has no leader, it contacts ` +
+          'them now'
     context.output.show({
       kind: 'AgentStarted',
       item: { name, pid, dataDir, already: running !== null },
@@ -145,11 +148,10 @@ export const agentStop = defineCommand({
   name: 'agent stop',
   about: 'Stop the agent. The node remains a member of the cluster.',
   details:
-    'A leader first transfers leadership. Roles stop with the agent. Managed processes and guests keep ' +
-    'running, unless you add --processes or --guests; the next agent starts them again. systemd then shows the ' +
-    'service hivemind as inactive, and starts it again at the next boot or with hivemind agent start. A service ' +
-    'manager that restarts after every exit must stop the agent itself. To remove the node from the cluster, use ' +
-    'hivemind leave.',
+    'A leader first transfers leadership. Roles stop with the agent. Managed processes and guests keep running, ' +
+    'unless you add --processes or --guests; the next agent starts them again. systemd then shows the hivemind ' +
+    'service as inactive, and starts it again at the next boot or with hivemind agent start. A service manager that ' +
+    'restarts after every exit must stop the agent itself. To remove the node from the cluster, use hivemind leave.',
   examples: ['hivemind agent stop --data-dir ./b', 'hivemind agent stop --processes'],
   operands: [],
   options: {
@@ -272,10 +274,10 @@ const MEMBER_FILES = [
 
 export const agentReset = defineCommand({
   name: 'agent reset',
-  about: 'Make the data directory of a stopped agent ready for a new node, and keep the disks of guests.',
+  about: 'Reset the data directory of a stopped agent for use as a new node, keeping guest disks.',
   details:
-    'Identity, settings and log move to archive/ in the data directory; nothing is deleted. What roles have ' +
-    'stored stays, and guests keep running. Managed processes and the programs of roles, such as sshd and nginx, are ' +
+    'Identity, settings and log move to archive/ in the data directory; nothing is deleted. Data stored by roles is ' +
+    'kept, and guests keep running. Managed processes and the programs of roles, such as sshd and nginx, are ' +
     'stopped. Then use hivemind join, init or backup restore. The cluster is not told: if the node is still a ' +
     'member, join with --replace NAME.',
   examples: ['hivemind agent reset', 'hivemind agent reset --data-dir ./b --yes'],
@@ -292,7 +294,7 @@ export const agentReset = defineCommand({
         context,
         options.yes,
         'reset',
-        `give up the identity and the log in ${dataDir}, and stop its processes`
+        `archive the identity and the log in ${dataDir}, and stop its processes`
       )
       expectStopped(dataDir)
       mkdirSync(join(archive, 'roles'), { recursive: true, mode: 0o700 })
@@ -331,9 +333,9 @@ export const agentHttps = defineCommand({
   name: 'agent https',
   about: 'Open or close the HTTPS port of an agent, or show it. It is closed by default.',
   details:
-    'Other machines then use this cluster with access tokens. Settings are those of this node, and stay until ' +
-    'you change them. The agent creates a self-signed certificate, which the link identifies. To use one from a CA, ' +
-    'name its files; renewed ones are read within a minute.',
+    'Other machines then use this cluster with access tokens. The settings apply to this node only, and persist ' +
+    'until you change them. The agent creates a self-signed certificate, which the link identifies. To use a ' +
+    'certificate from a CA, specify its files; renewed files are loaded within a minute.',
   examples: [
     'hivemind agent https on',
     'hivemind agent https on --listen 10.0.0.1:7443 --monitors 10.0.9.0/24',
@@ -345,23 +347,25 @@ export const agentHttps = defineCommand({
     listen: {
       kind: 'text',
       value: 'ADDR',
-      about: 'Address to listen on, as host[:port]. The default is port 7443 beside that for other nodes.'
+      about:
+        'Address to listen on, as host[:port]. The default is port 7443 on the address that the agent uses for other ' +
+        'nodes.'
     },
     certificate: { kind: 'text', value: 'FILE', about: 'Certificate on the node, in PEM.' },
     pem: { kind: 'flag', about: 'Print the certificate, for clients such as Prometheus.' },
-    key: { kind: 'text', value: 'FILE', about: 'Its private key in PEM.' },
+    key: { kind: 'text', value: 'FILE', about: 'Private key of the certificate, in PEM format.' },
     monitors: {
       kind: 'text',
       value: 'NETWORKS',
       repeats: ',',
-      about: 'Networks that read metrics and health without a token, such as 10.0.9.0/24,10.0.8.7; "" for none.'
+      about: 'Networks that may read metrics and health without a token, such as 10.0.9.0/24,10.0.8.7; "" for none.'
     }
   },
   async run({ operands: [state], options }, context) {
     const { listen, certificate, key, monitors, pem } = options
     if (state === undefined) {
       if ([listen, certificate, key, monitors].some(value => value !== undefined))
-        throw usageError('options change the port, so it must be on', 'Add "on": hivemind agent https on.')
+        throw usageError('these options require the HTTPS port to be on', 'Add "on": hivemind agent https on.')
       return await showPort(context, pem)
     }
     if ((certificate === undefined) !== (key === undefined)) throw usageError('--certificate and --key belong together')

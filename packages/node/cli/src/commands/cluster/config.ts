@@ -53,13 +53,12 @@ export const configSet = defineCommand({
   name: 'config set',
   about: 'Change a setting of the cluster.',
   details:
-    'members.failed decides about unreachable nodes: keep (default) leaves removal to an operator; ' +
+    'members.failed controls what happens to unreachable nodes: keep (default) leaves removal to an operator; ' +
     'remove-after=TIME removes a node that has been unreachable for that long, except voters; never forbids removal ' +
-    'while a node is unreachable. members.stale decides about a node that returns with the state of an earlier ' +
-    'epoch: ' +
-    'rejoin (default) archives that state in the data directory and joins again under the same identity, without a ' +
-    'token; stop makes the agent exit with HIVE_EPOCH_STALE, as voters always do. lite.access is everyone if all ' +
-    'accounts of a node may use hivemind-lite, and owner if only the account of the agent may.',
+    'while a node is unreachable. members.stale controls what happens to a node that returns with the state of an ' +
+    'earlier epoch: rejoin (default) archives that state in the data directory and joins again under the same ' +
+    'identity, without a token; stop makes the agent exit with HIVE_EPOCH_STALE, as voters always do. lite.access is ' +
+    'everyone if all accounts of a node may use hivemind-lite, and owner if only the account of the agent may.',
   examples: [
     'hivemind config set members.failed remove-after=72h',
     'hivemind config set members.failed never --reason "nodes with local data"',

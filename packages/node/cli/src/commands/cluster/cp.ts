@@ -135,7 +135,7 @@ export const cpReplace = defineCommand({
     'NEW first catches up as a learner. Then a single configuration change swaps the two, so the number of voters ' +
     'never ' +
     'drops. This requires a quorum. Both nodes remain members. Ctrl-C stops the wait, not the change; repeat the command to wait again. ' +
-    'A single voter is replaced as by cp add and cp remove, and even --detach waits for the first of these.',
+    'If there is only one voter, the command runs cp add and then cp remove, and waits for cp add even with --detach.',
   examples: ['hivemind cp replace c d', 'hivemind cp replace c d --yes --detach'],
   operands: [
     { name: 'OLD', about: 'Name or ID of a voter.' },

@@ -16,7 +16,7 @@ export const exportConfiguration = defineCommand({
       kind: 'text',
       value: 'NAME',
       default: 'main',
-      about: 'Name of the configuration, by which apply --prune knows what it has created.'
+      about: 'Name of the configuration. apply --prune uses it to track what it has created.'
     },
     kinds: { kind: 'text', value: 'KINDS', repeats: ',', about: 'Also export the custom resources of these kinds.' }
   },
@@ -35,7 +35,7 @@ export const exportConfiguration = defineCommand({
     const own = cluster.kinds.map(({ name }) => name).filter(isTeamKind)
     const unknown = kinds.find(kind => !own.includes(kind))
     if (unknown !== undefined)
-      throw usageError(`--kinds: "${unknown}" is no kind of your own; there are: ${own.join(', ') || 'none'}`)
+      throw usageError(`--kinds: "${unknown}" is not a custom kind; available kinds: ${own.join(', ') || 'none'}`)
     const item = documentOf(source, sections, cluster)
     const text = writeYaml(item)
     if (context.output.form === 'table') context.output.writeFile(text)

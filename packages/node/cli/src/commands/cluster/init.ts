@@ -35,7 +35,12 @@ export const init = defineCommand({
     cluster: { kind: 'text', value: 'NAME', default: 'hivemind', about: 'Name of the cluster, a DNS label.' },
     'recovery-key-file': newKeyFileOption,
     foreground: { kind: 'flag', about: 'Run the agent in the foreground.' },
-    wait: { kind: 'duration', value: 'TIME', default: '30s', about: 'Maximum time to wait until the agent leads.' }
+    wait: {
+      kind: 'duration',
+      value: 'TIME',
+      default: '30s',
+      about: 'Maximum time to wait until the agent becomes leader.'
+    }
   },
   async run({ options }, context) {
     const settings = settingsFrom(options, { type: 'init', cluster: checkedName(options.cluster) })

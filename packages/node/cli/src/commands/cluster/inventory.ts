@@ -13,12 +13,12 @@ export const inventory = defineCommand({
   details:
     'Save it as a file that ends in .json, or call it with "$@" from an inventory script. The groups are ' +
     'hivemind for all, voters, unreachable, draining, role_ROLE for the nodes that hold a role, tag_KEY and ' +
-    'tag_KEY_VALUE; other characters than letters and digits become _ in their names.',
+    'tag_KEY_VALUE; in group names, characters other than letters and digits become _.',
   examples: ['hivemind inventory > hosts.json', 'hivemind inventory --list', 'hivemind inventory -l zone=ams'],
   operands: [],
   options: {
     selector: selectorOption,
-    list: { kind: 'flag', about: 'Print it as an inventory script does.' },
+    list: { kind: 'flag', about: 'Print the inventory in the format of an inventory script.' },
     host: { kind: 'text', value: 'NODE', about: 'Print the variables of one node, as an inventory script does.' }
   },
   watches: true,

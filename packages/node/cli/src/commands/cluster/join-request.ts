@@ -20,7 +20,7 @@ import { listNames } from '../../cluster/node-data.ts'
 
 const requestOperand = {
   name: 'ID',
-  about: 'ID of a request from hivemind join-request list, or the name of a node that waits.'
+  about: 'ID of a request from hivemind join-request list, or the name of a waiting node.'
 } as const
 
 /**
@@ -35,13 +35,13 @@ async function requestIdOf(word: string, client: Client): Promise<string> {
   if (ids.length <= 1) return ids[0] ?? word
   throw usageError(
     `${ids.length} nodes named ${word} wait: ${ids.slice(0, 10).join(', ')}`,
-    'Find the one whose node ID your machine has printed: hivemind join-request show ID'
+    'Find the request with the node ID that your machine printed: hivemind join-request show ID'
   )
 }
 
 /** What the approval of `join --replace` does to the old node. The text completes "this will ...". */
 const replacementText = ({ id, name, data }: NonNullable<JoinRequest['replaces']>): string =>
-  `remove the present ${name} (${id}) for good, and give its name and roles to the new node` +
+  `remove the existing ${name} (${id}) permanently, and give its name and roles to the new node` +
   (data.length === 0 ? '' : `; the data of ${listNames(data)} stays on the disks of the old one`)
 
 const shutOutText = ({ shutOutEpoch }: JoinRequest): string =>
@@ -146,7 +146,7 @@ export const joinRequestApprove = defineCommand({
   name: 'join-request approve',
   about: 'Approve a join request.',
   details:
-    'Approving a request of hivemind join --replace removes the old node of that name for good. On a ' +
+    'Approving a request of hivemind join --replace removes the old node of that name permanently. On a ' +
     'terminal, the command asks first. A member that hivemind epoch bump --require-approval has shut out waits ' +
     'here too, even while it is down. Once approved, it returns by itself, with its data and roles.',
   examples: ['hivemind join-request approve J-5512', 'hivemind join-request approve web-4'],
@@ -178,10 +178,10 @@ export const joinRequestDeny = defineCommand({
   about: 'Deny a join request.',
   examples: ['hivemind join-request deny J-5512 --reason "unknown machine"'],
   operands: [requestOperand],
-  options: { reason: { ...reasonOption, about: 'Reason, which the joining node gets to see. Required.' } },
+  options: { reason: { ...reasonOption, about: 'Reason, shown to the joining node. Required.' } },
   async run({ operands: [word = ''], options: { reason } }, context) {
     if (reason === undefined || reason.trim() === '')
-      throw usageError('--reason is missing', 'Add --reason TEXT; the joining node gets to see it.')
+      throw usageError('--reason is missing', 'Add --reason TEXT; it is shown to the joining node.')
     const client = await context.client()
     const id = await requestIdOf(word, client)
     const reply = await client.call('join-request-deny', { params: { id }, body: { reason } })

@@ -20,7 +20,7 @@ export const joinTokenCreate = defineCommand({
   about: 'Create a join token.',
   details:
     'The token is shown only once. It is the only output on stdout, for use in scripts; the details go to stderr. ' +
-    'A token brings roles through its tags: a node that joins with it runs each role whose selector matches them.',
+    'A token assigns roles through its tags: a node that joins with it runs each role whose selector matches them.',
   examples: [
     'hivemind join-token create',
     'hivemind join-token create --voter --ttl 10m',
@@ -33,7 +33,7 @@ export const joinTokenCreate = defineCommand({
     role: {
       kind: 'text',
       value: 'LABEL',
-      about: 'A label for the nodes that join with it, which node show prints. It starts no role; --tags does.'
+      about: 'A label for the nodes that join with it, shown by node show. It starts no role; --tags does.'
     },
     uses: { kind: 'count', value: 'N', default: '1', minimum: 1, about: 'Number of nodes that can join with it.' },
     ttl: {
@@ -54,7 +54,9 @@ export const joinTokenCreate = defineCommand({
     replace: {
       kind: 'text',
       value: 'NAME',
-      about: 'For the successor of this unreachable node: it also gets the roles that manage machines or users.'
+      about:
+        'Create the token for a replacement of this unreachable node. The replacement also gets the roles that ' +
+        'manage machines or users.'
     },
     reason: reasonOption
   },
@@ -80,7 +82,7 @@ export const joinTokenCreate = defineCommand({
           `${formatDuration(ttl)}${voter ? ', voters' : ''}  index ${index}  txid ${txid}; it is not shown again`
       )
       if (role)
-        context.progress.hint('(--role is only a label. To bring roles, use --tags with hivemind role enable -l.)')
+        context.progress.hint('(--role is only a label. To assign roles, use --tags with hivemind role enable -l.)')
     }
     return EXIT.ok
   }

@@ -40,8 +40,8 @@ export const join = defineCommand({
   details:
     'PEER can be any node of the cluster. With a token, the node joins immediately; without one, an admin must ' +
     'approve it with hivemind join-request approve. The command then waits until other nodes provide the ' +
-    'capabilities that the roles of this node need to start (bootstrapRequires). Exit code 8 means that --wait is ' +
-    'over. Ctrl-C stops the wait; the agent keeps running in the background.',
+    'capabilities that the roles of this node need to start (bootstrapRequires). Exit code 8 means that --wait timed ' +
+    'out. Ctrl-C stops the wait; the agent keeps running in the background.',
   examples: [
     'hivemind join 10.0.0.5:7400 --token hmj_...',
     'hivemind join 127.0.0.1:7400 --token-file t --name b --data-dir ./b --listen 127.0.0.1:7401 --voter',
@@ -62,7 +62,7 @@ export const join = defineCommand({
     cluster: {
       kind: 'text',
       value: 'ID',
-      about: 'Without a token: join only the cluster with this ID, as hivemind status shows it there.'
+      about: 'Without a token: join only the cluster with this ID, as shown by hivemind status in that cluster.'
     },
     voter: { kind: 'flag', about: 'Join as a voter.' },
     replace: {
@@ -115,7 +115,7 @@ function warnOfUnverifiedPeer(context: Context, token: JoinTokenText | null, clu
     throw usageError(`--cluster ${cluster} conflicts with the token, which is for cluster ${token.cluster}`)
   if (token === null && cluster === undefined)
     context.progress.hint(
-      'this node joins the cluster of whoever answers at PEER; name the right one with --cluster ID'
+      'this node joins whichever cluster answers at PEER; specify the expected cluster with --cluster ID'
     )
   if (token !== null && !isSignedToken(token.id))
     context.progress.hint('this join token was made for release 0.1.0, so whoever answers at PEER can use it as well')
@@ -468,7 +468,7 @@ function clockRow({ clockAheadMs, roundTripMs }: PeerProbe): CheckRow {
     'clock',
     Math.abs(ahead) <= SKEW_MOST_MS + (roundTripMs ?? 0) / 2 ? 'ok' : 'warning',
     `the peer is ${formatDuration(Math.abs(ahead))} ${side} this node, ${within}`,
-    'Synchronize the clocks with NTP; otherwise, times in logs and the expiry of tokens are misleading.'
+    'Synchronize the clocks with NTP; otherwise, times in logs and token expiry times are misleading.'
   ]
 }
 

@@ -19,8 +19,8 @@ export const memberList = defineCommand({
   name: 'member list',
   about: 'List the health of all nodes as this agent sees it.',
   details:
-    'suspect: this agent cannot reach the node. unreachable: a majority of its observers reported it, or ' +
-    'this agent has lost it. stopped: its agent was shut down cleanly. An unreachable node remains a member until ' +
+    'suspect: this agent cannot reach the node. unreachable: a majority of its observers reported it, or this agent ' +
+    'has lost contact with it. stopped: its agent was shut down cleanly. An unreachable node remains a member until ' +
     'it is removed. For the evidence, use hivemind member why.',
   examples: ['hivemind member list', 'hivemind member list -w', 'hivemind member list -l zone=ams'],
   operands: [],

@@ -34,7 +34,7 @@ export const setup = defineCommand({
   name: 'setup',
   about: 'Install hivemind on machines over ssh, and make them a cluster or add them to yours.',
   details:
-    'It inspects all machines, shows its plan, and asks before it changes anything. It installs what ' +
+    'The command inspects all machines, shows its plan, and asks before it changes anything. It installs what ' +
     'applications need, creates the cluster, joins the other machines, and adds a context here. If you have a ' +
     'cluster already, the machines join that one. It runs your own ssh, so keys and jump hosts come from ' +
     '~/.ssh/config. After an interruption, run the same command again.',
@@ -52,16 +52,16 @@ export const setup = defineCommand({
       kind: 'text',
       value: 'NAME',
       about:
-        'Name of the cluster and its context; a new name creates a cluster. The default is the current one, or ' +
-        'else "hivemind". To add a context for the cluster that a machine is in, give its ID.'
+        'Name of the cluster and its context; a new name creates a cluster. The default is the current cluster, or ' +
+        `"hivemind" if there is none. To add a context for a machine's existing cluster, give the cluster ID.`
     },
     package: {
       kind: 'text',
       value: 'FILE',
       repeats: true,
       about:
-        'The Debian package, once for each CPU architecture. The default is that of the cluster, or else ' +
-        'one that is built in this checkout.'
+        "The Debian package, once for each CPU architecture. The default is the cluster's package, or else a package " +
+        'built in this checkout.'
     },
     roles: {
       kind: 'text',
@@ -204,7 +204,7 @@ async function checkContext(context: Context, name: string, destination: string)
   await askCluster(context, locateContext(context.io.env, name), true).catch(({ message }: Error) => {
     context.progress.print(
       `warning: the context does not work from here: ${message}. Open its port in your provider's ` +
-        `firewall, or type commands on ${destination}. docs/how-to/setup.md shows a tunnel through a jump host.`
+        `firewall, or run commands on ${destination}. docs/how-to/setup.md shows a tunnel through a jump host.`
     )
   })
 }

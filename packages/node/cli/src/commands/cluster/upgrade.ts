@@ -22,9 +22,9 @@ export const upgradeStatus = defineCommand({
   about: 'Show which release each node runs, and which node to upgrade next.',
   details:
     'Nodes are upgraded one at a time: plain members first, then voters, the leader last. A feature that needs every ' +
-    'node is held back until the last one runs its release. Until somebody uses it, nodes of the older release can ' +
-    'join, and a node can go back to it; "needs" shows when that is over. Voters that are catching up are only known ' +
-    'to the leader; use --addr to ask it.',
+    'node is held back until the last node is upgraded. Until such a feature is used, nodes of the older release can ' +
+    'join and nodes can be downgraded; "needs" shows when that is no longer possible. Voters that are catching up ' +
+    'are only known to the leader; use --addr to ask it.',
   examples: ['hivemind upgrade status', 'hivemind upgrade status --to 0.1.2', 'hivemind upgrade status -w'],
   operands: [],
   options: {
@@ -97,7 +97,8 @@ function planText(plan: UpgradePlan, { heldBack, neededReleases, warnings }: Fea
 }
 
 function nextText({ target, remaining, next, wait }: UpgradePlan): string {
-  if (remaining.length === 0) return `nothing: all nodes run ${target}; an upgrade ends with: hivemind upgrade finish`
+  if (remaining.length === 0)
+    return `nothing: all nodes run ${target}; complete an upgrade with: hivemind upgrade finish`
   if (next === null) return `wait: ${wait}`
   const left = remaining.length === 1 ? 'the last one' : `${remaining.length} nodes are left`
   return `upgrade ${next.name} (${next.part}) to ${target}; ${left}`
@@ -107,9 +108,9 @@ export const upgradeRun = defineCommand({
   name: 'upgrade run',
   about: 'Install a release on the nodes over ssh, one at a time.',
   details:
-    'It saves a backup, follows the order of hivemind upgrade status, and waits for a healthy cluster after ' +
-    'each node. At the first failure it stops with exit code 10 and shows the way back; the next run begins at that ' +
-    'node. Machines of pools are left to hivemind pool refresh, and hivemind upgrade finish is left to you.',
+    'The command saves a backup, follows the order of hivemind upgrade status, and waits for a healthy cluster after ' +
+    'each node. At the first failure it stops with exit code 10 and shows how to roll back; the next run begins at ' +
+    'that node. It skips pool machines (use hivemind pool refresh), and does not run hivemind upgrade finish.',
   examples: [
     'hivemind upgrade run --package hivemind_0.1.8_amd64.deb',
     'hivemind upgrade run admin@10.0.0.1 admin@10.0.0.2 admin@10.0.0.3 --package hivemind_0.1.8_amd64.deb'
@@ -120,8 +121,8 @@ export const upgradeRun = defineCommand({
       optional: true,
       many: true,
       about:
-        'How ssh reaches a node, as [user@]host[:port]. Nodes that you do not name are upgraded too, and are ' +
-        'reached as in hivemind setup, or else as root at their address.'
+        'How ssh reaches a node, as [user@]host[:port]. Unlisted nodes are upgraded too: they are reached the same ' +
+        'way as in hivemind setup, or else as root at their address.'
     }
   ],
   options: {
@@ -129,7 +130,7 @@ export const upgradeRun = defineCommand({
       kind: 'text',
       value: 'FILE',
       repeats: true,
-      about: 'The Debian package, once for each CPU architecture. The default is one that is built in this checkout.'
+      about: 'The Debian package, once for each CPU architecture. The default is a package built in this checkout.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '3m', about: 'Maximum time to wait for health after each node.' },
     'dry-run': checkOption,
@@ -181,7 +182,7 @@ export const upgradeFinish = defineCommand({
     'The log describes each role as it was enabled, with the fields of its resources. This command updates ' +
     'the shipped roles that have changed since, one role and one node at a time. Their settings, nodes and ' +
     'resources stay, and nginx, sshd and guests keep running. Your own roles are not touched. Afterwards no node can ' +
-    'go back to the release before. If an update stops, the exit code is 10: continue it with hivemind role update ' +
+    'go back to the previous release. If an update stops, the exit code is 10: continue it with hivemind role update ' +
     'NAME --resume, and run this command again.',
   examples: ['hivemind upgrade finish --dry-run', 'hivemind upgrade finish'],
   operands: [],
@@ -193,7 +194,7 @@ export const upgradeFinish = defineCommand({
     const outdated = await outdatedRoles(client)
     const roles = outdated.map(({ name }) => name)
     const losses = [
-      `restarts ${roles.join(', ')} on one node at a time, and then no node can go back to the release before`,
+      `restarts ${roles.join(', ')} on one node at a time, and then no node can go back to the previous release`,
       ...(await (await import('../../roles/forecast.ts')).forecastUpdates(context, outdated))
     ]
     if (roles.length > 0) await announce(context, losses, { yes: true })

@@ -40,7 +40,7 @@ export const doctor = defineCommand({
     'This changes nothing. If the agent is down, the first line says why. ' +
     'Exit code 7 means that there is no quorum, 1 that another check failed. Warnings ' +
     'and problems do not affect the exit code, although a critical problem is shown as failing. The last check, ' +
-    'health, has the same verdict as hivemind status.',
+    'health, gives the same result as hivemind status.',
   examples: ['hivemind doctor', 'hivemind doctor --production', 'hivemind doctor -o json'],
   operands: [],
   options: {
@@ -70,7 +70,7 @@ function rightsCheck(settings: readonly Setting[]): Check {
     'rights',
     mayAll ? 'warning' : 'ok',
     mayAll ? 'any member may change everything, so one compromised node is enough' : 'only voters change everything',
-    'Let only voters do so: hivemind config set members.write own.'
+    'Restrict this to voters: hivemind config set members.write own.'
   ])
 }
 
@@ -198,7 +198,7 @@ function quorumChecks(status: Status, meta: Meta): CheckRow[] {
       `phase ${status.phase}`,
       isJoining
         ? joinRemedy(status)
-        : 'It was refused or removed, or belongs to an old epoch. Run hivemind agent reset, and join again.'
+        : 'This node was refused or removed, or belongs to an old epoch. Run hivemind agent reset, and join again.'
     ],
     [
       'leader',
@@ -306,7 +306,7 @@ function releaseAndClock({ agent, unknownEntries }: Status, now: number): CheckR
 
 /** A jump of the system clock is a warning until the agent has adopted the new time, and for at least an hour. */
 function clockRow({ startedAt, clockStep: jump }: Status['agent'], now: number): CheckRow {
-  const remedy = 'Use NTP. A wrong time of less than ten minutes has no effect on jobs and log entries.'
+  const remedy = 'Use NTP. A clock error that lasts less than ten minutes does not affect jobs or log entries.'
   if (jump == null || (jump.used && Math.abs(now - Date.parse(jump.at)) > 3_600_000))
     return ['clock', Date.parse(startedAt) > now + 60_000 ? 'warning' : 'ok', new Date(now).toISOString(), remedy]
   const by = `${jump.byMs < 0 ? 'back' : 'forward'} by ${formatDuration(Math.abs(jump.byMs))}`
@@ -353,12 +353,12 @@ const diskNoteRows = ({ reasons }: Verdict): readonly CheckRow[] =>
 function joinRemedy({ joining }: Status): string {
   if (joining?.step === 'catch-up') {
     return (
-      'It is approved, and copies the log. If hivemind status shows no progress, repair the network between this ' +
-      'node and the voters.'
+      'This node is approved and is copying the log. If hivemind status shows no progress, repair the network ' +
+      'between this node and the voters.'
     )
   }
   return joining?.step === 'reach' || joining?.step === 'cluster'
-    ? `The cluster has not taken its request yet. Check the agent at ${joining.peer}, and the network.`
+    ? `The cluster has not received the join request yet. Check the agent at ${joining.peer}, and the network.`
     : 'Approve it on another node: hivemind join-request list.'
 }
 
@@ -368,7 +368,7 @@ function quorumRemedy(status: Status, meta: Meta): readonly Step[] {
     phase,
     quorum: { reachable, needed }
   } = status
-  if (phase === 'joining') return [step('This agent knows the voters and the leader once it has joined.')]
+  if (phase === 'joining') return [step('This agent will know the voters and the leader once it has joined.')]
   const works = status.leader !== null && !status.degraded && reachable >= needed
   return works ? voterSteps(status) : quorumProblem(status, meta).steps
 }

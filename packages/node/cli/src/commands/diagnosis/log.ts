@@ -29,7 +29,7 @@ export const logAppend = defineCommand({
   details:
     'With -, each line of stdin is an event: only the payload if you use --type, otherwise {"type": ..., "payload": ' +
     '...}. Lines are appended in order, as they arrive. Exit code 10 means that some were rejected. A dry run ' +
-    'asks the cluster, which checks declared types and its disk space. If the cluster cannot be asked, the dry ' +
+    'asks the cluster, which checks declared types and free disk space. If the cluster cannot be asked, the dry ' +
     'run warns, and checks only the syntax and size.',
   examples: [
     'hivemind log append --type user.created \'{"name":"ada"}\'',
@@ -101,7 +101,7 @@ export const logTail = defineCommand({
       value: 'C',
       default: 'stale',
       choices: ['stale', 'linearizable'],
-      about: 'stale reads from the disk of this agent; linearizable asks the leader first.'
+      about: "stale reads from this agent's disk; linearizable asks the leader first."
     }
   },
   async run({ options }, context) {
@@ -192,10 +192,10 @@ export const logSearch = defineCommand({
   name: 'log search',
   about: 'Search the log by time, author and object.',
   details:
-    'Times are an age such as 2h, or a time such as 2026-12-24T08:00:00Z. An actor is one such as person:ann, ' +
-    'which finds only that name, or any other part, such as ann or @px-1. ' +
-    'An object is the name or ID of a node, a resource, a role or anything else. Entries come from ' +
-    'the disk of this agent. Refused calls and uses of secrets are in the audit log of each node instead.',
+    'Times are an age such as 2h, or a time such as 2026-12-24T08:00:00Z. An actor is a full name such as ' +
+    'person:ann, which must match exactly, or a fragment such as ann or @px-1. An object is the name or ID of a ' +
+    'node, a resource, a role or anything else. Entries come from the disk of this agent. Refused calls and uses of ' +
+    'secrets are in the audit log of each node instead.',
   examples: [
     'hivemind log search --since 2h',
     'hivemind log search --actor person:ann --since 7d',

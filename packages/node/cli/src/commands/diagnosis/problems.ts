@@ -21,9 +21,9 @@ export const problems = defineCommand({
   name: 'problems',
   about: 'List the problems of the cluster, with their causes and remedies.',
   details:
-    'critical: users are affected. warning: they will be. info: worth knowing, and the cluster is healthy. A ' +
-    'problem is listed when it has lasted ten seconds, and until it has been gone for 15. The exit code is 0 even if ' +
-    'there are problems, and 7 when no voter answers, so that the list is incomplete. For monitoring, use ' +
+    'critical: users are affected. warning: users will be affected. info: worth knowing, and the cluster is healthy. ' +
+    'A problem is listed when it has lasted ten seconds, and until it has been gone for 15. The exit code is 0 even ' +
+    'if there are problems, and 7 when no voter answers, so that the list is incomplete. For monitoring, use ' +
     'hivemind-lite health. The problem of a failing service or role quotes its error, if you may read its log.',
   examples: ['hivemind problems', 'hivemind problems --since 12h', 'hivemind problems -w', 'hivemind problems -o json'],
   operands: [],
@@ -95,9 +95,9 @@ export const problemsMute = defineCommand({
   name: 'problems mute',
   about: 'Silence a problem temporarily, so that it sends no alert and fails no health check.',
   details:
-    'The problem stays listed, as info, and so do the warnings that follow from it. The mute ends when the ' +
-    'time is up, when the problem gets worse or more nodes report it, and when it returns after it has ended. Repeat ' +
-    'the command to extend the time. Problems of security and backups need an admin, and others an operator.',
+    'The problem stays listed, as info, and so do the warnings that it causes. The mute ends when the time is up, ' +
+    'when the problem gets worse or more nodes report it, and when it returns after it has ended. Repeat the command ' +
+    'to extend the time. Problems of security and backups can only be muted by an admin; others require an operator.',
   examples: [
     'hivemind problems mute node/d --for 7d --reason "away for repair"',
     'hivemind problems mute route/shop --type server-errors --reason "load test"'
@@ -105,7 +105,13 @@ export const problemsMute = defineCommand({
   operands: [objectOperand],
   options: {
     ...choiceOptions,
-    for: { kind: 'duration', value: 'TIME', default: '2h', minimum: 1_000, about: 'How long it lasts, up to 365d.' },
+    for: {
+      kind: 'duration',
+      value: 'TIME',
+      default: '2h',
+      minimum: 1_000,
+      about: 'How long the mute lasts, up to 365d.'
+    },
     reason: { ...reasonOption, about: 'Reason, shown with the problem. It is required.' }
   },
   async run({ operands: [text = ''], options }, context) {

@@ -40,7 +40,7 @@ export const status = defineCommand({
   ],
   operands: [],
   options: {
-    'all-contexts': { kind: 'flag', about: 'Show a line for each context, and for the agent of this machine.' }
+    'all-contexts': { kind: 'flag', about: 'Show a line for each context, and for the local agent.' }
   },
   watches: true,
   async run({ options }, context) {
@@ -83,7 +83,7 @@ interface ClusterRow extends Pick<Cluster, 'context' | 'addr'> {
 export async function showAllContexts(context: Context): Promise<ExitCode> {
   const { globals, io, output } = context
   if ((globals.context ?? globals.addr ?? globals['data-dir']) !== undefined)
-    throw usageError('--all-contexts does not go with --context, --addr or --data-dir', 'Use one of them.')
+    throw usageError('--all-contexts cannot be used with --context, --addr or --data-dir', 'Use one of them.')
   const clusters = knownClusters(io.env)
   if (clusters.length === 0)
     throw usageError('there is no context, and no agent on this machine', 'Add one: hivemind context add NAME LINK')

@@ -19,7 +19,7 @@ export const ui = defineCommand({
   name: 'ui',
   about: 'Open the web console (dashboard), until Ctrl-C.',
   details:
-    'It serves the console on 127.0.0.1, prints a link, and opens it if there is a desktop. Anyone with the ' +
+    'The command serves the console on 127.0.0.1, prints a link, and opens it if there is a desktop. Anyone with the ' +
     'link can use the console while the command runs. It is read-only, unless you add --write; ' +
     'then each link works once, and the command prints the next one.',
   examples: ['hivemind ui', 'hivemind ui --context prod --write', 'hivemind ui --port 7480 --no-open'],
@@ -39,7 +39,7 @@ export const ui = defineCommand({
       .call('access-show', { query: { route: 'change-follow' } })
       .catch(explainMissingConsole)
     const { addr, ...credentials } = await destinationOf(location, io.env, context.globals.timeout, io.stop)
-    const onLink = (next: string): void => progress.print(`A browser has used the link. To sign in again: ${next}`)
+    const onLink = (next: string): void => progress.print(`The link has been used. To sign in again: ${next}`)
     const proxy = await ConsoleProxy.open({ addr, credentials, writes, listen: port, onLink })
     context.closing.push(() => proxy.close())
     const { link } = proxy

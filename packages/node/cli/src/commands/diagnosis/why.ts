@@ -8,17 +8,17 @@ import { resultOf, showOrWatch } from '@hivemind/command/output'
 import { explainOldAgent } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 
-const OLD_AGENT_HINT = 'Ask a node that is upgraded, or use: hivemind log search --object NAME.'
+const OLD_AGENT_HINT = 'Ask an upgraded node, or use: hivemind log search --object NAME.'
 
 export const why = defineCommand({
   name: 'why',
   about: 'Troubleshoot a route, application, node, role or other object: show the root cause and its history.',
   details:
-    'It begins with the problems of the object and of all that it depends on, the deepest cause first. Then ' +
-    'it follows the latest changes back to a person or a measurement, also for what was removed, and lists the ' +
-    'problems that have ended within a day. If several objects have the name, all are shown. It reads the log of ' +
-    'this agent, and needs no quorum. "hivemind log show" shows an entry, "hivemind log search --object" all of ' +
-    'them, and "hivemind member why" the evidence that a node is unreachable.',
+    'The output starts with the problems of the object and its dependencies, root cause first. It then traces the ' +
+    'latest changes back to a person or a measurement, even for removed objects, and lists the problems that ended ' +
+    "in the last day. If several objects have the name, all are shown. The command reads this agent's log, and needs " +
+    'no quorum. "hivemind log show" shows an entry, "hivemind log search --object" all of them, and "hivemind member ' +
+    'why" the evidence that a node is unreachable.',
   examples: [
     'hivemind why shop.example.com',
     'hivemind why app/shop',

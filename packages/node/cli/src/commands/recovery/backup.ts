@@ -47,8 +47,8 @@ export const backupSave = defineCommand({
   name: 'backup save',
   about: 'Save the log and the state of an agent to a backup file.',
   details:
-    'This works with a running agent, with or without a quorum, or with the data directory of a stopped one. ' +
-    'The file gets its name only after it was verified. Existing files are not overwritten. For stdout, it is ' +
+    'This works with a running agent, with or without a quorum, or with the data directory of a stopped one. The ' +
+    'file gets its final name only after it has been verified. Existing files are not overwritten. For stdout, it is ' +
     'first saved and verified in a temporary directory.',
   examples: [
     'hivemind backup save monday.hivebak',
@@ -214,7 +214,7 @@ export const backupVerify = defineCommand({
     },
     'read-back': {
       kind: 'flag',
-      about: 'Instead of restoring, run an integrity check of all repositories, or of the one for --app.'
+      about: 'Instead of restoring, run an integrity check of all repositories, or of the repository of --app.'
     },
     'recovery-key-file': { kind: 'text', value: 'FILE', about: 'File with the recovery key to test; - for stdin.' },
     wait: {
@@ -227,7 +227,8 @@ export const backupVerify = defineCommand({
   async run({ options, operands: [given = ''] }, context) {
     const { app, wait, 'recovery-key-file': keyFile } = options
     if (options['read-back']) {
-      if (given !== '' || keyFile !== undefined) throw usageError('--read-back tests repositories, and takes no file')
+      if (given !== '' || keyFile !== undefined)
+        throw usageError('--read-back tests repositories, and does not accept a file')
       return await (await ROLE_CLIENTS.soleExtensionOf('backup verify --read-back'))(context, app)
     }
     if ((app === undefined) === (given === '')) throw usageError('backup verify needs either a FILE or --app APP')
@@ -263,7 +264,7 @@ export const backupVerify = defineCommand({
 })
 
 const keysText = (keys: number): string =>
-  keys === 1 ? 'the recovery key' : `${keys} recovery keys, one a line, since a rotation was unfinished`
+  keys === 1 ? 'the recovery key' : `${keys} recovery keys, one per line, because a rotation was unfinished`
 
 function secretsCheck({ readable, unreadable, keys }: Restored['secrets']): Check {
   const all = readable + unreadable.length
@@ -350,13 +351,12 @@ export const backupRestore = defineCommand({
   name: 'backup restore',
   about: 'Create a cluster with one node from a backup.',
   details:
-    'The new cluster has the complete log and starts a new epoch. From a repository it takes the newest ' +
-    'backup and starts the agent; hivemind app restore then brings the volumes back. A file has no disks of guests. ' +
-    'The data directory must be new, empty, or freed with hivemind agent reset, which keeps them; a ' +
-    'damaged backup leaves it unchanged. The old nodes, join tokens, access tokens and login links become invalid: an ' +
-    'old node must join again after hivemind agent reset, and people need a new link. ' +
-    'Roles that run on every node and scheduled jobs start with the agent, unless you use ' +
-    '--paused.',
+    'The new cluster has the complete log and starts a new epoch. From a repository, the command takes the newest ' +
+    'backup and starts the agent; hivemind app restore then restores the volumes. A backup file does not contain ' +
+    'guest disks. The data directory must be new, empty, or freed with hivemind agent reset, which keeps guest ' +
+    'disks; a damaged backup leaves the directory unchanged. The old nodes, join tokens, access tokens and login ' +
+    'links become invalid: an old node must join again after hivemind agent reset, and people need a new link. Roles ' +
+    'that run on every node and scheduled jobs start with the agent, unless you use --paused.',
   examples: [
     'hivemind backup restore s3:https://s3.example.com/backups --keys-file s3.env --recovery-key-file recovery.key',
     'hivemind backup restore monday.hivebak --data-dir ./new --name n1 --listen 10.0.0.5:7400',

@@ -90,12 +90,12 @@ export const epochBump = defineCommand({
   name: 'epoch bump',
   about: 'Increase the epoch, and optionally shut out the nodes that are absent now.',
   details:
-    'Nodes that are online continue without interruption. Without --require-approval, nobody is kept out: an ' +
-    'absent voter catches up, and another node archives its log and joins again by itself, or stops with ' +
-    'HIVE_EPOCH_STALE if members.stale is stop. With it, a node that does not answer within seven seconds gets no ' +
-    'log, feed or secret until hivemind join-request approve NAME, and then returns with its data. No token replaces ' +
-    'that approval, and no later bump lifts it. A stolen machine still has what is on its disk, so a theft needs ' +
-    'hivemind node remove and new values for its secrets, and for a voter also hivemind secret rotate.',
+    'Nodes that are online continue without interruption. Without --require-approval, no node is shut out: an absent ' +
+    'voter catches up, and any other absent node archives its log and joins again by itself, or stops with ' +
+    'HIVE_EPOCH_STALE if members.stale is stop. With the option, a node that does not answer within seven seconds ' +
+    'gets no log, feed or secret until hivemind join-request approve NAME, and then returns with its data. No token ' +
+    'replaces that approval, and no later bump lifts it. A stolen machine still has what is on its disk, so after a ' +
+    'theft, run hivemind node remove and change the secrets it had; for a voter, also run hivemind secret rotate.',
   examples: [
     'hivemind epoch bump --require-approval --reason "the old rack must not return unseen"',
     'hivemind epoch bump --reason "drop used join tokens" --yes'

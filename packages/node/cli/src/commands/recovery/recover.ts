@@ -76,10 +76,9 @@ export const recoverPlan = defineCommand({
   name: 'recover plan',
   about: 'Plan the recovery from a lost quorum, and show what may be lost.',
   details:
-    'Use this only if a majority of voters is lost for good; if they are only down, start them again. First ' +
-    'stop the agents of the survivors that you name: they become the new voters, even if they did not vote before. ' +
-    'Leave the other nodes running: the plan asks them, and names those that have more of the log. This command ' +
-    'changes nothing.',
+    'Use this only if a majority of voters is lost for good; if they are only down, start them again. First stop the ' +
+    'agents of the survivors that you specify: they become the new voters, even if they did not vote before. Leave ' +
+    'the other nodes running: the plan asks them, and lists those with a longer log. This command changes nothing.',
   examples: [
     'hivemind recover plan /var/lib/hivemind',
     'hivemind recover plan /var/lib/hivemind b.report.json',
@@ -126,7 +125,7 @@ export const recoverApply = defineCommand({
     {
       name: 'SURVIVOR',
       many: true,
-      about: 'The same survivors as in the plan. The one that continues must be a data directory.'
+      about: 'The same survivors as in the plan. The survivor whose log is continued must be given as a data directory.'
     }
   ],
   isLocal: true,
@@ -165,7 +164,7 @@ export const recoverApply = defineCommand({
     if (context.output.form !== 'table') return EXIT.ok
     context.progress.hint(
       `next: hivemind agent start --data-dir ${shellWord(directory)}; then the other survivors, and each ` +
-        `node that the plan or hivemind status names, with --peer and the address of ${survivor}`
+        `node that the plan or hivemind status lists, with --peer and the address of ${survivor}`
     )
     warnOfCancelled(context, written?.cancelledTasks ?? [])
     explainRevoked(context, written?.revoked ?? 0, directory)
@@ -261,8 +260,8 @@ export function nextStep(
   const [longest] = survey?.longer ?? []
   if (longest !== undefined)
     return (
-      `next: stop the agent of ${longest.name}, and plan again with its data directory or its report. To give up ` +
-      `its entries instead, run on ${survivor.name}: hivemind recover apply ${shellLine(sources)} ${options}`
+      `next: stop the agent of ${longest.name}, and plan again with its data directory or its report. To discard its ` +
+      `entries instead, run on ${survivor.name}: hivemind recover apply ${shellLine(sources)} ${options}`
     )
   if (directories[survivor.id] !== undefined) return `next: hivemind recover apply ${shellLine(sources)} ${options}`
   const reports = voters.filter(({ id }) => id !== survivor.id).map(({ name }) => `${name}.report.json`)
@@ -274,7 +273,7 @@ export function nextStep(
 function othersText({ plan: { others, survivor }, peer }: NamedPlan): string {
   if (others.length === 0) return '-'
   const how = peer.wasVoter
-    ? 'they follow the new voters while they run'
+    ? 'they follow the new voters as long as they keep running'
     : `they do not know ${survivor.name} as a voter; when it runs, run on each: hivemind agent start --peer ${shellWord(peer.address)}`
   return `${list(others.map(({ name }) => name))}: ${how}`
 }
@@ -288,7 +287,7 @@ export function surveyLines({
   const unknown = maybeLost.possible ? unreached : []
   const more = longer.slice(SHOWN).map(({ name }) => name)
   return [
-    ...running.map(name => `RUNNING: ${name} answers, and this plan excludes it for ever. Name it as a survivor.`),
+    ...running.map(name => `RUNNING: ${name} answers, and this plan excludes it permanently. Name it as a survivor.`),
     ...longer
       .slice(0, SHOWN)
       .map(
@@ -303,7 +302,8 @@ export function surveyLines({
     ...(longer.length + unknown.length === 0
       ? []
       : [
-          'A member with a longer log gives up these entries when it follows, and keeps them in archive/*/dropped.ndjson.'
+          'A member with a longer log drops the extra entries when it follows the new leader, and saves them in ' +
+            'archive/*/dropped.ndjson.'
         ])
   ]
 }
@@ -315,13 +315,13 @@ function lossLines({ survivor, undecided, dropped, behind, maybeLost }: Plan): s
   return [
     maybeLost.possible
       ? `MAY BE LOST: writes acknowledged after entry ${maybeLost.after}${since}. ${why} ` +
-        'A revocation may be among them, so all access tokens, login links and join tokens end.'
+        'A revocation may be among them, so all access tokens, login links and join tokens become invalid.'
       : why,
     ...(undecided === null
       ? ['All remaining entries are known to be committed.']
       : [
-          `KEPT: entries ${range(undecided)} of ${survivor.name} were not known to be committed and now become so. ` +
-            'Their clients may have received an error with an unknown outcome:',
+          `KEPT: entries ${range(undecided)} of ${survivor.name} were not known to be committed and will now be ` +
+            'committed. Their clients may have received an error with an unknown outcome:',
           ...entryLines(undecided.entries)
         ]),
     ...dropped.flatMap(({ name, entries, ...span }) => [

@@ -8,7 +8,7 @@ const topic = { name: 'TOPIC', about: 'Topic: lower-case letters, digits and das
 
 export const broadcast = defineCommand({
   name: 'broadcast',
-  about: 'Send a value to all nodes. It may be lost.',
+  about: 'Send a value to all nodes. Delivery is not guaranteed.',
   details:
     'Use it for hints, such as to purge a cache or to end a session now. Roles receive it, and hivemind broadcast ' +
     'watch shows it. It needs no quorum. Data that must not be lost belongs in the log: hivemind log append.',
@@ -50,7 +50,8 @@ export const broadcastWatch = defineCommand({
   name: 'broadcast watch',
   about: 'Show the broadcasts of a topic until Ctrl-C.',
   details:
-    'It shows those that reach this node from now on. A topic named watch is sent with: broadcast -- watch VALUE.',
+    'It shows the broadcasts that reach this node from now on. To send to a topic named watch, use: broadcast -- ' +
+    'watch VALUE.',
   examples: ['hivemind broadcast watch purge', 'hivemind broadcast watch purge -o json | jq .value'],
   operands: [topic],
   options: {},

@@ -7,7 +7,7 @@ import { consumersTable } from '../../terminal/consumers-text.ts'
 export const consumers = defineCommand({
   name: 'consumers',
   about: 'List the consumers of roles, with their position and lag.',
-  details: 'If a role of your team has this name, type hivemind hive:consumers.',
+  details: 'If one of your own roles has this name, use hivemind hive:consumers.',
   examples: ['hivemind consumers', 'hivemind consumers --watch'],
   operands: [],
   options: {},

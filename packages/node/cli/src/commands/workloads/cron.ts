@@ -149,7 +149,7 @@ export const cronRun = defineCommand({
 
 export const cronPause = defineCommand({
   name: 'cron pause',
-  about: 'Pause a job. Runs that are missed while it is paused are not made up for.',
+  about: 'Pause a job. Runs that are missed while it is paused are skipped.',
   examples: ['hivemind cron pause nightly'],
   operands: [{ name: 'NAME', about: 'Name of a job.' }],
   options: { reason: reasonOption },

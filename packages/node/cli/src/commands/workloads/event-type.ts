@@ -17,7 +17,7 @@ import {
 import { explainOldAgent } from '../../compat.ts'
 
 const TYPE = { name: 'TYPE', about: 'A declared type of events.' } as const
-const explainAge = explainOldAgent('0.1.7', 'knows no declared types of events')
+const explainAge = explainOldAgent('0.1.7', 'does not support declared event types')
 
 function authorsText({ needs, role }: DeclaredEventType): string {
   switch (needs) {
@@ -34,7 +34,7 @@ function authorsText({ needs, role }: DeclaredEventType): string {
 
 export const eventTypeList = defineCommand({
   name: 'event-type list',
-  about: 'List the declared types of events.',
+  about: 'List the declared event types.',
   details: 'ENABLED says whether an enabled role still declares the type. Appends are checked either way.',
   examples: ['hivemind event-type list', 'hivemind event-type list -o ndjson'],
   operands: [],
@@ -72,7 +72,7 @@ export const eventTypeList = defineCommand({
 
 export const eventTypeShow = defineCommand({
   name: 'event-type show',
-  about: 'Show the schema of a type of events, who may append it, and the roles that use it.',
+  about: 'Show the schema of an event type, who may append it, and the roles that use it.',
   examples: ['hivemind event-type show usage.recorded', 'hivemind event-type show usage.recorded --json'],
   operands: [TYPE],
   options: {},
@@ -103,13 +103,13 @@ export const eventTypeShow = defineCommand({
 function lostByRemoving(declared: DeclaredEventType): string[] {
   const { type, needs, consumers } = declared
   const opened = `lets every node and operator append ${type}, instead of ${authorsText(declared)}`
-  const unchecked = `ends the checks of ${type}, so its events can stop the consumers of ${consumers.join(', ')}`
+  const unchecked = `disables validation of ${type}, so its events can stop the consumers of ${consumers.join(', ')}`
   return [...(needs === null ? [] : [opened]), ...(consumers.length === 0 ? [] : [unchecked])]
 }
 
 export const eventTypeRemove = defineCommand({
   name: 'event-type remove',
-  about: 'Remove the declaration of a type of events.',
+  about: 'Remove the declaration of an event type.',
   details:
     'Its events stay in the log. Afterwards every node and operator may append the type with any payload, and ' +
     'any role may declare it. The command fails with exit code 6 while an enabled role declares the type.',

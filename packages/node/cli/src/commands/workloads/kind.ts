@@ -96,7 +96,7 @@ export const kindDefine = defineCommand({
     'hivemind kind define vm \'{"type":"object","required":["ip"],"properties":{"ip":{"type":"string","key":"ip"}}}\''
   ],
   operands: [
-    { name: 'KIND', about: 'Kind of resources: any lower-case word.' },
+    { name: 'KIND', about: 'Resource kind: any lower-case word.' },
     { name: 'SCHEMA', about: 'Schema: a JSON object, or @FILE.' }
   ],
   options: {

@@ -162,9 +162,9 @@ export const resourceChange = defineCommand({
   name: 'resource change',
   about: 'Change a resource. Anything that you omit is unchanged.',
   details:
-    '--definition replaces the whole definition, and the command names what it drops. ' +
+    '--definition replaces the whole definition, and the command lists the fields that it drops. ' +
     'With --from, the command fails with exit code 6 if the resource has changed since that version. Unique ' +
-    'keys that it no longer has are released.',
+    'keys that the resource no longer has are released.',
   examples: [
     'hivemind resource change site/shop -d \'{"port":8081}\'',
     'hivemind resource change web-1 --from 3 --keys ip-10.0.0.6',

@@ -12,7 +12,8 @@ export const taskRun = defineCommand({
     'The task is stored in the log, so it survives restarts and leader changes. Each target runs it once; an ' +
     'unreachable target runs it when it is back. Tasks of the same queue run one after another; a task without a ' +
     'queue starts immediately. Ctrl-C stops the wait, not the task. Exit code 10 means that it succeeded on some ' +
-    'targets only. A task for a role with one holder follows that role to another node, unless you name nodes or tags.',
+    'targets only. A task for a role with one holder follows that role to another node, unless you specify nodes or ' +
+    'tags.',
   examples: [
     'hivemind task run pages rebuild',
     'hivemind task run pages rebuild --on b,c -i \'{"full":true}\' --queue nightly --detach',
@@ -55,8 +56,8 @@ export const taskList = defineCommand({
   name: 'task list',
   about: 'List open tasks in the order of execution.',
   details:
-    'With --all, completed tasks are listed as well. Up to 1000 of them are kept, for the time in the setting ' +
-    'tasks.keep.',
+    'With --all, completed tasks are listed as well. Up to 1000 of them are kept, for as long as the tasks.keep ' +
+    'setting specifies.',
   examples: [
     'hivemind task list',
     'hivemind task list --all',
@@ -149,7 +150,7 @@ export const taskCancel = defineCommand({
   about: 'Cancel a task.',
   details:
     'Running actions are asked to stop, and waiting targets will not start. Completed work is not undone. ' +
-    'Cancelling a lost task ends the problem task-lost.',
+    'Cancelling a lost task clears the task-lost problem.',
   examples: ['hivemind task cancel T1f2e3d4c5b'],
   operands: [{ name: 'ID', about: 'Task ID.' }],
   options: { reason: reasonOption },

@@ -114,7 +114,7 @@ async function check(change: Change, session: Session): Promise<Outcome> {
   if (wanted === undefined) return {}
   requireNodes(wanted.spec, session.cluster)
   await add(present === undefined ? key : DRY_RUN_NAME, wanted.spec, session)
-  return { notes: present !== undefined && isReplaced(change) ? ['it is added anew, and loses its history'] : [] }
+  return { notes: present !== undefined && isReplaced(change) ? ['it is recreated, and loses its history'] : [] }
 }
 
 async function write(change: Change, session: Session): Promise<Outcome> {

@@ -137,7 +137,9 @@ async function send(change: Change, session: Session): Promise<Outcome> {
   const spec = wanted?.spec ?? {}
   requireNodes(spec, cluster)
   if (cluster.roles.some(one => one.name === name && one.update !== null))
-    throw usageError(`an update of it has not ended; see it, or abort it: hivemind role update ${name} [--abort]`)
+    throw usageError(
+      `an update of the role is still in progress; show or abort it: hivemind role update ${name} [--abort]`
+    )
   const { nodes: members = [], selector = '', user, settings = {} } = spec as z.input<typeof schema>
   const source = await sourceOf(change, spec, session)
   const body = { source, members, selector, ...(user !== undefined && { user }), config: settings ?? {}, reason }
@@ -145,7 +147,7 @@ async function send(change: Change, session: Session): Promise<Outcome> {
     // Only a dry run of `role enable` returns the settings with their defaults, and those that the role adds itself.
     const { role } = (await client.call('role-enable', { body: { ...body, dryRun: true } })).item
     const { config = body.config } = role
-    if (role.name !== name) throw usageError(`its code is that of the role ${role.name}`)
+    if (role.name !== name) throw usageError(`its code belongs to the role ${role.name}`)
     requireKnown(body.config, config)
     const enabled = cluster.roles.find(one => one.name === name)
     const losses =

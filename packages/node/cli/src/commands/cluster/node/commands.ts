@@ -42,7 +42,8 @@ import { factRows, nodeState, nodeTable, seenRows, tagsText, treeText, withParen
 export const nodeList = defineCommand({
   name: 'node list',
   about: 'List the nodes of the cluster, their state and their roles.',
-  details: 'ROLES has the roles that a node holds now. To see whether one works there, use hivemind role show.',
+  details:
+    'ROLES lists the roles that a node currently holds. To see whether a role works there, use hivemind role show.',
   examples: [
     'hivemind node list',
     'hivemind node list -w',
@@ -66,7 +67,7 @@ export const nodeShow = defineCommand({
   about: 'Show details of a node: state, connection, hardware and operating system.',
   details:
     'Each agent collects facts about its host when it starts and every minute. For an unreachable node, the ' +
-    'last known facts are shown. Observations of resources by its roles follow at the end.',
+    "last known facts are shown. The output ends with what the node's roles report about resources.",
   examples: ['hivemind node show b', 'hivemind node show b --json'],
   operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
   options: {},
@@ -313,15 +314,18 @@ export const nodeDrain = defineCommand({
   name: 'node drain',
   about: 'Drain a node and move its roles and guests.',
   details:
-    'A draining node is cordoned: it gets no new work. Its services and its balancer leave routes and DNS, ' +
-    'unless they are the last instance. Roles with a limited number of holders move to other nodes within a second. ' +
-    'Roles that run on every node and processes keep running until you stop them. Guests move away, and the command ' +
-    'waits for them. Exit code 10 means that the roles or guests that it names are still there; guests go on moving ' +
-    'if they can. Like its dry run, it names the services that it interrupts, and what cannot move.',
+    'A draining node is cordoned: it gets no new work. Its services and its balancer leave routes and DNS, unless ' +
+    'they are the last instance. Roles with a limited number of holders move to other nodes within a second. Roles ' +
+    'that run on every node and processes keep running until you stop them. Guests move away, and the command waits ' +
+    'for them. Exit code 10 means that the listed roles or guests are still on the node; guests keep moving if they ' +
+    'can. The command and its dry run list the services that are interrupted, and anything that cannot move.',
   examples: ['hivemind node drain px-09 --reason "new kernel"', 'hivemind node drain px-09 --undo'],
   operands: [{ name: 'NAME', about: 'Name or ID of a node.' }],
   options: {
-    undo: { kind: 'flag', about: 'Cancel the drain, once its balancer is ready. Roles that have moved do not return.' },
+    undo: {
+      kind: 'flag',
+      about: "Cancel the drain, once the node's balancer is ready. Roles that have moved do not return."
+    },
     wait: { kind: 'duration', value: 'TIME', default: '5s', about: 'Maximum time to wait for roles to move.' },
     'wait-guests': {
       kind: 'duration',
@@ -329,7 +333,7 @@ export const nodeDrain = defineCommand({
       default: '10m',
       about: 'Maximum time to wait for guests after that.'
     },
-    detach: { kind: 'flag', about: 'Do not wait for guests, or with --undo for the balancer.' },
+    detach: { kind: 'flag', about: 'Do not wait for guests to move or, with --undo, for the balancer.' },
     yes: yesOption,
     'dry-run': dryRunOption,
     reason: reasonOption

@@ -122,7 +122,7 @@ class BundleContents {
     const isCut = Array.isArray(value) && value.length > ITEMS_MAX
     const content = Buffer.from(textOf(path, isCut ? value.slice(0, ITEMS_MAX) : value))
     if (this.#bytes + content.length > BYTES_MAX) return this.lack(path, 'the bundle has reached its size limit')
-    if (isCut) this.lack(path, `it has the first ${ITEMS_MAX} of ${value.length} items`)
+    if (isCut) this.lack(path, `it contains only the first ${ITEMS_MAX} of ${value.length} items`)
     this.#bytes += content.length
     this.files.push({ path, about, content })
   }
@@ -153,7 +153,7 @@ function textOf(path: string, value: unknown): string {
   return `${JSON.stringify(value, null, 2)}\n`
 }
 
-const LOG_ABOUT = 'The end of the log of the agent, with known messages and fields only.'
+const LOG_ABOUT = "The end of the agent's log, limited to known messages and fields."
 const NO_LOG = 'there is no agent.log to read, and no journal of the service'
 
 const PROCESS_FIELDS = /^(State|Threads|VmRSS|VmHWM|VmSwap|FDSize):\s+(.*)$/gm
@@ -166,7 +166,7 @@ async function collectLocal(bundle: BundleContents, dataDir: string): Promise<vo
     pickFields(readSettings(dataDir), FIELDS.agentJson)
   )
   await bundle.collect('local/files.json', 'Names, sizes and modes in the data directory.', () => filesIn(dataDir))
-  await bundle.collect('local/process.json', 'The process of the agent, its last error, and the load.', () =>
+  await bundle.collect('local/process.json', "The agent's process, its last error, and the load.", () =>
     processOf(dataDir)
   )
   const log = await readAgentLog(dataDir)
@@ -217,7 +217,7 @@ type Call = Client['call']
 async function collectCluster(bundle: BundleContents, call: Call, named: readonly string[]): Promise<void> {
   const status = await bundle.attempt('cluster/', async () => await call('status'))
   if (status === null) return bundle.lack('nodes/', 'the agent does not answer')
-  bundle.add('cluster/status.json', 'The status, as the agent that was asked sees it.', {
+  bundle.add('cluster/status.json', 'The status as seen by the queried agent.', {
     ...(pickFields(status.item, FIELDS.status) as object),
     meta: pickFields(status.meta, '* stale degraded')
   })
@@ -238,7 +238,7 @@ async function collectLists(bundle: BundleContents, call: Call): Promise<void> {
     list('tasks', 'The latest tasks and their states.', FIELDS.tasks, call('task-list')),
     bundle.collect('cluster/problems.json', 'Problems, without their texts.', async () => {
       const { items, complete } = await call('problem-list')
-      if (!complete) bundle.lack('cluster/problems.json', 'no voter answered, so it has those of one node only')
+      if (!complete) bundle.lack('cluster/problems.json', 'no voter answered, so it covers one node only')
       return items.map(problemOf)
     }),
     bundle.collect('cluster/entries.ndjson', 'The last entries of the replicated log, without contents.', async () =>
@@ -283,7 +283,7 @@ async function collectNodes(bundle: BundleContents, call: Call, self: string, na
   const others = (members ?? []).toSorted((one, other) => rank(one) - rank(other)).map(({ name }) => name)
   const names = [...new Set(named.length > 0 ? named : [self, ...others])]
   if (names.length > NODES_MAX)
-    bundle.lack('nodes/', `it has ${NODES_MAX} of ${names.length} nodes; choose others with --on`)
+    bundle.lack('nodes/', `it covers ${NODES_MAX} of ${names.length} nodes; choose others with --on`)
   await Promise.all(
     names.slice(0, NODES_MAX).flatMap(name => {
       const folder = `nodes/${encodeURIComponent(name).replace(/^\./, '%2E')}/`

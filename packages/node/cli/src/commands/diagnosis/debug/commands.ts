@@ -56,13 +56,13 @@ const switchOptions = {
   for: {
     kind: 'duration',
     value: 'TIME',
-    about: 'End the change after TIME: 1h by default, at most 7d. With 0s it lasts until the agent stops.'
+    about: 'Revert the change after TIME: 1h by default, at most 7d. With 0s it lasts until the agent stops.'
   },
   on: { kind: 'text', value: 'NODE', about: 'Target node. The default is this one.' },
   reason: { kind: 'text', value: 'TEXT', about: 'Reason, recorded in the audit log of that node.' }
 } as const
 
-const RIGHTS = 'It needs no quorum. A change needs an admin; for another node, also a voter or a token.'
+const RIGHTS = 'No quorum is needed. Changes require an admin; changing another node also requires a voter or a token.'
 
 export const debugLogLevel = defineCommand({
   name: 'debug log-level',
@@ -128,7 +128,7 @@ async function showOrChange(
 function settingsText(style: Style, { node, log, trace }: DebugSettings): string {
   const end = (until: string | null): string =>
     until === null ? 'until the agent stops' : `${style.width === null ? 'until' : 'ends'} ${ageText(style, until)}`
-  const idle = trace.inRaft ? '' : '; nothing is written while this node is no voter or learner'
+  const idle = trace.inRaft ? '' : '; nothing is written while this node is neither a voter nor a learner'
   const ended = trace.problem === '' ? '' : `; it ended early: ${trace.problem}`
   const rows = [
     ['node', node],
@@ -146,10 +146,10 @@ export const debugBundle = defineCommand({
   name: 'debug bundle',
   about: 'Create a support bundle for a bug report, without secrets.',
   details:
-    'The file is a tar.gz that only you can read. Its manifest.json lists what it has, and what could not be ' +
-    'collected; exit code 10 means that something could not. It works without a quorum, and on a node also when the ' +
-    'agent is down or hangs. It has names and addresses of nodes, and names of roles, processes and jobs. It never ' +
-    `has: ${NEVER_INCLUDED}.`,
+    'The file is a tar.gz that only you can read. Its manifest.json lists the contents, and what could not be ' +
+    'collected; exit code 10 means that the bundle is incomplete. The command works without a quorum and, on a node, ' +
+    'even if the agent is down or hangs. The bundle contains names and addresses of nodes, and names of roles, ' +
+    `processes and jobs. It never contains: ${NEVER_INCLUDED}.`,
   examples: ['hivemind debug bundle', 'hivemind debug bundle bug.tar.gz --on a,px-09'],
   operands: [
     { name: 'FILE', optional: true, about: 'New file, or - for stdout. The default is hivemind-debug-TIME.tar.gz.' }

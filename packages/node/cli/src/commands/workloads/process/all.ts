@@ -81,7 +81,7 @@ async function keepStopped(client: Client, process: Process): Promise<Outcome | 
     return outcome(process, 'skipped', `stopped by ${actor}${reason === '' ? '' : ` (${reason})`}; ${remedy}`)
   } catch (error) {
     if (!(error instanceof HivemindError) || error.code !== 'HIVE_LOG_COMPACTED') throw error
-    return outcome(process, 'blocked', `the log of this node does not tell any more who stopped it; ${remedy}`)
+    return outcome(process, 'blocked', `this node's log no longer shows who stopped it; ${remedy}`)
   }
 }
 

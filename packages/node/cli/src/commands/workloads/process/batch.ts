@@ -60,7 +60,7 @@ export async function changeProcesses(
       const lacks = down.find(role => dependencies.get(process.role)?.has(role))
       requested.push(
         lacks !== undefined && needsRequest(process, batch)
-          ? outcome(process, 'blocked', `it needs role ${lacks}, of which no process has started`)
+          ? outcome(process, 'blocked', `it needs role ${lacks}, which has no started process`)
           : await requests.send(process)
       )
     }
@@ -148,12 +148,12 @@ function updatedOutcome(
   if (process === undefined) return outcome(before.process, 'blocked', 'it was removed meanwhile')
   const isCurrent = process.version >= before.process.version
   if (process.version > before.process.version && process.wanted !== wanted)
-    return outcome(process, 'blocked', `somebody has set it ${process.wanted} meanwhile`)
+    return outcome(process, 'blocked', `somebody else set it ${process.wanted} in the meantime`)
   if (process.wanted === wanted && isCurrent && hasSettled(process)) return settledOutcome(process, 'done')
   const verb = wanted === 'online' ? 'starts' : 'stops'
   if (away.has(process.nodeId))
     return outcome(process, 'pending', `${process.node} is unreachable; it ${verb} the process when it is back`)
-  return isLate ? outcome(process, 'pending', `the time of --wait is over; its node still ${verb} it`) : before
+  return isLate ? outcome(process, 'pending', `--wait timed out; its node still ${verb} it`) : before
 }
 
 /** @returns 10 unless all is done that was asked for */

@@ -175,8 +175,8 @@ export const processStart = defineCommand({
     'If the node of the process is unreachable, its agent starts the process when it is back. Exit code 1 ' +
     'means that the process failed. --all starts what process stop --all has stopped and retries what has failed, ' +
     'each role after those that it requires; exit code 10 means that not all of them are ONLINE. ' +
-    'A process that is not done is pending (its node has yet to act), failed or blocked (the request could not be ' +
-    'made). With -o json, items has the result for each process, and complete tells whether all are done. The same ' +
+    'A process that is not done is pending (its node has not acted yet), failed or blocked (the request could not be ' +
+    'made). With -o json, items lists the result for each process, and complete shows whether all are done. The same ' +
     'goes for process stop --all.',
   examples: [
     'hivemind process start b.web-1',
@@ -192,7 +192,7 @@ export const processStart = defineCommand({
   async run({ operands: [given], options }, context) {
     const name = nameOrAll('process start', given, options)
     if (name === null) return await startAll(context, options)
-    if (options.stopped) throw usageError('--stopped needs --all', 'A process that is named is always started.')
+    if (options.stopped) throw usageError('--stopped needs --all', 'A process given by name is always started.')
     return await changeProcessState(context, name, 'online', 'starting', options)
   }
 })
@@ -241,12 +241,12 @@ export const processUpdate = defineCommand({
   name: 'process update',
   about: 'Update processes to the current template of their role, one at a time.',
   details:
-    'A process keeps its name, its ports, its files and the values of the settings that the template opens. A ' +
-    'running process is restarted, and must stay ONLINE for --steady before the next one follows. Unless that is 0, ' +
-    'the services on its ports must not fail their checks either. A stopped process ' +
-    'stays stopped. The update stops at the first process that fails, and skips unreachable nodes. Exit code 10 ' +
-    'means that some processes are left. Run the command again to continue, also after Ctrl-C. To go back, run ' +
-    'hivemind role update ROLE --rollback, and then this command again.',
+    'A process keeps its name, its ports, its files and the values of the settings that the template exposes. A ' +
+    'running process is restarted, and must stay ONLINE for --steady before the next one follows. Unless --steady is ' +
+    '0, the services on its ports must also not fail their checks. A stopped process stays stopped. The update stops ' +
+    'at the first process that fails, and skips unreachable nodes. Exit code 10 means that some processes are left. ' +
+    'Run the command again to continue, also after Ctrl-C. To go back, run hivemind role update ROLE --rollback, and ' +
+    'then this command again.',
   examples: [
     'hivemind process update --all --role pages',
     'hivemind process update b.web-1',
@@ -268,9 +268,9 @@ export const processReset = defineCommand({
   name: 'process reset',
   about: 'Clear the FAILED state of a process, without starting it.',
   details:
-    'The process becomes OFFLINE, its count of exits is 0, and its problem ends. To try it again instead, use ' +
-    'hivemind process start. One that failed because it did not stop gets its stop signal again. Exit code 10 means ' +
-    'that a process is still FAILED, or that its node is unreachable.',
+    'The process becomes OFFLINE, its exit count is reset, and its problem is cleared. To try it again instead, use ' +
+    'hivemind process start. A process that failed because it did not stop gets its stop signal again. Exit code 10 ' +
+    'means that a process is still FAILED, or that its node is unreachable.',
   examples: ['hivemind process reset b.web-1', 'hivemind process reset --all', 'hivemind process reset --all --on b'],
   operands: [optionalProcessOperand],
   options: { ...selectionOptions, ...stateOptions },
@@ -294,7 +294,7 @@ export const processReset = defineCommand({
 function leftAlone(process: Process): Outcome {
   const { state, node, managed } = process
   if (node === '') return outcome(process, 'unchanged', 'its node was removed')
-  if (state === 'UNKNOWN') return outcome(process, 'blocked', `${node} does not tell whether it has failed`)
+  if (state === 'UNKNOWN') return outcome(process, 'blocked', `${node} does not report whether the process has failed`)
   return state === 'FAILED' && !managed
     ? outcome(process, 'blocked', `not managed: start it on ${node}, or delete its pid file`)
     : outcome(process, 'unchanged', 'it has not failed')
@@ -316,7 +316,7 @@ export const processRemove = defineCommand({
   operands: [optionalProcessOperand],
   options: {
     ...selectionOptions,
-    all: { kind: 'flag', about: 'All processes of the node of --on, instead of NAME.' },
+    all: { kind: 'flag', about: 'All processes on the node given by --on, instead of NAME.' },
     force: { kind: 'flag', about: 'Remove it even if it may be running. Requires --reason.' },
     'dry-run': dryRunOption,
     wait: waitOptions.wait,
@@ -364,7 +364,7 @@ export const processLogs = defineCommand({
   about: 'Show the output of a process.',
   details:
     'Each node stores the output of its own processes, the latest 4 to 8 MiB. On a node that does not ' +
-    'vote, you must be signed in to read that of another node.',
+    'vote, you must be signed in to read output from another node.',
   examples: ['hivemind process logs b.web-1 -n 500', 'hivemind process logs b.web-1 -f'],
   operands: [processOperand],
   options: {

@@ -28,7 +28,7 @@ export function nameOrAll(command: string, name: string | undefined, selection: 
   const { all, on, role, selector } = selection
   const hint = `Usage: hivemind ${command} NAME, or hivemind ${command} --all [--on NODE].`
   const filters = [on, role, selector].filter(filter => filter !== undefined)
-  if (all && name !== undefined) throw usageError('NAME and --all exclude each other', hint)
+  if (all && name !== undefined) throw usageError('NAME and --all cannot be used together', hint)
   if (!all && filters.length > 0) throw usageError('--on, --role and --selector need --all', hint)
   // An empty filter usually comes from an unset variable in a script.
   if (filters.some(filter => /^[\s,]*$/.test(filter))) throw usageError('an empty filter would select everything', hint)

@@ -149,7 +149,7 @@ class RollingUpdate {
     if (failed.result === 'blocked') return
     progress.hint(`Read its output: hivemind process logs ${name}`)
     progress.hint('To go back, update the role to a version that has worked, and run this command again.')
-    progress.hint(`Only the version before this one is kept: hivemind role update ${role} --rollback`)
+    progress.hint(`Only the previous version is kept: hivemind role update ${role} --rollback`)
   }
 
   async #update({ process, note }: Outcome): Promise<Outcome> {

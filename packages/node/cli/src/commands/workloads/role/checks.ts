@@ -66,8 +66,7 @@ function codeChecks(role: Role, examined: Examined): CheckRow[] {
 
 /** It is no fault of the role that the caller may not load its code, or that it is installed only on its holders. */
 function unexaminedCheck({ source, here, holding }: Role, { code, message, hint }: HivemindError): CheckRow {
-  if (code === 'HIVE_API_FORBIDDEN')
-    return ['code', 'warning', 'not checked', 'Only an admin can have the code checked.']
+  if (code === 'HIVE_API_FORBIDDEN') return ['code', 'warning', 'not checked', 'Only an admin can check the code.']
   const [holder] = holding
   return source.type !== 'archive' && here === null && holder !== undefined
     ? [
@@ -80,12 +79,13 @@ function unexaminedCheck({ source, here, holding }: Role, { code, message, hint 
 }
 
 export const undeclaredText = (undeclared: readonly string[]): string =>
-  `no permission is declared for ${undeclared.join(', ')}: any node may send such an ask, any operator run an action`
+  `no permission is declared for ${undeclared.join(', ')}: any node may send these asks, and any operator may run ` +
+  'these actions'
 export const DECLARE = "Give each one needs: 'operator', or 'admin' if it runs a program or reads a path."
 
 const permissionCheck = (undeclared: readonly string[]): CheckRow =>
   undeclared.length === 0
-    ? ['permissions', 'ok', 'all asks and actions say who may use them']
+    ? ['permissions', 'ok', 'all asks and actions declare who may use them']
     : ['permissions', 'warning', undeclaredText(undeclared), DECLARE]
 
 /** Required capabilities, holders, and a running update. */
@@ -167,7 +167,8 @@ function processChecks({ name, here }: Pick<Role, 'name' | 'here'>): CheckRow[] 
       'reconcile',
       stalled ? 'failing' : 'ok',
       reconcilingMs === 0 ? 'finished' : `running for ${formatDuration(reconcilingMs)}`,
-      'It may never return, and until then no change reaches the role. Give each call in reconcile a time limit.'
+      'The call may never return, and the role sees no changes until it does. Give each call in reconcile a time ' +
+        'limit.'
     ],
     [
       'crashes',

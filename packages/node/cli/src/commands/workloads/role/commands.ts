@@ -65,7 +65,9 @@ export const roleList = defineCommand({
 export const roleShow = defineCommand({
   name: 'role show',
   about: 'Show a role, its holders, and its processes and consumers on all nodes.',
-  details: 'Errors of its code have the file and line. With --on, it shows more about the process on that node.',
+  details:
+    "Errors in the role's code include the file and line. With --on, the command shows more about the process on " +
+    'that node.',
   examples: ['hivemind role show pages', 'hivemind role show pages --on b', 'hivemind role show pages -w'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
   options: { on: { kind: 'text', value: 'NODE', about: 'Show the process on this node.' } },
@@ -130,13 +132,16 @@ export const roleEnable = defineCommand({
   name: 'role enable',
   about: 'Enable a role, or change its settings, nodes or version.',
   details:
-    'It waits until the role is ready on its nodes, or says why it is not and exits with 10, or after --wait with 8. If no node matches ' +
-    'yet, or a secret is missing, it says so and exits with 0. Settings that are not given get their defaults; hivemind role update changes ' +
-    'single ones, or only the nodes, and undoes a reset with --rollback. A directory is packed with its production dependencies, and the cluster delivers it to the nodes that ' +
-    'need it. So is a tarball (.tgz, .tar.gz or .tar), which must contain those dependencies. A package, or a single file, must be on every node that runs the role. Agents are not restarted. With --user, the process runs under that account in a directory of its own; this requires an ' +
+    'The command waits until the role is ready on its nodes. Otherwise it shows the reason and exits with 10, or ' +
+    'with 8 if --wait times out. If no node matches yet, or a secret is missing, it says so and exits with 0. ' +
+    'Settings that are not given get their defaults; hivemind role update changes individual settings, or only the ' +
+    'nodes, and undoes a reset with --rollback. A directory is packed with its production dependencies, and the ' +
+    'cluster delivers it to the nodes that need it. A tarball (.tgz, .tar.gz or .tar) is delivered the same way, and ' +
+    'must contain those dependencies. A package, or a single file, must be on every node that runs the role. Agents ' +
+    'are not restarted. With --user, the process runs under that account in a directory of its own; this requires an ' +
     'agent that runs as root and an account that can read the code. Where that fails, the agent tries again every ' +
     'ten seconds; see hivemind role doctor. Settings that cannot work are refused. A node that cannot use new ' +
-    'settings, for example because a file is missing there, keeps the last ones.',
+    'settings, for example because a file is missing there, keeps its previous settings.',
   examples: [
     'hivemind role enable ./pages --on b,c',
     'hivemind role enable /opt/roles/pages --config \'{"directory":"/var/www"}\'',
@@ -147,7 +152,7 @@ export const roleEnable = defineCommand({
     'hivemind role enable dns --on d,e --set zone=hive.internal'
   ],
   operands: [{ name: 'SOURCE', about: `A shipped role (${SHIPPED}), a path, a tarball, or the name of a package.` }],
-  excess: 'it enables one role, and the nodes of --on need commas between them',
+  excess: 'it enables only one role; separate the nodes of --on with commas',
   options: {
     on: {
       kind: 'text',
@@ -158,8 +163,8 @@ export const roleEnable = defineCommand({
     selector: {
       ...selectorOption,
       about:
-        'Nodes with these tags may run it, also those that join or get them later. ' +
-        'With --on, only the named nodes that have the tags now.'
+        'Run it on nodes with these tags, including nodes that join or are tagged later. With --on, only on the ' +
+        'listed nodes that have the tags now.'
     },
     user: {
       kind: 'text',
@@ -210,7 +215,7 @@ export const roleEnable = defineCommand({
     const { role } = reply.item
     showWritten(context, reply, `enabled ${role.name} ${role.version}, revision ${role.revision}`)
     for (const setting of before(role.name) === undefined ? initialSettings(source, config, role.config) : [])
-      context.progress.hint(`(it begins with ${setting}; hivemind role update ${role.name} --set changes that)`)
+      context.progress.hint(`(it starts with ${setting}; hivemind role update ${role.name} --set changes that)`)
     if (role.companion !== undefined) context.progress.hint(`(with the role ${role.companion}, which it needs)`)
     for (const kind of role.adopts ?? [])
       context.progress.hint(
@@ -221,8 +226,8 @@ export const roleEnable = defineCommand({
     if (dryRun) return EXIT.ok
     if (selector !== '' && members.length === 0 && role.selector === undefined)
       context.progress.hint(
-        '(it runs on the nodes that have these tags now: nodes of an earlier release know no ' +
-          'others. Enable it again after hivemind upgrade status shows none.)'
+        '(it runs on the nodes that have these tags now, because nodes of an earlier release cannot follow tag ' +
+          'changes. Enable it again once hivemind upgrade status shows no such nodes.)'
       )
     if (before(role.name) !== undefined) await reportOutdatedProcesses(context, role.name)
     if (options.detach) return EXIT.ok
@@ -239,9 +244,9 @@ export const roleDisable = defineCommand({
   name: 'role disable',
   about: 'Disable a role on all nodes or on one. Its process stops; its side effects remain.',
   details:
-    'Disabled on all nodes, a role loses its settings. To use them again, save them first: hivemind role show ' +
-    'NAME -o json has them as item.config. Disabling it on one node cancels a running update. Its managed processes ' +
-    'keep running.',
+    'A role that is disabled on all nodes loses its settings. To use them again, save them first: hivemind role show ' +
+    'NAME -o json shows them as item.config. Disabling it on one node cancels a running update. Its managed ' +
+    'processes keep running.',
   examples: ['hivemind role disable pages', 'hivemind role disable pages --on b --yes'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
   options: {
@@ -274,14 +279,15 @@ export const roleUpdate = defineCommand({
   name: 'role update',
   about: 'Update a role on one node at a time, change its nodes, or show the progress of its update.',
   details:
-    'The agent first validates the new code and its settings. Then each holder replaces its process, and the ' +
-    'next one follows when the new process is ready. When a process does not start or exits three times, the update ' +
-    'stops with exit code 10 and that node returns to the old version. Use --resume after you have repaired the node. ' +
-    'To correct the code or the settings, use --abort, which returns to the old version everywhere, and update again. Unreachable nodes update when they are back. Ctrl-C stops the ' +
-    'display, not the update. Without SOURCE, the command shows the running update; if there is none, it rolls out ' +
-    'the directory of the role again, after confirmation on a terminal. The cluster keeps the code of the version ' +
-    'before, for --abort and --rollback, unless the role is used in place. --on and -l change only the nodes, all at ' +
-    'once, and wait until the role is ready there. Taking the role from a node needs a confirmation.',
+    'The agent first validates the new code and its settings. Then each holder replaces its process, and the next ' +
+    'one follows when the new process is ready. When a process does not start or exits three times, the update stops ' +
+    'with exit code 10 and that node returns to the old version. Use --resume after you have repaired the node. To ' +
+    'correct the code or the settings, use --abort, which returns to the old version everywhere, and update again. ' +
+    'Unreachable nodes update when they are back. Ctrl-C stops the display, not the update. Without SOURCE, the ' +
+    'command shows the running update; if there is none, it rolls out the directory of the role again, after ' +
+    'confirmation on a terminal. The cluster keeps the code of the previous version, for --abort and --rollback, ' +
+    'unless the role is used in place. --on and -l change only the nodes, all at once, and wait until the role is ' +
+    'ready there. Removing the role from a node requires confirmation.',
   examples: [
     'hivemind role update pages /opt/roles/pages-1.1',
     'hivemind role update pages',
@@ -304,9 +310,9 @@ export const roleUpdate = defineCommand({
       kind: 'text',
       value: 'NAMES',
       repeats: ',',
-      about: 'All nodes that may run it from now on, separated by commas.'
+      about: 'Replace the list of nodes that may run it, separated by commas.'
     },
-    selector: { ...selectorOption, about: 'From now on, nodes with these tags may run it; "" for all nodes.' },
+    selector: { ...selectorOption, about: 'Run it on nodes with these tags from now on; "" for all nodes.' },
     resume: { kind: 'flag', about: 'Try the same version and settings again where the update stopped.' },
     abort: { kind: 'flag', about: 'Cancel the running update: return to the previous version everywhere.' },
     rollback: { kind: 'flag', about: 'Roll out the version and settings from before an update or a reset.' },
@@ -329,7 +335,7 @@ export const roleUpdate = defineCommand({
       throw usageError('only one of --resume, --abort and --rollback can be used')
     if ((resume || abort || rollback) && isNew)
       throw usageError('SOURCE and settings cannot be changed with --resume, --abort or --rollback')
-    if ((resume || abort) && dryRun) throw usageError('--resume and --abort cannot be tried with --dry-run')
+    if ((resume || abort) && dryRun) throw usageError('--resume and --abort cannot be used with --dry-run')
     if (options.on !== undefined || options.selector !== undefined) {
       if (!isNew && !resume && !abort && !rollback) return await changeNodes(context, name, options)
       throw usageError('--on and -l change only the nodes', 'Change the code or the settings with a second command.')
@@ -383,10 +389,10 @@ export const roleDoctor = defineCommand({
   name: 'role doctor',
   about: 'Check a role and show how to fix problems.',
   details:
-    'This checks the code (manifest, handshake, settings, version), required capabilities, holders, behavior ' +
-    'without a quorum, its process (state, crashes, memory) on a holder where it fails, or else on this node or any holder, and the ' +
-    'problems that it reports. It changes nothing. Exit code 1 means that a check failed or a problem is critical, 5 ' +
-    'that there is no such role.',
+    'This checks the code (manifest, handshake, settings, version), required capabilities, holders, behavior without ' +
+    'a quorum, the process (state, crashes, memory), and the problems that the role reports. The process is checked ' +
+    'on a holder where it fails, or else on this node or any holder. It changes nothing. Exit code 1 means that a ' +
+    'check failed or a problem is critical, 5 that there is no such role.',
   examples: ['hivemind role doctor dns', 'hivemind role doctor pages -o json'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
   options: {},
@@ -408,10 +414,10 @@ export const roleAsk = defineCommand({
   name: 'role ask',
   about: 'Send a request to a role and show its JSON response.',
   details:
-    'The role may work on any node: if this one does not hold it, the agent asks a holder that can be reached. Some ' +
-    'requests are about the node itself, and need --on elsewhere. A streamed answer appears as it comes, until Ctrl-C. ' +
-    'The documentation of a role lists its requests; so does the error about an unknown one. Exit code 10 means ' +
-    'that some nodes did not answer.',
+    'The role may run on any node: if this one does not hold it, the agent asks a reachable holder. Some requests ' +
+    'are about the node itself, and need --on when sent from another node. A streamed answer is shown as it arrives, ' +
+    'until Ctrl-C. The documentation of a role lists its requests; so does the error for an unknown request. Exit ' +
+    'code 10 means that some nodes did not answer.',
   examples: [
     'hivemind role ask host list',
     'hivemind role ask host list --on all',
@@ -436,7 +442,7 @@ export const roleAsk = defineCommand({
 export const roleFacts = defineCommand({
   name: 'role facts',
   about: 'Show the facts that a role publishes, with the node and age of each.',
-  details: 'The nodes that hold the role are asked, so the facts are those of this moment.',
+  details: 'The command queries the nodes that hold the role, so the facts are current.',
   examples: ['hivemind role facts pages', 'hivemind role facts services -o json'],
   operands: [{ name: 'NAME', about: 'Name of a role, or of a topic.' }],
   options: {},

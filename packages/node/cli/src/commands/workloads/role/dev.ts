@@ -10,15 +10,16 @@ export const roleDev = defineCommand({
   name: 'role dev',
   about: 'Run a role in a throw-away cluster, show its log, and reload it at each save.',
   details:
-    'This needs no root, and never uses your real cluster. It prints the option that sends other commands to its ' +
-    'own. Resources, events and settings outlast a reload. Code that cannot be loaded leaves the last code running. ' +
-    'The role has real side effects on this machine. Ctrl-C removes the role, and deletes the cluster.',
+    'This needs no root, and never uses your real cluster. It prints the option that sends other commands to the ' +
+    'temporary cluster. Resources, events and settings survive a reload. If new code cannot be loaded, the previous ' +
+    'code keeps running. The role has real side effects on this machine. Ctrl-C removes the role, and deletes the ' +
+    'cluster.',
   examples: ['hivemind role dev ./pages', 'hivemind role dev ./pages --inspect --set directory=site'],
   operands: [{ name: 'DIR', about: 'Directory of a role.' }],
   options: {
     inspect: {
       kind: 'flag',
-      about: 'Accept a debugger at 127.0.0.1:9229 or the next free port, and let the role rest at breakpoints.'
+      about: 'Accept a debugger at 127.0.0.1:9229 or the next free port, and let the role pause at breakpoints.'
     },
     config: { kind: 'text', short: 'c', value: 'JSON', about: 'Settings: a JSON object, or @FILE.' },
     set: setOption

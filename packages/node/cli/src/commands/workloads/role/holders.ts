@@ -5,7 +5,9 @@ import { reasonOf, reasonOption, resultOf, showWritten } from '@hivemind/command
 import { awaitReady } from '@hivemind/command/roles'
 import { announceRestart } from '../../../roles/interruptions.ts'
 
-const WAITS = 'It waits until the role is ready there, or says why it is not and exits with 10, or after --wait with 8.'
+const WAITS =
+  'The command waits until the role is ready there. Otherwise it shows the reason and exits with 10, or with 8 if ' +
+  '--wait times out.'
 
 const sharedOptions = {
   wait: { kind: 'duration', value: 'TIME', default: '2m', about: 'Maximum time to wait until the role is ready.' },
@@ -17,12 +19,12 @@ export const roleRestart = defineCommand({
   name: 'role restart',
   about: 'Restart the process of a role on one node.',
   details:
-    `${WAITS} What outlives an update of the role keeps running, such as nginx, ssh sessions and guests. It ` +
-    'needs the permission admin, and is recorded in the audit log of that node.',
+    `${WAITS} Anything that survives a role update keeps running, such as nginx, ssh sessions and guests. The ` +
+    'restart requires admin permission, and is recorded in the audit log of that node.',
   examples: ['hivemind role restart nginx --on b', 'hivemind role restart accounts --reason "it hangs"'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
   options: {
-    on: { kind: 'text', value: 'NODE', about: 'The node. It is needed if the role has several holders.' },
+    on: { kind: 'text', value: 'NODE', about: 'Target node. Required if the role has several holders.' },
     ...sharedOptions
   },
   async run({ operands: [name = ''], options: { on, wait, detach, reason } }, context) {
@@ -39,15 +41,15 @@ export const roleMove = defineCommand({
   name: 'role move',
   about: 'Move a role with a limited number of holders to another node.',
   details:
-    `${WAITS} The role moves on if that node is lost or drained, or if the role keeps failing there. It needs ` +
-    'the permission admin, and the log records who has moved the role.',
+    `${WAITS} The role moves again if that node is lost or drained, or if the role keeps failing there. This ` +
+    'requires admin permission, and the log records who moved the role.',
   examples: ['hivemind role move accounts c', 'hivemind role move pages c --from b --reason "b gets a new disk"'],
   operands: [
     { name: 'NAME', about: 'Name of an enabled role.' },
     { name: 'NODE', about: 'The new holder.' }
   ],
   options: {
-    from: { kind: 'text', value: 'NODE', about: 'The holder to replace. It is needed if the role has several.' },
+    from: { kind: 'text', value: 'NODE', about: 'The holder to replace. Required if the role has several.' },
     ...sharedOptions
   },
   async run({ operands: [name = '', to = ''], options: { from, wait, detach, reason } }, context) {

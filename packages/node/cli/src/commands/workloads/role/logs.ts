@@ -12,10 +12,10 @@ export const roleLogs = defineCommand({
   name: 'role logs',
   about: 'Show what a role has logged and printed on its nodes, and why its processes ended.',
   details:
-    `It shows the last ${MESSAGES.latest} messages of each node, and the last 20 lines of each program of the ` +
-    'role. With --since it shows all messages that are kept from that time on, but no lines of programs, which have ' +
-    'no times. All this needs an operator; others see the last 20 lines that the role has printed. The whole output ' +
-    'of a program is in processes/ROLE.PROGRAM/output.log in the data directory of its node.',
+    `It shows the last ${MESSAGES.latest} messages of each node, and the last 20 lines of each program of the role. ` +
+    'With --since it shows all retained messages since that time, but no program output, which has no timestamps. ' +
+    'This requires operator permission; other users see the last 20 lines that the role has printed. The whole ' +
+    'output of a program is in processes/ROLE.PROGRAM/output.log in the data directory of its node.',
   examples: [
     'hivemind role logs pages',
     'hivemind role logs pages --on b --since 2h -t',

@@ -31,8 +31,8 @@ interface Outcome {
 }
 
 function outcomeText({ node, from, problem, remedy, replay }: Outcome, isAhead: boolean): string {
-  if (from === null) return `has not gone on at ${node}: ${problem}\n${remedy}`.trimEnd()
-  if (!isAhead) return `goes on from entry ${from} on ${node}`
+  if (from === null) return `has not resumed on ${node}: ${problem}\n${remedy}`.trimEnd()
+  if (!isAhead) return `continues from entry ${from} on ${node}`
   return `was not moved back on ${node}: its store already has the events up to entry ${replay?.storedThrough ?? from - 1}`
 }
 
@@ -49,7 +49,7 @@ function replayAdvice(first: number, holders: readonly Outcome[]): string {
     return [`1. Run this in its database${place}${shell}:`, '', begin, replay.sql, '']
   })
   return [
-    `error: a store gets no event twice. To replay the events from entry ${first}:`,
+    `error: a store never receives an event twice. To replay the events from entry ${first}:`,
     ...moves,
     `2. In the same transaction, undo all work for the events from entry ${first} until now, and not only the wrong`,
     '   part. Whatever remains will be written a second time.',
@@ -60,14 +60,14 @@ function replayAdvice(first: number, holders: readonly Outcome[]): string {
 
 export const roleSeek = defineCommand({
   name: 'role seek',
-  about: 'Move a consumer of a role to another place in the log.',
+  about: 'Move a consumer of a role to another position in the log.',
   details:
-    '"next" skips the entry that holds the consumer up, or goes from a lost history to the beginning of the ' +
-    'new one. "oldest" is the oldest kept event, "end" skips all events so far, and an index is the first entry to ' +
-    'deliver. "stored" goes on at the position that the role\'s store has. After a restore or a recovery, any of ' +
-    'them lets the consumer take over that store. A consumer with a store never gets an event twice. If you move it ' +
-    'back, the command prints the SQL for a replay instead, and exits with 6. It exits with 10 if a holder has not ' +
-    'gone on. It needs the permission admin.',
+    '"next" skips the entry that blocks the consumer, or moves from a lost history to the beginning of the new one. ' +
+    '"oldest" is the oldest kept event, "end" skips all events so far, and an index is the first entry to deliver. ' +
+    `"stored" continues from the position in the role's store. After a restore or a recovery, any of them lets the ` +
+    'consumer take over that store. A consumer with a store never gets an event twice. If you move it back, the ' +
+    'command prints the SQL for a replay instead, and exits with 6. It exits with 10 if a holder has not resumed. ' +
+    'This requires admin permission.',
   examples: [
     'hivemind role seek ledger orders --to next --reason "the order was a test"',
     'hivemind role seek ledger orders --to stored',
@@ -78,8 +78,12 @@ export const roleSeek = defineCommand({
     { name: 'CONSUMER', about: 'One of its consumers.' }
   ],
   options: {
-    to: { kind: 'text', value: 'PLACE', about: 'Where it goes on: next, oldest, end, stored, or an index.' },
-    node: { kind: 'text', value: 'NODE', about: 'One holder of a role that runs on every node; by default all.' },
+    to: { kind: 'text', value: 'PLACE', about: 'Where to continue: next, oldest, end, stored, or an index.' },
+    node: {
+      kind: 'text',
+      value: 'NODE',
+      about: 'For a role that runs on every node: move only this holder. The default is all holders.'
+    },
     reason: reasonOption,
     yes: yesOption
   },
@@ -103,7 +107,7 @@ export const roleSeek = defineCommand({
       )
     }
     if (ahead.length === 0 && nodes.every(({ from }) => from !== null)) {
-      showWritten(context, reply, lines.join('\n') || `${consumer} goes on when a node holds ${name}`)
+      showWritten(context, reply, lines.join('\n') || `${consumer} will continue when a node holds ${name}`)
       return EXIT.ok
     }
     // The index of the move is left out, because it would read as a success.

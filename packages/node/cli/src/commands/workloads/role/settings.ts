@@ -15,7 +15,7 @@ export const setOption = {
   kind: 'text',
   value: 'KEY=VALUE',
   repeats: true,
-  about: 'One setting: a text, a number, a list with commas, or JSON. Dots reach into objects, as in smtp.host.'
+  about: 'One setting: text, a number, a comma-separated list, or JSON. Use dots for nested fields, as in smtp.host.'
 } as const
 
 interface SettingOptions {
@@ -68,7 +68,7 @@ function withValue(settings: unknown, [name, ...rest]: readonly string[], value:
   if (settings != null && !isRow(settings))
     throw usageError(
       `${JSON.stringify(settings)} has no setting "${name}"`,
-      'Give the whole value, as JSON if need be.'
+      'Give the whole value, as JSON if necessary.'
     )
   const entries = new Map(Object.entries(isRow(settings) ? settings : {}))
   entries.set(name, withValue(entries.get(name), rest, value))
@@ -176,7 +176,7 @@ const withoutNumbers = (warning: string): string =>
 function warnOfReset({ progress }: Context, role: string, keys: readonly string[]): void {
   progress.print(`warning: these settings of ${role} were reset: ${keys.join(', ')}`)
   progress.hint(
-    `To undo it: hivemind role update ${role} --rollback. To keep settings, change single ones with ` +
+    `To undo it: hivemind role update ${role} --rollback. To keep settings, change them individually with ` +
       'role update --set, and nodes with role update --on.'
   )
 }

@@ -61,7 +61,7 @@ export async function nextSource(
   const { type, packedFrom = '' } = source
   if (text === null || type !== 'archive') return source
   if (existsSync(packedFrom)) return await distributeSource(context, client, packedFrom, options, options['dry-run'])
-  throw usageError(`the role was packed from ${packedFrom}, which is not on this node`, 'Name the directory as SOURCE.')
+  throw usageError(`the role was packed from ${packedFrom}, which is not on this node`, 'Give the directory as SOURCE.')
 }
 
 /**
@@ -79,10 +79,12 @@ export async function previousOf(
   })
   if (earlier !== null && (earlier.wereReset || previous == null)) return { source, config: earlier.config }
   if (previous != null) return { source: previous.source, config: previous.config }
-  const problem = `no earlier version of ${name} is kept, and the log of this node has no earlier settings for this one`
+  const problem = `no earlier version of ${name} is kept, and this node's log has no earlier settings for this version`
   throw new HivemindError(
     errorOf('HIVE_CLI_USAGE', problem, {
-      hint: `Name its directory: hivemind role update ${name} DIR. For settings, try a node that has been a member longer.`
+      hint:
+        `Specify its directory: hivemind role update ${name} DIR. For settings, try a node that has been a ` +
+        'member longer.'
     })
   )
 }
@@ -117,7 +119,7 @@ export async function changeNodes(context: Context, name: string, options: NodeO
   await announce(context, trial.item.role.warnings ?? [], { yes: options.yes || dropped.length > 0, dryRun })
   if (dropped.length > 0) {
     await announce(context, await forecastRole(context, present, { isEligible, namesNodes: true }), { yes: true })
-    const action = `disable role ${name} on ${dropped.join(', ')}, which ends what it serves there`
+    const action = `disable role ${name} on ${dropped.join(', ')}, which stops what it serves there`
     if (dryRun || options.yes) context.progress.print(`warning: this ${dryRun ? 'would' : 'will'} ${action}`)
     else await confirm(context, false, name, action)
   }
