@@ -174,7 +174,7 @@ t.test('a viewer changes nothing, nor does root through a read-only console', t 
       await text(page, 'Membership').waitFor()
       t.equal(await button(page, 'Drain').count(), 0)
       await show(page, 'applications/shop/logs')
-      await text(page, 'Logs are for operators').waitFor()
+      await text(page, 'Only operators can see logs').waitFor()
       const logs = `/v1/roles/hypervisor/asks/logs?on=b&input=${encodeURIComponent('{"vm":"shop"}')}`
       t.same(
         [

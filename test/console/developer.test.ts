@@ -175,7 +175,7 @@ t.test('an application that is only for admins has no buttons', async t => {
 
 t.test('the console is live, was refused nothing, and has read no value', async t => {
   await show(page, 'nodes')
-  await heading(page, 'This page is closed to you').waitFor()
+  await heading(page, 'You do not have access to this page').waitFor()
   await menu(page).getByRole('link', { name: 'Problems' }).click()
   await page.locator('main:not(:has([aria-busy]))').getByText('Present problems').waitFor()
   await photograph(page, 'own-problems')

@@ -286,7 +286,7 @@ t.test('a viewer sees no button, and can call none', async t => {
   for (const [view, shown] of Object.entries({
     problems: /has no node/,
     'applications/shop': /Reached at/,
-    'guests/archive': /Logs are for operators/,
+    'guests/archive': /Only operators can see logs/,
     'applications/shop/jobs': /next run/,
     'applications/shop/releases': /retired/,
     'applications/shop/variables': /No variable is stored/,

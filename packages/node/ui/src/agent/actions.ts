@@ -68,7 +68,7 @@ const orderApp = (ask: string, name: string, more: Input = {}): Request => ({
 const planIn = (reply: unknown): Plan => (reply as Reply<'role-ask'>).item.answer as unknown as Plan
 
 const replacementText = ({ name, data }: NonNullable<JoinRequest['replaces']>): string =>
-  `This removes the present ${name} for good, and gives its name and roles to the new node. ` +
+  `This removes the existing ${name} permanently, and gives its name and roles to the new node. ` +
   (data.length === 0 ? '' : `The data of ${data.join(', ')} stays on the disks of the old one. `)
 
 export const approve = ({ id, claim, voter, replaces }: JoinRequest): Action => ({
@@ -132,17 +132,17 @@ export const endDrain = (name: string): Action => ({
 
 const ROLLBACK =
   'It is rolled out as a new release. Jobs do not run again, volumes keep their data, and stored ' +
-  'variables keep their present values.'
+  'variables keep their current values.'
 
 export const rollBack = (name: string): Action => ({
   label: 'Roll back',
-  question: `Roll ${name} back to what was applied before?`,
+  question: `Roll ${name} back to the previously applied version?`,
   consequence: ROLLBACK,
   command: ['app', 'rollback', name],
   reason: 'optional',
   isDisruptive: true,
   done: reply =>
-    planIn(reply).changed ? `${name} is rolling back.` : `${name} already runs the same. Nothing changes.`,
+    planIn(reply).changed ? `${name} is rolling back.` : `${name} already runs the same version. Nothing changes.`,
   ...orderApp('app-rollback', name)
 })
 
@@ -166,7 +166,7 @@ export const promote = (name: string): Action => ({
 export const restart = (name: string, ...services: string[]): Action => ({
   label: services.length === 0 ? 'Restart all' : 'Restart',
   question: `Restart ${services.join(', ') || 'all services'} of ${name}?`,
-  consequence: 'New replicas replace the present ones, as in an update. Volumes keep their data.',
+  consequence: 'New replicas replace the current ones, as in an update. Volumes keep their data.',
   command: ['app', 'restart', name, ...services],
   isDisruptive: true,
   done: `${name} is restarting.`,
@@ -177,7 +177,7 @@ export const scale = (name: string, service: string, count: string): Action => (
   label: 'Scale',
   question: `Scale ${service} of ${name}?`,
   isDisruptive: count === '0',
-  consequence: 'The number lasts until a Compose file changes it. With 0 replicas, the service stops.',
+  consequence: 'The replica count persists until a Compose file changes it. With 0 replicas, the service stops.',
   choices: [{ label: 'Replicas', value: count, with: other => scale(name, service, other) }],
   command: ['app', 'scale', name, `${service}=${count}`],
   done: `${service} is scaled to ${count}.`,
@@ -229,7 +229,7 @@ export const removeVariable = (app: string, name: string): Action => ({
 export const runJob = (name: string, service: string): Action => ({
   label: 'Run now',
   question: `Run the job ${service} of ${name}?`,
-  consequence: 'It runs once, with the release that serves. Its schedule stays as it is.',
+  consequence: 'It runs once, with the active release. Its schedule does not change.',
   command: ['app', 'trigger', name, service],
   done: `${service} is starting.`,
   ...orderApp('app-trigger', name, { service })
@@ -253,7 +253,7 @@ const orderGuest = (verb: string, name: string, more: Input = {}): Request & Pic
 export const startGuest = (name: string): Action => ({
   label: 'Start',
   question: `Start ${name}?`,
-  consequence: 'A guest without a node gets the one that fits best.',
+  consequence: 'A guest without a node is placed on the node that fits best.',
   done: `${name} is starting.`,
   ...orderGuest('start', name)
 })
@@ -269,7 +269,7 @@ export const stopGuest = (name: string, verb = 'shutdown'): Action => ({
       with: other => stopGuest(name, other),
       options: [
         ['shutdown', 'Ask it to shut down'],
-        ['stop', 'At once, as if its power was cut']
+        ['stop', 'Immediately, as if its power was cut']
       ]
     }
   ],
@@ -292,7 +292,7 @@ export const moveGuest = (name: string, nodes: NonNullable<Choice['options']>, t
   question: `Move ${name} to another node?`,
   isDisruptive: true,
   done: `${name} is moving.`,
-  consequence: 'Its disks and volumes move with it. A container is stopped until they have arrived.',
+  consequence: 'Its disks and volumes move with it. A container is stopped until they are transferred.',
   choices: [
     {
       label: 'To',
@@ -320,7 +320,7 @@ export function mute(problem: ClusterProblem, hours = '1'): Action {
     question: `Mute this problem of ${object}?`,
     reason: 'required',
     done: 'The problem is muted.',
-    consequence: 'It stays listed, but sends no notice and does not count against the health of the cluster.',
+    consequence: 'It stays listed, but sends no alerts and does not count against the health of the cluster.',
     choices: [{ label: 'For', value: hours, options: MUTE_HOURS, with: other => mute(problem, other) }],
     command: ['problems', 'mute', object, '--type', type, '--for', `${hours}h`],
     right: { route: 'problem-mute' },
@@ -331,7 +331,7 @@ export function mute(problem: ClusterProblem, hours = '1'): Action {
 export const unmute = ({ role, type, object }: ClusterProblem): Action => ({
   label: 'Unmute',
   question: `Unmute this problem of ${object}?`,
-  consequence: 'It counts and sends notices again.',
+  consequence: "It affects the cluster's health and sends alerts again.",
   command: ['problems', 'unmute', object, '--type', type],
   right: { route: 'problem-unmute' },
   done: 'The problem is no longer muted.',
@@ -360,7 +360,7 @@ export function repairsOf(problem: ClusterProblem): readonly Action[] {
 export const backUp = (name: string): Action => ({
   label: 'Back up now',
   question: `Back up ${name}?`,
-  consequence: 'Its services go on meanwhile.',
+  consequence: 'Its services keep running during the backup.',
   command: ['app', 'backup', name],
   done: `The backup of ${name} has begun.`,
   ...order(BACKUP, 'app-backup', () => ({ name: `app/${name}`, detach: true }))
@@ -369,7 +369,7 @@ export const backUp = (name: string): Action => ({
 export const restoreData = (name: string, { name: record, at }: BackupEntry): Action => ({
   label: 'Restore data',
   question: `Restore the volumes of ${name} as they were on ${dateText(at)}?`,
-  consequence: 'Their services restart without what was written since. The present data is kept on its node.',
+  consequence: 'Their services restart without the data written since then. The current data is kept on its node.',
   command: ['app', 'restore', name, '--at', new Date(at).toISOString()],
   isDisruptive: true,
   done: `${name} is being restored.`,
@@ -380,7 +380,7 @@ export const restoreData = (name: string, { name: record, at }: BackupEntry): Ac
 export const disableUser = (name: string): Action => ({
   label: 'Disable',
   question: `Disable ${name}?`,
-  consequence: 'The proxies end the sessions of the user, and refuse new ones.',
+  consequence: "The proxies close the user's sessions and refuse new ones.",
   command: ['user', 'disable', name],
   reason: 'optional',
   isDisruptive: true,

@@ -230,7 +230,8 @@ export const applicationOutput = (name: string, replica: string, count: number) 
   query<readonly answers.OutputLine[]>(['app-output', name, replica], [], MEASURED_MS / 2, async () => {
     const { value: places } = await ask<LogPlaces | null>(DEPLOYER, 'app-logs', { name })
     if (places === null && replica !== '') return await output(replica).read()
-    if (places === null) throw new Error('Choose one replica. The logs of all need: hivemind upgrade finish')
+    if (places === null)
+      throw new Error('Choose one replica. To see the logs of all replicas, first run: hivemind upgrade finish')
     const nodes = places.nodes
       .filter(({ hasReplicas }) => hasReplicas || replica !== '')
       .sort((one, other) => Number(other.hasReplicas) - Number(one.hasReplicas))

@@ -99,7 +99,7 @@ async function send(path: string, init: RequestInit, session: string | null): Pr
   if (response.ok) return response
   const {
     code = 'HIVE_API_INTERNAL',
-    detail = `the answer has the status ${response.status}`,
+    detail = `the response has status ${response.status}`,
     hint,
     exit,
     issue
@@ -109,7 +109,12 @@ async function send(path: string, init: RequestInit, session: string | null): Pr
 }
 
 const unreached = ({ method = 'GET' }: RequestInit): ApiError =>
-  new ApiError(0, UNREACHED, 'the agent does not answer', method === 'GET' ? '' : 'It may have done it all the same.')
+  new ApiError(
+    0,
+    UNREACHED,
+    'the agent does not answer',
+    method === 'GET' ? '' : 'The change may still have been applied.'
+  )
 
 /** A call that needs no token. */
 async function post<Answer>(path: string, body: object, signal: AbortSignal | null = null): Promise<Answer> {
@@ -135,7 +140,7 @@ export async function signIn(text: string): Promise<void> {
 
 async function useAccessToken(token: string): Promise<void> {
   if (!ACCESS_TOKEN.test(token)) {
-    const hint = 'Copy the whole link again. A new one: hivemind person link NAME.'
+    const hint = 'Copy the whole link again. To create a new link: hivemind person link NAME.'
     throw new ApiError(400, 'HIVE_API_BAD_REQUEST', 'this is neither a login link nor an access token', hint)
   }
   await send('/v1/access', {}, token)
@@ -147,7 +152,8 @@ export async function beginSignOn(signal: AbortSignal): Promise<SignOn> {
   const {
     item: { id, name, url, code }
   } = await post<Reply<'sign-on-begin'>>('/v1/sign-on', {}, signal)
-  if (!/^https?:\/\//i.test(url)) throw new ApiError(502, 'HIVE_SIGN_ON', `the provider names no web page: ${url}`)
+  if (!/^https?:\/\//i.test(url))
+    throw new ApiError(502, 'HIVE_SIGN_ON', `the provider returned an address that is not a web page: ${url}`)
   const { token, hash } = await newToken(name)
   const finish = async (): Promise<void> => {
     for (;;) {

@@ -72,7 +72,7 @@ function inFormWords(failure: Failure & Partial<Pick<ApiError, 'issue'>>): Failu
 
 /** A refused dry run needs no warning: some requests have none, and the action itself reports any other refusal. */
 const warningsOfFailure = ({ status = 0, message }: Failure): readonly string[] =>
-  status >= 400 && status < 500 ? [] : [`What this takes away is unknown: ${message}`]
+  status >= 400 && status < 500 ? [] : [`The impact of this change is unknown: ${message}`]
 
 /** What the action takes away; null until the dry run with its present values has ended. */
 function useWarnings(action: Action): readonly string[] | null {

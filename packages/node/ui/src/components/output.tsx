@@ -30,7 +30,7 @@ export function Output({ query, command, aside }: OutputProps): JSX.Element {
           decision?.allowed ? (
             <Loaded result={lines}>{lines => <Lines key={query.key} latest={lines} />}</Loaded>
           ) : (
-            <Empty title='Logs are for operators, since they may contain secrets' command={command}>
+            <Empty title='Only operators can see logs, because they may contain secrets' command={command}>
               {decision?.reason}
             </Empty>
           )

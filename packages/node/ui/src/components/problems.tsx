@@ -48,7 +48,9 @@ function WorstProblem(): JSX.Element {
 
 /** All that the verdict rests on. */
 export function ClusterProblems({ aside }: { readonly aside?: JSX.Element }): JSX.Element {
-  const none = useScope() ? 'No problem is reported for your applications.' : 'No role and no node reports a problem.'
+  const none = useScope()
+    ? 'No problem is reported for your applications.'
+    : 'No problems are reported by any role or node.'
   const unlisted = useClusterQuery(queries.status).value?.verdict.reasons.filter(({ listed }) => !listed) ?? []
   return (
     <Card title='Present problems' aside={aside}>

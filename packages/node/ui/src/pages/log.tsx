@@ -26,7 +26,7 @@ export function LogPage(): JSX.Element {
   const events = useEvents(result.value?.entries)
   const isEventType = result.value?.entries.some(({ kind, type }) => kind === 'event' && type === object) === true
   return (
-    <Page title='Log' about='Every change of the cluster, with who or what caused it.'>
+    <Page title='Log' about='Every change to the cluster, and who or what caused it.'>
       <SearchForm object={object} actor={actor} />
       {isEventType && (
         <p>

@@ -53,7 +53,7 @@ export function PoolsPage(): JSX.Element {
   return (
     <Page
       title='Pools'
-      about='Machines that are created and deleted with their load.'
+      about='Machines that are created and deleted as the load changes.'
       actions={useIsEnabled('fleet') && <HoursChoice hours={hours} />}
     >
       <WithRole

@@ -26,7 +26,7 @@ const COLUMNS: ReadonlyArray<Column<EndedProblem>> = [
 ]
 
 export const ProblemsPage = (): JSX.Element => (
-  <Page title='Problems' state={<Verdict />} about='What is wrong now, and what was wrong earlier.'>
+  <Page title='Problems' state={<Verdict />} about='Current and past problems.'>
     <ClusterProblems />
     <EndedProblems />
   </Page>

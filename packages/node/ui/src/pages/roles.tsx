@@ -68,7 +68,7 @@ const NODE_COLUMNS: ReadonlyArray<Column<RoleNode>> = [
 ]
 
 export const RolesPage = (): JSX.Element => (
-  <Page title='Roles' about='The programs that the agents run for the cluster. Each feature is one.'>
+  <Page title='Roles' about='The programs that the agents run for the cluster. Each feature is a role.'>
     <div class='card'>
       <Loaded result={useQuery(queries.roles)}>
         {rows =>

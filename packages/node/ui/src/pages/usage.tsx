@@ -59,7 +59,7 @@ export const NodeChart = ({ node }: { readonly node: string }): JSX.Element => (
         usage?.problem === undefined ? (
           <Chart {...RECENT} slots={usage?.samples ?? []} series={NODE_MEASURES} format={wholePercentText} unit={25} />
         ) : (
-          <Empty title='The node does not tell its usage'>{usage.problem}</Empty>
+          <Empty title='The node does not report its usage'>{usage.problem}</Empty>
         )
       }
     </Loaded>

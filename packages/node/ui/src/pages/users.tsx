@@ -47,7 +47,7 @@ const COLUMNS: ReadonlyArray<Column<Row>> = [
 ]
 
 export const UsersPage = (): JSX.Element => (
-  <Page title='Users' about='Who may connect through the ssh proxies, and how much they have moved.'>
+  <Page title='Users' about='Who may connect through the ssh proxies, and how much data they have transferred.'>
     <WithRole
       name='ssh-proxy'
       otherwise={

@@ -89,7 +89,9 @@ function Frame(): JSX.Element {
 function View({ section, name }: Pick<Address, 'section' | 'name'>): JSX.Element {
   const [error] = useErrorBoundary(reportError) as [unknown, unknown]
   if (!useMayOpen(section))
-    return <Page title='This page is closed to you' about="A deployer's token sees only its own applications." />
+    return (
+      <Page title='You do not have access to this page' about="A deployer's token sees only its own applications." />
+    )
   if (error !== undefined) {
     return (
       <Page title='This page cannot be shown'>
@@ -102,7 +104,7 @@ function View({ section, name }: Pick<Address, 'section' | 'name'>): JSX.Element
   const [All, One] = section === null ? [] : PAGES[section]
   if (name === '' && All !== undefined) return <All />
   if (name !== '' && One !== undefined) return <One name={name} />
-  return <Page title='No such page' about='The console has nothing at this address.' />
+  return <Page title='No such page' about='There is no page at this address.' />
 }
 
 function Banner(): JSX.Element {

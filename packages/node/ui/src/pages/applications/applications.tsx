@@ -36,7 +36,7 @@ const NONE = (
 export function ApplicationsPage(): JSX.Element {
   const result = useQueryOf(queries.DEPLOYER, queries.applications)
   return (
-    <Page title='Applications' about='What was applied from Compose files, and which release serves.'>
+    <Page title='Applications' about='Applications deployed from Compose files, and their active releases.'>
       <WithRole name={queries.DEPLOYER} otherwise={NONE}>
         <div class='card'>
           <Loaded result={result}>

@@ -18,7 +18,7 @@ interface Searched {
 function searchedText({ first, from, through }: Searched): string {
   if (from === 1) return 'Searched the whole log.'
   const range = `Searched entries ${numberText(from)} to ${numberText(through)}.`
-  return from === first ? `${range} This node has no older ones.` : range
+  return from === first ? `${range} This node has no older events.` : range
 }
 
 /** @param type - by default all types */

@@ -64,7 +64,7 @@ const servicesOf = (all: readonly ServiceInstance[]): readonly Service[] =>
   [...Map.groupBy(all, ({ service }) => service)].map(([name, instances]) => ({ name, instances }))
 
 export const ServicesPage = (): JSX.Element => (
-  <Page title='Services' about='What routes and DNS lead to. Only the instances that pass their check get traffic.'>
+  <Page title='Services' about='The targets of routes and DNS. Only instances that pass their check get traffic.'>
     <div class='card'>
       <Loaded result={useQuery(queries.services)}>
         {all =>

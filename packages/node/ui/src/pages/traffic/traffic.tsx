@@ -81,7 +81,7 @@ export function TrafficPage(): JSX.Element {
   return (
     <Page
       title='Traffic'
-      about='What the balancers have counted for each route.'
+      about='Traffic that the balancers measured for each route.'
       actions={useIsEnabled('nginx') && <HoursChoice hours={hours} />}
     >
       <WithRole
