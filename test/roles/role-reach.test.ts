@@ -115,7 +115,7 @@ t.test('a streamed answer fails when its agent stops', async t => {
   await site.b.run('agent stop')
   await watching.ended
   t.equal(watching.child.exitCode, 3)
-  t.match(watching.written(), /the agent closed the connection within the answer/)
+  t.match(watching.written(), /the agent closed the connection in the middle of the response/)
   await site.b.start()
 })
 

@@ -45,7 +45,9 @@ export const errors = defineErrors({
   },
   HIVE_LOG_HISTORY_LOST: {
     about: 'The position is not in the log of this cluster, usually because a restore or a recovery has dropped it.',
-    hint: 'The reader has seen entries that no longer exist. Correct what it has stored, and choose a new start.',
+    hint:
+      'The reader has seen entries that no longer exist. Correct what it has stored, and choose a new starting ' +
+      'position.',
     exit: EXIT.conflict,
     status: 410,
     changed: 'no',
@@ -126,8 +128,8 @@ export const errors = defineErrors({
   HIVE_API_UNTRUSTED: {
     about: 'The certificate of the agent is not the expected one, so nothing was sent.',
     hint:
-      'If an admin replaced the certificate, add the context again with a new login link. For a private CA, name ' +
-      'its certificate in NODE_EXTRA_CA_CERTS. Otherwise somebody may be intercepting the connection.',
+      'If an admin replaced the certificate, add the context again with a new login link. For a private CA, set ' +
+      'NODE_EXTRA_CA_CERTS to its certificate. Otherwise somebody may be intercepting the connection.',
     exit: EXIT.permission,
     status: 502,
     changed: 'no',
@@ -135,7 +137,7 @@ export const errors = defineErrors({
   },
   HIVE_SIGN_ON: {
     about: 'The OpenID provider did not sign the person in.',
-    hint: 'Try again. An admin checks the provider with: hivemind auth provider.',
+    hint: 'Try again. An admin can check the provider with: hivemind auth provider.',
     exit: EXIT.permission,
     status: 502,
     changed: 'no',
@@ -143,14 +145,14 @@ export const errors = defineErrors({
   },
   HIVE_API_CERTIFICATE: {
     about: 'The certificate of the HTTPS port, or its key, cannot be used.',
-    hint: 'Name files in PEM that the account of the agent can read, or leave them out for its own certificate.',
+    hint: "Specify PEM files that the agent's account can read, or omit them to use its self-signed certificate.",
     exit: EXIT.configuration,
     status: 400,
     changed: 'no',
     retry: 'no'
   },
   HIVE_API_NOT_KNOWN: {
-    about: 'The agent does not know the answer now.',
+    about: 'The agent cannot answer this request right now.',
     hint: 'Try again, or ask a voter that has a quorum.',
     exit: EXIT.degraded,
     status: 503,
@@ -174,7 +176,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_TUNNEL_UNSUPPORTED: {
-    about: 'An agent or a proxy on the way to the replica carries no tunnels.',
+    about: 'An agent or proxy on the path to the replica does not support tunnels.',
     hint: 'Upgrade the nodes to this release. A proxy in front of the agent must pass WebSockets.',
     exit: EXIT.conflict,
     status: 409,

@@ -117,10 +117,10 @@ export function votersText({ reachable, voters, tolerates, stalled = [] }: Statu
 /** Why stale data may be out of date. @param age - its age in words */
 export const staleText = ({ behind }: Pick<Meta, 'behind'>, age: string): string =>
   behind === true
-    ? `this node is behind the leader, and was last current ${age} ago`
+    ? `this node is behind the leader, and was last up to date ${age} ago`
     : `last contact with a leader ${age} ago`
 
-export const INCOMPLETE = 'no voter tells the problems of other nodes; it may be down, or of an older release'
+export const INCOMPLETE = 'no voter reports the problems of other nodes; the voter may be down, or run an older release'
 const JOIN_AGAIN = step('Run ', hivemind`agent reset`, ', and join again.')
 
 const when = (isSo: boolean, fault: Fault): readonly Fault[] => (isSo ? [fault] : [])

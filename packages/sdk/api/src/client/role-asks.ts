@@ -95,7 +95,7 @@ async function* rowsOf(lines: AsyncIterable<string>, ended: AbortSignal): AsyncG
     if (ended.aborted) return
     if (cause instanceof HivemindError) throw cause
     throw new HivemindError(
-      errorOf('HIVE_AGENT_UNREACHABLE', 'the agent closed the connection within the answer', {
+      errorOf('HIVE_AGENT_UNREACHABLE', 'the agent closed the connection in the middle of the response', {
         changed: 'unknown'
       }),
       { cause }

@@ -75,7 +75,7 @@ async function openLog(transport: Transport, cursor: LogCursor, stop: AbortSigna
     const path = cursor.plainPath()
     if (path !== null) return await open(transport, path, 'text/event-stream', stop)
     const message = 'this agent is older than 0.1.6, and cannot check a position'
-    throw new HivemindError({ ...fault.details, message, hint: 'Upgrade it, or ask a node that is upgraded.' })
+    throw new HivemindError({ ...fault.details, message, hint: 'Upgrade it, or ask an upgraded node.' })
   }
 }
 

@@ -58,11 +58,11 @@ async function readVerdict(
 ): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>()
   const fail = (...error: Parameters<typeof errorOf>): void => reject(new HivemindError(errorOf(...error)))
-  const late = (): void => fail('HIVE_TIMEOUT', `the agent has opened no tunnel in ${deadlineMs} ms`)
+  const late = (): void => fail('HIVE_TIMEOUT', `the agent did not open a tunnel within ${deadlineMs} ms`)
   const timer = setTimeout(late, deadlineMs + API_TIMES.graceMs)
   socket.once('unexpected-response', (_request, response) => {
     const unsupported = (): void =>
-      fail('HIVE_TUNNEL_UNSUPPORTED', `the answer to a WebSocket has the status ${response.statusCode}`)
+      fail('HIVE_TUNNEL_UNSUPPORTED', `the response to a WebSocket request has status ${response.statusCode}`)
     // Behind a proxy that drops the upgrade, the agent finds no such route.
     if (mediaOf(response) !== 'application/problem+json' || response.statusCode === 404) unsupported()
     else transport.errorIn(response).then(reject, unsupported)

@@ -30,7 +30,7 @@ export function parseLoginLink(text: string): LoginLink {
     if (address === '') throw new SyntaxError('https://HOST:PORT/#..., whole and without a line break')
     return { ...parseHostPort(address, 443), login, pin }
   } catch (cause) {
-    const hint = 'Copy the whole link, in quotes. A new one: hivemind person link NAME.'
+    const hint = 'Copy the whole link, in quotes. To create a new link: hivemind person link NAME.'
     throw new HivemindError(errorOf('HIVE_API_ADDRESS', `the link must be ${(cause as Error).message}`, { hint }), {
       cause
     })

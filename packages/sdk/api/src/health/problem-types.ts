@@ -12,8 +12,8 @@ const SUPPLIES = {
   space: { share: 0.05, enough: 2_048 * MIB, advice: 'free some space' },
   inodes: { share: 0.05, enough: 50_000, advice: 'delete small files (du --inodes finds them)' },
   memory: { share: 0.05, enough: 256 * MIB, advice: 'stop or move what uses the memory' },
-  tasks: { share: 0.1, enough: 2_000, advice: 'end what starts so many threads, or raise that limit' },
-  files: { share: 0.1, enough: 10_000, advice: 'end what keeps so many files open, or raise that limit' },
+  tasks: { share: 0.1, enough: 2_000, advice: 'stop whatever starts so many threads, or raise that limit' },
+  files: { share: 0.1, enough: 10_000, advice: 'stop whatever keeps so many files open, or raise that limit' },
   connections: { share: 0.1, enough: Infinity, advice: 'raise net.netfilter.nf_conntrack_max' }
 } as const
 export type SupplyKind = keyof typeof SUPPLIES
@@ -62,10 +62,10 @@ function absenceSteps({ node, isVoter, hasData, wasStopped, shutOutEpoch }: Abse
     return [step('If you trust it: ', hivemind`join-request approve ${node}`, '.'), step('Otherwise: ', forGood)]
   const evidence = hivemind`member why ${node}`
   const first = wasStopped
-    ? [step('Start its agent, or see who misses it (', evidence, ').')]
+    ? [step('Start its agent, or see which nodes cannot reach it (', evidence, ').')]
     : [
         step(`On ${node}, find out what keeps its agent from running: `, hivemind`doctor`, '.'),
-        step('If it runs, see who misses it (', evidence, ').')
+        step('If it runs, see which nodes cannot reach it (', evidence, ').')
       ]
   return [...first, step('If it is lost for good: ', forGood)]
 }
@@ -99,7 +99,13 @@ export const SHARED_TYPES = {
         step('See which voters this agent does not reach: ', hivemind`cp peers`, '.'),
         step('Start them, or repair the network if they are up.'),
         ...(reachesNoVoter
-          ? [step('If other nodes have replaced them, name one of these: ', hivemind`agent start --peer ADDRESS`, '.')]
+          ? [
+              step(
+                'If other nodes have replaced them, specify one of the new voters: ',
+                hivemind`agent start --peer ADDRESS`,
+                '.'
+              )
+            ]
           : []),
         step('If they are lost for good, stop the agent of a survivor (', hivemind`agent stop`, '),'),
         step('and run there: ', hivemind`recover plan DATA_DIRECTORY`)
@@ -155,7 +161,7 @@ export const SHARED_TYPES = {
       'the roles that could not start when there is space.',
     advice: '[Free some space](../how-to/disk-space.md#a-node-is-full).',
     cause: ({ shortage }: { node: string; shortage: string }) => shortage,
-    remedy: ({ node }) => [step(`Free some space on ${node}.`), step('The agent goes on by itself.')]
+    remedy: ({ node }) => [step(`Free some space on ${node}.`), step('The agent resumes automatically.')]
   }),
 
   'running-out': defineProblem({
@@ -176,7 +182,7 @@ export const SHARED_TYPES = {
     reporter: 'voter',
     severity: 'warning',
     meaning: 'No node provides a capability that the role requires.',
-    advice: 'Enable a role that has it.',
+    advice: 'Enable a role that provides it.',
     cause: ({ role, missing }: { role: string; missing: readonly string[] }) =>
       `role ${role} requires ${missing.join(', ')}, which no node provides`,
     remedy: () => [step('Enable a role with that capability, or start the nodes that hold one: ', hivemind`role list`)]

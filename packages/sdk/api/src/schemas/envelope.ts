@@ -45,7 +45,7 @@ export const problem = z
     issue: z
       .object({ field: z.string(), text: z.string() })
       .optional()
-      .meta({ description: 'If a role finds its input invalid: the outermost field, and what is wrong there.' }),
+      .meta({ description: 'If a role rejects its input: the top-level field, and what is wrong with it.' }),
     requestId: z.string()
   })
   .meta({ id: 'Problem' })

@@ -18,14 +18,14 @@ const https = z
     on: z.boolean(),
     turnedOff: z.boolean().optional().meta({ description: 'True if the port is off because an admin has closed it.' }),
     listen: z.string().meta({ description: 'host:port; empty when the port is off.' }),
-    url: z.string().meta({ description: 'Where other machines reach it.' }),
+    url: z.string().meta({ description: 'Addresses at which other machines can reach the port.' }),
     certificate: z.string().meta({ description: 'PEM.' }),
     pin: z.string().meta({
       description: 'SHA-256 of the certificate in base64url. Empty if an authority signed it, which clients then trust.'
     }),
-    certificateFile: z.string().meta({ description: 'Empty for a certificate that the agent made for itself.' }),
+    certificateFile: z.string().meta({ description: "Empty for the agent's self-signed certificate." }),
     keyFile: z.string(),
-    monitors: z.array(z.string()).meta({ description: 'Networks that read metrics and health without a token.' }),
+    monitors: z.array(z.string()).meta({ description: 'Networks that may read metrics and health without a token.' }),
     problem: z.string().meta({ description: 'Why the port is not open; empty when it is.' })
   })
   .meta({ id: 'Https' })
@@ -37,16 +37,16 @@ const voterPort = z
     name: z.string(),
     state: z
       .enum(['open', 'closed', 'unknown'])
-      .meta({ description: 'Unknown if the voter does not tell, and closed if it is shut out.' }),
+      .meta({ description: 'Unknown if the voter does not report it, and closed if it is shut out.' }),
     url: z.string().meta({ description: 'Empty unless the port is open.' }),
-    certificate: z.string().meta({ description: 'PEM. Accept only its first certificate, whoever has signed it.' }),
+    certificate: z.string().meta({ description: 'PEM. Accept only its first certificate, regardless of its issuer.' }),
     ownCertificate: z
       .string()
       .optional()
       .meta({
         description:
-          'PEM of the certificate that the agent has made, if it shows another by default. It is never renewed. ' +
-          'A client gets it by offering `hivemind-pin/PIN` in ALPN, where PIN is its SHA-256 in base64url.'
+          "The agent's self-signed certificate in PEM, if it presents a different one by default. It is never " +
+          'renewed. A client gets it by offering `hivemind-pin/PIN` in ALPN, where PIN is its SHA-256 in base64url.'
       })
   })
   .meta({ id: 'VoterPort' })
@@ -63,7 +63,7 @@ export const routes = {
   },
 
   'https-list': {
-    about: 'List the HTTPS ports of the voters, so that a client can turn to another one.',
+    about: 'List the HTTPS ports of the voters, so that a client can fail over to another voter.',
     method: 'GET',
     path: '/v1/https/voters',
     permission: 'viewer',

@@ -7,12 +7,12 @@ import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
 export const loginBody = z.strictObject({
   login: z.string().min(1).max(256).meta({ description: 'hml_..., from a login link.' }),
-  hash: sha256.meta({ description: 'Hash of the new access token, which the client makes and keeps.' }),
+  hash: sha256.meta({ description: 'Hash of the new access token, which the client generates and keeps.' }),
   ttlMs: z
     .int()
     .min(1_000)
     .optional()
-    .meta({ description: 'End the token after this time, if the login allows longer.' })
+    .meta({ description: 'Expire the token after this time, if the login allows longer.' })
 })
 
 const permission = z.enum(['viewer', 'operator', 'admin'])
@@ -21,12 +21,14 @@ const names = z.array(z.string()).readonly()
 
 const access = z
   .object({
-    actor: z.string().meta({ description: 'Who the log names for changes: person:ann, token:ci or account:root.' }),
+    actor: z
+      .string()
+      .meta({ description: 'The actor recorded in the log for changes: person:ann, token:ci or account:root.' }),
     permission: tokenPermission.nullable(),
     scope: z
       .object({ apps: names, hosts: names, grants: names, memoryMiB: z.int(), diskMiB: z.int() })
       .optional()
-      .meta({ description: 'What a deployer is limited to.' }),
+      .meta({ description: 'The scope of a deployer token.' }),
     node: z.string().meta({ description: 'The agent that answers.' }),
     votes: z.boolean().meta({ description: 'Whether that node may change everything by itself.' }),
     token: z
@@ -34,13 +36,13 @@ const access = z
         name: z.string(),
         expiresAt: time,
         permission: tokenPermission.nullable().optional().meta({
-          description: 'What the token itself permits, also on the socket; null if it is not valid.'
+          description: "The token's own permission, even on the socket; null if it is not valid."
         }),
         events: names.optional().meta({ description: 'On the socket: the types that a producer may append.' })
       })
       .nullable(),
     decision: z.object({ allowed: z.boolean(), reason: z.string() }).nullable().meta({
-      description: 'About the route in the query; null without one.'
+      description: 'The result for the route in the query; null if the query has none.'
     })
   })
   .meta({ id: 'Access' })
@@ -60,7 +62,7 @@ const signedOut = z
     revoked: z
       .string()
       .nullable()
-      .meta({ description: 'Name of the token; null if the caller showed none of a person.' })
+      .meta({ description: 'Name of the token; null if the caller did not present a personal token.' })
   })
   .meta({ id: 'SignedOut' })
 
@@ -78,7 +80,7 @@ export const routes = {
         .meta({
           description: 'Also say whether the caller may use this route.'
         }),
-      kind: z.string().min(1).max(63).optional().meta({ description: 'For routes of resources: their kind.' }),
+      kind: z.string().min(1).max(63).optional().meta({ description: 'For resource routes: the resource kind.' }),
       role: z.string().min(1).max(63).optional().meta({ description: 'For role-ask: the role.' }),
       needs: z
         .enum(['operator', 'admin', 'root'])
@@ -91,7 +93,7 @@ export const routes = {
   },
 
   login: {
-    about: 'Get an access token with the login of a person. Each login works once, for ten minutes.',
+    about: "Exchange a person's login for an access token. Each login works once, within ten minutes.",
     method: 'POST',
     path: '/v1/login',
     permission: 'none',
@@ -102,7 +104,7 @@ export const routes = {
   },
 
   logout: {
-    about: 'Revoke the access token that the caller shows, if it is that of a person.',
+    about: 'Revoke the access token that the caller presents, if it belongs to a person.',
     method: 'POST',
     path: '/v1/logout',
     permission: 'viewer',

@@ -23,7 +23,7 @@ const signOnFinished = z
 
 export const routes = {
   'sign-on-begin': {
-    about: 'Begin to sign in at the OpenID provider of the cluster.',
+    about: "Start signing in with the cluster's OpenID provider.",
     method: 'POST',
     path: '/v1/sign-on',
     permission: 'none',

@@ -15,14 +15,16 @@ const sent = z.object({
 const broadcast = z.object({
   topic: z.string(),
   value: z.json(),
-  from: z.object({ id: nodeId, name: z.string() }).meta({ description: 'The node that sent it, by its signature.' }),
+  from: z
+    .object({ id: nodeId, name: z.string() })
+    .meta({ description: 'The node that sent it, according to its signature.' }),
   at: time.meta({ description: 'When it reached this node.' })
 })
 export type Broadcast = z.output<typeof broadcast>
 
 export const routes = {
   'broadcast-send': {
-    about: 'Send a value to all nodes on a topic. It may be lost.',
+    about: 'Send a value to all nodes on a topic. Delivery is not guaranteed.',
     method: 'POST',
     path: '/v1/broadcasts',
     permission: 'operator',

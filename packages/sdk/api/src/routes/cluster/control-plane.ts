@@ -21,7 +21,7 @@ const controlPlanePeer = z
     connected: z.boolean().optional().meta({
       description: 'Whether this agent has a connection to it. Releases before 0.1.5 do not send it.'
     }),
-    stalled: z.literal(true).optional().meta({ description: 'It runs, but stores no entries.' }),
+    stalled: z.literal(true).optional().meta({ description: 'The node is running, but does not store entries.' }),
     cutOff: z
       .array(z.object({ id: nodeId, name: z.string() }))
       .optional()

@@ -19,7 +19,7 @@ const epochBumped = written
     shutOut: z
       .array(z.string())
       .optional()
-      .meta({ description: 'Names of the members that need an approval, also since an earlier epoch.' })
+      .meta({ description: 'Names of the members that need approval, including those shut out in an earlier epoch.' })
   })
   .meta({ id: 'EpochBumped' })
 

@@ -61,7 +61,7 @@ const joinRequest = z
           .meta({ description: 'Guests and other data on its disks, as KIND/NAME; at most 100.' })
       })
       .optional()
-      .meta({ description: 'While it waits: the member that an approval removes for good.' }),
+      .meta({ description: 'While the request is waiting: the member that approving it removes permanently.' }),
     shutOutEpoch: epoch
       .optional()
       .meta({ description: 'For a member that is shut out, whether it runs or not: the epoch that it has missed.' }),
@@ -113,7 +113,7 @@ export const routes = {
         .meta({ description: 'Tags of the nodes that join with it.' }),
       replaces: label.optional().meta({
         description:
-          'An unreachable node. The one that replaces it with this token also gets its roles that manage ' +
+          'An unreachable node. The node that uses this token to replace it also gets its roles that manage ' +
           'machines or users.'
       }),
       reason: reason.optional()

@@ -40,7 +40,8 @@ const logRow = z
       .optional()
       .meta({
         description:
-          'Index or transaction ID of the entry that led to this one, the task or cron job, or removed ' + 'KIND/NAME.'
+          'What caused this entry: the index or transaction ID of another entry, a task or cron job, or a removed ' +
+          'KIND/NAME.'
       }),
     reason: z.string(),
     outcome: z
@@ -75,7 +76,7 @@ const typeList = z
   .max(4_096)
   .refine(
     text => text.split(',').every(type => eventType.safeParse(type).success),
-    'expected types of entries, separated by commas'
+    'expected entry types, separated by commas'
   )
 
 const logPage = list('LogRowList', logRow).extend({
@@ -213,7 +214,7 @@ export const routes = {
       object: z.string().max(256).optional().meta({ description: 'A name or an ID; for a resource also KIND/NAME.' }),
       event: eventType.or(z.literal('*')).optional().meta({ description: 'Only events of this type, or * for all.' }),
       preview: z.enum(['true', 'false']).optional().meta({ description: 'Return `preview`, and a null `payload`.' }),
-      ids: z.string().max(4_096).optional().meta({ description: '`page.ids` of the page before.' }),
+      ids: z.string().max(4_096).optional().meta({ description: '`page.ids` of the previous page.' }),
       from: queryNumber(1, Number.MAX_SAFE_INTEGER).optional().meta({ description: 'The lowest index.' }),
       through: queryNumber(1, Number.MAX_SAFE_INTEGER).optional().meta({ description: 'The highest index.' }),
       limit: queryNumber(1, 1_000).optional().meta({ description: 'Maximum number of entries, 100 by default.' })

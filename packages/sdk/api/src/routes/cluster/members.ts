@@ -16,7 +16,7 @@ import {
 } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
-const FORCE = 'Also while the member has data, such as guests.'
+const FORCE = 'Proceed even if the member has data, such as guests.'
 export const condition = z.enum(['self', 'alive', 'suspect', 'unreachable', 'unknown'])
 
 const member = z
@@ -25,7 +25,9 @@ const member = z
     name: z.string(),
     addresses: z.array(z.string()),
     version: z.string(),
-    role: z.string().meta({ description: 'The label that it got when it joined. It starts no role.' }),
+    role: z
+      .string()
+      .meta({ description: 'The label that it was given when it joined. The label does not start a role.' }),
     roles: z
       .array(z.string())
       .optional()
@@ -73,8 +75,8 @@ const memberShown = member
     facts: hostFacts.nullable().meta({
       description: 'Facts about its host; null if unknown.'
     }),
-    observed: z.array(seen).default([]).meta({ description: 'Observations of resources by its roles.' }),
-    data: z.array(z.string()).optional().meta({ description: 'What it has the data of, such as vm/db.' })
+    observed: z.array(seen).default([]).meta({ description: 'What its roles report about resources.' }),
+    data: z.array(z.string()).optional().meta({ description: 'The resources whose data it stores, such as vm/db.' })
   })
   .meta({ id: 'MemberShown' })
 export type MemberShown = z.output<typeof memberShown>

@@ -8,7 +8,7 @@ const changes = z
     topics: z.array(z.string()).meta({
       description:
         'What has changed since the previous event: log, status, members, join-requests, roles, problems, ' +
-        'resources/KIND, and of the facts that this node stores facts/hosts and facts/TOPIC.'
+        'resources/KIND, and, for facts that this node stores, facts/hosts and facts/TOPIC.'
     }),
     meta
   })
@@ -17,7 +17,9 @@ export type Changes = z.output<typeof changes>
 
 export const routes = {
   'change-follow': {
-    about: 'Stream what to read again. An event comes at once, after changes, and at least every five seconds.',
+    about:
+      'Stream the names of data that has changed. An event is sent immediately, after changes, and at least every ' +
+      'five seconds.',
     method: 'GET',
     path: '/v1/changes',
     permission: 'viewer',

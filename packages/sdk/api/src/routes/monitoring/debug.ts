@@ -22,12 +22,12 @@ const debugChange = z.strictObject({
     .min(0)
     .max(FOR_MS_MAX)
     .default(0)
-    .meta({ description: 'When the change ends by itself; with 0 it lasts until the agent stops.' }),
+    .meta({ description: 'When the change expires; with 0 it lasts until the agent stops.' }),
   reason: reason.optional()
 })
 export type DebugChange = z.output<typeof debugChange>
 
-const until = time.nullable().meta({ description: 'When it ends by itself; null if it does not.' })
+const until = time.nullable().meta({ description: 'When the change expires; null if it does not.' })
 
 const debugSettings = z
   .object({
@@ -94,7 +94,7 @@ const debugReport = z
     status,
     state: debugState,
     peers: z.array(z.object({ id: nodeId, connected: z.boolean(), rttMs: milliseconds.nullable() })),
-    metrics: z.string().meta({ description: 'Those of the agent, without those of roles and problems.' }),
+    metrics: z.string().meta({ description: "The agent's metrics, excluding those of roles and problems." }),
     log: z.array(z.record(z.string(), z.json())).nullable().meta({
       description: "The end of the agent's log, with known messages and fields only; null if it cannot read its log."
     })
@@ -123,7 +123,9 @@ export const routes = {
   },
 
   'debug-set': {
-    about: 'Change the log level of an agent, or switch its trace on or off, until it stops at the latest.',
+    about:
+      'Change the log level of an agent, or switch its trace on or off. The change ends at the latest when the agent ' +
+      'stops.',
     method: 'POST',
     path: '/v1/debug/settings',
     permission: 'admin',

@@ -14,7 +14,7 @@ const capacity = z.object({ usedBytes: z.number().min(0), totalBytes: z.number()
 
 /** One measurement of a node's load. An agent also uses this schema to validate the samples of other agents. */
 export const usageSample = z.object({
-  at: z.iso.datetime().meta({ description: 'When its ten seconds began.' }),
+  at: z.iso.datetime().meta({ description: 'Start of the ten-second interval.' }),
   cpuPercent: z.number().min(0).max(100).nullable().meta({ description: '100 means that all CPUs are busy.' }),
   memory: capacity.meta({ description: 'Caches that the kernel can drop do not count as used.' }),
   disk: capacity.nullable().meta({ description: 'The file system of the data directory.' })
@@ -28,7 +28,7 @@ const serviceTargetsQuery = z.strictObject({
 const nodeUsage = z
   .object({
     node: z.string(),
-    samples: z.array(usageSample).meta({ description: 'The oldest first. They begin anew when the agent starts.' }),
+    samples: z.array(usageSample).meta({ description: 'Oldest first. The samples are reset when the agent starts.' }),
     problem: z.string().optional().meta({ description: 'Why the node did not answer.' })
   })
   .meta({ id: 'NodeUsage' })
@@ -44,7 +44,7 @@ const serviceInstance = z
     port: count,
     protocol: z.enum(['tcp', 'udp']),
     tags: z.array(z.string()),
-    instance: z.string().optional().meta({ description: 'The ID of its guest, or that of its registration.' }),
+    instance: z.string().optional().meta({ description: 'The ID of its guest, or of its registration.' }),
     registered: z.boolean().optional().meta({ description: 'True if it comes from service register; since 0.1.7.' }),
     standby: z.boolean().meta({ description: 'Whether it gets traffic only while no other instance can.' }),
     health: z.enum(['unknown', 'passing', 'failing']),
@@ -87,7 +87,7 @@ export const routes = {
   },
 
   'usage-list': {
-    about: 'Show the present CPU, memory and disk of up to 100 nodes, or the last hour of one node.',
+    about: 'Show the current CPU, memory and disk usage of up to 100 nodes, or the last hour of one node.',
     method: 'GET',
     path: '/v1/usage',
     permission: 'viewer',

@@ -17,7 +17,7 @@ const step = z.object({
     .array(z.string())
     .readonly()
     .optional()
-    .meta({ description: 'Its words, beginning with the program. A word in capitals stands for a value.' }),
+    .meta({ description: "The command's words, starting with the program. A word in capitals is a placeholder." }),
   needs: z
     .enum(['operator', 'admin', 'root'])
     .optional()
@@ -27,7 +27,9 @@ const step = z.object({
 export const clusterProblem = z
   .object({
     role: z.string().meta({ description: 'The role that reports it; empty if an agent has found it.' }),
-    type: z.string().meta({ description: 'With role and object it identifies the problem, such as no-instance.' }),
+    type: z
+      .string()
+      .meta({ description: 'Identifies the problem together with role and object, such as no-instance.' }),
     object: z.string().meta({ description: 'What it is about, such as route/shop.' }),
     severity,
     cause: z.string(),
@@ -36,33 +38,44 @@ export const clusterProblem = z
     impact: z
       .enum(['outage', 'aside'])
       .optional()
-      .meta({ description: 'outage: its node or role does not work. aside: it is never why something else fails.' }),
-    hidesOthers: z.boolean().optional().meta({ description: 'Other problems of its object may be unlisted.' }),
+      .meta({ description: 'outage: its node or role does not work. aside: it never causes another failure.' }),
+    hidesOthers: z
+      .boolean()
+      .optional()
+      .meta({ description: 'The object may have other problems that are not listed.' }),
     since: time,
     nodes: z
       .array(z.string())
       .meta({ description: 'Nodes that report it, at most 16; none if it follows from the log.' }),
     nodeCount: count,
     dependsOn: z.array(z.string()).optional().meta({ description: 'Objects whose problems would explain this one.' }),
-    causedBy: identity.optional().meta({ description: 'The listed problem from which this one follows.' }),
+    causedBy: identity.optional().meta({ description: 'The listed problem that causes this one.' }),
     isCauseInferred: z
       .boolean()
       .optional()
-      .meta({ description: 'causedBy follows from what the object needs, not from dependsOn. It spreads no mute.' }),
-    adminOnly: z.boolean().optional().meta({ description: 'It is about security or backups: only admins mute it.' }),
+      .meta({
+        description:
+          "causedBy is derived from the object's dependencies, not from dependsOn. Mutes do not propagate through it."
+      }),
+    adminOnly: z
+      .boolean()
+      .optional()
+      .meta({ description: 'The problem concerns security or backups, so only admins can mute it.' }),
     muted: z
       .object({ severity, until: time, reason: z.string(), by: z.enum(['order', 'cause', 'drain']) })
       .optional()
       .meta({
         description:
-          'A muted problem sends no notices. Its severity is info, and this has the real one; but what ' +
-          'follows from the absence of a drained node stays critical if it is.'
+          'A muted problem sends no notices. Its severity is info, and this field holds the real severity. Critical ' +
+          'problems caused by the absence of a drained node stay critical.'
       })
   })
   .meta({ id: 'ClusterProblem' })
 export type ClusterProblem = z.output<typeof clusterProblem>
 
-const complete = z.boolean().meta({ description: "False if no voter answered, so that other nodes' are missing." })
+const complete = z
+  .boolean()
+  .meta({ description: 'False if no voter answered, so the problems of other nodes are missing.' })
 const problemList = list('ProblemList', clusterProblem).extend({
   complete,
   apps: z
@@ -78,7 +91,7 @@ export type ProblemGroup = z.output<typeof problemGroup>
 export const endedProblem = clusterProblem
   .pick({ role: true, type: true, object: true, severity: true, cause: true, since: true, nodes: true })
   .extend({ endedAt: time })
-  .meta({ id: 'EndedProblem', description: 'Severity and cause are those at its worst.' })
+  .meta({ id: 'EndedProblem', description: 'Severity and cause are taken from when the problem was worst.' })
 export type EndedProblem = z.output<typeof endedProblem>
 
 const endedProblemList = list('EndedProblemList', endedProblem).extend({ complete })
@@ -110,7 +123,7 @@ export const routes = {
   },
 
   'problem-mute': {
-    about: 'Mute a listed problem for a time. One of security or backups needs an admin.',
+    about: 'Mute a listed problem temporarily. Security and backup problems require an admin.',
     method: 'POST',
     path: '/v1/problems/mute',
     permission: 'operator',
@@ -123,7 +136,7 @@ export const routes = {
   },
 
   'problem-unmute': {
-    about: 'Let a muted problem count again.',
+    about: 'Unmute a problem.',
     method: 'POST',
     path: '/v1/problems/unmute',
     permission: 'operator',
@@ -142,7 +155,7 @@ export const routes = {
       since: z.iso
         .datetime({ offset: true })
         .optional()
-        .meta({ description: 'Only those that ended after it. RFC 3339.' })
+        .meta({ description: 'Only problems that ended after this time (RFC 3339).' })
     }),
     response: endedProblemList,
     errors: []

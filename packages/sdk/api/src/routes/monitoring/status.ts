@@ -22,7 +22,7 @@ const agentFacts = z
     diskNotes: z
       .array(z.string())
       .meta({ description: 'Problems of the data directory, such as repaired damage or a full disk.' }),
-    diskFull: z.string().optional().meta({ description: 'The one of these notes which says that the disk is full.' }),
+    diskFull: z.string().optional().meta({ description: 'The note that reports a full disk.' }),
     clockStep: z
       .object({
         at: time,
@@ -122,7 +122,7 @@ export const status = z
     neededReleases: z
       .array(z.object({ version: z.string(), feature: z.string(), index }))
       .optional()
-      .meta({ description: 'Releases that every node needs, since entry `index` uses a feature of them.' }),
+      .meta({ description: 'Releases that every node must run, because entry `index` uses one of their features.' }),
     sessions: count,
     repair: z
       .object({ index, term })

@@ -11,7 +11,7 @@ const story = z
       .array(
         z.object({
           text: z.string().meta({ description: 'One sentence for people. Its wording may change.' }),
-          index: index.meta({ description: 'The entry of the log that it tells of.' }),
+          index: index.meta({ description: 'The log entry that it describes.' }),
           at: time
         })
       )
@@ -27,13 +27,13 @@ export type Story = z.output<typeof story>
 const cause = clusterProblem
   .pick({ object: true, severity: true, cause: true, remedy: true, steps: true })
   .extend({
-    type: z.string().meta({ description: 'That of a problem; or missing, halted or silent for a state that is none.' }),
+    type: z
+      .string()
+      .meta({ description: 'The problem type; or missing, halted or silent for a state that is not a problem.' }),
     since: time.optional(),
     nodes: clusterProblem.shape.nodes.optional(),
     nodeCount: clusterProblem.shape.nodeCount.optional(),
-    path: z
-      .array(z.string())
-      .meta({ description: 'The dependencies that lead to it, from the object of the question.' })
+    path: z.array(z.string()).meta({ description: 'The chain of dependencies from the queried object to this cause.' })
   })
   .meta({ id: 'Cause' })
 export type Cause = z.output<typeof cause>
@@ -46,21 +46,23 @@ const explanation = z
     causes: z
       .array(cause)
       .optional()
-      .meta({ description: 'What is wrong now with it and with what it depends on, the deepest cause first.' }),
+      .meta({ description: 'Current problems of the object and its dependencies, root cause first.' }),
     leads: z.array(story).optional().meta({ description: 'Changes of its dependencies just before the first cause.' }),
     ended: z
       .array(endedProblem)
       .optional()
-      .meta({ description: 'The last five problems of it and of its dependencies that have ended within a day.' }),
+      .meta({
+        description: 'The last five problems of the object and its dependencies that ended within the last day.'
+      }),
     stories: z.array(story).meta({ description: 'Its latest changes, the newest first, and then its creation.' }),
-    notes: z.array(z.string()).meta({ description: 'Sentences about what is missing.' })
+    notes: z.array(z.string()).meta({ description: 'Notes about missing information.' })
   })
   .meta({ id: 'Explanation' })
 export type Explanation = z.output<typeof explanation>
 
 export const routes = {
   why: {
-    about: 'Tell what is wrong with each object of a name, and how it came to its state, even if it was removed.',
+    about: 'Explain what is wrong with each object of that name and how it reached its state, even if it was removed.',
     method: 'GET',
     path: '/v1/why',
     permission: 'viewer',

@@ -17,8 +17,8 @@ const declaredType = z
     needs: z.enum(EVENT_AUTHORS).nullable().meta({
       description: 'Who may append it besides its owner; null for every node and operator.'
     }),
-    restrictedIndex: index.nullable().meta({ description: 'The entry after which authors were checked.' }),
-    schema: z.record(z.string(), jsonValue).meta({ description: 'Of its payload, in a subset of JSON Schema.' }),
+    restrictedIndex: index.nullable().meta({ description: 'The entry after which the authors of events are checked.' }),
+    schema: z.record(z.string(), jsonValue).meta({ description: 'Schema of its payload, in a subset of JSON Schema.' }),
     producers: strings.meta({ description: 'Enabled roles that list it among the events that they append.' }),
     consumers: strings.meta({ description: 'Enabled roles that consume it.' }),
     declaredIndex: index
@@ -28,7 +28,7 @@ export type DeclaredEventType = z.output<typeof declaredType>
 
 export const routes = {
   'event-type-list': {
-    about: 'List the declared types of events.',
+    about: 'List the declared event types.',
     method: 'GET',
     path: '/v1/event-types',
     permission: 'viewer',
@@ -37,7 +37,7 @@ export const routes = {
   },
 
   'event-type-show': {
-    about: 'Show a declared type of events. Write a slash in its name as %2F.',
+    about: 'Show a declared event type. Write a slash in its name as %2F.',
     method: 'GET',
     path: '/v1/event-types/{type}',
     permission: 'viewer',
@@ -47,7 +47,7 @@ export const routes = {
   },
 
   'event-type-remove': {
-    about: 'Remove a declaration that no enabled role has. Events of that type are no longer checked.',
+    about: 'Remove a declaration that no enabled role declares. Events of that type are no longer checked.',
     method: 'DELETE',
     path: '/v1/event-types/{type}',
     permission: 'admin',

@@ -34,7 +34,7 @@ const secretWritten = written
     secret: z.object({ name: z.string(), version: z.int().min(0) }),
     recoveryKey,
     isNewKey: z.boolean().optional().meta({
-      description: 'At the first use of a key: false if it is that of secret-found, which is not shown again.'
+      description: 'On the first use of a key: false if the key came from secret-found, and is not shown again.'
     })
   })
   .meta({ id: 'SecretWritten' })
@@ -121,8 +121,8 @@ export const routes = {
         .optional()
         .meta({
           description:
-            'The new key, which the caller has made and kept. Only with it does an interrupted ' +
-            'rotation finish by itself.'
+            'The new key, generated and saved by the caller. An interrupted rotation finishes automatically only if ' +
+            'this is given.'
         }),
       reason: reason.optional()
     }),
@@ -131,7 +131,7 @@ export const routes = {
   },
 
   'secret-found': {
-    about: 'Make the first key of a new cluster. Only the first response contains the recovery key.',
+    about: 'Create the first key of a new cluster. Only the first response contains the recovery key.',
     method: 'POST',
     path: '/v1/secret-keys/found',
     permission: 'admin',

@@ -11,7 +11,7 @@ const laggingNode = z
     cause: z.enum(['silent', 'log', 'services', 'starting', 'working', 'failing']).meta({
       description:
         'The agent does not answer, or lacks entries of the log or services of other nodes. Or the role ' +
-        'does not run yet, is still at work, or fails.'
+        'does not run yet, is still working, or fails.'
     })
   })
   .meta({ id: 'LaggingNode' })
@@ -19,8 +19,7 @@ export type LaggingNode = z.output<typeof laggingNode>
 
 export const routes = {
   'convergence-wait': {
-    about:
-      'Wait until nodes and roles have followed recent changes, for at most ten seconds. List those that have not.',
+    about: 'Wait until nodes and roles have applied recent changes, for at most ten seconds. List those that have not.',
     method: 'GET',
     path: '/v1/convergence',
     permission: 'viewer',
@@ -28,7 +27,10 @@ export const routes = {
     query: z.strictObject({
       sinceMs: queryNumber(0, Number.MAX_SAFE_INTEGER)
         .default(0)
-        .meta({ description: 'How long ago the first change was sent. Roles that got nothing since are not awaited.' })
+        .meta({
+          description:
+            'How long ago the first change was sent. Roles that have received no change since then are not waited for.'
+        })
     }),
     response: list('LaggingNodeList', laggingNode),
     errors: LEADER_ERRORS

@@ -148,7 +148,7 @@ export const routes = {
   },
 
   'cron-pause': {
-    about: 'Pause or resume a job. Runs that are missed meanwhile are not made up for.',
+    about: 'Pause or resume a job. Runs missed while it is paused are skipped.',
     method: 'POST',
     path: '/v1/cron/{name}/pause',
     permission: 'operator',

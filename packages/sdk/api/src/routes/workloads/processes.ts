@@ -163,7 +163,9 @@ export const routes = {
   },
 
   'process-update': {
-    about: 'Give a process the current template of its role, and restart it if it runs. A current one is left alone.',
+    about:
+      'Give a process the current template of its role, and restart it if it runs. An up-to-date process is not ' +
+      'changed.',
     method: 'POST',
     path: '/v1/processes/{name}/update',
     permission: 'operator',
@@ -189,7 +191,8 @@ export const routes = {
   },
 
   'process-lines': {
-    about: 'Show the latest output of a process. A node that does not vote needs a token for that of another node.',
+    about:
+      'Show the latest output of a process. A node that does not vote needs a token to read output from another node.',
     method: 'GET',
     path: '/v1/processes/{name}/lines',
     permission: 'viewer',

@@ -42,8 +42,14 @@ const roleAnswer = z
     losses: z
       .array(z.string())
       .optional()
-      .meta({ description: 'What a dry run has found that the request takes away. Each text completes "this ...".' }),
-    fromLog: z.boolean().optional().meta({ description: 'True if no holder has answered: this is what the log says.' }),
+      .meta({
+        description:
+          'What the request would remove or interrupt, as found by a dry run. Each text completes "this ...".'
+      }),
+    fromLog: z
+      .boolean()
+      .optional()
+      .meta({ description: 'True if no holder has answered: the data comes from the log.' }),
     answers: z.array(roleAnswerRow).optional().meta({ description: 'The answers of all holders, with `on=all`.' })
   })
   .meta({ id: 'RoleAnswer' })
@@ -51,7 +57,7 @@ export type RoleAnswer = z.output<typeof roleAnswer>
 
 export const routes = {
   'role-look': {
-    about: 'Send a read-only query to a role; with Accept: application/x-ndjson, get a streamed answer as it comes.',
+    about: 'Send a read-only query to a role; with Accept: application/x-ndjson, get a streamed answer as it arrives.',
     method: 'GET',
     path: '/v1/roles/{name}/asks/{ask}',
     permission: 'viewer',
@@ -67,7 +73,7 @@ export const routes = {
   },
 
   'role-ask': {
-    about: 'Send a request to a role. The answer is that of a query.',
+    about: 'Send a request to a role. The response has the same format as for a query.',
     method: 'POST',
     path: '/v1/roles/{name}/asks/{ask}',
     permission: 'operator',

@@ -10,7 +10,7 @@ const codeReceived = z
   .object({
     sha256: z.string(),
     bytes: count,
-    received: count.meta({ description: 'Bytes that this agent has.' })
+    received: count.meta({ description: 'Number of bytes that this agent has received.' })
   })
   .meta({ id: 'RoleCodeReceived' })
 

@@ -19,26 +19,28 @@ const consumerBacklog = z
   .object({
     consumer: z.string(),
     node: z.string().nullable().meta({ description: 'Null in a role with one holder.' }),
-    unread: eventSpan.nullable().meta({ description: 'Only with `unread`: the events that it has yet to read.' }),
+    unread: eventSpan.nullable().meta({ description: 'Only with `unread`: the events that it has not read yet.' }),
     skipped: eventSpan.nullable().meta({ description: 'The events between its position and its first successor.' }),
-    isUnknown: z.boolean().meta({ description: 'It was replaced, and its node has not said how far it had come.' }),
-    successors: z.array(z.string()).meta({ description: 'The consumers that have worked in its place.' }),
-    changedIndex: entry.nullable().meta({ description: 'When it was removed or replaced; null if it works.' }),
+    isUnknown: z
+      .boolean()
+      .meta({ description: 'The consumer was replaced, and its node has not reported its last position.' }),
+    successors: z.array(z.string()).meta({ description: 'The consumers that replaced it.' }),
+    changedIndex: entry.nullable().meta({ description: 'When it was removed or replaced; null if it is active.' }),
     wait: z
       .object({ reason: z.string(), offer: entry.nullable(), unreadFrom: entry.nullable() })
       .nullable()
       .meta({
         description:
           'Set while it waits for an admin. Seek to `offer`, or to `next` if that is null. A seek to `unreadFrom` ' +
-          'first applies the events that it had left.'
+          'first applies its unread events.'
       })
   })
   .meta({ id: 'ConsumerBacklog' })
 export type ConsumerBacklog = z.output<typeof consumerBacklog>
 
 const replay = z.object({
-  storedThrough: entry.meta({ description: 'The store has the work for the events up to this entry.' }),
-  position: z.string().meta({ description: 'The position that the store must get for the replay.' }),
+  storedThrough: entry.meta({ description: 'The store contains the results of the events up to this entry.' }),
+  position: z.string().meta({ description: 'The position that the store must be set to for the replay.' }),
   dialect: z.enum(['postgres', 'sqlite']).optional(),
   sql: z.string().optional().meta({ description: "For the SDK's stores: moves the position, or fails." })
 })
@@ -46,20 +48,20 @@ const replay = z.object({
 const consumerMoved = written
   .extend({
     from: entry.nullable().meta({
-      description: 'The entry at which it was told to go on; null for `stored`, and if it waits again later.'
+      description: 'The entry at which it was told to resume; null for `stored`, and if it waits again later.'
     }),
     nodes: z.array(
       z.object({
         node: z.string(),
         from: entry.nullable().meta({
           description:
-            'The entry at which it went on, which is later if its store is ahead; null if it has not gone on.'
+            'The entry at which it resumed, which is later if its store is ahead; null if it has not resumed.'
         }),
         followedUpThrough: entry.optional().meta({
           description: 'After a move backwards: events up to this entry get no follow-ups again. Since 0.1.7.'
         }),
         replay: replay.optional().meta({ description: 'Set if its store has refused to go back. Since 0.1.8.' }),
-        problem: z.string().meta({ description: 'Why it has not gone on; otherwise empty.' }),
+        problem: z.string().meta({ description: 'Why it has not resumed; otherwise empty.' }),
         remedy: z.string().meta({ description: 'What to do about that; empty if nothing needs to be done.' })
       })
     )
@@ -68,7 +70,7 @@ const consumerMoved = written
 
 export const routes = {
   'role-backlogs': {
-    about: 'List what the consumers of a role have left unread, also those that an update has removed.',
+    about: "List the unread events of a role's consumers, including consumers that an update has removed.",
     method: 'GET',
     path: '/v1/roles/{name}/backlogs',
     permission: 'viewer',
@@ -77,14 +79,14 @@ export const routes = {
       unread: z
         .enum(['true', 'false'])
         .optional()
-        .meta({ description: 'Also count the unread events of the consumers that work.' })
+        .meta({ description: 'Also count the unread events of active consumers.' })
     }),
     response: list('ConsumerBacklogList', consumerBacklog),
     errors: ['HIVE_NOT_FOUND']
   },
 
   'role-seek': {
-    about: 'Move a consumer of a role in the log, and wait until the holders have followed.',
+    about: 'Move a consumer of a role in the log, and wait until the holders have applied the move.',
     method: 'POST',
     path: '/v1/roles/{name}/seek',
     permission: 'admin',
@@ -93,7 +95,7 @@ export const routes = {
       consumer: roleName,
       to: z.union([z.enum(['next', 'oldest', 'end', 'stored']), entry]).meta({
         description:
-          'The first entry to deliver. `next` skips what holds the consumer up, and `stored` goes on at ' +
+          'The first entry to deliver. `next` skips the entry that blocks the consumer, and `stored` continues from ' +
           'the position in its store.'
       }),
       node: z.string().min(1).max(128).optional().meta({ description: 'Name or ID of one holder; by default all.' }),

@@ -6,7 +6,7 @@ import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 import { byRole, roleName } from './roles.ts'
 
 const member = z.string().min(1).max(128)
-const holder = member.optional().meta({ description: 'Name or ID of a holder. It is needed if the role has several.' })
+const holder = member.optional().meta({ description: 'Name or ID of a holder. Required if the role has several.' })
 
 const roleOnNode = {
   role: z.object({ name: roleName, revision: z.int().min(1) }),

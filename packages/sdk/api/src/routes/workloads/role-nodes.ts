@@ -90,17 +90,20 @@ const roleCommands = z
               pairs: z
                 .boolean()
                 .optional()
-                .meta({ description: 'An object of texts, which can be given as KEY=VALUE.' }),
+                .meta({ description: 'An object of strings, which can be given as KEY=VALUE.' }),
               numbers: z
                 .boolean()
                 .optional()
                 .meta({ description: 'A list of numbers, which can be given with commas.' }),
               split: z.boolean().optional().meta({ description: 'False for a list that is not split at commas.' }),
-              join: z.string().optional().meta({ description: 'What joins the values of a text that may be repeated.' })
+              join: z
+                .string()
+                .optional()
+                .meta({ description: 'The separator that joins the values of a repeatable text option.' })
             })
           )
           .meta({ description: 'Options and arguments: the fields of its input.' }),
-        arguments: strings.meta({ description: 'Fields that are given without their names, in this order.' }),
+        arguments: strings.meta({ description: 'Fields that are given as positional arguments, in this order.' }),
         columns: strings.meta({ description: 'Fields of the answer for a table; empty for JSON.' }),
         problems: z.string().optional().meta({ description: 'Field of the answer with a list of what was refused.' }),
         format: z
@@ -109,32 +112,40 @@ const roleCommands = z
           .meta({ description: 'How an answer without columns is shown.' }),
         notes: z.string().optional().meta({ description: 'Field of the answer with sentences to print below it.' }),
         confirm: z.string().optional().meta({ description: 'What it destroys; on a terminal the command asks first.' }),
-        dryRun: z.boolean().optional().meta({ description: 'Whether its request can be tried without an effect.' }),
+        dryRun: z.boolean().optional().meta({ description: 'Whether its request supports a dry run.' }),
         announces: z
           .boolean()
           .optional()
-          .meta({ description: 'Whether it is tried first, to tell what it takes away.' }),
+          .meta({
+            description: 'Whether a dry run is made first, to show what the request would remove or interrupt.'
+          }),
         fromLog: z.boolean().optional().meta({ description: 'Whether it works while no holder answers.' }),
         readsNode: z
           .boolean()
           .optional()
-          .meta({ description: 'Whether it reads the node that answers, so that other nodes must name a holder.' }),
+          .meta({
+            description: 'Whether it reads the state of the answering node, so that other nodes must specify a holder.'
+          }),
         writesNode: z
           .boolean()
           .optional()
-          .meta({ description: 'Whether it changes the node that is asked, so that no other agent may stand in.' }),
+          .meta({ description: 'Whether it changes the queried node, so that no other agent may answer instead.' }),
         next: z.object({ role: roleName, ask: z.string(), reads: z.boolean() }).optional().meta({
           description: 'Request to another role, whose input is the answer. Its field `on` names the node to ask.'
         }),
         terminal: z.object({ input: z.string() }).optional().meta({
-          description: 'The answer is a terminal: request for what the user types.'
+          description: "The answer is a terminal session: the request that carries the user's input."
         }),
-        pipe: z.object({ input: z.string(), tunnel: z.boolean().optional() }).optional().meta({
-          description:
-            'The answer is a program: request for its stdin, and whether the role can offer a tunnel instead.'
-        }),
+        pipe: z
+          .object({ input: z.string(), tunnel: z.boolean().optional() })
+          .optional()
+          .meta({
+            description:
+              'The answer is a running program: the request that carries its stdin, and whether the role can offer a ' +
+              'tunnel instead.'
+          }),
         explain: z.object({ role: roleName, ask: z.string() }).optional().meta({
-          description: 'Query whose lines say why it has failed. Its input is the field `explain` of a streamed value.'
+          description: 'Query whose output explains a failure. Its input is the field `explain` of a streamed value.'
         })
       })
     ),
@@ -163,7 +174,9 @@ export const routes = {
         .min(1)
         .max(10_000)
         .optional()
-        .meta({ description: 'Add so many of the latest messages of each member, and former holders that have some.' }),
+        .meta({
+          description: 'Include this many recent messages from each member, and from former holders that have messages.'
+        }),
       since: time.optional().meta({ description: 'Only messages from this time on, by the clock of their member.' })
     }),
     response: list('RoleNodeList', roleNode),

@@ -40,8 +40,8 @@ const roleBody = z.strictObject({
     .default('')
     .meta({
       description:
-        'Use members with these tags, also those that join or get them later. With `members`, use those of ' +
-        'them that have the tags now.'
+        'Use members with these tags, including those that join or are tagged later. With `members`, use only the ' +
+        'listed members that have the tags now.'
     }),
   config: settings.default({}),
   user: named(NAMES.account).optional().meta({
@@ -71,11 +71,11 @@ const roleConsumer = z
     position: z
       .string()
       .nullable()
-      .meta({ description: 'Of the last event that it has applied; null before the first.' }),
+      .meta({ description: 'Position of the last event that it has applied; null before the first.' }),
     index: count.nullable().meta({ description: 'The last entry that it has applied or passed; null while unknown.' }),
-    lag: count.nullable().meta({ description: 'Entries of any type that its node has after `index`.' }),
-    entry: count.nullable().meta({ description: 'The index of the entry that holds it up, if that is known.' }),
-    error: z.string().meta({ description: 'What holds it up; empty if nothing does.' })
+    lag: count.nullable().meta({ description: 'Number of entries of any type on its node after `index`.' }),
+    entry: count.nullable().meta({ description: 'The index of the entry that blocks it, if that is known.' }),
+    error: z.string().meta({ description: 'What blocks it; empty if nothing does.' })
   })
   .meta({ id: 'RoleConsumer' })
 export type RoleConsumer = z.output<typeof roleConsumer>
@@ -84,7 +84,7 @@ export const roleHere = z
   .object({
     state: z.enum(['starting', 'working', 'ready', 'failing', 'waiting', 'suspended', 'stopping', 'refused']),
     pid: z.int().nullable(),
-    asleep: z.boolean().optional().meta({ description: 'It has nothing to do, and has no process until it has.' }),
+    asleep: z.boolean().optional().meta({ description: 'The role is idle, and has no process until there is work.' }),
     fence: index.nullable(),
     crashes: count.meta({ description: 'Consecutive exits of its process within a minute of their start.' }),
     lastEnd: z.string(),
@@ -93,9 +93,9 @@ export const roleHere = z
     }),
     reconciledIndex: index.meta({ description: 'Applied index of the last state that the role has reconciled.' }),
     reconcilingMs: milliseconds.default(0).meta({
-      description: 'How long the role has been working on the present state; 0 if it has finished.'
+      description: 'How long the role has been working on the current state; 0 if it has finished.'
     }),
-    stalled: z.boolean().optional().meta({ description: 'Its work on the present state makes no progress.' }),
+    stalled: z.boolean().optional().meta({ description: 'The role is making no progress on the current state.' }),
     problem: z.string(),
     report: z.string().meta({ description: 'Status text of the role.' }),
     rssBytes: count,
@@ -134,7 +134,7 @@ const role = z
       description: 'Members that may run it; empty for all, or for those with the tags of `selector`.'
     }),
     selector: z.string().nullable().default(null).meta({
-      description: 'Tags of members that may run it, also of those that join later; null for none.'
+      description: 'Tags of members that may run it, including members that join later; null for none.'
     }),
     user: z.string().nullable().default(null).meta({
       description: 'Account to run as; null for the account of the agent.'
@@ -170,7 +170,7 @@ const role = z
     eventTypes: z
       .array(z.object({ type: z.string(), needs: z.enum(EVENT_AUTHORS).nullable() }))
       .optional()
-      .meta({ description: 'The types of events that it declares. Since 0.1.7.' }),
+      .meta({ description: 'The event types that it declares. Since 0.1.7.' }),
     warnings: strings
       .optional()
       .meta({ description: 'Likely mistakes in its definition; each completes "this role ...". Since 0.1.7.' }),
@@ -209,7 +209,7 @@ const role = z
       .object({ version: z.string(), source, config: settings })
       .nullable()
       .default(null)
-      .meta({ description: 'The version before, if its code is kept.' }),
+      .meta({ description: 'The previous version, if its code is kept.' }),
     changedIndex: index,
     changedAt: time,
     holding: z
@@ -246,7 +246,7 @@ const roleWritten = written
       version: z.string(),
       revision: z.int().min(0),
       selector: z.string().optional().meta({
-        description: 'The selector that it keeps. Absent when it was applied to the present members only.'
+        description: 'The stored selector. Absent if it was applied only to the current members.'
       }),
       config: settings.optional().meta({ description: 'Its settings with their defaults, when they were written.' }),
       actions: strings.optional().meta({ description: 'The actions of the new version. Since 0.1.5.' }),
@@ -298,8 +298,8 @@ export const routes = {
 
   'role-update': {
     about:
-      'Start a rolling update of a role, one holder at a time. It stops at the first failure. Or ' +
-      'change its members.',
+      'Start a rolling update of a role, one holder at a time. It stops at the first failure. Can also change the ' +
+      "role's members.",
     method: 'POST',
     path: '/v1/roles/{name}/update',
     permission: 'admin',
@@ -310,7 +310,7 @@ export const routes = {
       }),
       config: settings.optional().meta({ description: 'New settings. The default is the current ones.' }),
       nodes: roleBody.pick({ members: true, selector: true }).optional().meta({
-        description: 'Other members for the role as it is, at once. Not together with `source` or `config`.'
+        description: 'New members for the role, applied all at once. Cannot be combined with `source` or `config`.'
       }),
       dryRun: dryRun.optional(),
       reason: reason.optional()
