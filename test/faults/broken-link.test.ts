@@ -55,7 +55,7 @@ t.test('a cluster works around broken links, and names them', { skip: networkUna
     )
     t.match(
       (await site.node(on).try('status')).stdout,
-      /tolerates 0 failures.*voters a and c do not reach each other/s,
+      /tolerates 0 failures.*voters a and c cannot reach each other/s,
       on
     )
   }

@@ -102,7 +102,7 @@ t.test('a leader that leaves transfers leadership, stops voting, and exits', asy
   await until('two voters', async () => (await votersSeenBy(others[0] ?? '')).join() === others.join())
   t.equal((await site.node(others[0] ?? '').client.status()).degraded, false)
   await until('the advice for two voters', async () =>
-    /two voters survive no failure/.test((await site.node(others[0] ?? '').try('status')).stdout)
+    /two voters cannot tolerate a failure/.test((await site.node(others[0] ?? '').try('status')).stdout)
   )
 })
 

@@ -103,7 +103,7 @@ t.test('a command says when the socket permits it, and not the token', async t =
     const token = (await site.a.run('access-token create', `${permission}-${node}`, '--permission', permission)).trim()
     return expectOk(await site.node(node).try(words, { env: { HIVEMIND_TOKEN: token } }))
   }
-  const warning = /the token is not what permits this: account:\S+ may open the socket/
+  const warning = /this is allowed regardless of the token, because account:\S+ may open the socket/
   t.match((await withToken('viewer', 'a', 'node', 'tag', 'a', 'rack=1')).stderr, warning)
   t.match((await withToken('viewer', 'b', 'resource', 'create', 'shelf', 'left')).stderr, warning)
   t.equal((await withToken('operator', 'b', 'resource', 'create', 'shelf', 'right')).stderr, '')

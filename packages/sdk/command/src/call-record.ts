@@ -120,8 +120,8 @@ export class CallRecord {
     const { account, node, votes, rank } = this.#socket
     if (rank >= (votes ? RANKS.indexOf('admin') : this.#needed)) return null
     return (
-      `warning: the token is not what permits this: ${account} may open the socket of ${node}. To test a token, ` +
-      'use it over HTTPS: hivemind context add.'
+      `warning: this is allowed regardless of the token, because ${account} may open the socket of ${node}. To test ` +
+      'a token, use it over HTTPS: hivemind context add.'
     )
   }
 

@@ -11,7 +11,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_CLI_ROLE: {
-    about: 'A role that may have the command does not answer.',
+    about: 'A role that may provide the command does not respond.',
     hint: 'Try again in a few seconds. If that does not help: hivemind role doctor ROLE.',
     exit: 3,
     status: 503,
@@ -20,7 +20,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_PACK: {
     about: 'The code of a role cannot be packed.',
-    hint: 'Correct what the message names, and try again.',
+    hint: 'Fix the reported problem, and try again.',
     exit: 2,
     status: 400,
     changed: 'no',
@@ -36,7 +36,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_FILES: {
     about: 'Files that a service mounts cannot be packed.',
-    hint: 'Correct what the message names. Large files belong in the image, and data in a named volume.',
+    hint: 'Fix the reported problem. Large files belong in the image, and data in a named volume.',
     exit: 2,
     status: 400,
     changed: 'no',
@@ -51,18 +51,18 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_CLI_REFUSED: {
-    about: 'The cluster cannot take the application as it is.',
-    hint: 'Correct what the message names; hivemind plan checks it again.',
+    about: 'The cluster cannot run the application as it is defined.',
+    hint: 'Fix the reported problem; hivemind plan checks it again.',
     exit: 6,
     status: 409,
     changed: 'no',
     retry: 'no'
   },
   HIVE_CLI_IMAGE_DISPUTED: {
-    about: 'Two hypervisors that do not vote have made different images of one pull or upload.',
+    about: 'Two non-voting hypervisors produced different images from the same pull or upload.',
     hint:
-      'Try again: a tag may just have moved. If it stays so, they have different processors, or one is damaged or ' +
-      'was broken into. A hypervisor on a voter needs no second opinion.',
+      'Try again: a tag may just have moved. If the error persists, they have different CPU architectures, or one is ' +
+      'damaged or compromised. A hypervisor on a voter is not cross-checked.',
     exit: 6,
     status: 409,
     changed: 'no',
@@ -70,7 +70,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_OPEN_CODE: {
     about: 'Other accounts of this machine can change the code of a role, which would run on your nodes.',
-    hint: 'Run the commands that the message names, or accept it with --ignore-permissions.',
+    hint: 'Run the commands shown in the message, or accept it with --ignore-permissions.',
     exit: 2,
     status: 400,
     changed: 'no',
@@ -78,7 +78,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_TAKEN: {
     about: 'The data directory, or the file to write, is already in use.',
-    hint: 'Start the existing agent with: hivemind agent start --data-dir DIR; or give it up: hivemind agent reset.',
+    hint: 'Start the existing agent with: hivemind agent start --data-dir DIR; or reset it: hivemind agent reset.',
     exit: 6,
     status: 409,
     changed: 'no',
@@ -94,7 +94,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_IN_USE: {
     about: 'Something that apply --prune would remove is still in use.',
-    hint: 'Do as the message says, or put it back into the file.',
+    hint: 'Follow the advice in the message, or add the object back to the file.',
     exit: 6,
     status: 409,
     changed: 'no',
@@ -109,8 +109,8 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_CLI_PARTLY_APPLIED: {
-    about: 'A configuration was applied in part. The command lists what was done.',
-    hint: 'Correct what the message names, and apply it again: that does the rest.',
+    about: 'A configuration was only partly applied. The command lists what was done.',
+    hint: 'Fix the reported problem, and apply the configuration again to make the remaining changes.',
     exit: 10,
     status: 409,
     changed: 'unknown',
@@ -142,7 +142,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_PROGRAM: {
     about: 'A program that the command needs is not installed.',
-    hint: 'Install the package that the message names.',
+    hint: 'Install the package named in the message.',
     exit: 78,
     status: 500,
     changed: 'no',
@@ -200,7 +200,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_OUTPUT: {
     about: 'The content of a file could not be written to stdout completely.',
-    hint: 'Discard what has arrived. Check the program that reads it, or the free space, and run the command again.',
+    hint: 'Discard the partial output. Check the program that reads it, or the free space, and run the command again.',
     exit: 1,
     status: 500,
     changed: 'no',
@@ -208,7 +208,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_COPY: {
     about: 'A copy into or out of a replica has failed. Each file has either its old content or all of the new one.',
-    hint: 'Correct what the message names, and run the command again. Only complete files have replaced others.',
+    hint: 'Fix the reported problem, and run the command again. Only complete files have replaced others.',
     exit: 1,
     status: 500,
     changed: 'unknown',
@@ -216,7 +216,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_UNPACK: {
     about: 'A file or folder did not arrive completely, or could not be written. No part of it is left.',
-    hint: 'Correct what the message names, and run the command again.',
+    hint: 'Fix the reported problem, and run the command again.',
     exit: 1,
     status: 500,
     changed: 'no',
@@ -255,8 +255,9 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_CLI_SYSTEM: {
-    about: 'The command needs Linux. macOS runs those that go through a context or ssh; on Windows, use WSL.',
-    hint: 'Run it on a Linux machine. To make nodes of such machines from here: hivemind setup root@HOST.',
+    about:
+      'The command needs Linux. macOS supports only commands that go through a context or ssh; on Windows, use WSL.',
+    hint: 'Run it on a Linux machine. To set up Linux machines as nodes from here: hivemind setup root@HOST.',
     exit: 78,
     status: 500,
     changed: 'no',

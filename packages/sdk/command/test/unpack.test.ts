@@ -104,7 +104,7 @@ t.test('an entry outside the root refuses the whole archive', async t => {
     { path: 'in/x', type: 'Link', linkpath: '../x' }
   ]
   for (const entry of entries)
-    await t.rejects(unpackArchive(inPieces(archiveOf({ path: 'in/a' }, entry)), into(folder)), /was not asked for/)
+    await t.rejects(unpackArchive(inPieces(archiveOf({ path: 'in/a' }, entry)), into(folder)), /was not requested/)
   t.strictSame(listing(folder), [])
 })
 

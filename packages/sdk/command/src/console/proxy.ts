@@ -77,9 +77,9 @@ export class ConsoleProxy {
     const { method, url = '', headers } = request
     const [path = ''] = url.split('?', 1)
     response.setHeader('x-content-type-options', 'nosniff')
-    if (!LOOPBACK_HOST.test(headers.host ?? '')) throw forbidden('the host of the request is no loopback address')
+    if (!LOOPBACK_HOST.test(headers.host ?? '')) throw forbidden('the host of the request is not a loopback address')
     if (method === 'GET' && FILE.test(path)) return await this.#upstream.forward(request, response, 'files')
-    if (isFromOtherSite(request)) throw forbidden('a page of another site sent this call')
+    if (isFromOtherSite(request)) throw forbidden('this request came from a page on another site')
     if (method === 'POST' && path === PATHS.login.path) return await this.#signIn(request, response)
     const token = /^Bearer (\S+)$/.exec(headers.authorization ?? '')?.[1] ?? ''
     const session = this.#sessions.find(token)
@@ -90,7 +90,7 @@ export class ConsoleProxy {
     }
     // The agent decides what a viewer may do. But one that was rolled back to 0.1.1 would carry out a write.
     if (method !== 'GET' && !this.#writes)
-      throw forbidden('this console is read-only', 'For one that can change the cluster: hivemind ui --write.')
+      throw forbidden('this console is read-only', 'For a console that can change the cluster: hivemind ui --write.')
     // Only a body with a length is passed on, and a call without its body would mean something else.
     if (headers['transfer-encoding'] !== undefined)
       throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', 'a body needs the header content-length'))
@@ -102,7 +102,7 @@ export class ConsoleProxy {
     const { login, hash } = Object(isSmall ? await json(request).catch(() => null) : null) as Record<string, unknown>
     const isWhole = typeof login === 'string' && typeof hash === 'string' && /^[0-9a-f]{64}$/.test(hash)
     if (!isWhole || !this.#sessions.begin(login, hash))
-      throw unauthenticated('the link was used, or is not that of this console')
+      throw unauthenticated('the link was already used, or belongs to another console')
     // A link that allows writes works only once. It stays in the history of the browser, and after a click it is also
     // in the browser's arguments, which every account can read.
     if (this.#writes) {

@@ -109,7 +109,7 @@ function errorIn(status: number, headers: IncomingHttpHeaders, rights: Rights): 
   return status !== 401
     ? null
     : new HivemindError(
-        errorOf('HIVE_API_FORBIDDEN', 'the token of "hivemind ui" has ended', {
+        errorOf('HIVE_API_FORBIDDEN', 'the token of "hivemind ui" is no longer valid', {
           hint: 'Sign in with: hivemind auth login; then start hivemind ui again.'
         })
       )

@@ -44,7 +44,7 @@ export function findAgent(given: GivenLocation, env: Environment): AgentLocation
   const named = given['data-dir'] ?? (env['HIVEMIND_DATA_DIR']?.replace(/[\r\n]+$/, '') || undefined)
   const dataDir = resolve(named ?? byDefault)
   if (given.addr !== undefined || given['data-dir'] !== undefined) {
-    if (given.context !== undefined) throw usage('--context names another agent than --addr or --data-dir')
+    if (given.context !== undefined) throw usage('--context selects a different agent than --addr or --data-dir')
     return { dataDir, addr: given.addr === undefined ? socketAddr(dataDir) : addrOf(given.addr), from: 'flag' }
   }
   const asked = given.context ?? env['HIVEMIND_CONTEXT']?.trim()

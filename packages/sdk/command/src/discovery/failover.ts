@@ -69,7 +69,7 @@ export const excludedError = ({ name, addr }: NamedContext): HivemindError =>
       'HIVE_API_UNTRUSTED',
       `the node at ${addr} was shut out or removed, so it does not get the token of ${name}`,
       {
-        hint: `Run this on that node, or take a link from a trusted voter: hivemind context add ${name} LINK --replace`
+        hint: `Run this on that node, or get a link from a trusted voter: hivemind context add ${name} LINK --replace`
       }
     )
   )

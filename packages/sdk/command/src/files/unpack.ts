@@ -45,17 +45,17 @@ export interface Unpacked {
 }
 
 const NAME_PROBLEMS: Readonly<Record<string, string>> = {
-  EEXIST: 'this disk takes its name for that of another file',
-  ENOTDIR: 'this disk takes the name of its folder for that of a file',
+  EEXIST: 'its name collides with another file on this file system',
+  ENOTDIR: 'the name of its folder collides with a file on this file system',
   ENAMETOOLONG: 'its name is too long for this disk'
 }
 
 /** @throws {HivemindError} unless the folder of a target exists, and has nothing of that name */
 export function expectFreeTarget(target: string): void {
   if (!isFolder(dirname(target)))
-    throw usageError(`${dirname(target)} is no folder`, 'Create it, or name a folder that exists.')
+    throw usageError(`${dirname(target)} is no folder`, 'Create it, or specify an existing folder.')
   if (lstatSync(target, { throwIfNoEntry: false }) === undefined) return
-  const hint = 'Move it away, or name another folder.'
+  const hint = 'Move it away, or specify another folder.'
   throw new HivemindError(errorOf('HIVE_CLI_TAKEN', `${target} exists already`, { hint }))
 }
 

@@ -189,9 +189,9 @@ function notes(status: Status, meta: Meta, style: Style): Array<readonly [string
   const found: Array<readonly [string, string]> = []
   if (status.degraded) found.push(['degraded', paint(style, 'red', printable(status.degradedReason))])
   if (status.quorum.voters === 2 && status.quorum.reachable === 2)
-    found.push(['quorum', `two voters survive no failure ${arrow} hivemind cp add NODE`])
+    found.push(['quorum', `two voters cannot tolerate a failure ${arrow} hivemind cp add NODE`])
   for (const pair of status.quorum.brokenLinks ?? [])
-    found.push(['quorum', paint(style, 'yellow', printable(`voters ${pair.join(' and ')} do not reach each other`))])
+    found.push(['quorum', paint(style, 'yellow', printable(`voters ${pair.join(' and ')} cannot reach each other`))])
   if (status.quorum.stalled !== undefined)
     found.push(['quorum', paint(style, 'yellow', printable(stalledText(status.quorum.stalled)))])
   if (status.repair !== null)
@@ -212,7 +212,7 @@ function notes(status: Status, meta: Meta, style: Style): Array<readonly [string
   for (const { name, addresses } of status.addressErrors)
     found.push([
       'address',
-      `${printable(name)} is not reached at ${printable(addresses.join(', '))} ${arrow} hivemind doctor`
+      `${printable(name)} is not reachable at ${printable(addresses.join(', '))} ${arrow} hivemind doctor`
     ])
   const { shutOut = [], joinsWaiting } = status
   if (shutOut.length > 0)
@@ -222,7 +222,7 @@ function notes(status: Status, meta: Meta, style: Style): Array<readonly [string
   if (status.unknownEntries > 0)
     found.push([
       'unknown',
-      `${status.unknownEntries} log entries have types of a newer release ${arrow} upgrade this agent`
+      `${status.unknownEntries} log entries have types from a newer release ${arrow} upgrade this agent`
     ])
   if (meta.stale) found.push(['age', paint(style, 'yellow', staleText(meta, formatDuration(meta.ageMs)))])
   return found

@@ -76,7 +76,7 @@ export function assertUnused(dataDir: string): void {
   if (last !== null && GONE.has(last.code)) {
     throw new HivemindError(
       errorOf('HIVE_CLI_TAKEN', `the identity in ${dataDir} cannot be used again: ${last.message}`, {
-        hint: `To make it a new node, which keeps the disks of guests: hivemind agent reset --data-dir ${shellWord(dataDir)}`
+        hint: `To reset it as a new node, keeping guest disks: hivemind agent reset --data-dir ${shellWord(dataDir)}`
       })
     )
   }
@@ -86,7 +86,9 @@ export function assertUnused(dataDir: string): void {
         'HIVE_CLI_TAKEN',
         `${dataDir} already belongs to an agent: it contains ${wasMember(dataDir) ? 'member.json' : 'agent.json'}`,
         {
-          hint: `Start that agent with: hivemind agent start --data-dir ${shellWord(dataDir)}; or give it up: hivemind agent reset`
+          hint:
+            `Start that agent with: hivemind agent start --data-dir ${shellWord(dataDir)}; or reset it: hivemind ` +
+            'agent reset'
         }
       )
     )

@@ -19,7 +19,10 @@ export type WriteContent = (content: Uint8Array | string) => Promise<void>
 export function standardOutput({ io }: Context, form: 'binary' | 'text'): WriteContent {
   const isTerminal = io.stdout.isTTY === true
   if (form === 'binary' && isTerminal)
-    throw usageError('the content is binary, and stdout is a terminal', 'Name a file, or send it into a pipe.')
+    throw usageError(
+      'the content is binary, and stdout is a terminal',
+      'Specify a file, or pipe the output to another program.'
+    )
   io.cleansUp = true // Otherwise a reader that has gone away would end the command with the exit code 0.
   const stream = io.stdout as NodeJS.WritableStream
   return async content =>

@@ -9,7 +9,7 @@ import { type AnswerText, isRow, jsonText, type NodeList } from './answer-text.t
 export const onOption = {
   kind: 'text',
   value: 'NODE',
-  about: 'Ask the role on this node, or on all: each answer then has the name of its node.'
+  about: 'Ask the role on this node, or on all: each answer is then labeled with its node.'
 } as const
 
 /** How the role was asked. */

@@ -97,6 +97,6 @@ const SILENT: ReadonlySet<string> = new Set(['HIVE_TIMEOUT', 'HIVE_BUSY', 'HIVE_
 function withoutAnswer({ io, progress }: Context, role: string, error: unknown): readonly string[] {
   throwIfInterrupted(io.stop, 'Run the command again.')
   if (!(error instanceof HivemindError)) throw error
-  if (SILENT.has(error.code)) progress.hint(`(the role ${role} could not be asked what this takes away)`)
+  if (SILENT.has(error.code)) progress.hint(`(the role ${role} could not be asked about the impact of this change)`)
   return []
 }

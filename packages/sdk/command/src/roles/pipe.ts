@@ -43,7 +43,7 @@ export async function runPipe(
     })
     if (code !== undefined) return code
     throw new HivemindError(
-      errorOf('HIVE_CLI_ROLE', `the connection to ${program.node} ended before the program`, {
+      errorOf('HIVE_CLI_ROLE', `the connection to ${program.node} ended before the program exited`, {
         changed: 'unknown'
       })
     )

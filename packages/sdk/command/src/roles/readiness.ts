@@ -121,7 +121,7 @@ export async function awaitReady(
     if (nodes === null) return EXIT.ok
     const verdict: Readiness =
       role === null || role.revision < revision
-        ? { state: 'starting', isFinal: false, lines: [`the agent does not tell how ${name} is`] }
+        ? { state: 'starting', isFinal: false, lines: [`the agent does not report the state of ${name}`] }
         : (lossOf(role, on) ?? readinessOf(role, nodes))
     const nowMs = performance.now()
     if (verdict.state !== state) [state, sinceMs] = [verdict.state, nowMs]
@@ -129,7 +129,7 @@ export async function awaitReady(
       return report(context, name, verdict, installHints(nodes, unneeded))
     progress.step(`waiting until ${name} is ready`)
     await pause(POLL_MS, stop)
-    throwIfInterrupted(stop, `The role is enabled. See how it is: hivemind role show ${name}`)
+    throwIfInterrupted(stop, `The role is enabled. Check its state: hivemind role show ${name}`)
   }
 }
 

@@ -132,5 +132,5 @@ export async function lastValue(reply: RoleReply, role: string, { output, progre
   throwIfInterrupted(io.stop, AGAIN)
   progress.clear()
   if (last !== null) return last.value
-  throw new HivemindError(errorOf('HIVE_CLI_ROLE', `role ${role} did not say how to go on`))
+  throw new HivemindError(errorOf('HIVE_CLI_ROLE', `role ${role} did not return the next step`))
 }

@@ -55,7 +55,7 @@ export const stoppedUpdateAdvice = (role: string, node: string): string =>
 
 /** A rollback changes the version in the log, but not the files at the path of the role. */
 export const codeNote = ({ version, source }: Role): string =>
-  `The old code is not kept: version ${version} runs whatever is at ${source.at}. If you changed that in place, ` +
+  `The old code is not stored: version ${version} runs whatever is at ${source.at}. If you changed that in place, ` +
   'restore it before you go back.'
 
 /** Null when the agent has no answer now, such as during an election. */
