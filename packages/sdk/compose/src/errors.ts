@@ -4,7 +4,7 @@ import { defineErrors, EXIT } from '@hivemind/base'
 export const errors = defineErrors({
   HIVE_FILE_REFUSED: {
     about: 'A YAML or Compose file cannot be read, or asks for something that hivemind cannot do.',
-    hint: 'Change the lines that the message names; docs/reference/compose.md lists the keys of Compose files.',
+    hint: 'Change the lines listed in the message; docs/reference/compose.md lists the keys of Compose files.',
     exit: EXIT.usage,
     status: 400,
     changed: 'no',

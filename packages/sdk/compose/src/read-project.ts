@@ -140,7 +140,8 @@ function nameOf(
   if (!applicationName.safeParse(name).success) {
     refuse(
       chosen === written && tree ? tree : { file: scope.sources.shown(directory), line: 0 },
-      `"${chosen.slice(0, 80)}" gives no name of 1 to 40 letters, digits and dashes; choose one with --name or "name:"`
+      `"${chosen.slice(0, 80)}" does not yield a name of 1 to 40 letters, digits and dashes; choose one with ` +
+        '--name or "name:"'
     )
   }
   return { name, dockerName, isNamedByFolder: !named }

@@ -125,7 +125,7 @@ t.test('a string value may contain a Markdown fence and no-break spaces', async 
 const REFUSED: ReadonlyArray<readonly [string, Files | string, RegExp]> = [
   ['a folder without a Compose file', { other: '' }, /there is no compose.yaml/],
   ['an empty file', '# nothing', /it is empty/],
-  ['a fence of Markdown', `\`\`\`yaml\n${web('')}\n\`\`\``, /:1: .*fence of Markdown/],
+  ['a fence of Markdown', `\`\`\`yaml\n${web('')}\n\`\`\``, /:1: .*Markdown code fence/],
   ['no-break spaces that indent', 'services:\n\u00a0\u00a0web:\n\u00a0\u00a0\u00a0image: a', /:2: .*no-break space/],
   ['a no-break space after a colon', web('user:\u00a0me'), /:4: .*no-break space/],
   ['a no-break space after a dash', web('ports:\n  -\u00a01:1'), /:5: .*no-break space/],
@@ -146,14 +146,14 @@ const REFUSED: ReadonlyArray<readonly [string, Files | string, RegExp]> = [
     /aliases expand/
   ],
   ['a long text that aliases repeat', `a: &a ${'x'.repeat(99_999)}\nb: [${'*a, '.repeat(99)}]`, /aliases expand/],
-  ['an alias in its own anchor', 'a: &a [*a]', /inside of the value/],
+  ['an alias in its own anchor', 'a: &a [*a]', /inside the value/],
   [
     'exploding variables',
     { 'compose.yaml': web(''), '.env': `A=x\n${numbered(99, () => 'A=$A$A')}` },
     /expand to more/
   ],
-  ['a file that includes itself', 'include: [compose.yaml]', /in a circle/],
-  ['a service that extends itself', web('extends: web'), /in a circle/],
+  ['a file that includes itself', 'include: [compose.yaml]', /in a cycle/],
+  ['a service that extends itself', web('extends: web'), /in a cycle/],
   ['too many services', `services:\n${numbered(257, n => `  s${n}: { image: a }`)}`, /at most 256 services/]
 ]
 for (const [what, files, reason] of REFUSED)

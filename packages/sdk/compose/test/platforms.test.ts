@@ -25,5 +25,5 @@ t.test('platform chooses one of the platforms of a build', async t => {
 
 t.test('a platform that is not listed, or not of Linux, is refused', async t => {
   t.match(refusal(web(`platform: linux/arm64\n${build('linux/amd64')}`)), /one of build.platforms: linux\/amd64$/)
-  t.match(refusal(web('platform: windows/amd64')), /expected a platform of Linux/)
+  t.match(refusal(web('platform: windows/amd64')), /expected a Linux platform/)
 })

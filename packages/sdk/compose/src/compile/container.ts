@@ -45,8 +45,8 @@ function noteSecrets(value: Value): void {
   const name = value.variables.find(variable => /PASS|.PWD|SECRET|TOKEN|KEY|AUTH/i.test(variable))
   if (name === undefined) return
   value.note(
-    `every viewer of the cluster can read this, with the value of ${name}; put that under "environment", ` +
-      `and write $$${name} in a command for a shell`
+    `every viewer of the cluster can read this, including the value of ${name}; put the variable under ` +
+      `"environment", and write $$${name} in a shell command`
   )
 }
 
@@ -65,7 +65,7 @@ function signalOf(value: Value): string | undefined {
 
 function stopSecondsOf(value: Value): number | undefined {
   const seconds = value.seconds()
-  if (seconds !== undefined && seconds < 1) value.note('a program has at least a second to end')
+  if (seconds !== undefined && seconds < 1) value.note('a program gets at least one second to exit')
   return value.checked(shape.stopSeconds, seconds === undefined ? undefined : Math.max(1, Math.ceil(seconds)))
 }
 
@@ -84,7 +84,7 @@ function restartOf(service: Value, isJob: boolean): string | undefined {
   const condition = conditionOf(service)
   const value = firstGiven(condition, service.get('restart'))
   const isCounted = /^on-failure:\d+$/.test(value.text() ?? '')
-  if (isCounted) value.note('the number is not used: restarts go on, with pauses of 1 to 60 seconds')
+  if (isCounted) value.note('the number is not used: restarts continue, with pauses of 1 to 60 seconds')
   const policy = isCounted ? 'on-failure' : value.choice(value === condition ? SWARM_RESTARTS : RESTARTS)
   if (isJob && policy !== undefined && policy !== 'no') value.note('not used: a job runs once')
   return isJob ? 'no' : policy
@@ -114,7 +114,7 @@ function testOf(test: Value): readonly string[] | undefined {
   if (form === undefined) return undefined
   if (form === 'NONE') return []
   if (!['CMD', 'CMD-SHELL'].includes(form) || words.length === 0)
-    return test.reject('expected a line for the shell, or a list of CMD or CMD-SHELL and a command')
+    return test.reject('expected a shell command, or a list of CMD or CMD-SHELL and a command')
   return test.checked(health.command, form === 'CMD' ? words : ['/bin/sh', '-c', ...words])
 }
 
@@ -141,7 +141,7 @@ function constraintsOf(list: Value): string | undefined {
     if (text === 'node.platform.os==linux') return item.note('not used: all nodes run Linux') ?? []
     const condition = text.replace(/^node\.labels\./, '').replace('==', '=')
     if (/^(node|engine)\./.test(condition) || 'code' in readSelector(condition))
-      return item.reject('expected a tag of nodes, as in node.labels.zone == ams; "hivemind node tag" sets one') ?? []
+      return item.reject('expected a node tag, as in node.labels.zone == ams; "hivemind node tag" sets one') ?? []
     return [condition]
   })
   return list.checked(shape.nodeTags, [...new Set(conditions)].join(',') || undefined)
@@ -194,6 +194,6 @@ function deviceOf(item: Value): ReadonlyArray<{ source: string; path: string }> 
   const [source = '', target, permissions] = /^[rwm]+$/.test(parts[1] ?? '') ? [parts[0], undefined, parts[1]] : parts
   if (!source.startsWith('/dev/')) return item.reject('expected a device file such as /dev/net/tun') ?? []
   if (permissions !== undefined && !(permissions.includes('r') && permissions.includes('w')))
-    return item.reject('a device is passed for reading and writing; remove its permissions') ?? []
+    return item.reject('devices are always passed read-write; remove its permissions') ?? []
   return [{ source: posix.resolve(source), path: posix.resolve('/', target ?? source) }]
 }

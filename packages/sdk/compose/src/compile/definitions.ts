@@ -90,7 +90,7 @@ export function labelsOf(entries: Iterable<readonly [string, Value]>): ReadonlyM
   for (const [name, value] of entries) {
     const label = shortLabelOf(name)
     const other = names.get(label)
-    if (other !== undefined) value.reject(`here it has the same name as ${other.slice(0, 80)}`)
+    if (other !== undefined) value.reject(`in the cluster it would have the same name as ${other.slice(0, 80)}`)
     else if (applicationName.safeParse(label).success) labels.set(name, label)
     else value.reject('expected a name of letters, digits, dots, dashes and underscores')
     names.set(label, name)

@@ -46,15 +46,16 @@ export function compileExposure(service: Value, hasHostNetwork: boolean, usersOf
   const served = items.filter(item => !redirects(item)).flatMap(item => routesOf(item, defaults, usersOf))
   const routes = [...served, ...items.filter(redirects).flatMap(item => redirectOf(item, served[0], defaults))]
   if (!route.isGiven && service.get('expose').isGiven)
-    service.get('expose').note('not needed: services reach all ports of each other')
-  if (hasHostNetwork && listed.length > 0) service.get('ports').note('not used: the service listens on its node itself')
+    service.get('expose').note('not needed: services can reach each other on all ports')
+  if (hasHostNetwork && listed.length > 0)
+    service.get('ports').note('not used: the service listens directly on its node')
   const ports: Exposure['ports'] = []
   for (const { item, published, target, protocol } of publishable(hasHostNetwork ? [] : listed)) {
     if (protocol === 'udp') ports.push({ published, target, protocol, public: isPublic ?? false })
     else if (published !== HTTP_PORT) ports.push({ published, target, public: isPublic ?? false })
     else if (route.isGiven) item.note('not published: port 80 of the balancers serves the route of this service')
     else {
-      item.note('port 80 of the balancers speaks HTTP, so this is the route for all hosts that have no other')
+      item.note('port 80 of the balancers speaks HTTP, so this is the route for all hosts without a route of their own')
       const others = { host: '*', path: '/', port: target, test: testOf(test), public: isPublic ?? false }
       routes.push(...checkedRoute(item, { ...others, ...(auth !== undefined && { auth }) }, settings))
     }
@@ -87,16 +88,16 @@ function publishable(listed: readonly Listed[]): readonly Published[] {
   const chosen = new Map<string, Published>()
   for (const port of listed) {
     const { item, address, published, target, protocol } = port
-    if (published === undefined) item.note(`not published, since it names no outer port; write ${target}:${target}`)
+    if (published === undefined) item.note(`not published, since it has no host port; write ${target}:${target}`)
     // A user who binds a port to loopback may have left the service without a password.
     else if (/^(127\.|::1$)/.test(address)) item.note('not published, since it is meant for one machine only')
     else if (protocol === 'sctp') item.reject('balancers publish only TCP and UDP; services reach each other anyway')
     else {
       if (!['', '0.0.0.0', '::'].includes(address)) item.note('the address is not used: balancers have their own')
       if (published === HTTPS_PORT && protocol === 'tcp')
-        item.note('apply refuses this while the balancers use port 443 themselves; name a route under x-hivemind')
+        item.note('apply refuses this while the balancers use port 443 themselves; define a route under x-hivemind')
       else if (published < FIRST_UNPRIVILEGED_PORT && (published !== HTTP_PORT || protocol === 'udp'))
-        item.note(`an admin must permit a port below ${FIRST_UNPRIVILEGED_PORT}, in "tcpPermitted" of the role nginx`)
+        item.note(`an admin must permit a port below ${FIRST_UNPRIVILEGED_PORT}, in "tcpPermitted" of the nginx role`)
       chosen.set(`${published}:${target}/${protocol}`, { ...port, published })
     }
   }
@@ -125,7 +126,7 @@ function routesOf(item: Value, defaults: RouteDefaults, usersOf: UsersReader): E
   const port =
     setting('port').isGiven || (only !== undefined && second === undefined)
       ? (setting('port').number() ?? only)
-      : item.reject('expected a "port" beside it, since "ports" and "expose" do not name exactly one')
+      : item.reject('expected a "port" as well, since "ports" and "expose" do not list exactly one port')
   const isPublic = (isLong ? item.get('public').flag() : undefined) ?? defaults.isPublic
   const auth = (isLong ? usersOf(item.get('auth')) : undefined) ?? defaults.auth
   const route = { ...match, port, test: testOf(setting('test')), public: isPublic, ...(auth !== undefined && { auth }) }

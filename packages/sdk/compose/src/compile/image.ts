@@ -24,10 +24,10 @@ export function compileImage(service: Value, project: ProjectContext): Build | P
   const platform = service.get('platform')
   const reference = image.text() || undefined
   if (reference !== undefined && (reference.length > REFERENCE_MAX || !REFERENCE.test(reference)))
-    image.reject(`"${reference.slice(0, 80)}" is no name of an image, such as nginx:1.27 or example.org/team/app`)
+    image.reject(`"${reference.slice(0, 80)}" is not an image name, such as nginx:1.27 or example.org/team/app`)
   const always = policy.text() === 'always' && !build.isGiven
   if (policy.isGiven && !always)
-    policy.note('not used: what has a "build" is built, and a tag is pulled when it is new')
+    policy.note('not used: a service with a "build" is built, and a tag is pulled when it is new')
   const allowed = present({ platforms: platformsOf(platform, build) })
   if (build.isGiven) return { ...buildOf(build, reference, project), ...allowed }
   if (reference !== undefined) return { kind: 'pull', reference, ...(always && { always }), ...allowed }
@@ -43,7 +43,7 @@ function platformsOf(platform: Value, build: Value): readonly Platform[] | undef
   if (texts.length === 0 || texts.includes('linux')) return undefined
   const platforms = texts.flatMap(text => parsePlatform(text) ?? [])
   const [first] = platforms
-  if (first === undefined) return value.reject('expected a platform of Linux, such as linux/amd64 or linux/arm64')
+  if (first === undefined) return value.reject('expected a Linux platform, such as linux/amd64 or linux/arm64')
   const isListed = listed.length === 0 || listed.some(text => parsePlatform(text)?.architecture === first.architecture)
   return isListed ? platforms : value.reject(`expected one of build.platforms: ${listed.join(', ')}`)
 }
@@ -92,7 +92,8 @@ function basesOf(build: Value, project: ProjectContext, count: { bases: number }
     if (!other?.isGiven)
       return value.reject('expected a service with a "build"; for an image, write docker-image://IMAGE')
     if (build.get('pull').flag()) return value.reject('no registry has this image; move "pull: true" to its own build')
-    if (++count.bases > BASES_MAX) return value.reject(`these builds form a cycle, or are more than ${BASES_MAX}`)
+    if (++count.bases > BASES_MAX)
+      return value.reject(`these builds form a cycle, or there are more than ${BASES_MAX} of them`)
     return { name, service: shortLabelOf(service), build: buildOf(other, undefined, project, count) }
   }
   return build

@@ -170,11 +170,11 @@ export class MountCompiler {
       addVolume(mounts, target, name)
     } else if (found === 'missing') item.reject(`there is no ${shown}`)
     else if (found === 'folder' && !readOnly && DATABASE_FOLDER.test(path))
-      item.reject(`${shown} has files, and each release would put the database back to them; use a named volume`)
+      item.reject(`${shown} has files, and each release would reset the database to those files; use a named volume`)
     else {
       if (!readOnly)
         item.note(
-          `each replica gets a copy of ${shown}, and what it writes there is lost with it; ` +
+          `each replica gets a copy of ${shown}, and what it writes there is lost when the replica is replaced; ` +
             'add :ro, or use a named volume for data'
         )
       addPacked(mounts, target, from)
@@ -187,8 +187,8 @@ function boundPathOf(options: Value): string | undefined {
   const [flags = '', device = ''] = ['o', 'device', 'type'].map(key => options.get(key).text())
   const [bind, ...others] = flags.split(',').filter(flag => flag !== 'rw')
   if (!/^r?bind$/.test(bind ?? '') || others.length > 0)
-    return options.reject('only "o: bind" is possible; mount other file systems on the nodes, and name that path')
-  return /^[^~]/.test(device) ? device : options.reject('expected a path of the nodes under "device"')
+    return options.reject('only "o: bind" is possible; mount other file systems on the nodes, and use that path')
+  return /^[^~]/.test(device) ? device : options.reject('expected a path on the nodes under "device"')
 }
 
 /** Files of a home folder, such as keys, are never copied to the cluster. */
@@ -210,7 +210,7 @@ function addHostPath({ hostPaths }: Mounts, { item, path, readOnly }: Target, so
   }
   hostPaths.push(...(item.checked(serviceRights.shape.hostPaths, [{ source, path, readOnly }]) ?? []))
   const caution = isDocker
-    ? '; it works only on a node that has Docker, which knows nothing of the containers of hivemind'
+    ? "; it works only on a node that has Docker, which knows nothing of hivemind's containers"
     : readOnly
       ? ''
       : '; what is written there stays behind when a replica starts on another node'

@@ -6,7 +6,7 @@ import type { Value } from './value.ts'
 type Table = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 const NO_LABELS = 'not used: nothing reads labels here'
-export const OWN_NAME = 'not used: in the cluster, its name begins with that of the application'
+export const OWN_NAME = "not used: in the cluster, its name begins with the application's name"
 const NO_SHARES = 'not used: containers have limits here, but no shares or reservations'
 export const ROLLOUT =
   'not used: new replicas start before the old ones stop, unless update_config.order is ' +
@@ -20,14 +20,14 @@ const NOTED: Table = {
     develop: 'not used: it is for "docker compose watch"',
     'cpu_shares cpu_percent cpu_count blkio_config': NO_SHARES,
     'mem_reservation mem_swappiness memswap_limit oom_score_adj': NO_SHARES,
-    cpuset: 'not used: nodes differ in their CPUs; limit the processor time with "cpus"',
+    cpuset: 'not used: nodes differ in their CPUs; limit CPU time with "cpus"',
     'domainname dns_search dns_opt': 'not used: services find each other by their short names',
     pull_refresh_after: 'not used: "hivemind apply --pull" asks the registry again',
     isolation: 'not used: it is for Windows'
   },
   'services.*.build': {
-    no_cache_filter: 'not used: not all builders know it; "no_cache: true" builds all stages again',
-    'tags provenance sbom': 'not used: the image goes to the cluster, and to no registry',
+    no_cache_filter: 'not used: not all builders support it; "no_cache: true" builds all stages again',
+    'tags provenance sbom': 'not used: the image goes to the cluster, not to a registry',
     isolation: 'not used: it is for Windows'
   },
   'services.*.healthcheck': { start_interval: 'not used: the check runs twice a second once the port is open' },
@@ -36,11 +36,11 @@ const NOTED: Table = {
   'services.*.volumes.bind': { 'selinux propagation recursive': 'not used: this is a plain mount' },
   'services.*.volumes.volume': { labels: NO_LABELS, nocopy: 'not used: an empty volume gets the files of the image' },
   'services.*.volumes.tmpfs': { mode: 'not used: it is for the type tmpfs' },
-  'services.*.networks.*': { 'priority gw_priority': 'not used: networks count in the order of their names' },
+  'services.*.networks.*': { 'priority gw_priority': 'not used: networks are ordered by name' },
   'services.*.deploy': {
     labels: NO_LABELS,
     rollback_config: ROLLOUT,
-    endpoint_mode: 'not used: the name of a service has the addresses of its replicas'
+    endpoint_mode: 'not used: a service name resolves to the addresses of its replicas'
   },
   'services.*.deploy.update_config': {
     'parallelism delay failure_action monitor max_failure_ratio':
@@ -48,7 +48,7 @@ const NOTED: Table = {
   },
   'services.*.deploy.resources.reservations': { 'cpus memory': NO_SHARES },
   'services.*.deploy.restart_policy': {
-    'delay max_attempts window': 'not used: restarts go on, with pauses of 1 to 60 seconds'
+    'delay max_attempts window': 'not used: restarts continue, with pauses of 1 to 60 seconds'
   },
   'services.*.deploy.placement': { 'preferences max_replicas_per_node': 'not used: replicas are spread over nodes' },
   'networks.*': {
@@ -62,7 +62,7 @@ const NOTED: Table = {
 }
 
 const NO_GPUS = 'there is no runtime for GPUs; an admin can pass device files under "devices"'
-const NO_MODELS = 'these are plugins of Docker; run the program as a service with an image'
+const NO_MODELS = 'these are Docker plugins; run the program as a service with an image'
 
 const REFUSED: Table = {
   '': { models: NO_MODELS },
@@ -76,7 +76,7 @@ const REFUSED: Table = {
     runtime: 'containers run with runc',
     gpus: NO_GPUS,
     device_cgroup_rules: 'name each device under "devices"',
-    'cpu_quota cpu_period cpu_rt_period cpu_rt_runtime': 'limit the processor time with "cpus"',
+    'cpu_quota cpu_period cpu_rt_period cpu_rt_runtime': 'limit CPU time with "cpus"',
     oom_kill_disable: 'a program that needs more memory than its limit is killed',
     'pre_start post_start pre_stop': 'there are no hooks; use a job, or the entry point',
     'provider models': NO_MODELS,
@@ -114,7 +114,7 @@ export function remarkOnUnread(root: Value): void {
     const refusal = refusals.get(name)
     const suggest = (): string =>
       suggestions++ < SUGGESTIONS_MAX ? didYouMean(name, [...known, ...notes.keys(), ...refusals.keys()]) : ''
-    if (name === 'x-hivemind') value.reject('expected it in a service or a volume')
+    if (name === 'x-hivemind') value.reject('this key belongs in a service or a volume')
     else if (path.includes('x-hivemind')) value.reject(`unknown key; expected ${known.join(', ')}`)
     else if (name.startsWith('x-')) value.note(`an extension, which only anchors can use${suggest()}`)
     else if (note !== undefined) value.note(note)

@@ -16,14 +16,15 @@ import { readBytes } from '../text-file.ts'
 import type { ProjectContext } from './definitions.ts'
 import { present, type Value } from './value.ts'
 
-const STORE_ADVICE = '; plan and apply need none after: hivemind app env set APP --file .env'
+const STORE_ADVICE = '; plan and apply no longer need it after: hivemind app env set APP --file .env'
 
 /** Docker reads a value without quotes as a number or a truth value, and prints that: `1.10` becomes `1.1`. */
 function variableText(value: Value): string | undefined {
   const scalar = value.scalar()
   if (scalar === undefined || typeof scalar.value === 'string' || /^-?[1-9]\d*$/.test(scalar.text)) return scalar?.text
   const text = String(/^0[0-7]+$/.test(scalar.text) ? Number.parseInt(scalar.text, 8) : scalar.value)
-  if (text !== scalar.text) value.note('YAML changes how this is spelled, as with Docker; put it in quotes to keep it')
+  if (text !== scalar.text)
+    value.note('YAML reformats this value, as it does with Docker; put it in quotes to keep it as written')
   return text
 }
 
@@ -203,7 +204,7 @@ export function compileUsers(auth: Value, found: SecretFiles, project: ProjectCo
   if (name === 'false') return ''
   // The text is not quoted, because it may be a password.
   if (!project.secrets.has(name))
-    return auth.reject('expected false, or the name of an entry under "secrets:" that has lines of htpasswd')
+    return auth.reject('expected false, or the name of an entry under "secrets:" that contains htpasswd lines')
   const definition = project.secrets.use(name, auth)
   const content = definition && contentOf(definition, project)
   if (definition === undefined || content === undefined) return undefined

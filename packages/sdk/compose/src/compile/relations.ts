@@ -120,7 +120,9 @@ export class Relations {
       const name = definition === undefined || isExternal(definition) ? undefined : definition.get('name')
       if (name?.isGiven !== true) return []
       if (sharedNetworkName.safeParse(name.text()).success) return [[this.#networkLabels.get(key), name.text()]]
-      name.note('not used: other applications can join only a name of letters, digits, ".", "-" and "_"')
+      name.note(
+        'not used: other applications can only join a network whose name consists of letters, digits, ".", "-" and "_"'
+      )
       return []
     })
     return names.length === 0 ? undefined : Object.fromEntries(names)
@@ -164,7 +166,7 @@ export class Relations {
         const definition = name === 'default' && !this.#networks.has(name) ? undefined : this.#networks.use(name, value)
         const driver = definition?.get('driver')
         if (!/^(bridge|overlay|default)$/.test(driver?.text() ?? 'bridge'))
-          driver?.reject('the networks of an application span the nodes, and are its own; expected bridge or overlay')
+          driver?.reject("an application's networks are private to it and span all nodes; expected bridge or overlay")
         const internal = definition?.get('internal').flag() ?? false
         return { name: this.#networkLabels.get(name) ?? 'default', internal, ...externalOf(name, definition) }
       })

@@ -85,8 +85,7 @@ function ulimitsOf(ulimits: Value): object | undefined {
 function sysctlsOf(sysctls: Value, { hostNetwork }: NetworkOptions): object | undefined {
   return merged(
     sysctls.entries().map(([name, value]) => {
-      if (!isSafeSysctl(name))
-        return value.reject('this is not among the settings that concern only the container; set it on the nodes')
+      if (!isSafeSysctl(name)) return value.reject('this setting is not limited to the container; set it on the nodes')
       if (hostNetwork && name.startsWith('net.'))
         return value.reject('with "network_mode: host" this would change the node; set it there')
       return value.checked(shape.sysctls, { [name]: value.text() ?? '' })

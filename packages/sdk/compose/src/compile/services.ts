@@ -94,7 +94,7 @@ function compileService(name: string, service: Value, parts: Parts): ProjectServ
   const { project, relations, mounts } = parts
   const label = relations.labels.get(name)
   if (label === undefined || service.kind === 'scalar' || service.kind === 'list') return undefined
-  if (label !== name) service.note(`in the cluster its name is ${label}; other services reach it by both`)
+  if (label !== name) service.note(`in the cluster its name is ${label}; other services can use either name`)
   const image = compileImage(service, project)
   const { job: isJob, replicas, isGlobal } = countOf(service, relations.isAwaited(name))
   const { job, ...timing } = compileJob(service, isJob)
@@ -146,7 +146,7 @@ function countOf(
   const mode = service.get('deploy').get('mode')
   const isJobMode = mode.choice({ replicated: false, global: false, 'replicated-job': true })
   const flag = service.get('x-hivemind').get('job')
-  if (flag.flag() === false && isAwaited) flag.reject('another service waits for its end, so it is a job')
+  if (flag.flag() === false && isAwaited) flag.reject('another service waits for it to complete, so it is a job')
   const count = firstGiven(service.get('deploy').get('replicas'), service.get('scale'))
   const replicas = count.checked(serviceDraft.shape.replicas, count.number())
   return { job: flag.flag() ?? (isAwaited || isJobMode === true), replicas, isGlobal: mode.text() === 'global' }

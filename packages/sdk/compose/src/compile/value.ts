@@ -18,7 +18,7 @@ const KEY_SHOWN_MAX = 80
  * The values into which the deployer fills stored variables. All others are needed here, or every viewer reads them.
  */
 const TEMPLATED = /^(services\.\*\.environment(\.\*)?|(secrets|configs)\.\*\.(environment|content))$/
-const ONLY_TEMPLATED = 'stored variables reach only "environment", "env_file", secrets and configs'
+const ONLY_TEMPLATED = 'stored variables apply only to "environment", "env_file", secrets and configs'
 
 export const needsLocalValue = (name: string): string =>
   `set ${name} in your shell or in .env, because ${ONLY_TEMPLATED}`

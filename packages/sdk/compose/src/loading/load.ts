@@ -117,7 +117,7 @@ export class Loader {
   #extended(service: Tree, file: Mapping, scope: Scope, level: number): Tree {
     const base = childOf(service, 'extends')
     if (service.kind !== 'mapping' || base === undefined) return service
-    if (level === CHAIN_MAX) refuse(base, `services extend each other in a circle, or more than ${CHAIN_MAX} times`)
+    if (level === CHAIN_MAX) refuse(base, `services extend each other in a cycle, or more than ${CHAIN_MAX} times`)
     checkKeys(base, ['service', 'file'])
     const name = textOf(childOf(base, 'service'), base, 'the name of a service')
     const other = childOf(base, 'file')
@@ -180,7 +180,7 @@ export class Loader {
     const paths = pathsOf('path')
     const [first = refuse(item, 'expected the path of a file', 'include')] = paths
     if (chain.includes(first) || chain.length === CHAIN_MAX)
-      refuse(item, `files include each other in a circle, or more than ${CHAIN_MAX} times`, 'include')
+      refuse(item, `files include each other in a cycle, or more than ${CHAIN_MAX} times`, 'include')
     const [directory = dirname(first)] = pathsOf('project_directory')
     const named = pathsOf('env_file')
     const envFiles = named.length > 0 ? named : [join(directory, '.env')].filter(isFile)

@@ -67,7 +67,10 @@ const listAsMapping =
       tree,
       tree.items.flatMap(item => {
         if (item.kind === 'scalar' && !isNull(item)) return [entryOf(item)]
-        sources.reject(item, 'expected a text in this list; one with ": " needs quotes, and a variable is NAME=VALUE')
+        sources.reject(
+          item,
+          'expected a string in this list; a string with ": " needs quotes, and a variable is NAME=VALUE'
+        )
         return []
       })
     )

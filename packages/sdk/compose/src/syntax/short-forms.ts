@@ -63,7 +63,7 @@ function parseRange(text: string): { readonly first: number; readonly length: nu
   const last = Number(to)
   if (first >= 1 && first <= last && last <= 65_535) return { first, length: last - first + 1 }
   throw new SyntaxError(
-    `"${text.slice(0, 40)}" is no port; expected a number from 1 to 65535, or a range such as 80-89`
+    `"${text.slice(0, 40)}" is not a port; expected a number from 1 to 65535, or a range such as 80-89`
   )
 }
 
@@ -84,7 +84,7 @@ export interface Mount {
  */
 export function parseMount(text: string): Mount {
   if (/^[A-Za-z]:(\\|\/.*:\/)|^\\\\/.test(text))
-    throw new SyntaxError('this is a path of Windows; expected one in the project, such as ./data')
+    throw new SyntaxError('this is a Windows path; expected a path in the project, such as ./data')
   const parts = text.split(':')
   if (parts.length > 3 || parts.includes(''))
     throw new SyntaxError('expected SOURCE:PATH or SOURCE:PATH:ro, such as data:/srv, with no empty part')

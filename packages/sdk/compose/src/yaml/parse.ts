@@ -36,7 +36,9 @@ const FENCE = /^```/m
 const NO_BREAK_IN_LINE = /^[ -]*([\w.-]+: *)?\u00a0/m
 /** The same in a text without quotes, into which YAML takes such a character. */
 const NO_BREAK_IN_TEXT = /^(-|[\w.-]+:)?\u00a0|\u00a0$/
-const NO_BREAK = 'this line has a no-break space (U+00A0), as text from a web page may; replace it with a plain space'
+const NO_BREAK =
+  'this line has a no-break space (U+00A0), which is common in text copied from a web page; replace it with a plain ' +
+  'space'
 
 /** A tree, and what it costs wherever an alias repeats it. */
 interface Measured {
@@ -64,7 +66,7 @@ export function parseDocuments(text: string, file: string, limits = YAML_LIMITS)
     const offset = source.search(pattern)
     if (offset >= 0) refuse(placeAt(offset), message)
   }
-  refuseAt(FENCE, 'this line is a fence of Markdown (```), and no YAML; remove it')
+  refuseAt(FENCE, 'this line is a Markdown code fence (```), not YAML; remove it')
   if (documents.some(({ errors }) => errors.length > 0)) refuseAt(NO_BREAK_IN_LINE, NO_BREAK)
   return documents.flatMap(({ errors: [error], contents }) => {
     if (error !== undefined) refuse(placeAt(error.pos[0]), describe(error))
@@ -76,7 +78,7 @@ export function parseDocuments(text: string, file: string, limits = YAML_LIMITS)
 function describe({ code, message }: YAMLError): string {
   if (code === 'TAB_AS_INDENT') return 'a tab indents this line; YAML needs spaces'
   if (/^(Missing closing|Flow \w+ in block)/.test(message))
-    return 'invalid YAML: a quote or bracket is not closed, or its further lines are not indented more than its key'
+    return 'invalid YAML: a quote or bracket is not closed, or its following lines are not indented more than its key'
   // Some messages end with the rest of the line, which may be a password.
   return `invalid YAML: ${message.replace(/: .*$/s, '').slice(0, 200)}`
 }
@@ -146,7 +148,7 @@ class TreeBuilder {
   #repeat(name: string, place: Place, level: number): Measured {
     const anchor = this.#anchors.get(name)
     if (anchor === undefined) refuse(place, 'a value that begins with "*" needs an anchor before it, or quotes')
-    if (anchor === null) refuse(place, 'this alias is inside of the value that it repeats')
+    if (anchor === null) refuse(place, 'this alias is inside the value that it refers to')
     if (level + anchor.depth > DEPTH_MAX) refuse(place, tooDeep)
     this.#values += anchor.values
     this.#characters += anchor.characters
