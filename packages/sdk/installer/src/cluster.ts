@@ -104,8 +104,8 @@ class MemberSearch {
     }
     throw refusal(
       ...new Set(this.failures),
-      `no voter of the cluster ${this.#known.id} answers over ssh; name one as ` +
-        'well, or, if that cluster is gone, remove its context with hivemind context remove'
+      `no voter of the cluster ${this.#known.id} answers over ssh; add a voter to the command or, if that cluster ` +
+        'is gone, remove its context with hivemind context remove'
     )
   }
 

@@ -99,7 +99,7 @@ async function givenPackage(path: string, reader: Machine): Promise<PackageSourc
   const [name, version = '', architecture = ''] = (await reader.run(script, { input: content.subarray(0, HEAD_BYTES) }))
     .toString()
     .split(' ')
-  if (name !== 'hivemind') throw refusal(`dpkg on ${reader.destination} finds no package of hivemind in ${path}`)
+  if (name !== 'hivemind') throw refusal(`dpkg on ${reader.destination} finds no hivemind package in ${path}`)
   return { version, architecture, origin: path, load: async () => content }
 }
 

@@ -3,8 +3,8 @@ import { defineErrors, errorFactory, HivemindError } from '@hivemind/base'
 
 export const errors = defineErrors({
   HIVE_INSTALL_REFUSED: {
-    about: 'The machines or the package are not fit for the setup or the upgrade.',
-    hint: 'Correct what the message names, and run the command again.',
+    about: 'The machines or the package do not meet the requirements for the setup or the upgrade.',
+    hint: 'Fix the reported problem, and run the command again.',
     exit: 9,
     status: 409,
     changed: 'no',
@@ -12,7 +12,9 @@ export const errors = defineErrors({
   },
   HIVE_INSTALL_FAILED: {
     about: 'A step has failed on a machine, or the ssh connection was lost.',
-    hint: 'Run the command again; it keeps what is done. The machine has details in /var/log/hivemind-setup.log.',
+    hint:
+      'Run the command again; completed steps are kept. For details, see /var/log/hivemind-setup.log on the ' +
+      'machine.',
     exit: 1,
     status: 500,
     changed: 'unknown',

@@ -96,7 +96,7 @@ t.test('the package and the join token come from a voter, also if a plain node s
 t.test('a machine that joins a cluster keeps its own package, and gives it to no other', async t => {
   const hosts = { a, e, own: { address: '10.0.0.7', cpu: 'arm64', hasPackage: true }, bare: { ...fresh, cpu: 'arm64' } }
   t.equal((await setup(['own'], hosts)).plan.nodes[0]?.needsHivemind, false)
-  await t.rejects(setup(['own', 'bare'], hosts), /bare: its processor is arm64, but the package copied from a/)
+  await t.rejects(setup(['own', 'bare'], hosts), /bare: its CPU architecture is arm64, but the package copied from a/)
 })
 
 t.test('an upgrade takes its order and its backup from a voter', async t => {

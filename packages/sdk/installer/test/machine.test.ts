@@ -98,11 +98,11 @@ t.test('an account that answers instead of running the script is quoted', async 
   }
   await failsWith(
     `echo 'Please login as the user "ubuntu" rather than the user "root".'; echo; exit 142`,
-    /root@a: the machine accepts only the account ubuntu; name it as ubuntu@HOST/
+    /root@a: the machine accepts only the account ubuntu; specify it as ubuntu@HOST/
   )
   await failsWith(
     String.raw`printf 'Welcome\n\033[1mThis account is not available.\r\n'; exit 1`,
-    /the account runs no commands, and answers "This account is not available\." \(exit code 1\)/
+    /the account cannot run commands, and answers "This account is not available\." \(exit code 1\)/
   )
   await failsWith('echo Welcome; echo hivemind-output-begins; echo no space >&2; exit 1', /root@a: no space/)
 })

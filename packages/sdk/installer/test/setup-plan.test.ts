@@ -59,8 +59,8 @@ t.test('the number of voters ends odd, wherever an earlier run has stopped', asy
 t.test('a machine that is not fit is named with its reason', async t => {
   const cases: ReadonlyArray<readonly [Partial<Survey>, RegExp]> = [
     [{ architecture: '', system: 'fedora 42' }, /^b: it runs fedora 42/],
-    [{ architecture: 'arm64' }, /^b: its processor is arm64.*add --package hivemind_0.1.3_arm64.deb/],
-    [{ architecture: 'armhf' }, /^b: its processor is armhf, expected amd64 or arm64$/],
+    [{ architecture: 'arm64' }, /^b: its CPU architecture is arm64.*add --package hivemind_0.1.3_arm64.deb/],
+    [{ architecture: 'armhf' }, /^b: its CPU architecture is armhf, expected amd64 or arm64$/],
     [{ hasSystemd: false }, /systemd/],
     [{ memoryBytes: 2 ** 28 }, /256.* of memory/],
     [{ freeDiskBytes: 2 ** 28 }, /256.* free/],
@@ -112,7 +112,7 @@ t.test('each machine gets the package for its processor, and all get one release
 t.test('a system that lacks a package is refused with what would help', async t => {
   for (const [system, fetchError, advice] of [
     ['ubuntu 22.04', '', '; use debian 12 or debian 13, which have all that hivemind needs'],
-    ['debian 13', '', "; add Debian's component main to the sources in /etc/apt"],
+    ['debian 13', '', "; add Debian's main component to the sources in /etc/apt"],
     ['debian 13', 'no route', ', and cannot update its lists: no route']
   ] as const) {
     const shortages = new Map([['a', { packages: ['libnginx-mod-http-lua'], fetchError }]])

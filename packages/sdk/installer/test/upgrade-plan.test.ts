@@ -19,7 +19,7 @@ t.test('the state of a node decides whether and when it is upgraded', async t =>
     [OLD, null, /b was not reached/],
     [{ condition: 'unreachable' }, {}, /b is down/],
     [{ version: '0.1.4' }, { version: '0.1.4' }, /newer than the package/],
-    [OLD, { ...OLD, architecture: 'arm64' }, /processor is arm64/],
+    [OLD, { ...OLD, architecture: 'arm64' }, /CPU architecture is arm64/],
     [OLD, { ...OLD, packages: new Set() }, /by hand/]
   ]
   for (const [state, survey, expected] of cases) {
@@ -36,7 +36,7 @@ t.test('a cluster with two kinds of processors needs two packages of one release
     planUpgrade(members, machines, { ...RELEASE, sources: [SOURCE, { ...ARM_SOURCE, version }] }).refusals
   t.strictSame(refusalsWith('0.1.3'), [])
   t.strictSame(refusalsWith('0.1.4'), [
-    'the packages have the releases 0.1.3 (new.deb) and 0.1.4 (arm.deb), expected the same for all processors'
+    'the packages have the releases 0.1.3 (new.deb) and 0.1.4 (arm.deb), expected the same for all architectures'
   ])
 })
 

@@ -79,16 +79,19 @@ export function explainExit(code: number | null, lines: readonly string[], answe
   const all = lines.join('\n')
   const last = lines.at(-1) ?? `exit code ${code}`
   if (all.includes('REMOTE HOST IDENTIFICATION HAS CHANGED') && code === EXIT_OF_SSH)
-    return 'its host key differs from the one in your known hosts; find out why before you remove that with ssh-keygen -R'
+    return (
+      'its host key differs from the one in your known hosts; find out why before you remove the old key with ' +
+      'ssh-keygen -R'
+    )
   if (all.includes('Host key verification failed')) return 'its host key is unknown; log in once with ssh to check it'
   if (SUDO_REFUSAL.test(last)) return `the account must be root, or have sudo without a password (${last})`
   if (last.includes('must have a tty to run sudo'))
     return 'its sudo needs a terminal; add "Defaults:ACCOUNT !requiretty" with visudo, or log in as root'
   const [, account] = OTHER_ACCOUNT.exec(answer) ?? []
-  if (account !== undefined) return `the machine accepts only the account ${account}; name it as ${account}@HOST`
+  if (account !== undefined) return `the machine accepts only the account ${account}; specify it as ${account}@HOST`
   const said = lastLineOf(answer)
   if (code !== EXIT_OF_SSH && code !== null)
-    return said === '' ? last : `the account runs no commands, and answers "${said}" (${last})`
+    return said === '' ? last : `the account cannot run commands, and answers "${said}" (${last})`
   return `the ssh connection has failed${lines.length === 0 ? '' : `: ${lines.slice(-3).join('; ')}`}`
 }
 
@@ -131,7 +134,7 @@ export class Ssh {
     const hasBegun = output.includes(BEGIN)
     const answer = hasBegun ? '' : output.subarray(-ANSWER_BYTES_MAX).toString()
     if (code !== 0) throw failure(`${destination}: ${explainExit(code, complaints, answer)}`)
-    if (!hasBegun) throw failure(`${destination}: the account runs no commands`)
+    if (!hasBegun) throw failure(`${destination}: the account cannot run commands`)
     return output.subarray(output.indexOf(BEGIN) + BEGIN.length + 1)
   }
 

@@ -36,7 +36,7 @@ export function setupPlanText(setup: Setup): string {
     spares !== '' &&
       `Let the context use more voters. ${openingText(spares)} A port that an admin has closed stays closed.`,
     ...plan.notes.map(note => `note: ${note}`),
-    ...(cluster?.failures ?? []).map(failure => `note: a firewall stays as it is on ${failure}`),
+    ...(cluster?.failures ?? []).map(failure => `note: the firewall is left unchanged on ${failure}`),
     ...plan.warnings.map(warning => `\nwarning: ${warning}`)
   ]
     .filter(line => line !== false)
@@ -59,7 +59,7 @@ function nodeLines(node: NodePlan): string[] {
     packages.length > 0 && `install ${packages.join(' ')}`,
     needsHivemind && `install hivemind ${source?.version} (${source?.origin})`,
     survey.hasUfw && `in ufw, open ports ${WEB_PORTS.join(' and ')} to everybody, and let guests through`,
-    survey.hasDocker && 'let guests through after the firewall rules of Docker, also whenever Docker starts',
+    survey.hasDocker && "let guests through Docker's firewall rules, now and whenever Docker starts",
     `${verb} ${isVoter ? 'voter' : 'member'} ${name}, at ${address}${action === 'keep' || isPrivate(address) ? '' : ' (public)'}`
   ]
   return [

@@ -256,8 +256,9 @@ function refusalsOf(node: NodePlan, inventory: Inventory): string[] {
       one => `hivemind ${one} ${former.name}`
     )
     return [
-      `its address is that of node ${former.name}, which is down; if that is gone for good, first run ` +
-        `${commands.join(' and ')}. If your context leads there, hivemind setup with another member moves it`
+      `its address belongs to node ${former.name}, which is down; if that node is gone for good, first run ` +
+        `${commands.join(' and ')}. If your context points to that node, run hivemind setup with another member to ` +
+        'move it'
     ]
   }
   return [...machineRefusals(node, inventory), ...(node.needsHivemind ? packageRefusals(machine, node.source) : [])]
@@ -272,7 +273,7 @@ function machineRefusals({ machine: { survey }, action, address }: NodePlan, { n
     memoryBytes < MEMORY_BYTES_MIN && `it has ${formatSize(memoryBytes)} of memory, expected 512 MiB or more`,
     freeDiskBytes < DISK_BYTES_MIN && lacksDisk(freeDiskBytes),
     Math.abs(clockOffsetMs) > CLOCK_OFFSET_MS_MAX && `its clock is ${offset} this computer's; turn on NTP on both`,
-    address === '' && 'it has no IPv4 address, or lacks the package iproute2 that would show it',
+    address === '' && 'it has no IPv4 address, or lacks the iproute2 package that is needed to detect it',
     ...ports.map(port => listeners.has(port) && `port ${port} is in use by ${listeners.get(port)}`)
   ].filter(reason => reason !== false)
 }
@@ -282,7 +283,7 @@ function shortageRefusals({ machine: { destination, survey } }: NodePlan, { shor
   if (packages.length === 0) return []
   const lack = `apt finds no ${packages.join(', ')} for ${survey.system}`
   if (fetchError !== '') return [`${lack}, and cannot update its lists: ${fetchError}`]
-  if (SYSTEMS.includes(survey.system)) return [`${lack}; add Debian's component main to the sources in /etc/apt`]
+  if (SYSTEMS.includes(survey.system)) return [`${lack}; add Debian's main component to the sources in /etc/apt`]
   return [`${lack}; use ${SYSTEMS.join(' or ')}, which have all that hivemind needs`]
 }
 
@@ -304,18 +305,21 @@ export function packageRefusals(
   if (!hasSystemd) return ['it has not booted with systemd, which the package needs']
   if (source?.architecture === architecture) return []
   if (!ARCHITECTURES.includes(architecture))
-    return [`its processor is ${architecture}, expected ${ARCHITECTURES.join(' or ')}`]
+    return [`its CPU architecture is ${architecture}, expected ${ARCHITECTURES.join(' or ')}`]
   const advice =
     `add --package hivemind_${source?.version ?? 'VERSION'}_${architecture}.deb, ` +
     'which npm run package -- --all builds in a checkout'
   if (source === null) return [`there is no package for it; ${advice}`]
-  return [`its processor is ${architecture}, but the package ${source.origin} is for ${source.architecture}; ${advice}`]
+  return [
+    `its CPU architecture is ${architecture}, but the package ${source.origin} is for ${source.architecture}; ` +
+      `${advice}`
+  ]
 }
 
 export function mixedReleaseRefusals(sources: readonly PackageFacts[]): string[] {
   if (new Set(sources.map(({ version }) => version)).size <= 1) return []
   const found = sources.map(({ version, origin }) => `${version} (${origin})`).join(' and ')
-  return [`the packages have the releases ${found}, expected the same for all processors`]
+  return [`the packages have the releases ${found}, expected the same for all architectures`]
 }
 
 export const runsReleaseOf = (members: readonly Member[], source: PackageFacts): boolean =>

@@ -50,7 +50,7 @@ export function planUpgrade<One extends Surveyed>(
       ...mixedReleaseRefusals(release.sources),
       ...unreached
         .filter(member => !isOfPool(member))
-        .map(({ name }) => `node ${name} was not reached over ssh; name it as [user@]host[:port]`),
+        .map(({ name }) => `node ${name} was not reached over ssh; specify it as [user@]host[:port]`),
       ...(nodes.length === 0 ? [] : down.map(({ name }) => `node ${name} is down; start or remove it first`)),
       ...nodes.flatMap(node => refusalsOf(node, release).map(reason => `node ${node.member.name}: ${reason}`))
     ],
@@ -66,7 +66,7 @@ function refusalsOf({ member: { version }, machine }: UpgradeNode, release: Rele
   if (isOlder(release.version, version))
     return [`it runs ${version}, which is newer than the package, ${release.version}`]
   if (!areCompatible(release.version, version))
-    return [`it runs ${version}, which cannot work beside ${release.version}`]
+    return [`it runs ${version}, which is not compatible with ${release.version}`]
   const source = sourceFor(machine, release.sources)
   return [...packageRefusals(machine, source), ...(freeDiskBytes < DISK_BYTES_MIN ? [lacksDisk(freeDiskBytes)] : [])]
 }
@@ -85,8 +85,8 @@ export const upgradePlanText = (
       ({ member, machine: { destination, survey } }) =>
         `  ${member.name} (${destination}), ${survey.isUpgrading ? 'where an earlier run has stopped' : `from ${survey.version}`}`
     ),
-    'Each agent restarts, while its guests and load balancer keep running. Meanwhile its name server is silent, and ' +
-      'its floating addresses leave it.',
+    'Each agent restarts, while its guests and load balancer keep running. During the restart, its name server ' +
+      'does not answer, and its floating addresses are released.',
     ...(voters < 3
       ? ['note: with fewer than three voters, the cluster accepts no changes while a voter restarts']
       : []),

@@ -51,7 +51,7 @@ function warning(what: string, names: readonly string[], advice: string): readon
   if (names.length === 0) return []
   return [
     `once all nodes run ${FAILOVER_RELEASE}, the next run of one of these ${what} prevents a rollback, even before ` +
-      `upgrade finish: ${names.join(', ')}. To keep the way back, ${advice}`
+      `upgrade finish: ${names.join(', ')}. To keep a rollback possible, ${advice}`
   ]
 }
 

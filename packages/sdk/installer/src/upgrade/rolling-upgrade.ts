@@ -59,10 +59,10 @@ export async function prepareUpgrade(request: UpgradeRequest, tools: Tools): Pro
   const { machines: named, failures } = await surveyMachines(request.destinations, tools)
   if (failures.length > 0) throw refusal(...failures)
   const id = request.known?.id ?? named[0]?.survey.agent?.cluster
-  if (id === undefined) throw refusal('there is no cluster to upgrade; choose its context, or name one of its nodes')
+  if (id === undefined) throw refusal('there is no cluster to upgrade; choose its context, or specify one of its nodes')
   const strangers = named.filter(({ survey }) => survey.agent?.cluster !== id)
   if (strangers.length > 0)
-    throw refusal(...strangers.map(({ destination }) => `${destination}: it is no node of the cluster ${id}`))
+    throw refusal(...strangers.map(({ destination }) => `${destination}: it is not a node of the cluster ${id}`))
   const cluster = await findCluster(request.known ?? { id, destinations: {}, members: [] }, named, tools)
   const sources =
     packageFiles.length === 0
