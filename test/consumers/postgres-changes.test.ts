@@ -275,7 +275,7 @@ function testSetup(t: Test): void {
     const setup =
       'SELECT CASE WHEN cancels THEN pg_cancel_backend(pg_backend_pid()) END, pg_sleep(seconds) FROM migration'
     const { resume } = holder(t, storeOf({ setup }), 1)
-    await t.rejects(resume(), /user request.*30 s once, and then 2 s.*outside the role/)
+    await t.rejects(resume(), /user request.*30 s on the first attempt, and then 2 s.*outside the role/)
     await psql('UPDATE migration SET cancels = false')
     await t.rejects(resume(), /statement timeout/)
     await psql('DELETE FROM migration')

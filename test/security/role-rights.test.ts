@@ -255,7 +255,7 @@ t.test('a request about the node of a caller who is signed in never acts on a vo
   await until('b to lose the role', async () => (await as('root', ['service', 'list', '--on', 'b'])).code !== 0)
   t.not((await as('operator', ['service', 'deregister', 'kept'])).code, 0)
   t.ok((await namesOn('a')).includes('kept'))
-  t.match(await as('admin', ['package', 'add', '/dev/null']), { stderr: /is about the node that answers/ })
+  t.match(await as('admin', ['package', 'add', '/dev/null']), { stderr: /applies to a specific node/ })
 })
 
 t.test('the output of the programs of a role is for operators, and other nodes get it only if they vote', async t => {

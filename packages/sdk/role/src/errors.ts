@@ -13,7 +13,7 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_CODE: {
     about: 'The code of a role cannot be packed, stored or fetched.',
-    hint: 'Do as the message says, and try again.',
+    hint: 'Follow the advice in the message, and try again.',
     exit: 6,
     status: 409,
     changed: 'no',
@@ -35,7 +35,7 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_ACTION: {
     about: 'The role has no such action, or the input or the result of the action is invalid.',
-    hint: 'Do as the message says, and add the task again.',
+    hint: 'Follow the advice in the message, and add the task again.',
     exit: 2,
     status: 400,
     ...FINAL
@@ -63,20 +63,20 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_REVOKED: {
     about: 'This node does not hold the role any more, so the role can write nothing.',
-    hint: 'None: the present holder does the work.',
+    hint: 'None: the current holder does the work.',
     exit: 6,
     status: 409,
     ...FINAL
   },
   HIVE_ROLE_ASK: {
     about: 'The role has no such request, or its input is invalid.',
-    hint: 'Correct what the message names. It lists the requests of the role if this one is unknown.',
+    hint: "Fix the reported problem. If the request is unknown, the message lists the role's requests.",
     exit: 2,
     status: 400,
     ...FINAL
   },
   HIVE_ROLE_FORBIDDEN: {
-    about: 'The caller lacks the right that a request to a role needs.',
+    about: 'The caller lacks the permission that this role request requires.',
     hint:
       'Run the command as root on the node that it is about, or sign in with the permission that it needs. ' +
       'During an upgrade, run it on an upgraded voter.',
@@ -86,14 +86,14 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_DECLINED: {
     about: 'The role refused a request, for the reason in the message.',
-    hint: 'Do as the message says, and try again.',
+    hint: 'Follow the advice in the message, and try again.',
     exit: 6,
     status: 409,
     ...FINAL
   },
   HIVE_ROLE_INCOMPLETE: {
-    about: 'The role began what was requested, and it has not come about.',
-    hint: 'Do as the message says.',
+    about: 'The role started the requested operation, but it did not complete.',
+    hint: 'Follow the advice in the message.',
     exit: 1,
     status: 409,
     changed: 'unknown',
@@ -101,14 +101,16 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_UNCHECKED: {
     about: 'The shipped role that owns the kind must check a write, and cannot do that now.',
-    hint: 'Try again in a moment. If it lasts, see whether the role is enabled and works: hivemind role list',
+    hint:
+      'Try again in a moment. If the error persists, check whether the role is enabled and works: hivemind role ' +
+      'list',
     exit: 1,
     status: 503,
     changed: 'no',
     retry: 'yes'
   },
   HIVE_ROLE_ELSEWHERE: {
-    about: 'The role does not work on this node now.',
+    about: 'The role is not active on this node right now.',
     hint:
       'Find its holders: hivemind role list. Commands and requests choose one with --on NODE. ' +
       'If it fails or crashes on a holder, see why: hivemind problems',
@@ -133,7 +135,7 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_BEHIND: {
     about: 'A write of the role is in the log, but the role has not received it within the time limit.',
-    hint: 'Do not write it again: reconcile is called with it when this node catches up.',
+    hint: 'Do not write it again: reconcile will see the write when this node catches up.',
     exit: 8,
     status: 504,
     changed: 'unknown',
@@ -148,14 +150,16 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_PROCESS: {
     about: 'A program that a role runs exited before it was ready, or the role declares no such program.',
-    hint: 'Do as the message says. All its output is in processes/ROLE.NAME/output.log in the data directory.',
+    hint:
+      'Follow the advice in the message. All its output is in processes/ROLE.NAME/output.log in the data ' +
+      'directory.',
     exit: 1,
     status: 502,
     changed: 'no',
     retry: 'yes'
   },
   HIVE_ROLE_ENDED: {
-    about: 'The role process exited before it answered. A request may have been carried out, or a part of it.',
+    about: 'The role process exited before it answered. The request may have been carried out fully or in part.',
     hint: 'See why, and its last output: hivemind role show NAME.',
     exit: 1,
     status: 502,

@@ -47,7 +47,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
     const other = role.select(structuredClone(whole), read.config)
     const text = JSON.stringify(one)
     if (text !== JSON.stringify(other)) return 'equal states give different views'
-    return JSON.stringify(JSON.parse(text ?? 'null')) === (text ?? 'null') ? null : 'the view is no JSON'
+    return JSON.stringify(JSON.parse(text ?? 'null')) === (text ?? 'null') ? null : 'the view is not JSON'
   },
 
   [SUCCEEDS]: settles,
@@ -64,7 +64,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
       const [first, second] = [cluster.written.slice(0, before), cluster.written.slice(before)].map(rows =>
         JSON.stringify(rows.map(({ fact }) => fact))
       )
-      return second === '[]' || first === second ? null : 'it writes other things the second time'
+      return second === '[]' || first === second ? null : 'it writes different data the second time'
     }),
 
   [SKIPS_UNCHANGED]: async (role, sample, timeoutMs) =>
@@ -89,7 +89,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
     await withHarness(role, sample, async cluster => {
       cluster.apply(sample.state).grant()
       if (await finishesWithin(cluster.revoke(), timeoutMs)) return null
-      return `it still works ${timeoutMs} ms after its signal was aborted`
+      return `it is still running ${timeoutMs} ms after its signal was aborted`
     }),
 
   [STOPS_WRITING]: async (role, sample, timeoutMs) =>
@@ -110,7 +110,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
       cluster.apply(sample.state).grant()
       if (role.manifest.degraded === 'stop') return cluster.reconciled === 0 ? null : 'it works without a quorum'
       if (await finishesWithin(cluster.settled(), timeoutMs)) return null
-      return lastFailure(cluster, 'it declares that it works without a quorum, and fails')
+      return lastFailure(cluster, 'it declares that it works without a quorum, but fails')
     }),
 
   [CONSUMES]: async (role, sample, timeoutMs) =>

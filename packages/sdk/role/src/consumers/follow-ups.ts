@@ -28,7 +28,7 @@ export class FollowUps {
     if (this.#isClosed) throw new Error('append: the batch has ended; await all work before the handler returns')
     this.#queues ??= new Map(this.#batch.map(({ index }) => [index, []]))
     const queue = this.#queues.get(source?.index)
-    if (queue === undefined) throw new TypeError('append: expected an event of the present batch in "after"')
+    if (queue === undefined) throw new TypeError('append: expected an event of the current batch in "after"')
     queue.push(fact)
   }
 

@@ -50,7 +50,7 @@ export const followUpRequest = z.object({ consumer: z.string(), after: z.int() }
 
 function requireEventType(given: EventType): EventType {
   if (isEventType(given)) return given
-  throw new TypeError('expected a type of events from defineEvent')
+  throw new TypeError('expected an event type from defineEvent')
 }
 
 /** @throws {HivemindError} HIVE_EVENT_INVALID with the field */

@@ -112,7 +112,7 @@ export function requireApp(
 ): void {
   if (scope === undefined || (coversApp(scope, app) && !isAdminOnly)) return
   const message = coversApp(scope, app)
-    ? `only an admin may do this in ${app}, whatever a token was granted`
+    ? `only an admin may do this in ${app}, regardless of the token's grants`
     : `this token is only for the applications ${scope.apps.join(', ')}`
   throw new HivemindError(errorOf('HIVE_ROLE_FORBIDDEN', message))
 }

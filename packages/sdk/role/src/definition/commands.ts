@@ -44,7 +44,7 @@ const definition = z.strictObject({
         /** One letter for it. */
         short: z
           .string()
-          .regex(/^[a-gi-npqs-vxz]$/, 'expected a letter that no standard option has')
+          .regex(/^[a-gi-npqs-vxz]$/, 'expected a letter that no standard option uses')
           .optional(),
         /** For a list: false if each value is one item, commas included, such as KEY=VALUE. */
         split: z.literal(false).optional(),
@@ -191,7 +191,7 @@ export const readCommands = (
     if (unknown !== undefined) fail(`the input of ${asked} has no field "${unknown}"`)
     const taken = fields.flatMap(one => [one.name, one.option ?? '']).find(word => GLOBAL_OPTIONS.includes(word))
     if (taken !== undefined) fail(`--${taken} is an option of every command`)
-    if (ask.announces === true && ask.dryRun !== true) fail(`${asked} has announces, and so needs dryRun`)
+    if (ask.announces === true && ask.dryRun !== true) fail(`${asked} sets announces, so it also needs dryRun`)
     const [dryRun, announces, fromLog, readsNode] = [
       ask.dryRun,
       ask.announces,

@@ -170,9 +170,9 @@ function consumerProblem(consumer: PreparedConsumer): string | null {
   const { events, from: _from, startsEmpty: _startsEmpty, resume, recheck, apply, each: _each, ...others } = consumer
   const [unknown] = Object.keys(others)
   if (unknown !== undefined) return `${unknown}: expected only events, from, resume, recheck, apply and each`
-  if (typeof apply !== 'function') return 'apply: expected a function, or each in its place'
+  if (typeof apply !== 'function') return 'apply: expected a function, or "each" instead'
   if (resume !== undefined && typeof resume !== 'function') return 'resume: expected a function'
-  if (recheck && resume === undefined) return 'recheck: expected it beside resume'
+  if (recheck && resume === undefined) return 'recheck: can only be used together with resume'
   const schemas = Object.values(events ?? {})
   const areSchemas = schemas.length > 0 && schemas.every(schema => typeof schema?.safeParse === 'function')
   return areSchemas ? null : 'events: expected a zod schema for each type of event, or a list from defineEvent'

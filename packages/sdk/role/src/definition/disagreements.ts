@@ -85,7 +85,7 @@ function conversionProblem(field: Field, logged: Logged | undefined): string | n
       `has a bound that ${zod} does not pass on to the cluster. ${INSTALL_ZOD}. ` +
       'If the type is already declared, also remove that bound, because earlier events may exceed it'
     )
-  return 'has a check that the cluster would not make. Remove it, and make that check in the producer'
+  return 'has a check that the cluster cannot enforce. Remove it, and check this in the producer'
 }
 
 function isEnforced(check: Check, logged: Logged): boolean {
@@ -131,7 +131,7 @@ function typeProblem(schema: z.core.$ZodTypes, logged: Logged | undefined): stri
   const isSame = isChoice
     ? logged?.enum?.every(value => values?.has(value))
     : found === (def.type === 'record' ? 'object' : def.type)
-  return isSame ? null : 'has a meta() that replaces its type or its values. Remove that'
+  return isSame ? null : 'has a meta() that replaces its type or its values. Remove the meta()'
 }
 
 /** Whether zod accepts an object without the fields that the log does not require. */

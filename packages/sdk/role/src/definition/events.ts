@@ -18,7 +18,9 @@ export function typedEvents({ events = [], proposes, consumes }: EventParts): Re
   const written: readonly unknown[] = [proposes?.events, events].flat()
   const ofNodes = written.filter(isEventType).find(({ type }) => isNodeEventType(type))
   if (ofNodes !== undefined)
-    throw new HivemindError(manifestError(`events: only the cluster appends ${ofNodes.type}; list it in a consumer`))
+    throw new HivemindError(
+      manifestError(`events: only the cluster appends ${ofNodes.type}; list it in a consumer instead`)
+    )
   const read = Object.values(consumes).flatMap((consumer): unknown => consumer?.events)
   return new Map([...read, ...written].filter(isEventType).map(one => [one.type, one]))
 }

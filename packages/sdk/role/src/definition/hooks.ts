@@ -134,7 +134,7 @@ export function sleepOf(
   if (typeof sleep.until !== 'function') throw new HivemindError(manifestError('sleep.until: expected a function'))
   for (const [name, part = {}] of Object.entries(parts)) {
     if (typeof part === 'function' || Object.keys(part).length > 0)
-      throw new HivemindError(manifestError(`sleep: a role with "${name}" needs its process all the time`))
+      throw new HivemindError(manifestError(`sleep: a role with "${name}" must keep its process running`))
   }
   return { sleep }
 }

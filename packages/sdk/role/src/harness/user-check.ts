@@ -24,7 +24,7 @@ export function checkUser(user: ResourceRow, resources: readonly ResourceRow[]):
 function problemOf(user: ResourceRow, resources: readonly ResourceRow[]): string | null {
   if (!NAME.test(user.name)) return `the name "${user.name}" is invalid`
   if (linesOf(user).some(line => line.includes('PRIVATE KEY') || line.match(BLOB) === null))
-    return 'this is no public key; expected a line such as "ssh-ed25519 AAAA... name"'
+    return 'this is not a public key; expected a line such as "ssh-ed25519 AAAA... name"'
   const blobs = blobsOf(user)
   const owner = resources.find(
     other => other.kind === USER.name && other.id !== user.id && blobsOf(other).some(blob => blobs.includes(blob))

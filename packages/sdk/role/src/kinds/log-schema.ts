@@ -54,7 +54,7 @@ const KINDS: Dialect = {
   otherChecks: 'checkResource',
   allowsUnknownFields: false,
   strictProblem:
-    'cannot read a resource with a field of another version of the role. ' +
+    'cannot read a resource with a field from another version of the role. ' +
     'Use object: the cluster refuses unknown fields anyway'
 }
 
@@ -63,7 +63,7 @@ const EVENTS: Dialect = {
   subject: 'An event',
   otherChecks: 'the producer',
   allowsUnknownFields: true,
-  strictProblem: 'cannot read an event with a field of a later version. Use object'
+  strictProblem: 'cannot read an event with a field from a later version. Use object'
 }
 
 /** @throws {HivemindError} HIVE_ROLE_MANIFEST with the field and the check that the log cannot make */

@@ -49,8 +49,8 @@ function keepInItems(field: string, stored: Items, read: Items, written: Items):
     throw new HivemindError(
       errorFrom(
         'HIVE_RESOURCE_DEFINITION',
-        `the items of ${field} have fields of another version of the role, and it is unclear which items keep them; ` +
-          'add or remove items in a write of its own'
+        `the items of ${field} have fields from another version of the role, and it is unclear which items should ` +
+          'keep them; add or remove items in a separate write'
       )
     )
   return written.map((item, index) => {

@@ -88,7 +88,7 @@ export function missingRight(
 
 /** @returns why a caller with a scope may not send an ask, whatever its input; null if it may */
 export function scopeRefusal({ scoped }: PermissionOptions, scope: TokenScope): string | null {
-  if (scoped === undefined) return 'is closed to tokens with the permission deployer'
+  if (scoped === undefined) return 'is not available to deployer tokens'
   const { grant } = scoped
   return grant === undefined || isGranted(scope, grant) ? null : `needs a token that was created with --grant ${grant}`
 }
@@ -113,7 +113,7 @@ export function permissionProblem({
     return 'needs: expected viewer, operator, admin or root'
   if (needs === 'viewer' && !reads) return 'needs: a viewer only sends asks with "reads"'
   if (needs === undefined && !reads && (ownNode !== undefined || stricter !== undefined))
-    return 'needs: expected it beside "ownNode" and "stricter"'
+    return 'needs: required together with "ownNode" and "stricter"'
   const problem = scoped === undefined ? null : scopedProblem(scoped, needs ?? (reads ? 'viewer' : undefined))
   if (problem !== null) return problem
   return stricter === undefined || (['admin', 'root'].includes(stricter.needs) && typeof stricter.when === 'function')

@@ -46,7 +46,7 @@ const time = z
   .transform(given => Math.round(Number(given)))
   .pipe(z.number().min(0).max(TIME_MS_MAX))
 
-const MORE_STEPS: Step = { text: 'More steps follow when these are done.' }
+const MORE_STEPS: Step = { text: 'More steps will be shown when these are done.' }
 
 /** The first steps that fit. A step is never cut, because half a command may do something else than the whole. */
 function fitting(steps: readonly Step[]): readonly Step[] {

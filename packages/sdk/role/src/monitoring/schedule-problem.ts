@@ -45,7 +45,7 @@ export const SCHEDULE_FAILED = defineProblem({
     return [
       step(`List the failed runs${place}: `, show),
       step('Read the error: ', hivemind`role logs ${role}`),
-      step(`These runs are not retried. Make up for their work, and then remove the record${place}: `, remove),
+      step(`These runs are not retried. Do their work manually, and then remove the record${place}: `, remove),
       step('For automatic retries, make the work an action, and schedule it with "cron add --tries".')
     ]
   }

@@ -35,7 +35,7 @@ export function checkAsk(
   if (passedOn === true && ask.local === true)
     throw roleError(
       'HIVE_ROLE_ELSEWHERE',
-      `"${name}" of role ${role} is about the node that answers; choose one with --on NODE`
+      `"${name}" of role ${role} applies to a specific node; choose one with --on NODE`
     )
   const demand = (needs: AskRight | undefined, when = ''): void => {
     const ownNode = ask.ownNode === true && asker?.scope === undefined // A deployer is not advised to become root.

@@ -185,7 +185,7 @@ class AskStreams {
   ): void {
     if (this.#streams.size >= STREAMS_MAX) {
       cancel.abort()
-      throw roleError('HIVE_ROLE_DECLINED', `the role sends ${STREAMS_MAX} streamed answers already, the maximum`)
+      throw roleError('HIVE_ROLE_DECLINED', `the role is already streaming ${STREAMS_MAX} answers, the maximum`)
     }
     const unread = setTimeout(() => this.end(id), UNREAD_MS).unref()
     const stream: OpenStream = {
@@ -235,7 +235,7 @@ class AskStreams {
     if (stream === undefined) return
     this.#streams.delete(id)
     clearTimeout(stream.unread)
-    stream.cancel.abort(roleError('HIVE_ROLE_REVOKED', 'the caller does not wait for more'))
+    stream.cancel.abort(roleError('HIVE_ROLE_REVOKED', 'the caller is no longer waiting'))
     stream.values.return?.().catch(() => {})
   }
 }

@@ -155,7 +155,7 @@ function dryRunHost(host: RunnerHost, tried: Tried | undefined): RunnerHost {
     if ('id' in fact.body && pretended.has(fact.body.id)) return { index: 0, term: 0, epoch: 0 }
     const [result] = await host.request(CHECK_REQUEST, { facts: [fact], cause }, fence)
     if (result !== undefined && 'index' in result) return result
-    throw new HivemindError(errorFrom(result?.code ?? '', result?.message ?? 'the agent gave no answer'))
+    throw new HivemindError(errorFrom(result?.code ?? '', result?.message ?? 'the agent did not answer'))
   }
   async function changeBy({ type, body }: RoleFact, fence: number): Promise<ResourceChange | null> {
     if (type === 'resource-created') return { type: 'resource', before: null, after: { ...body, version: 1 } }

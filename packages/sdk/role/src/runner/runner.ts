@@ -440,7 +440,7 @@ export class Runner {
     } = this.#role
     return await this.#collect(async context => [
       ...reportProblems(name, (await problems?.(context)) ?? [], await this.#timetable.problems(name, context)),
-      ...(this.#unansweredChecks > UNANSWERED_CHECKS_MAX ? [{ unknown: 'its function health does not return' }] : [])
+      ...(this.#unansweredChecks > UNANSWERED_CHECKS_MAX ? [{ unknown: 'its health function does not return' }] : [])
     ])
   }
 

@@ -37,7 +37,7 @@ t.test('a consumer that could lose or double a follow-up fails with the reason',
   const bill: Parts['apply'] = ([after], { append }) => append(BILLED, { n: 1 }, { after })
   const cases: ReadonlyArray<[Parts, RegExp]> = [
     [{ apply: (_events, { append }) => append(BILLED, { n: 1 }) }, /needs \{ after: event \}/],
-    [{ apply: ([one], { append }) => append(BILLED, { n: 1 }, { after: { ...one, index: 1 } }) }, /present batch/],
+    [{ apply: ([one], { append }) => append(BILLED, { n: 1 }, { after: { ...one, index: 1 } }) }, /current batch/],
     [{ apply: ([after], { append }) => append(BILLED, { n: 0.5 }, { after }) }, /billed: n:/],
     [{ apply: (events, context) => context.flush().then(() => bill(events, context)) }, /batch has ended/],
     [{ apply: bill, resume: () => null }, /use inPostgres or inSqlite/],

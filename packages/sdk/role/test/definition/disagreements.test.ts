@@ -18,8 +18,8 @@ const consuming = (fields: object) => defineRole({ ...BASE, consumes: { all: { e
 t.test('each disagreement names its field and its remedy', async t => {
   for (const [fields, expected] of [
     [{ a: z.array(z.literal(['auto', 1])) }, /^sold\.a\[\] allows values .* Use only strings/],
-    [{ a: z.array(z.unknown().refine(Boolean)) }, /^sold\.a\[\] has a check that the cluster would not make/],
-    [{ a: z.number().max(Number.MAX_SAFE_INTEGER) }, /^sold\.a has a check that the cluster would not make/],
+    [{ a: z.array(z.unknown().refine(Boolean)) }, /^sold\.a\[\] has a check that the cluster cannot enforce/],
+    [{ a: z.number().max(Number.MAX_SAFE_INTEGER) }, /^sold\.a has a check that the cluster cannot enforce/],
     [{ a: z.string().meta({ type: 'number' }) }, /^sold\.a has a meta\(\)/],
     [{ valueOf: z.int().optional() }, /^sold may lack the field valueOf, .* Rename the field$/],
     [{ a: z.int().max(1).default(1).prefault(2) }, /^sold may lack the field a, .* Correct the default/],

@@ -29,7 +29,7 @@ t.test('an edited item keeps its unknown fields, and a write is refused if it co
     [3, 9],
     [7, 2, 3, 4]
   ])
-    t.throws(() => after(...numbers), { code: 'HIVE_RESOURCE_DEFINITION', message: /list.*in a write of its own/ })
+    t.throws(() => after(...numbers), { code: 'HIVE_RESOURCE_DEFINITION', message: /list.*in a separate write/ })
   t.strictSame(after(0, 1, 2, 3), [{ n: 0 }, ...stored.list])
 })
 

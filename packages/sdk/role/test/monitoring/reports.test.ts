@@ -40,7 +40,7 @@ t.test('a long remedy of steps reaches a voter whole', async t => {
 
 t.test('steps beyond the limit are left out whole, and only once', async t => {
   const read = readProblems('x', [{ ...PROBLEM, steps: restores(100) }])
-  t.match(read[0]?.remedy, /restore data-\d\d\. More steps follow when these are done\.$/)
+  t.match(read[0]?.remedy, /restore data-\d\d\. More steps will be shown when these are done\.$/)
   t.strictSame(readProblems('x', read), read)
 })
 

@@ -74,7 +74,7 @@ export class Timetable {
   async run(name: string, context: Context<unknown>, due: Partial<DueTimes> = {}): Promise<void> {
     const work = this.#work.find(work => work.name === name)
     const known = this.#work.map(({ name }) => name).join(', ') || 'nothing'
-    if (work === undefined) throw roleError('HIVE_ROLE_ASK', `the role has no ${name}; at times it runs ${known}`)
+    if (work === undefined) throw roleError('HIVE_ROLE_ASK', `the role has no ${name}; its timed work: ${known}`)
     const { scheduledAt = new Date(), alsoDue = [] } = due
     await work.run('ms' in work.when ? context : withTimes(context, { scheduledAt, alsoDue }))
   }
