@@ -69,7 +69,7 @@ export function parseProbeHeaders(lines: readonly string[]): Readonly<Record<str
     const [, name = '', value = ''] = HEADER.exec(line)?.map(part => part.trim()) ?? []
     if (value === '')
       throw new SyntaxError(`"NAME: VALUE" on one line of ASCII; found ${JSON.stringify(line.slice(0, 80))}`)
-    if (FRAMING.test(name)) throw new SyntaxError(`another header than ${name}, which the check writes itself`)
+    if (FRAMING.test(name)) throw new SyntaxError(`a header other than ${name}, which the check sets itself`)
     if (headers.has(name.toLowerCase())) throw new SyntaxError(`given once for each name; found ${name} twice`)
     headers.set(name.toLowerCase(), value)
   }

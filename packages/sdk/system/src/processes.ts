@@ -132,7 +132,7 @@ export const readProcessFile = (pid: number, name: 'cmdline' | 'environ' | 'maps
  */
 export function sendSignal(pid: number, name: NodeJS.Signals): string {
   // For kill(2), 0 is the group of the caller and -1 every process.
-  if (pid === 0 || pid === -1) return `cannot send ${name}: ${pid} is no process`
+  if (pid === 0 || pid === -1) return `cannot send ${name}: ${pid} is not a process`
   try {
     process.kill(pid, name)
     return ''

@@ -268,7 +268,7 @@ t.test('--delete spares what the sender has skipped', async t => {
   const { leftOut } = await mirror(movingMeanwhile(), `${home}/to`)
   t.strictSame(
     leftOut.map(({ why }) => why),
-    ['it is a special file', 'it has vanished during the copy']
+    ['it is a special file', 'it disappeared during the copy']
   )
   t.equal(contentOf(`${home}/to`), 'a=A fifo/file=F fifo/ moved/old=O moved/')
 })
@@ -290,9 +290,9 @@ t.test('both ends refuse --delete for a source without files', async t => {
 const hard = (linkpath: string): HeaderData => ({ path: 'content/hard', type: 'Link', linkpath })
 
 for (const [what, entry, error] of [
-  ['a hard link to the outside', hard('content/../outside/kept'), /not asked for/],
+  ['a hard link to the outside', hard('content/../outside/kept'), /not requested/],
   ['a hard link through a link', hard('content/way/kept'), /way is a link/],
-  ['a hard link to a link', hard('content/way'), /no file of the copy/],
+  ['a hard link to a link', hard('content/way'), /not a file in the copy/],
   ['a file below a link', { path: 'content/way/kept' }, /way is a link/],
   ['an escaped slash', { path: 'content/..%2Foutside%2Fkept' }, /malformed/]
 ] as const) {

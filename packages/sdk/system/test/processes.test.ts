@@ -24,5 +24,5 @@ t.test('a process is known until it ends, whatever its name', { skip: process.pl
 })
 
 t.test('a missing pid does not signal our own group', async t => {
-  t.match(sendSignal(0, 'SIGCONT'), /is no process/)
+  t.match(sendSignal(0, 'SIGCONT'), /is not a process/)
 })

@@ -10,7 +10,7 @@ export const FILE_TYPES: readonly string[] = ['File', 'OldFile', 'ContiguousFile
 /** Why an entry does not reach the disk. */
 export const LEFT_OUT = {
   special: 'it is a special file',
-  gone: 'it has vanished during the copy',
+  gone: 'it disappeared during the copy',
   misread: 'its name has a line break, or is not UTF-8',
   link: (destination: string): string => `it is a link to ${destination}, which may be outside`
 } as const
@@ -45,7 +45,7 @@ export function pathBelow(root: string, name: string): string {
   const names = namesIn(name)
   const above = namesIn(root)
   if (name.startsWith('/') || names.includes('..') || above.some((one, at) => names[at] !== one))
-    throw new Error(`the archive has ${JSON.stringify(name)}, which was not asked for`)
+    throw new Error(`the archive contains ${JSON.stringify(name)}, which was not requested`)
   return names.slice(above.length).join('/')
 }
 
@@ -85,5 +85,5 @@ export async function readArchive(
       isComplete = true
     })
   for await (const chunk of refuseCompressed(archive)) if (!isComplete) parser.write(chunk)
-  if (!isComplete) throw new Error('the transfer has ended too early')
+  if (!isComplete) throw new Error('the transfer ended too early')
 }

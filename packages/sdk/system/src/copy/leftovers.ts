@@ -76,7 +76,7 @@ export class Leftovers {
       const found = statusOf(this.#tree, path)
       if (found === undefined) return
       if (found.isDirectory()) {
-        if (found.dev !== device) throw new Error(`${path} is on another file system, where --delete does not go`)
+        if (found.dev !== device) throw new Error(`${path} is on another file system, which --delete does not enter`)
         for (const name of namesOf(this.#tree, path)) this.#deleteBelow(join(path, name), device, onDeleted)
       }
       atEntry(this.#tree, path, found.isDirectory() ? rmdirSync : unlinkSync)

@@ -224,7 +224,8 @@ class Receiver {
   #writeHardLink(path: string, item: Item, found: Stats | undefined): void {
     const first = this.#leftovers.placeOf(join(this.#target ?? '', pathBelow(ROOT, item.link)))
     const original = statusOf(this.#tree, first)
-    if (original?.isFile() !== true) throw new Error(`${path} is a hard link to something that is no file of the copy`)
+    if (original?.isFile() !== true)
+      throw new Error(`${path} is a hard link to something that is not a file in the copy`)
     try {
       this.#partial.createLink(path, partial => atTwoEntries(this.#tree, first, partial, linkSync))
     } catch (error) {

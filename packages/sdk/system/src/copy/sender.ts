@@ -106,7 +106,7 @@ class Sender {
       yield* contentOf(file, Number(found.size))
     } catch (error) {
       // This error has no code, since a file whose header is sent can no longer be skipped.
-      throw new Error(`${source} could not be read to its end: ${(error as Error).message}`)
+      throw new Error(`${source} could not be read completely: ${(error as Error).message}`)
     } finally {
       closeSync(file)
     }
