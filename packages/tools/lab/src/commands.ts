@@ -57,7 +57,7 @@ export const labUp = defineCommand({
     },
     demo: {
       kind: 'flag',
-      about: 'Enable the roles host and dns, and an example role that adds up orders from the log.'
+      about: 'Enable the host and dns roles, and an example role that adds up orders from the log.'
     },
     fresh: { kind: 'flag', about: 'Delete the data of a stopped lab first.' },
     detach: { kind: 'flag', about: 'Keep the lab running in the background.' }
@@ -226,9 +226,10 @@ export const labFleet = defineCommand({
   name: 'lab fleet',
   about: 'Show a fleet of ssh proxies on this machine that grows and shrinks with its clients.',
   details:
-    'Starts a cluster whose role fleet creates machines (real agents, with the provider local), and real ssh ' +
-    'clients that find them in DNS. They come, stay a while and leave. Ctrl-C stops and deletes everything. Exit code 1 ' +
-    'means that a client was refused, that its connection was cut, or that the fleet has lost track of a machine.',
+    'Starts a cluster whose fleet role creates machines (real agents, with the local provider), and real ssh clients ' +
+    'that find them in DNS. Clients connect, stay a while and disconnect. Ctrl-C stops and deletes everything. Exit ' +
+    'code 1 means that a client was refused, that its connection was cut, or that the fleet has lost track of a ' +
+    'machine.',
   examples: [
     'hivemind lab fleet',
     'hivemind lab fleet --for 60s -o json',
@@ -237,22 +238,37 @@ export const labFleet = defineCommand({
   operands: [],
   options: {
     clients: { kind: 'count', value: 'N', default: '60', minimum: 1, about: 'Number of ssh clients in each wave.' },
-    capacity: { kind: 'count', value: 'N', default: '10', minimum: 1, about: 'Connections that fit on a machine.' },
+    capacity: {
+      kind: 'count',
+      value: 'N',
+      default: '10',
+      minimum: 1,
+      about: 'Number of connections that one machine can handle.'
+    },
     voters: { kind: 'count', value: 'N', default: '3', minimum: 1, about: 'Number of voters.' },
-    spares: { kind: 'count', value: 'N', default: '0', minimum: 0, about: 'Ready machines that get no clients yet.' },
-    faults: { kind: 'flag', about: 'The provider is sold out of the first size, and fails every third call.' },
+    spares: {
+      kind: 'count',
+      value: 'N',
+      default: '0',
+      minimum: 0,
+      about: 'Number of spare machines that are ready but get no clients yet.'
+    },
+    faults: {
+      kind: 'flag',
+      about: 'Simulate a provider that is sold out of the first size and fails every third call.'
+    },
     for: {
       kind: 'duration',
       value: 'TIME',
       minimum: 10_000,
-      about: 'Show one wave of that length, then the figures. Without it, a wave takes 2 minutes, and another follows.'
+      about: 'Run one wave of this length, then show the statistics. By default, 2-minute waves repeat.'
     },
     isolation: {
       kind: 'text',
       value: 'KIND',
       choices: ISOLATIONS,
       default: 'auto',
-      about: 'Whether machines have a network, an /etc and a host name of their own; auto: if this runs as root.'
+      about: 'Whether machines get their own network, /etc and host name; auto: only when run as root.'
     },
     dir: { kind: 'text', value: 'DIR', about: 'Directory for the data. The default is ~/.hivemind/lab-fleet.' }
   },
@@ -263,9 +279,9 @@ export const labWeb = defineCommand({
   name: 'lab web',
   about: 'Show a web service on this machine whose nodes autoscale with the load.',
   details:
-    'Starts a cluster with nginx on each voter, and a service whose machines (real agents, with the provider ' +
-    'local) handle 80 requests a second each. With more, it gets slow, and the role fleet adds machines. Ctrl-C stops ' +
-    'and deletes everything. Exit code 1 means that a request failed.',
+    'Starts a cluster with nginx on each voter, and a service whose machines (real agents, with the local provider) ' +
+    'handle 80 requests per second each. Above that, the service slows down, and the fleet role adds machines. ' +
+    'Ctrl-C stops and deletes everything. Exit code 1 means that a request failed.',
   examples: ['hivemind lab web', 'hivemind lab web --for 60s -o json', 'hivemind lab web --requests 400'],
   operands: [],
   options: {
@@ -274,14 +290,14 @@ export const labWeb = defineCommand({
       value: 'N',
       default: '120',
       minimum: 1,
-      about: 'Requests a second at the top of a wave.'
+      about: 'Requests per second at the peak of a wave.'
     },
     voters: { kind: 'count', value: 'N', default: '3', minimum: 1, about: 'Number of voters, each with nginx.' },
     for: {
       kind: 'duration',
       value: 'TIME',
       minimum: 10_000,
-      about: 'Show one wave of that length, then the figures. Without it, a wave takes 2 minutes, and another follows.'
+      about: 'Run one wave of this length, then show the statistics. By default, 2-minute waves repeat.'
     },
     dir: { kind: 'text', value: 'DIR', about: 'Directory for the data. The default is ~/.hivemind/lab-web.' }
   },
@@ -294,7 +310,7 @@ export const labApp = defineCommand({
   details:
     'Starts a cluster of three real agents, each with a network of its own, and runs "hivemind apply" four ' +
     'times. The third version fails its test, and is rolled back. The fourth has a wrong price, and is stopped by its ' +
-    'shadow. The containers have the BusyBox of this machine. It needs root and Linux. Ctrl-C stops and deletes ' +
+    "shadow. The containers use this machine's BusyBox. It needs root and Linux. Ctrl-C stops and deletes " +
     'everything. Exit code 1 means that a request failed, or that a bad version was not stopped.',
   examples: ['hivemind lab app', 'hivemind lab app --for 90s -o json'],
   operands: [],
@@ -303,7 +319,7 @@ export const labApp = defineCommand({
       kind: 'duration',
       value: 'TIME',
       minimum: 10_000,
-      about: 'End after that time, but not before the last version, and show the figures.'
+      about: 'Stop after this time, but not before the last version, and show the statistics.'
     },
     dir: { kind: 'text', value: 'DIR', about: 'Directory for the data. The default is ~/.hivemind/lab-app.' }
   },
@@ -312,10 +328,10 @@ export const labApp = defineCommand({
 
 export const labVm = defineCommand({
   name: 'lab vm',
-  about: 'Boot two virtual machines on three nodes of this machine, and move one while it answers.',
+  about: 'Boot two virtual machines on three nodes of this machine, and move one while it serves requests.',
   details:
-    'Starts a cluster of three real agents, each with a network of its own, and guests with the kernel and the ' +
-    'BusyBox of this machine. It needs root and Linux, and works without hardware virtualization, only slower. Ctrl-C ' +
+    "Starts a cluster of three real agents, each with a network of its own, and guests that use this machine's " +
+    'kernel and BusyBox. It needs root and Linux, and works without hardware virtualization, only slower. Ctrl-C ' +
     'stops and deletes everything. Exit code 1 means that a guest did not start or move.',
   examples: ['hivemind lab vm', 'hivemind lab vm --for 120s -o json'],
   operands: [],
@@ -324,7 +340,7 @@ export const labVm = defineCommand({
       kind: 'duration',
       value: 'TIME',
       minimum: 10_000,
-      about: 'End after that time, but not before a guest has moved, and show the figures.'
+      about: 'Stop after this time, but not before a guest has moved, and show the statistics.'
     },
     dir: { kind: 'text', value: 'DIR', about: 'Directory for the data. The default is ~/.hivemind/lab-vm.' }
   },

@@ -59,7 +59,7 @@ export async function demoText(context: Context, lab: Lab): Promise<string> {
   const where = byDefault.addr === socketAddr(first.dataDir) ? '' : ` --data-dir ${shellWord(first.dataDir)}`
   return [
     `Roles: ${roles.map(holdersText).join('; ') || 'unknown'}`,
-    `The role till adds up the orders in the log. Its code is in ${codeFileOf(first)}`,
+    `The till role adds up the orders in the log. Its code is in ${codeFileOf(first)}`,
     '',
     suggestionsText([
       ...pathSuggestion(env),

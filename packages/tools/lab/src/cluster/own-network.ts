@@ -64,6 +64,6 @@ function problemWith(env: NodeJS.ProcessEnv): string | null {
 }
 
 export function networkText({ isolation, problem }: DemoNetwork): string {
-  if (isolation === 'namespaces') return 'Machines have a network, an /etc and a host name of their own.'
+  if (isolation === 'namespaces') return 'Each machine has its own network, /etc and host name.'
   return `Machines are processes, without namespaces of their own${problem === '' ? '' : `: ${problem}`}.`
 }

@@ -68,7 +68,7 @@ class AppDemo {
       }
       await this.#deploy('version 2: tea costs 450', ['--shadow', '--promote'])
       if (endMs === Infinity) progress.hint(`Look around: hivemind app history shop --data-dir ${this.#dataDir}`)
-      progress.step('requests go on; Ctrl-C stops it')
+      progress.step('requests continue; Ctrl-C stops it')
       while (performance.now() < endMs && !stop.aborted) await pause(POLL_MS, stop)
       clearInterval(load)
       while (this.#clients.open > 0) await pause(POLL_MS, new AbortController().signal)

@@ -105,7 +105,7 @@ function showFigures(
         '',
         `requests: ${sent}, ${paint(style, failed > 0 ? 'red' : 'green', `${failed} failed`)}; ${times}`,
         `machines: ${machines.created} created, ${machines.deleted} deleted, at most ${machines.most} at a time`,
-        `decisions: ${decisions.recorded} in the log, ${decisions.replayedSame} are the same when they are made again`,
+        `decisions: ${decisions.recorded} in the log, ${decisions.replayedSame} gave the same result when replayed`,
         ...problems
       ].join('\n')
   })

@@ -74,7 +74,7 @@ export class Display {
   withdrawn(reason: string): void {
     this.#context.progress.print(
       `warning: ${printable(reason)}. A real cluster would refuse this as an update; here ` +
-        'the role is enabled anew, and its consumers of that type skip all earlier events.'
+        'the role is enabled from scratch, and its consumers of that type skip all earlier events.'
     )
     this.#loaded = null
     this.#awaited = null

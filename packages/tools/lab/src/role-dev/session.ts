@@ -55,7 +55,9 @@ interface Session {
 async function reloadAtSaves(session: Session, stop: AbortSignal): Promise<void> {
   const { context, display, saves } = session
   const echoes = new EchoFilter(file =>
-    context.progress.print(`warning: ${printable(file)} changes after each reload, so it is ignored until it rests`)
+    context.progress.print(
+      `warning: ${printable(file)} changes after each reload, so it is ignored until it stops changing`
+    )
   )
   const stopped = new Promise<void>(resolve => stop.addEventListener('abort', () => resolve()))
   while (!stop.aborted) {
