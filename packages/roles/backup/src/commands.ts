@@ -97,7 +97,7 @@ async function* followUpload(
     const failure = worker.failures.get('upload-snapshot')
     if (failure !== undefined && failure.tries > triesMax) {
       // The errors of restic have the address of the repository, which the token of a deployer must not learn.
-      const cause = context.caller.scope === undefined ? failure.cause : 'an operator sees why in hivemind problems'
+      const cause = context.caller.scope === undefined ? failure.cause : 'an operator can see why in hivemind problems'
       throw new Error(
         `the snapshot before release ${release} cannot be uploaded yet: ${cause}. Its node keeps ` +
           'it, so remove the cause and repeat this command. Nothing was changed'
@@ -127,7 +127,7 @@ async function* backUp(holder: Holder, worker: Worker, context: Asked): AsyncGen
     if (backup !== undefined && !needsImages) return backup
     if (!needsData && !needsImages)
       throw new Error(`${name} has no volume with a backup schedule, and no image to save`)
-    if (holder.workers.get(name) !== worker) throw incomplete(`the backup of ${name} was interrupted; order it again`)
+    if (holder.workers.get(name) !== worker) throw incomplete(`the backup of ${name} was interrupted; start it again`)
     const isDataOpen = needsData && backup === undefined
     for (const activity of isDataOpen ? (['backup'] as const) : (['backup', 'save-images'] as const)) {
       const failure = worker.failures.get(activity)
@@ -247,8 +247,8 @@ export const asksOf = (holder: Holder): Readonly<Record<string, Ask<Config, Back
       const subject = subjectNamed(context.view, input.name)
       if (subject === undefined) {
         throw notFound(
-          `there is no application "${input.name}", and no such volume or machine with a backup schedule ` +
-            'that has been in use'
+          `there is no application "${input.name}", and no volume or machine of that name that has a backup ` +
+            'schedule and has been used'
         )
       }
       // Each new backup lets an older one expire, so ordering many could destroy the history.

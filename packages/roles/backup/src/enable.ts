@@ -29,7 +29,7 @@ export async function enable(holder: Holder, input: EnableInput, context: Backup
   if (context.view.awaitsUpgrade) throw new Error('hypervisors make backups only after hivemind upgrade finish')
   // The cluster knows the key. This proves that the admin has it too, before anybody relies on the backups.
   if ((await context.backup.recoveryKeys()).at(-1) !== recoveryKey)
-    throw new Error('that is not the present recovery key of this cluster; hivemind secret rotate makes a new one')
+    throw new Error('that is not the current recovery key of this cluster; hivemind secret rotate makes a new one')
   const before = await readTarget(context)
   const target = targetOf(input, before, context.view.lineage)
   const cluster = context.view.subjects[CLUSTER] ?? emptySubject(CLUSTER)

@@ -68,6 +68,6 @@ t.test('a deployer does not get the error of restic', async t => {
   await t.rejects(world.ask('snapshot-upload', input), /bucket is down/)
   await t.rejects(
     world.ask('snapshot-upload', input, { scope: {} }),
-    /yet: an operator sees why in hivemind problems\./
+    /yet: an operator can see why in hivemind problems\./
   )
 })

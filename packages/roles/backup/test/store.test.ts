@@ -70,7 +70,7 @@ t.test('a new lock from another machine stays, and the remedy removes it', { ski
   t.match(why, /by PID \d+ on laptop/)
   const failed = { subject: 'app/shop', isS3: false, why }
   const { remedy = '' } = problem('backup-failed', 'app/shop', failed)
-  t.match(remedy, /removes a lock that is 30 minutes old/)
+  t.match(remedy, /removes locks after 30 minutes/)
   t.equal(problem('backup-overdue', 'app/shop', { ...failed, lastAt: 0 }).remedy, remedy)
   const command = /restic -r .*/.exec(remedy)?.[0].split(' ') ?? ['false']
   const typed = command.map(word => (word === 'FOLDER' ? access.repository : word))

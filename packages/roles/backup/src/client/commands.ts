@@ -12,9 +12,9 @@ export const backupEnable = defineCommand({
   name: 'backup enable',
   about: 'Choose where backups go, and back up the cluster there.',
   details:
-    'From then on the cluster, the images of serving releases, and all volumes and virtual machines with a ' +
-    'backup schedule are backed up there. Run it again to change the keys or the place, or to let a restored ' +
-    'cluster write. It needs an admin.',
+    'Backups cover the cluster, the images of serving releases, and all volumes and virtual machines with a backup ' +
+    'schedule. Run it again to change the keys or the location, or to let a restored cluster write backups. Requires ' +
+    'an admin.',
   examples: [
     'hivemind backup enable s3:https://s3.example.com/backups --keys-file s3.env --recovery-key-file recovery.key',
     'hivemind backup enable sftp:backup@vault.example.com:/srv/backups --recovery-key-file recovery.key'
@@ -24,12 +24,15 @@ export const backupEnable = defineCommand({
   ],
   options: {
     'keys-file': keysFileOption,
-    'hypervisor-keys-file': { ...keysFileOption, about: 'Keys with fewer rights, which hypervisors get instead.' },
+    'hypervisor-keys-file': {
+      ...keysFileOption,
+      about: 'Separate keys with fewer permissions, for hypervisors to use.'
+    },
     'recovery-key-file': { kind: 'text', value: 'FILE', about: 'File with the recovery key; - for stdin.' },
-    'read-only': { kind: 'flag', about: 'Only restore from it: make no backups, and delete none.' },
+    'read-only': { kind: 'flag', about: 'Use the repository only for restores; never create or delete backups.' },
     'forget-missing': {
       kind: 'flag',
-      about: 'Take backups that the repository lacks off the list, and accept damage.'
+      about: 'Forget backups that are missing from the repository, and accept damaged ones.'
     },
     yes: {
       kind: 'flag',
@@ -74,7 +77,7 @@ export const backupEnable = defineCommand({
 
 export const backupList = defineCommand({
   name: 'backup list',
-  about: 'List the backups in the repository, the newest first.',
+  about: 'List the backups in the repository, newest first.',
   examples: ['hivemind backup list', 'hivemind backup list shop'],
   operands: [{ name: 'APP', about: 'An application, volume/NAME, vm/NAME, or cluster.', optional: true }],
   options: {},
@@ -119,8 +122,8 @@ export const appBackup = defineCommand({
   role: BACKUP_ROLE,
   about: 'Back up an application now, while it runs.',
   details:
-    'It saves the volumes that have a backup schedule, the images of the serving release, and then the ' +
-    'cluster. When it ends, the repository has all that new machines need. It needs an operator.',
+    'It saves the volumes that have a backup schedule, the images of the serving release, and then the cluster. ' +
+    'Afterwards the repository contains everything needed to restore on new machines. Requires an operator.',
   examples: ['hivemind app backup shop', 'hivemind app backup volume/uploads --detach'],
   operands: [{ name: 'APP', about: 'An application, volume/NAME, vm/NAME, or cluster.' }],
   options: { detach: { kind: 'flag', about: 'Return without waiting.' } },
@@ -129,7 +132,7 @@ export const appBackup = defineCommand({
     // A drain moves the role, whose next holder does not know of the order.
     const backup = await withRetries(
       context,
-      'A backup that has begun goes on.',
+      'A backup that has already started continues.',
       async () => await followBackup(context, request),
       hasMoved
     )

@@ -22,7 +22,10 @@ export async function readBack(context: Context, name: string | undefined): Prom
     if ('text' in value) context.progress.step(value.text)
     else items.push(value)
   }
-  throwIfInterrupted(context.io.stop, 'A read that has begun goes on, and damage becomes a problem.')
+  throwIfInterrupted(
+    context.io.stop,
+    'A check that has already started continues, and reports any damage as a problem.'
+  )
   context.output.show({ kind: 'ReadBackList', items, text: () => items.map(lineOf).join('\n') })
   return items.every(({ outcome }) => outcome === 'whole') ? EXIT.ok : EXIT.failure
 }
@@ -31,8 +34,8 @@ export const backupRepair = defineCommand({
   name: 'backup repair',
   about: 'Create a new repository beside a damaged one, and make a full backup there.',
   details:
-    'The damaged repository stays as it is, and its backups restore as far as they can be read. A repository ' +
-    'without known damage only gets another backup. It needs an admin.',
+    'The damaged repository is left unchanged, and its readable backups can still be restored. If no damage is ' +
+    'known, this only makes another backup. Requires an admin.',
   examples: ['hivemind backup repair shop', 'hivemind backup repair cluster'],
   operands: [{ name: 'APP', about: 'An application, volume/NAME, vm/NAME, or cluster.' }],
   options: { reason: reasonOption },

@@ -53,7 +53,7 @@ export function readRepository(given: string, keysFile: string | undefined): Rep
   const { data: location, error } = backupLocation.safeParse(given.replace(/\/+$/, ''))
   if (location === undefined) throw usageError(`the repository is invalid: ${error.issues[0]?.message}`)
   if (keysFile !== undefined && !location.startsWith('s3:'))
-    throw usageError('only S3 takes a keys file', 'Leave it out. For sftp, each node uses its own settings of ssh.')
+    throw usageError('only S3 takes a keys file', 'Omit it. For sftp, each node uses its own ssh configuration.')
   const keys = keysFile === undefined ? {} : parseKeys(readText(keysFile))
   const problem = accessProblem({ repository: location, keys })
   if (problem !== null) throw usageError(problem, KEYS_HINT)
@@ -71,6 +71,6 @@ export async function readExactRecoveryKey(context: Context, file: string | unde
   if (typeof key !== 'string') return encodeRecoveryKey(key)
   throw usageError(
     text === '' ? 'no recovery key was given' : `invalid recovery key: ${key}`,
-    'Give --recovery-key-file FILE, with the key that hivemind init or hivemind secret rotate has shown last.'
+    'Give --recovery-key-file FILE, with the latest key shown by hivemind init or hivemind secret rotate.'
   )
 }

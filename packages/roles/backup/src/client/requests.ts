@@ -35,7 +35,7 @@ export async function followBackup(context: Context, request: Request): Promise<
     else if (progress.isNote === true) context.progress.print(progress.text)
     else context.progress.step(progress.text)
   }
-  throwIfInterrupted(context.io.stop, 'A backup that has begun goes on: hivemind backup list')
+  throwIfInterrupted(context.io.stop, 'A backup that has already started continues: hivemind backup list')
   return backup
 }
 
@@ -45,7 +45,7 @@ export async function backUpCluster(context: Context): Promise<void> {
     if (await hasBackupRole(context)) await followBackup(context, { ask: 'app-backup', input: { name: 'cluster' } })
   } catch (error) {
     context.progress.print(
-      `warning: keep the old key, since the new one opens no backup yet: ${(error as Error).message}`
+      `warning: keep the old key, since no backup can be opened with the new one yet: ${(error as Error).message}`
     )
   }
 }

@@ -112,9 +112,9 @@ async function reconnect(context: Context, repository: Repository, recoveryKey: 
   if (code !== EXIT.ok) return code
   // The keys in the backup may have been revoked, and the repository may be a copy in another place.
   await followBackup(context, { ask: 'backup-enable', input: { ...repository, recoveryKey, readOnly: true } })
-  context.progress.hint('next: join the other machines, and bring the data back: hivemind app restore APP')
+  context.progress.hint('next: join the other machines, and restore the data: hivemind app restore APP')
   context.progress.hint(
-    `then, unless this is a drill, let it make backups: hivemind backup enable ${shellWord(repository.location)} ` +
+    `then, unless this is a drill, turn backups on: hivemind backup enable ${shellWord(repository.location)} ` +
       '--yes, with the same keys'
   )
   return EXIT.ok

@@ -20,7 +20,8 @@ const BLOCK_BYTES = 512
 /** As Base64, this fits into one value of a stream. */
 const PART_BYTES = 196_608
 const LEFT_OUT_MAX = 10_000
-const IN_REST = 'it is a sparse file or an unusual link, which only a restore of the volume brings back, as with --as'
+const IN_REST =
+  'it is a sparse file or an unusual link, which can be recovered only by restoring the volume, for example with --as'
 
 const listedNode = z.object({
   path: z.string(),
@@ -46,7 +47,7 @@ export async function* archiveOf(source: SnapshotSource, names: readonly string[
     if (name.startsWith(`${inRoot}/`)) yield { type: 'left-out', path: name.slice(inRoot.length + 1), why: IN_REST }
   }
   if (top === undefined)
-    throw notFound(`the backup has no ${shown}; give a path from the top of the volume, or another --at`)
+    throw notFound(`the backup has no ${shown}; give a path relative to the volume root, or another --at`)
   // restic prints the bare content of a file, and for a folder an archive that lacks the folder itself.
   const root = isFile ? 'file' : path
   yield { type: 'archive', root, entries }
@@ -77,7 +78,7 @@ async function list({ access, snapshot, options }: SnapshotSource, path: string)
       if (['file', 'dir', 'symlink'].includes(node.type)) found.entries++
       else found.special.push({ path: node.path.slice(`/${path}/`.length), why: 'it is a special file' })
       if (found.special.length > LEFT_OUT_MAX)
-        throw new Error(`the folder has more than ${LEFT_OUT_MAX} special files; name a part of it`)
+        throw new Error(`the folder has more than ${LEFT_OUT_MAX} special files; choose a subfolder or file`)
     },
     options
   )

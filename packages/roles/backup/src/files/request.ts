@@ -64,7 +64,7 @@ async function* readFiles(input: Request, holder: Holder, context: Asked): Async
   const onDamage = (): void => {
     const worker = holder.workers.get(backup.subject)
     if (worker !== undefined && presentSecret(worker.subject) === backup.secret)
-      worker.reader.suspicion = 'a file that somebody has asked for is unreadable'
+      worker.reader.suspicion = 'a requested file is unreadable'
   }
   // A shared cache could hide damage.
   const cacheDir = await mkdtemp(join(tmpdir(), 'hivemind-files-'))
@@ -74,7 +74,7 @@ async function* readFiles(input: Request, holder: Holder, context: Asked): Async
   } catch (error) {
     // The errors of restic have the address of the repository, which the token of a deployer must not learn.
     if (error instanceof ResticError && !isDamaged(error) && context.caller.scope !== undefined)
-      throw new Error('the backup cannot be read; an admin who repeats this command sees why')
+      throw new Error('the backup cannot be read; an admin can repeat this command to see why')
     if (!isDamaged(error)) throw error
     throw new Error(
       'the backup is damaged. Try another one with --at, or restore all that is still readable into a ' +

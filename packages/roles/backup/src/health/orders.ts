@@ -29,7 +29,7 @@ export async function readWhole(holder: Holder, worker: Worker, context: BackupC
   } = worker
   const request = reader.request()
   while (!request.hasEnded && reader.hasBackups) {
-    if (holder.workers.get(subject) !== worker) throw incomplete(`reading ${subject} was interrupted; order it again`)
+    if (holder.workers.get(subject) !== worker) throw incomplete(`reading ${subject} was interrupted; start it again`)
     await delay(POLL_MS, null, { signal: context.signal })
   }
   const { damage } = reader

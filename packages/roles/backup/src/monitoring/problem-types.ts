@@ -45,9 +45,9 @@ function hostKeySteps(why = '', { subject, destination }: OfSubject & OfReposito
   const login = ['ssh', '-n', '-o', 'StrictHostKeyChecking=ask', '-s', destination, 'sftp']
   const forget = fault.known && ['ssh-keygen', '-f', fault.known.file, '-R', fault.known.name]
   return [
-    step('Get the fingerprint from the admin of the backup host, since another machine may pose as it.'),
+    step('Get the fingerprint from the admin of the backup host, in case another machine is impersonating it.'),
     ...(forget ? [step('As root on each voter and hypervisor, forget the old key: ', forget, '.')] : []),
-    step('As root on each voter and hypervisor, connect, and answer with that fingerprint: ', login, '.'),
+    step('As root on each voter and hypervisor, connect and enter that fingerprint: ', login, '.'),
     step('Then: ', hivemind`app backup ${subject}`)
   ]
 }
@@ -62,12 +62,12 @@ function lockSteps(why = ''): readonly Step[] | undefined {
   if (!why.includes('repository is already locked')) return undefined
   return [
     step(
-      'If that restic still runs, let it end. If it is dead, you can wait: the role keeps trying, and removes a ' +
-        'lock that is 30 minutes old.'
+      'If that restic process is still running, let it finish. If it has died, you can wait: the role keeps ' +
+        'retrying, and removes locks after 30 minutes.'
     ),
     step(
-      'To remove a dead lock now, run this on the machine that the lock names, with the -r and the password that ' +
-        'were used there: ',
+      'To remove a stale lock now, run this on the machine named in the lock, with the same -r ' +
+        'and password as were used there: ',
       ['restic', '-r', 'FOLDER', 'unlock']
     )
   ]
@@ -84,8 +84,8 @@ const failure = (meaning: string, predicate: string) =>
     remedy: failed =>
       hostKeySteps(failed.why, failed) ??
       lockSteps(failed.why) ?? [
-        step('Remove the cause; it is tried again by itself.'),
-        step('If the place or keys have changed: ', enableCommand(failed.isS3))
+        step('Fix the cause; the role retries automatically.'),
+        step('If the location or keys have changed: ', enableCommand(failed.isS3))
       ]
   })
 
@@ -94,8 +94,8 @@ export const problemTypes = {
     about: ['role'],
     severity: 'warning',
     meaning:
-      'The role is off although the cluster had backups or something has a schedule, there is no repository, ' +
-      'or the role cannot read secrets.',
+      'The role is disabled although backups were in use or are scheduled, no repository is ' +
+      'configured, or the role cannot read secrets.',
     advice: "Run `backup enable`, or check the role's node.",
     cause: (stop: Stop) => `no backups are made: ${stop.lacks === 'secrets' ? stop.why : STOPS[stop.lacks]}`,
     remedy: ({ lacks }) => [
@@ -135,14 +135,12 @@ export const problemTypes = {
       (why === undefined ? '' : `: ${why}`),
     remedy: overdue =>
       hostKeySteps(overdue.why, overdue) ??
-      lockSteps(overdue.why) ?? [
-        step('Make one, which also shows what fails: ', hivemind`app backup ${overdue.subject}`)
-      ]
+      lockSteps(overdue.why) ?? [step('Run a backup now to see what fails: ', hivemind`app backup ${overdue.subject}`)]
   }),
 
   'backup-failed': failure('A backup has failed twice in a row.', 'cannot be backed up'),
   'snapshot-upload-failed': failure(
-    'The snapshot before a release cannot be uploaded, so only its node has it.',
+    'The snapshot before a release cannot be uploaded, so it exists only on its node.',
     'has a snapshot that cannot be uploaded'
   ),
   'image-backup-failed': failure('Images cannot be saved.', 'has images that cannot be backed up'),
@@ -152,13 +150,13 @@ export const problemTypes = {
   'backup-missing': defineProblem({
     about: SUBJECTS,
     severity: 'warning',
-    meaning: 'The repository lacks backups that the cluster lists.',
-    advice: 'Bring its files back, or run `backup enable --forget-missing`.',
+    meaning: 'Backups that the cluster lists are missing from the repository.',
+    advice: 'Put the missing files back, or run `backup enable --forget-missing`.',
     cause: ({ subject, missing }: OfSubject & OfRepository & { missing: number }) =>
       `the repository of ${subject} lacks ${missing} of its backups`,
     remedy: ({ isS3 }) => [
       step(
-        'Bring its files back, or take these backups off the list: ',
+        'Put the missing files back, or forget these backups: ',
         hivemind`backup enable REPOSITORY --keys-file ${keysFiles(isS3)} --recovery-key-file FILE --forget-missing`
       )
     ]
@@ -168,8 +166,8 @@ export const problemTypes = {
     about: SUBJECTS,
     severity: 'warning',
     meaning:
-      'Files of the repository are [wrong or gone](../how-to/backups.md#integrity-checks), so even new ' +
-      'backups may be useless.',
+      'Repository files are [corrupt or missing](../how-to/backups.md#integrity-checks), so even ' +
+      'new backups may be useless.',
     advice: 'Run [`backup repair`](../how-to/backups.md#repair-a-repository).',
     cause: ({ subject, damage, hasSnapshots }: OfSubject & { damage: string; hasSnapshots: boolean }) =>
       `even new backups of ${subject} may not be restorable: ${damage}` +
@@ -180,12 +178,12 @@ export const problemTypes = {
   'backup-unread': defineProblem({
     about: SUBJECTS,
     severity: 'warning',
-    meaning: 'Reading the repository back is more than a day late.',
+    meaning: "The repository's integrity check is more than a day overdue.",
     advice: 'Run `backup verify --read-back`, which shows what fails.',
     cause: ({ subject, why }: OfSubject & { why: string | undefined }) =>
       `reading back ${subject} is more than a day late${why === undefined ? '' : `: ${why}`}`,
     remedy: ({ subject }) => [
-      step('Read all of it now, which also shows what fails: ', hivemind`backup verify --read-back --app ${subject}`)
+      step('Run a full check now to see what fails: ', hivemind`backup verify --read-back --app ${subject}`)
     ]
   })
 }

@@ -100,7 +100,7 @@ export function backupMetrics({ workers, now }: Holder): Metric[] {
   return [
     gauge(
       'age_seconds',
-      'Age of the last backup, or for how long the first one has been due.',
+      'Age of the last backup, or how long the first one has been overdue.',
       samples(worker => Math.max(...schedulesOf(worker, now()).map(({ at = worker.since }) => (now() - at) / 1_000)))
     ),
     gauge(
