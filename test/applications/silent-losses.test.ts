@@ -32,7 +32,7 @@ t.test('a new network hides no route of the node unannounced', async t => {
   t.match(await site.run('network list'), /^shop\S* +10\.209\.0\.0\/22 /m)
   t.match(await site.try('network add lan 10.208.1.0/24 --dry-run'), {
     code: 0,
-    stderr: /^warning: this .* of the route to 10\.208\.0\.0\/16 on /m
+    stderr: /^warning: this .* in the route to 10\.208\.0\.0\/16 on /m
   })
 })
 

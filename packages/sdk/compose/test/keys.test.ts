@@ -187,9 +187,9 @@ const REFUSALS: ReadonlyArray<readonly [string, RegExp, string?]> = [
   ['x-hivemind: { route: a.test, port: 1, allow: [office] }', /expected an address, or a network/],
   ['x-hivemind: { route: a.test, port: 1, allow: [] }', /expected at least one address/],
   ['x-hivemind: { route: a.test, port: 1, rate: fast }', /such as 100\/s/],
-  ['x-hivemind: { route: a.test, port: 1, cache: 1m, streaming: true }', /streamed cannot be kept/],
+  ['x-hivemind: { route: a.test, port: 1, cache: 1m, streaming: true }', /streamed responses cannot be cached/],
   ['x-hivemind: { route: a.test }', /expected a "port"/],
-  ['x-hivemind: { route: "tcp:25", port: 25 }', /TCP is under "ports"/],
+  ['x-hivemind: { route: "tcp:25", port: 25 }', /TCP belongs under "ports"/],
   ['x-hivemind: { route: a.test, port: 1, test: /up }', /expected GET or HEAD/],
   ['x-hivemind: { route: a.test, port: 1, pool: web }', /a pool needs/],
   ['ports:\n  - 1:1\n  - 53:53/sctp', /:6: services.web.ports: .*only TCP and UDP/],
@@ -201,7 +201,7 @@ const REFUSALS: ReadonlyArray<readonly [string, RegExp, string?]> = [
   ['network_mode: service:absent', /there is no service absent/],
   ['sysctls: { vm.overcommit_memory: 1 }', /set it on the nodes/],
   ['sysctls: [net.core.somaxconn=9]\nnetwork_mode: host', /would change the node/],
-  ['ulimits: { nofile: { soft: 2, hard: 1 } }', /at most the hard one/],
+  ['ulimits: { nofile: { soft: 2, hard: 1 } }', /no higher than the hard limit/],
   ['ulimits: { files: 1 }', /expected one of core/],
   ['dns: example.org', /expected an IP address/],
   ['mem_limit: 512', /expected at least 8 MiB/],
@@ -223,7 +223,7 @@ const REFUSALS: ReadonlyArray<readonly [string, RegExp, string?]> = [
   ['volumes: [/data]\ntmpfs: /data', /two things are mounted at \/data/],
   ['secrets: [key]', /only its own secrets/, 'secrets: { key: { external: true } }'],
   ['depends_on: [db]', /there is no service db/],
-  ['depends_on: [db]', /wait for each other/, '  db: { image: db, depends_on: [web] }'],
+  ['depends_on: [db]', /dependencies form a cycle/, '  db: { image: db, depends_on: [web] }'],
   ['scale: 1', /same name as a_b/, '  a_b: { image: a }\n  a-b: { image: a }'],
   ['scale: 1', /would find no services/, '  proxy: { image: traefik, volumes: [/run/docker.sock:/d.sock] }'],
   ['pid: host\nipc: host', /:4: .*\n.*:5: /]
@@ -375,5 +375,5 @@ t.test('a schedule makes a service a job, for which no other one can wait', asyn
     schedule: { cron: '0 3 * * *', timeZone: 'Europe/Amsterdam' },
     timeoutSeconds: 3_600
   })
-  t.match(refusal(web(keys, '  other: { image: app, depends_on: [web] }')), /nothing can wait for it/)
+  t.match(refusal(web(keys, '  other: { image: app, depends_on: [web] }')), /no service can depend on it/)
 })

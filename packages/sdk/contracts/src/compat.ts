@@ -63,7 +63,7 @@ interface Programs {
 export function longArgumentProblem({ command = [], entrypoint = [], healthCheck }: Programs): string | null {
   const words = [...command, ...entrypoint, ...(healthCheck?.command ?? [])]
   return words.some(word => word.length > FORMER_ARGUMENT_MAX)
-    ? `release 0.1.7 knows no arguments of more than ${FORMER_ARGUMENT_MAX} characters in a command, entry point or ` +
-        'health check; upgrade all nodes, and run: hivemind upgrade finish'
+    ? `release 0.1.7 does not support arguments longer than ${FORMER_ARGUMENT_MAX} characters in a command, entry ` +
+        'point or health check; upgrade all nodes, and run: hivemind upgrade finish'
     : null
 }

@@ -38,7 +38,7 @@ export const shadowOrder = z.strictObject({
 export type ShadowOrder = z.output<typeof shadowOrder>
 
 export const NOTHING_TO_SHADOW =
-  'no release serves, so a shadow has nothing to be compared with: apply without --shadow'
+  'no release is serving, so a shadow has nothing to compare against: apply without --shadow'
 
 const boundedShadowOrder = shadowOrder
   .refine(

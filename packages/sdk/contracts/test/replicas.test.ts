@@ -72,12 +72,12 @@ t.test('a new network tells which routes it hides, and what a missing WireGuard 
   const losses = (definition: object) => newNetworkLosses('lan', { subnet: '172.20.0.0/24', ...definition }, hosts)
   t.same(losses({}), [])
   t.same(losses({ subnet: '10.1.0.0/16' }), [
-    'gives 10.1.0.0/16 to the guests of the network lan, which hides these addresses of the route to 10.0.0.0/8 on a'
+    'assigns 10.1.0.0/16 to the guest network lan, which hides those addresses in the route to 10.0.0.0/8 on a'
   ])
   t.same(losses({ encrypted: true }), [
     'keeps b out of the encrypted network lan until wireguard-tools is installed there'
   ])
   t.same(losses({ isolated: true }), [
-    'makes the network lan without encryption for good; first install wireguard-tools on b'
+    'creates the network lan permanently unencrypted; first install wireguard-tools on b'
   ])
 })

@@ -86,9 +86,14 @@ t.test('a write names what it opens', async t => {
       { 'a.test': { auth, allow } },
       'a.test',
       { auth, allow, directives: ['satisfy any'] },
-      /^makes either the password or an allowed address enough for a.test\/, which opens it to users with a/
+      /^allows access to a.test\/ with either the password or an allowed address, which opens it to users with a/
     ],
-    [{ 'a.test': { auth } }, 'a.test', { auth, allow, directives: ['satisfy any'] }, /^makes either the password or/],
+    [
+      { 'a.test': { auth } },
+      'a.test',
+      { auth, allow, directives: ['satisfy any'] },
+      /^allows access to .* with either the password or/
+    ],
     [
       { 'a.test': { auth, allow } },
       'a.test',
@@ -99,7 +104,7 @@ t.test('a write names what it opens', async t => {
       { 'a.test': { auth, allow } },
       'a.test',
       { auth, directives: ['satisfy any', 'allow ::1'] },
-      /^removes the allow list of a.test\/ and makes either the password or an allowed address enough for/
+      /^removes the allow list of a.test\/ and allows access to .* with either the password or an allowed address/
     ],
     [{ 'a.test': { directives: ['deny ::1'] } }, 'a.test', {}, /^removes "deny ::1" of a.test/],
     [{ 'a.test': { auth } }, 'a.test/api', {}, /^removes the password of a.test\/api,/],
@@ -172,7 +177,7 @@ t.test('a wider allow list is announced, and a narrower one is not', async t => 
   const lossesOf = (network: string) =>
     routeLosses({ before: rowOf('a.test', { allow }), after: rowOf('a.test', { allow: [network] }) }, { routes: [] })
   t.strictSame(['0.0.0.0/0', '10.1.0.0/16'].map(lossesOf), [
-    ['opens a.test/ to 0.0.0.0/0, beyond its present allow list'],
+    ['opens a.test/ to 0.0.0.0/0, beyond its current allow list'],
     []
   ])
 })

@@ -222,7 +222,7 @@ const httpRoute = z
     try {
       if (route.test !== '') parseTestRequest(route.test)
       const problem = isStream(route)
-        ? `expected a host name; ${route.host.slice(0, 3).toUpperCase()} is under "ports"`
+        ? `expected a host name; ${route.host.slice(0, 3).toUpperCase()} belongs under "ports"`
         : (matchProblem(route) ?? settingsConflict({ ...route.settings, test: route.test }))
       if (problem !== null) context.addIssue(problem)
     } catch (error) {
@@ -325,8 +325,8 @@ export type PrivatePart = z.output<typeof privatePart>
 
 export const compiledService = z
   .strictObject({ name: applicationName, spec: serviceSpec, private: privatePart })
-  .refine(({ spec }) => spec.copy === undefined, 'expected no field copy, which only a restore sets')
-  .refine(({ spec }) => spec.sharesDisk === undefined, 'expected no field sharesDisk, which only the deployer sets')
+  .refine(({ spec }) => spec.copy === undefined, 'the copy field is not allowed; only a restore sets it')
+  .refine(({ spec }) => spec.sharesDisk === undefined, 'the sharesDisk field is not allowed; only the deployer sets it')
 export type CompiledService = z.output<typeof compiledService>
 
 export const compiledApplication = z
@@ -378,12 +378,12 @@ export function applicationProblems(services: readonly Named[]): readonly Servic
     for (const { service, condition } of spec.dependsOn) {
       const other = byName.get(service)
       if (other === undefined) add('dependsOn', `there is no service ${service}`)
-      else if (other.spec.schedule) add('dependsOn', `${service} has a schedule, so nothing can wait for it`)
+      else if (other.spec.schedule) add('dependsOn', `${service} has a schedule, so no service can depend on it`)
       else if (condition === 'completed' && !other.spec.job) add('dependsOn', `${service} is no job`)
     }
-    if (!ordered.has(name)) add('dependsOn', 'the services that it waits for wait for each other')
+    if (!ordered.has(name)) add('dependsOn', 'its dependencies form a cycle')
     if (spec.job && spec.replicas > 1) add('replicas', 'a job has one replica')
-    if (!spec.job && (spec.schedule ?? spec.timeoutSeconds)) add('job', 'only a job has a schedule or a timeout')
+    if (!spec.job && (spec.schedule ?? spec.timeoutSeconds)) add('job', 'only a job can have a schedule or a timeout')
     const sharing = networkSharingProblem(one, byName)
     if (sharing !== null) add('runtime', sharing)
     const ofGlobal = globalProblem(spec)
@@ -398,8 +398,9 @@ export function applicationProblems(services: readonly Named[]): readonly Servic
 
 function globalProblem({ runtime, job, replicas, volumes, pool }: ServiceDraft): string | null {
   if (runtime?.global !== true) return null
-  if (volumes.length > 0) return 'a volume is on one node, so a global service has none; mount a path of the node'
-  if (replicas > 1) return 'a global service has one replica on each node, so it takes no number of replicas'
+  if (volumes.length > 0)
+    return 'a global service cannot have volumes, because a volume is on one node; mount a host path instead'
+  if (replicas > 1) return 'a global service has one replica on each node, so you cannot set a replica count'
   return job || pool !== undefined || runtime.networkOf !== undefined
     ? 'a global service cannot be a job, have a pool, or share the network namespace of a service'
     : null
@@ -408,14 +409,15 @@ function globalProblem({ runtime, job, replicas, volumes, pool }: ServiceDraft):
 function networkSharingProblem({ name, spec }: Named, services: ReadonlyMap<string, Named>): string | null {
   const { networkOf, hostNetwork } = spec.runtime ?? {}
   if (hostNetwork && (spec.networks.length > 0 || networkOf !== undefined))
-    return 'a service in the network of its node has no other network, and shares none'
+    return 'a service on the host network cannot have or share another network'
   if (networkOf === undefined) return null
   const owner = services.get(networkOf)?.spec
   if (owner?.runtime?.networkOf !== networkOf || owner.job)
-    return `${networkOf} must be a service that keeps running, with a network of its own`
-  if (networkOf !== name && spec.networks.length > 0) return `it has the networks of ${networkOf}, and no others`
+    return `${networkOf} must be a long-running service with its own network`
+  if (networkOf !== name && spec.networks.length > 0)
+    return `it uses the networks of ${networkOf}, and cannot have others`
   return spec.replicas > 1 || spec.pool !== undefined
-    ? 'services that share a network namespace have one replica each'
+    ? 'services that share a network namespace must have one replica each'
     : null
 }
 

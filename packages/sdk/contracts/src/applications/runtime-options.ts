@@ -61,7 +61,7 @@ const ulimit = z
   .strictObject({ soft: limit, hard: limit })
   .refine(
     ({ soft, hard }) => hard === UNLIMITED || (soft !== UNLIMITED && soft <= hard),
-    'expected a soft limit that is at most the hard one'
+    'expected a soft limit no higher than the hard limit'
   )
 
 export const runtimeOptions = z
@@ -88,7 +88,7 @@ export const runtimeOptions = z
       .optional(),
     sysctls: z
       .record(
-        z.string().refine(isSafeSysctl, 'expected a setting that concerns only the container'),
+        z.string().refine(isSafeSysctl, 'expected a setting that affects only the container'),
         z.string().regex(/^[\d\t ,-]{1,128}$/, 'expected numbers')
       )
       .optional(),
@@ -128,7 +128,7 @@ export const runtimeOptions = z
   })
   .refine(
     ({ hostNetwork, sysctls = {} }) => !hostNetwork || !Object.keys(sysctls).some(name => name.startsWith('net.')),
-    'in the network of its node, sysctls of net would change the node'
+    'on the host network, net sysctls would change the node'
   )
 export type RuntimeOptions = z.output<typeof runtimeOptions>
 

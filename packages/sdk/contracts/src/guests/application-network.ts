@@ -96,8 +96,8 @@ export function newNetworkLosses(name: string, definition: Definition, hosts: re
   const routed = [...Map.groupBy(hosts, routeOf)].filter(([route]) => route !== undefined).slice(0, NAMES_SHOWN)
   const losses = routed.map(
     ([route, nodes]) =>
-      `gives ${subnet} to the guests of the network ${name}, which hides ` +
-      `these addresses of the route to ${route} on ${namesOf(nodes)}`
+      `assigns ${subnet} to the guest network ${name}, which hides those addresses in the route ` +
+      `to ${route} on ${namesOf(nodes)}`
   )
   const lacking = hosts.filter(({ features = [] }) => !features.includes(WIREGUARD_FEATURE))
   if (lacking.length > 0 && encrypted === true)
@@ -106,7 +106,7 @@ export function newNetworkLosses(name: string, definition: Definition, hosts: re
     )
   else if (lacking.length > 0 && isolated === true)
     losses.push(
-      `makes the network ${name} without encryption for good; first install wireguard-tools on ${namesOf(lacking)}`
+      `creates the network ${name} permanently unencrypted; first install wireguard-tools on ${namesOf(lacking)}`
     )
   const hidden = hosts.filter(({ observedAddress }) => observedAddress !== undefined)
   if (encrypted !== true && new Set(hosts.map(({ observedAddress }) => observedAddress)).size > 1)

@@ -4,7 +4,9 @@ import * as z from 'zod'
 /** The capability of hypervisors that record an image's architecture. The log lists it after `upgrade finish`. */
 export const IMAGE_ARCHITECTURES = 'hypervisor.image-architectures/1'
 
-export const architectureName = z.string().regex(/^[a-z0-9]{1,16}$/, 'expected a processor such as amd64 or arm64')
+export const architectureName = z
+  .string()
+  .regex(/^[a-z0-9]{1,16}$/, 'expected a CPU architecture such as amd64 or arm64')
 
 const ALIASES: ReadonlyMap<string, string> = new Map(
   Object.entries({

@@ -95,7 +95,7 @@ export function replacementSets<Row extends GuestRow>(rows: readonly Row[]): Rea
 export function cancelledReplacement(row: GuestRow): Definition {
   const membership = membershipIn(row)
   if (membership?.head === undefined || membership.head.phase === 'switching')
-    throw new Error('the restore is taking effect already; when it has ended, go back with --undo')
+    throw new Error('the restore is already taking effect; when it finishes, revert it with --undo')
   return { ...row.definition, ...advanceSet(membership, { phase: 'cancelled' }) }
 }
 

@@ -32,7 +32,7 @@ export const restoreOptions = {
     .max(200)
     .optional()
     .describe('Use the newest backup up to this time, such as "2 hours ago" or 2027-03-01T14:00 (UTC).'),
-  undo: z.boolean().default(false).describe('Go back to the data that the last restore has replaced.'),
+  undo: z.boolean().default(false).describe('Go back to the data that the last restore replaced.'),
   cancel: z.boolean().default(false).describe('Cancel a restore that has not taken effect yet.')
 }
 
@@ -44,7 +44,7 @@ export function checkRestore(
   if (!capabilities.includes(PROTECTED_VOLUMES))
     throw new Error('no hypervisor can restore yet; enable that role, or after an upgrade run: hivemind upgrade finish')
   if (others['salvage'] === true && !capabilities.includes(SALVAGE))
-    throw new Error('release 0.1.3 knows no --salvage; upgrade all nodes, and run: hivemind upgrade finish')
+    throw new Error('release 0.1.3 does not support --salvage; upgrade all nodes, and run: hivemind upgrade finish')
   const other =
     undo && cancel ? 'undo' : ['at', 'record', 'as', 'empty', 'salvage'].find(name => (others[name] ?? false) !== false)
   if ((undo || cancel) && other !== undefined)
@@ -110,7 +110,7 @@ export function chooseBackup(query: BackupQuery, rows: readonly GuestRow[]): Bac
   const named = all.find(({ name }) => name === at)
   if (named !== undefined) return dated(named)
   if (at !== undefined && Number.isNaN(atMs))
-    throw new Error(`"${at}" is no backup of ${subject}; expected a time such as "2 hours ago" or 2027-03-01T14:00`)
+    throw new Error(`"${at}" is not a backup of ${subject}; expected a time such as "2 hours ago" or 2027-03-01T14:00`)
   const found = at === undefined ? all[0] : all.toSorted((one, other) => other.at - one.at).find(one => one.at <= atMs)
   if (found !== undefined) return dated(found)
   const sought = `${names.slice(0, 8).join(' or ') || subject}${at === undefined ? '' : ` from before ${at}`}`
@@ -188,8 +188,8 @@ export function undoDraft(
   const parent = last.node === '' && isAdmin && keepers.length === 1 ? keepers[0] : keepers.find(id => id === last.node)
   if (parent === undefined) {
     throw new Error(
-      `the earlier data of ${name} was discarded, or its node is away; ${disksLine(name)} shows what ` +
-        'nodes keep. Nothing was changed'
+      `the earlier data of ${name} was discarded, or its node is unavailable; ${disksLine(name)} lists the kept ` +
+        'disks. Nothing was changed'
     )
   }
   return { id: last.id, name, tags, parent, definition: { ...settings, ...returnToDisks(last.fields, set) } }

@@ -47,13 +47,13 @@ export type VolumeOperation =
 const YES = 'yes'
 
 const REFUSALS = {
-  'no-node': name => `${name} is on no node; it gets one when it starts`,
+  'no-node': name => `${name} is not on a node yet; it is placed when it starts`,
   'no-disk': name => `${name} has no complete disks; ${commandLineFor('show', name)} says why`,
   moving: name => `${name} moves to another node`,
-  'retry-later': name => `${name} moves to another node; try again when it is there`,
+  'retry-later': name => `${name} is moving to another node; try again afterwards`,
   standby: name => `${name} is a standby, which follows the settings of its volume`,
   'in-restore': (name, target) =>
-    `${name} is part of a restore of ${target}; to give that up, repeat its command with --cancel`,
+    `${name} is part of a restore of ${target}; to cancel it, repeat its command with --cancel`,
   underway: () => 'a restore or a promotion of it is underway',
   differs: name => `the disks of ${name} differ from the log: ${disksLine(name)}`,
   kept: name => `the disks of ${name} are kept; see ${disksLine(name)}`

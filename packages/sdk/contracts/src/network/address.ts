@@ -17,7 +17,7 @@ export const ADDRESS = defineKind('address', {
   interface: z
     .string()
     .max(15)
-    .regex(/^[\w.-]*$/, 'expected the name of an interface')
+    .regex(/^[\w.-]*$/, 'expected an interface name')
     .describe('Network interface; empty for the one in the network of the address.')
     .default(''),
   nodes: z

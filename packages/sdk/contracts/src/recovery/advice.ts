@@ -183,7 +183,7 @@ function stepsOf(ways: readonly [Way, ...Way[]], afterForce: readonly Step[] | u
         ways.flatMap(way => ('disk' in way ? way.disk.id : []))
       )
     case 'undo':
-      return [step('lose all since the last restore or promotion: ', undoRestoreCommand(volumes))]
+      return [step('lose all changes since the last restore or promotion: ', undoRestoreCommand(volumes))]
     case 'promote': {
       const newer = volumes.filter(one => !prefersStandby(one)).map(({ name }) => name)
       const note = newer.length === 0 ? '' : ` (the backup of ${newer.join(', ')} is newer)`
@@ -234,7 +234,7 @@ function restoreStep(ways: readonly Way[]): Step {
   const except = empty.some(({ kept }) => kept.length > 0) ? ' except for earlier copies (hivemind volume disks)' : ''
   const losses = [
     ...(oldest === undefined ? [] : [`lose what was written after ${oldest.atText}`]),
-    ...(empty.length === 0 ? [] : [`begin again without the data of ${names}, which is lost${except}`])
+    ...(empty.length === 0 ? [] : [`start over without the data of ${names}, which is lost${except}`])
   ]
   return step(
     `${losses.join(', and ')}: `,

@@ -26,7 +26,7 @@ const RESERVED_UDP = [
 ] as const
 
 export const permissionAdvice = (entry: string): string =>
-  `an admin must add ${entry} to the setting "tcpPermitted" of the role nginx`
+  `an admin must add ${entry} to the setting "tcpPermitted" of the nginx role`
 
 /**
  * Why a route of TCP or UDP may not have its port; null when it may.
@@ -36,7 +36,7 @@ export const permissionAdvice = (entry: string): string =>
 export function streamPortProblem(match: Pick<Match, 'host'>, permitted: readonly string[]): string | null {
   const port = streamPortOf(match) ?? 0
   if (isUdp(match) && RESERVED_UDP.some(([first, last]) => port >= first && port <= last))
-    return 'the port is reserved for the networks of guests'
+    return 'the port is reserved for guest networks'
   return port >= FIRST_UNPRIVILEGED_PORT || permitted.includes(match.host)
     ? null
     : `the port is below ${FIRST_UNPRIVILEGED_PORT}: ${permissionAdvice(match.host)}`
@@ -51,13 +51,13 @@ export function streamPortProblem(match: Pick<Match, 'host'>, permitted: readonl
 export function routeClaimProblem(match: Match, { members, feeds }: BalancerState): string | null {
   const balancers = publishersOf(ROUTES, members)
   if (balancers.length > publishersOf(ROUTE_GROUPS, balancers).length)
-    return 'the role nginx has the manifest of an earlier release: hivemind upgrade finish'
+    return 'the nginx role still has the manifest of an earlier release: hivemind upgrade finish'
   const port = streamPortOf(match)
   if (port === null) return matchProblem(match)
   const facts = readFacts(ROUTES, feeds)
   const settings = balancers.flatMap(({ id }) => facts.get(id)?.facts.ports ?? [])
   if (!isUdp(match) && settings.some(({ own }) => own.includes(port)))
-    return `the balancers take requests of HTTP at port ${port}: use a route with a host name, or another port`
+    return `the balancers serve HTTP on port ${port}: use a route with a host name, or another port`
   return (
     streamPortProblem(
       match,

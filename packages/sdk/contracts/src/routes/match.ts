@@ -46,7 +46,7 @@ export function matchProblem({ host, path }: Match): string | null {
       ? null
       : 'expected tcp: or udp: and a port up to 65535, such as tcp:5432'
   if (host.length > HOST_MAX || !HOST.test(host))
-    return `host "${host.slice(0, 80)}": expected a name in small letters such as shop.example.com, *.example.com or *`
+    return `host "${host.slice(0, 80)}": expected a lower-case name such as shop.example.com, *.example.com or *`
   if (new TextEncoder().encode(path).length > PATH_MAX || !PATH.test(path) || path.split('/').some(isDots))
     return `path "${path.slice(0, 80)}": expected segments of letters, digits and ._~@+-, or *, such as /api/*/orders`
   return null

@@ -38,7 +38,7 @@ export function redirectProblems(routes: readonly FiledRoute[]): string[] {
     const keepsPath = pathname === '/' && !redirect.endsWith('/')
     const next = servingRoute(table, { host, path: keepsPath ? match.path : pathname.replace(/(?<=.)\/$/, '') })
     return next?.host === host && next.target !== ''
-      ? `${matchText(match)} redirects to ${redirect}, which redirects again; name the final address`
+      ? `${matchText(match)} redirects to ${redirect}, which redirects again; use the final address`
       : []
   })
 }

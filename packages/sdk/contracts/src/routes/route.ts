@@ -15,7 +15,7 @@ export type Purge = z.output<typeof purge>
 const label = z
   .string()
   .max(63)
-  .regex(/^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/, 'expected small letters, digits and dashes')
+  .regex(/^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/, 'expected lower-case letters, digits and dashes')
 
 /** The name of the group for the instances that are in no other. */
 export const OTHERS = '*'

@@ -102,9 +102,10 @@ export function settingsConflict({
   streaming,
   protocol
 }: ApplicationSettings & { readonly test?: string }): string | null {
-  if (protocol === 'grpc' && cache !== '') return 'cache: answers of gRPC cannot be kept'
-  if (protocol === 'grpc' && test !== '') return 'test: a gRPC server does not answer it; give its service a check'
-  return streaming === true && cache !== '' ? 'cache: answers that are streamed cannot be kept' : null
+  if (protocol === 'grpc' && cache !== '') return 'cache: gRPC responses cannot be cached'
+  if (protocol === 'grpc' && test !== '')
+    return 'test: a gRPC server cannot answer this test; give its service a health check'
+  return streaming === true && cache !== '' ? 'cache: streamed responses cannot be cached' : null
 }
 
 /** The route settings of a Compose file. An empty `allow` is refused: it admits everybody, but may mean nobody. */

@@ -116,7 +116,9 @@ function lostRuleLines(before: Access, after: Access, place: string): string[] {
   const removed = lostRules(before, withAllRules)
   const acts = [
     ...(removed.length > 0 ? [`removes ${removed.join(' and ')} of ${place}`] : []),
-    ...(lost.length > removed.length ? [`makes either the password or an allowed address enough for ${place}`] : [])
+    ...(lost.length > removed.length
+      ? [`allows access to ${place} with either the password or an allowed address`]
+      : [])
   ]
   return [`${acts.join(' and ')}, which opens it to ${audienceOf(after)}`]
 }
@@ -147,7 +149,7 @@ export function openingsOf(before: RouteTable, after: RouteTable, changed: reado
     // `widerListLines` speaks for a new route.
     const isNew = !routesOf(before, next.host).some(one => matchText(one) === matchText(next))
     const added = isNew ? '' : addedNetworks(old.access, next.access).join(', ')
-    return added === '' ? lines : [...lines, `opens ${text} to ${added}, beyond its present allow list`]
+    return added === '' ? lines : [...lines, `opens ${text} to ${added}, beyond its current allow list`]
   })
 }
 

@@ -21,7 +21,7 @@ export function parseUsers(text: string): string {
       const [name = '', hash = ''] = line.split(':')
       if (name === '' || /\p{Cc}/u.test(name) || !HASH.test(hash))
         throw new SyntaxError(
-          `line ${index + 1}: expected NAME:HASH, as "htpasswd -nB NAME" writes it, and no password`
+          `line ${index + 1}: expected NAME:HASH, as "htpasswd -nB NAME" writes it, not a plain password`
         )
       return [`${name}:${hash}\n`]
     })

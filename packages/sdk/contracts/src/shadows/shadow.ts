@@ -15,7 +15,7 @@ const time = z
   .string()
   .max(40)
   .refine(text => z.iso.datetime().safeParse(text).success, 'expected a time such as 2027-01-05T08:00:00Z')
-const headerName = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,63}$/, 'expected the name of a header')
+const headerName = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,63}$/, 'expected a header name')
 
 /** What users set on a shadow. */
 export const shadowSettings = {

@@ -32,9 +32,9 @@ export interface Salvaged {
 }
 
 export function salvageLines({ volume, node, unreadable }: Salvaged): readonly string[] {
-  if (unreadable === undefined) return [`${volume} may lack files, but ${node} does not say which`]
+  if (unreadable === undefined) return [`${volume} may lack files, but ${node} does not report which`]
   const { count, first, file } = unreadable
-  if (count === 0) return [`${volume} lacks nothing: all its files were readable`]
+  if (count === 0) return [`${volume} is complete: all its files were readable`]
   return [
     `${volume} lacks what was unreadable in its backup:`,
     ...first.map(path => `  ${path}`),
