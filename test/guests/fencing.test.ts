@@ -302,7 +302,7 @@ t.test('settings that cannot work are refused, and the defaults are those of rel
   const providers = { vultr: { url: 'http://127.0.0.1:1' } }
   for (const [fence, reason] of [
     [{ promote: true }, /needs a way to switch nodes off/],
-    [{ providers, machines: { b: 'vultr:1' } }, /expected the ID of a node/],
+    [{ providers, machines: { b: 'vultr:1' } }, /expected a node ID/],
     [{ providers, machines: { '12D3KooWb': 'hetzner:1' } }, /needs fence.providers.hetzner.url/],
     [{ providers, machines: { '12D3KooWb': 'vultr:1', '12D3KooWc': 'vultr:1' } }, /to two nodes/]
   ] as const)

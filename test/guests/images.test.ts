@@ -84,7 +84,7 @@ t.test('an OCI layout and its archive give the same image', async t => {
   await runProgram('skopeo', ['--insecure-policy', 'copy', `oci:${layout.path}:v3`, `oci-archive:${archive}`])
   await site.a.run('image import same', archive)
   t.equal(await hashOf('same'), await hashOf('v3'))
-  t.match(await as('operator', 'image', 'import', 'x', directory), { stderr: /this directory is no OCI layout/ })
+  t.match(await as('operator', 'image', 'import', 'x', directory), { stderr: /this directory is not an OCI layout/ })
   t.match(await as('operator', 'image', 'import', 'x', `${archive}.none`), { code: 2, stderr: /cannot read/ })
 })
 

@@ -84,7 +84,7 @@ t.test('a virtual machine starts, answers, restarts, moves while it runs, and en
   const vm = await site.b.client.vms.get('web')
   await vm.snapshot('two')
   t.match(await vm.snapshots(), [{ name: 'two' }])
-  t.match(await site.a.try('vm exec web true'), { stderr: /the driver qemu runs no programs/ })
+  t.match(await site.a.try('vm exec web true'), { stderr: /the qemu driver cannot run programs/ })
 
   const archive = site.path('web.tar.gz')
   const prefix = ['sh', '-c', `"$@" > ${archive}`, 'sh']

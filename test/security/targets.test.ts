@@ -233,7 +233,7 @@ t.test('only an admin adds or opens a route to a service of the application', as
 
 t.test('the bridge of the application cannot be that of another network', async t => {
   const [bridge] = /hn\w{4}b\w{7}/.exec(runSystem('ip', 'link')) ?? []
-  await t.rejects(site.run(`network add mine 10.99.0.0/24 --bridge ${bridge}`), /belongs to another network/)
+  await t.rejects(site.run(`network add mine 10.99.0.0/24 --bridge ${bridge}`), /belongs to another hivemind network/)
 })
 
 t.test('a host on one interface does not reach a host behind another', async t => {

@@ -37,5 +37,9 @@ t.test('a promotion is followed although the answer to its order is lost', async
 })
 
 t.test('an order that may still arrive is not repeated, since that would promote the next standby', async t => {
-  t.match(await promote(t, 'failed'), { exit: 5, err: /may have the order: hivemind volume list/, orders: 1 })
+  t.match(await promote(t, 'failed'), {
+    exit: 5,
+    err: /may have accepted the request: hivemind volume list/,
+    orders: 1
+  })
 })

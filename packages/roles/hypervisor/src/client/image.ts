@@ -54,7 +54,7 @@ async function uploadImage(context: Context, image: LocalImage, options: SendOpt
   const content = await contentOf(image)
   // The node may read every file of an offered directory, so a wrong path must not be offered.
   if (content === 'layout' && !existsSync(join(file, 'oci-layout')))
-    throw usageError('this directory is no OCI layout', 'For the files of a system, import a tar archive of them.')
+    throw usageError('this directory is not an OCI layout', 'To import a root file system, pack it into a tar archive.')
   if (initrd !== '' && statSync(initrd, { throwIfNoEntry: false })?.isFile() !== true)
     throw usageError(`there is no file ${initrd}`)
   if (sha256 !== '') await checkHash(file, sha256)
@@ -144,7 +144,7 @@ async function decompressed({ closing, progress, io }: Context, file: string): P
 }
 
 async function checkHash(file: string, expected: string): Promise<void> {
-  if (statSync(file).isDirectory()) throw usageError('--sha256 is for a file, and this is a directory')
+  if (statSync(file).isDirectory()) throw usageError('--sha256 is for files, but this is a directory')
   const hash = createHash('sha256')
   await pipeline(createReadStream(file), hash)
   const found = hash.digest('hex')

@@ -36,6 +36,8 @@ export function removalNotes({ name, roles = [], data = [], draining }: MemberSh
   const advice = draining === true ? '' : `; hivemind node drain ${name} would move them first`
   return [
     `any replicas on ${name} shut down now${advice}`,
-    ...(data.length === 0 ? [] : ['its other guests go on until you run there: hivemind agent stop --guests'])
+    ...(data.length === 0
+      ? []
+      : ['its other guests keep running until you run this on the node: hivemind agent stop --guests'])
   ]
 }

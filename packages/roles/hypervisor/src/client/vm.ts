@@ -35,8 +35,8 @@ export const vmExport = defineCommand({
   permission: commandPermission('placement', { permission: { needs: 'viewer' }, next: EXPORT.next }),
   about: 'Write a guest with its definition, disks and volumes to a local file.',
   details:
-    'The export is a point-in-time copy. A virtual machine keeps running; a container pauses while its node ' +
-    'copies its files. The file needs no image of the cluster.',
+    'The export is a point-in-time copy. A virtual machine keeps running; a container pauses while its node copies ' +
+    'its files. The file does not depend on any image in the cluster.',
   examples: ['hivemind vm export db db.tar.gz'],
   operands: [
     { name: 'NAME', about: 'Name of the guest.' },
@@ -98,7 +98,7 @@ async function receive(reply: RoleReply, write: WriteContent, { progress, io }: 
   progress.clear()
   throwIfInterrupted(io.stop, 'The export is incomplete, and no file was kept.')
   const sha256 = hash.digest('hex')
-  if (wanted !== sha256) throw new HivemindError(errorOf('HIVE_CLI_ROLE', 'the archive has not arrived completely'))
+  if (wanted !== sha256) throw new HivemindError(errorOf('HIVE_CLI_ROLE', 'the archive was not received completely'))
   return { bytes, sha256 }
 }
 
@@ -114,12 +114,12 @@ export const vmImport = defineCommand({
   name: 'vm import',
   role: 'placement',
   permission: shippedPermission('hypervisor', IMPORT.ask),
-  about: 'Make a stopped guest, with its disks and volumes, from a file that vm export has written.',
+  about: 'Create a stopped guest, with its disks and volumes, from a file written by vm export.',
   details:
-    'Under another name it is a clone: it gets new addresses, and its volumes get that name as a prefix. ' +
-    'A clone has no aliases, services or published ports. Under its old name, the guest keeps its addresses if they ' +
-    'are free. An imported virtual machine has complete disks and no image, unless that is a kernel. With --replace, ' +
-    'what runs is restarted on the imported data, even if its node is lost, and the data that this replaces is kept.',
+    'Under another name it is a clone: it gets new addresses, and its volumes get that name as a prefix. A clone has ' +
+    'no aliases, services or published ports. Under its old name, the guest keeps its addresses if they are free. An ' +
+    'imported virtual machine has complete disks and no image, unless the image is a kernel. With --replace, running ' +
+    'guests restart on the imported data, even if their node is lost, and the replaced data is kept.',
   examples: [
     'hivemind vm import db.tar.gz',
     'hivemind vm import db.tar.gz db-test --on b --network test',
@@ -127,28 +127,32 @@ export const vmImport = defineCommand({
   ],
   operands: [
     { name: 'FILE', about: 'File on this machine.' },
-    { name: 'NAME', about: 'Name of the guest; by default the one that it had.', optional: true }
+    { name: 'NAME', about: 'Name of the guest; by default its original name.', optional: true }
   ],
   options: {
-    on: { kind: 'text', value: 'NODE', about: 'Node that gets the guest; by default the hypervisor that answers.' },
+    on: {
+      kind: 'text',
+      value: 'NODE',
+      about: 'Node to import to; by default the hypervisor that handles the request.'
+    },
     network: {
       kind: 'text',
       value: 'NETWORK',
       repeats: ',',
-      about: 'Networks instead of those that it had; "" for none.'
+      about: 'Networks to use instead of the original ones; "" for none.'
     },
-    storage: { kind: 'text', value: 'STORAGE', about: 'Storage instead of the one that it had.' },
+    storage: { kind: 'text', value: 'STORAGE', about: 'Storage to use instead of the original one.' },
     replace: {
       kind: 'flag',
-      about: 'Take the place of the guest and volumes that exist, or return volumes to their application.'
+      about: 'Replace the existing guest and volumes, or return volumes to their application.'
     },
     reason: reasonOption
   },
   async run({ operands: [archive = '', name], options: { on, network, storage, replace, reason } }, context) {
     if (statSync(archive, { throwIfNoEntry: false })?.isFile() !== true)
-      throw usageError(`there is no file ${archive}`, 'Name a file that hivemind vm export has written.')
+      throw usageError(`there is no file ${archive}`, 'Give a file written by hivemind vm export.')
     if (replace && name !== undefined)
-      throw usageError('with --replace, the guest has the name that is in the archive', 'Leave out the name.')
+      throw usageError('with --replace, the guest keeps the name stored in the archive', 'Leave out the name.')
     const input = { name, storage, network: network?.split(',').filter(one => one !== ''), ...(replace && { replace }) }
     const reply = await sendCommand(context, 'hypervisor', IMPORT, input, { on, reason, files: { archive } })
     return await showAnswer(context, reply, { reason }, answerTextOf({ name: IMPORT.name, columns: ['message'] }))

@@ -17,8 +17,8 @@ const POLL_MS = 250
 const START_MS = 180_000
 /** The same, if their node is known to be unfit. The user then has a next step to take. */
 const UNFIT_START_MS = 20_000
-const GOES_ON = 'The promotion goes on; follow it with: hivemind volume list.'
-const MAY_GO_ON = 'The cluster may have the order: hivemind volume list.'
+const GOES_ON = 'The promotion continues; follow it with: hivemind volume list.'
+const MAY_GO_ON = 'The cluster may have accepted the request: hivemind volume list.'
 
 const namesIn = ({ volumes }: PromotionPlan): string => volumes.map(({ name }) => name).join(', ')
 
@@ -31,7 +31,7 @@ function planText(plan: PromotionPlan): string {
   return [
     `The standby on ${to} takes the place of ${namesIn(plan)}.`,
     loss,
-    ...(reinstalls.length === 0 ? [] : [`These containers are installed afresh: ${reinstalls.join(', ')}.`]),
+    ...(reinstalls.length === 0 ? [] : [`These containers are reinstalled: ${reinstalls.join(', ')}.`]),
     ...(warning === undefined ? [] : [`warning: ${warning}`])
   ]
     .map(printable)
@@ -100,16 +100,16 @@ export const volumePromote = defineCommand({
   permission: shippedPermission(ROLE, ASK),
   about: 'Fail over to the standby of a volume, so that its containers run on that node.',
   details:
-    'If the node of the volume is unreachable, what was written since the last transfer is lost. Otherwise ' +
-    'nothing is. Volumes that run together are promoted together. Exit code 10 means that the promotion was aborted, ' +
-    'or that the containers did not work in time.',
+    "If the volume's node is unreachable, writes since the last transfer are lost. Otherwise no data is lost. " +
+    'Volumes that run together are promoted together. Exit code 10 means that the promotion was aborted, or that the ' +
+    'containers did not work in time.',
   examples: ['hivemind volume promote shop_data --dry-run', 'hivemind volume promote shop_data'],
   operands: [{ name: 'NAME', about: 'Name of the volume.' }],
   options: {
     force: {
       kind: 'flag',
       about:
-        'Take the standby as it is, although the old node is reachable or the new one lacks room for the containers.'
+        'Promote the standby as it is, even if the old node is reachable or the new one lacks room for the containers.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '15m', about: 'Maximum time to wait for the promotion.' },
     yes: yesOption,

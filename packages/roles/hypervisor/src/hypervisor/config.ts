@@ -40,7 +40,7 @@ export const config = z.strictObject({
     .default(60)
     .describe('Time for a guest that restarts or moves to shut down, before it is stopped.'),
   registries: z
-    .record(z.string().regex(REGISTRY, 'expected a host, perhaps with a port'), registry)
+    .record(z.string().regex(REGISTRY, 'expected a host, optionally with a port'), registry)
     .optional()
     .describe('Registries without a public certificate, by `HOST` or `HOST:PORT`.'),
   imageMaxMiB: z

@@ -314,7 +314,10 @@ export class Hypervisor {
     if (!isNodeRemoved) return await this.#networks.leave()
     await this.#guests?.ended() // A worker may still be starting its guest.
     for (const { name, problem } of await shutDownReplicas())
-      context.log('warn', `replica ${name} ends, since this node was removed${problem === '' ? '' : `: ${problem}`}`)
+      context.log(
+        'warn',
+        `replica ${name} is stopping because this node was removed${problem === '' ? '' : `: ${problem}`}`
+      )
     await this.#networks.leave(await remainingGuests())
   }
 

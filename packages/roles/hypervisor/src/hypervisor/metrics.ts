@@ -9,12 +9,12 @@ import { MIB } from './os/files.ts'
 export const guestMetrics = (guests: ReadonlyArray<readonly [name: string, Usage]>): readonly Metric[] => [
   counter(
     'guest_cpu_seconds',
-    'CPU time of a guest since it has started on this node.',
+    'CPU time of a guest since it started on this node.',
     guests.map(([guest, { cpuSeconds }]) => [{ guest }, cpuSeconds])
   ),
   gauge(
     'guest_memory_bytes',
-    'Memory of this node that a guest uses.',
+    'Memory used by a guest on this node.',
     guests.map(([guest, { memoryBytes }]) => [{ guest }, memoryBytes])
   )
 ]

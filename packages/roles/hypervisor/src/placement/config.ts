@@ -73,10 +73,9 @@ export function checkConfig({ fence: { command, promote, providers = {}, machine
   const seen = new Set<string>()
   for (const [node, text] of Object.entries(machines)) {
     const { provider } = parseMachine(text)
-    if (!NODE_ID.test(node))
-      return `fence.machines has "${node}", expected the ID of a node: hivemind node show ${node}`
+    if (!NODE_ID.test(node)) return `fence.machines contains "${node}", expected a node ID: hivemind node show ${node}`
     if (providers[provider] === undefined) return `the machine ${text} needs fence.providers.${provider}.url`
-    if (seen.has(text)) return `fence.machines gives the machine ${text} to two nodes`
+    if (seen.has(text)) return `fence.machines assigns the machine ${text} to two nodes`
     seen.add(text)
   }
   return null

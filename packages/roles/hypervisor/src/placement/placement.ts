@@ -119,8 +119,8 @@ async function adopt(view: PlacementView, { proposeAll, log }: PlacementContext)
   )
   for (const [index, { error }] of results.entries()) {
     const name = created[index]?.name ?? ''
-    if (error === undefined) log('info', `${name}: it ran without a resource, and has one again`)
-    else log('warn', `${name}: it runs, and cannot get a resource: ${error.message}`)
+    if (error === undefined) log('info', `${name}: it was running without a resource, which has been recreated`)
+    else log('warn', `${name}: it is running, but its resource cannot be created: ${error.message}`)
   }
 }
 

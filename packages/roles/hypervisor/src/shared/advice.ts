@@ -52,6 +52,6 @@ export const identifierOf = (volume: Volume): VolumeIdentifier => ({
 export function restoreAdvice(volume: Volume): Step {
   const named = [identifierOf(volume)]
   return volume.backup === undefined
-    ? step('begin again without its data: ', restoreCommand(named, named))
+    ? step('start over without its data: ', restoreCommand(named, named))
     : step('restore it: ', restoreCommand(named))
 }

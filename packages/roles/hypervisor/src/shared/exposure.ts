@@ -17,7 +17,7 @@ const port = z.int().min(1).max(65_535)
 const publishedPort = z.object({
   address: z
     .ipv4()
-    .refine(text => !/^(127|0)\./.test(text), 'expected an address that other machines reach')
+    .refine(text => !/^(127|0)\./.test(text), 'expected an address that other machines can reach')
     .optional()
     .describe('Address of the node; by default all of them.'),
   port: port.describe('Port of the node.'),
@@ -80,7 +80,8 @@ export function reservedProblem(wanted: NodePort, permitted: readonly number[]):
   if (RESERVED.some(([first, last]) => port >= first && port <= last)) return `port ${port} is reserved for hivemind`
   return port >= FIRST_UNPRIVILEGED_PORT || permitted.includes(port)
     ? null
-    : `port ${port} is below ${FIRST_UNPRIVILEGED_PORT}: an admin must add it to the setting "lowPorts" of the role hypervisor`
+    : `port ${port} is below ${FIRST_UNPRIVILEGED_PORT}: an admin must add it to the hypervisor ` +
+        'role\'s "lowPorts" setting'
 }
 
 /** Why no guest can publish this port on one node, or null. Conflicts between guests are not checked here. */

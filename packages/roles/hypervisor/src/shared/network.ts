@@ -34,7 +34,7 @@ const fields = z.object({
     .describe('Number of the VXLAN between the hypervisors.'),
   bridge: z
     .string()
-    .regex(/^[A-Za-z0-9_][\w.-]{0,14}$|^$/, 'expected the name of a bridge')
+    .regex(/^[A-Za-z0-9_][\w.-]{0,14}$|^$/, 'expected a bridge name')
     .default(NETWORK_DEFAULTS.bridge)
     .describe('An existing bridge of each node that is used instead of a VXLAN; empty for none.'),
   gateway: address
@@ -100,7 +100,8 @@ export function readNetwork({
     return `${issue?.path.join('.') ?? 'definition'}: ${issue?.message ?? 'invalid'}`
   }
   const { subnet, gateway } = data
-  if (data.encrypted === true && data.bridge !== '') return 'encrypted: only a VXLAN can be, not a bridge of the nodes'
+  if (data.encrypted === true && data.bridge !== '')
+    return 'encrypted: only a VXLAN can be encrypted, not a node bridge'
   if (gateway !== '' && !isUsable(subnet, numberOf(gateway))) return `gateway: ${gateway} ${outside(subnet)}`
   const [first = '', last = ''] = data.range.split('-')
   const range =
@@ -116,7 +117,7 @@ export const isNetworkDevice = (name: string): boolean => /^hn[0-9a-z]{4}[bxgp][
 /** Refuse a bridge that hivemind has made: its network may be isolated, and the new guests would be inside it. */
 export const ownBridgeProblem = ({ bridge }: Pick<Network, 'bridge'>): string | null =>
   isNetworkDevice(bridge)
-    ? `bridge: ${bridge} belongs to another network of hivemind; expected a bridge that you have made on the nodes`
+    ? `bridge: ${bridge} belongs to another hivemind network; expected a bridge that you created on the nodes`
     : null
 
 export const subnetText = ({ subnet: { first, prefix } }: Network): string => `${addressOf(first)}/${prefix}`

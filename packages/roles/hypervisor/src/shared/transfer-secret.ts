@@ -59,7 +59,7 @@ export class TransferSecret {
       if (context.signal.aborted) return
       this.#failure = error.message
       context.again(Date.now() + RETRY_MS)
-      context.log('warn', `the key with which hypervisors move guests is missing or outdated: ${error.message}`)
+      context.log('warn', `the key that hypervisors use to move guests is missing or outdated: ${error.message}`)
     })
   }
 

@@ -47,9 +47,7 @@ export const sizeOf = ({ disks }: { readonly disks: ReadonlyArray<{ readonly siz
 export function parseMount(text: string): VolumeMount {
   const [name = '', path, mode = 'rw', ...rest] = text.split(':')
   if (/^[./~]/.test(name))
-    throw new Error(
-      `"${text}": a container cannot mount files of a node; expected the name of a volume, as in data:/srv`
-    )
+    throw new Error(`"${text}": a container cannot mount host files; expected the name of a volume, as in data:/srv`)
   if (path === undefined || rest.length > 0 || (mode !== 'ro' && mode !== 'rw'))
     throw new Error(`"${text}": expected NAME:PATH or NAME:PATH:ro, such as data:/srv`)
   const { data, error } = volumeMount.safeParse({ name, path: path.replace(/(?<=.)\/$/, ''), readOnly: mode === 'ro' })

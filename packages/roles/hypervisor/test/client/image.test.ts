@@ -74,6 +74,6 @@ t.test('what the command cannot decompress is left to the agent of a node', asyn
 
 t.test('a directory that is no layout is not offered to a node', async t => {
   const asked: RoleRequest[] = []
-  await t.rejects(importAt(LAPTOP, { file: directory }, { asked }), { message: /no OCI layout/ })
+  await t.rejects(importAt(LAPTOP, { file: directory }, { asked }), { message: /not an OCI layout/ })
   t.same(asked, [])
 })

@@ -21,7 +21,7 @@ const LAN = network('shop')
 const MARK = { [ADMIN_ONLY_TAG]: 'true' }
 const FOREIGN = /only for the applications shop/
 const CLOSED = /only an admin may do this in shop/
-const SHARED = /an application outside those of this token shares a network with shop/
+const SHARED = /an application that this token does not cover shares a network with shop/
 
 const CASES: ReadonlyArray<readonly [title: string, resources: ResourceRow[], refusal?: RegExp]> = [
   ['its own replica', [WEB, LAN]],

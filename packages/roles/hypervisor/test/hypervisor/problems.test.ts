@@ -48,7 +48,7 @@ t.test('the remedy of a replica follows the code of its failure', async t => {
   const remedyOf = (failure: string, code: ProblemCode): string | undefined =>
     hypervisorProblems([{ name: 'web', vm, shouldRun: true, failure, code }], new Map(), 'a')[0]?.remedy
   t.match(remedyOf('no room', 'full-disk'), /^Replacing the replica/)
-  t.match(remedyOf('no room', 'full-shared-disk'), /^Restart the service that has filled the disk/)
+  t.match(remedyOf('no room', 'full-shared-disk'), /^Restart the service that filled the disk/)
   t.match(remedyOf('its disk is full', 'other'), /^Read its output.* again \(hivemind apply\)/)
 })
 

@@ -78,7 +78,7 @@ t.test('a guest with disks uses another image only after it is installed again',
   const image = { id: 'I1', kind: 'image', name: 'new', definition, tags: {}, parent: '', keys: [], version: 1 }
   cluster.role.apply({ resources: [...cluster.role.resources, image] })
   t.match(await cluster.run('define', { name: 's-3', image: 'new' }), { note: /its disks stay; .* provision s-3/ })
-  t.match(await cluster.run('define', { name: 's-3', cpus: 2 }), { note: /it runs, and uses this/ })
+  t.match(await cluster.run('define', { name: 's-3', cpus: 2 }), { note: /it is running; the change applies/ })
 })
 
 t.test('a guest only starts if its node has the memory', async t => {
@@ -227,7 +227,7 @@ t.test('guests of a lost node start elsewhere when it is certainly off, and thei
   const lost = cluster.vm('ha').parent
   const node = cluster.nodes.find(({ id }) => id === lost)
   if (node === undefined) throw new Error('it is on no node')
-  await t.rejects(cluster.run('fence', { node: lost, reason: 'test' }), /is reachable, so its guests run/)
+  await t.rejects(cluster.run('fence', { node: lost, reason: 'test' }), /is reachable, so its guests are still running/)
   node.reachable = false
   cluster.update()
   await cluster.role.settled()

@@ -87,7 +87,7 @@ t.test('the remedy for a machine whose node is away or has left names its backup
   t.match(remedyOf({ parent: '', made: 1, placed: 1 }, 'web'), /^Lose what .*: hivemind vm restore-backup web$/)
   t.equal(
     remedyOf({}, 'other'),
-    'Bring a back. For its state: hivemind vm show web. To give up its files instead, switch a off, and run: ' +
+    'Bring a back. For its state: hivemind vm show web. To abandon its files instead, switch a off, and run: ' +
       'hivemind vm fence a --reason off. Then reinstall it on another node: hivemind vm provision web --name web'
   )
 })
@@ -155,8 +155,12 @@ t.test('kept disks that were written after their replacement name the period, an
     textOf(9_000, { R0: 5_000 }),
     /between \S+:05.000Z and \S+:09.000Z\. No other copy .*vm adopt R0 --node a --as/
   )
-  t.match(textOf(4_000, { R0: 5_000 }), /: replaced\. If the restored data is right/)
-  t.match(textOf(9_000, {}), /: replaced\. If the restored data is right/, 'their node has stopped the writers in time')
+  t.match(textOf(4_000, { R0: 5_000 }), /: replaced\. If the restored data is correct/)
+  t.match(
+    textOf(9_000, {}),
+    /: replaced\. If the restored data is correct/,
+    'their node has stopped the writers in time'
+  )
 })
 
 t.test('disks that a restore has replaced are only info, unless they may have writes that nobody has seen', async t => {

@@ -347,7 +347,7 @@ t.test('only an admin ends the backups of a volume that a replica mounts', async
   await cluster.add('db', replicaOf(STATEFUL))
   const end = async (permission: 'operator' | 'admin'): Promise<unknown> =>
     await cluster.role.ask('volume-define', { name: 'data', backup: 'none' }, { asker: { permission } })
-  await t.rejects(end('operator'), /only an admin changes its backup schedule/)
+  await t.rejects(end('operator'), /only an admin can change its backup schedule/)
   await t.resolves(end('admin'))
 })
 
@@ -373,7 +373,7 @@ t.test('only an admin hands the external volume of one application to another', 
   await cluster.add('db', replicaOf({ volumes: [{ name: 'old_data', path: '/data' }] }))
   const tag = async (name: string, text: string, permission: string): Promise<unknown> =>
     await cluster.run('define', { name, tags: [text] }, { asker: { permission } })
-  await t.rejects(tag('volume.old_data', `${APPLICATION_TAG}=old`, 'operator'), /only an admin changes its tag/)
+  await t.rejects(tag('volume.old_data', `${APPLICATION_TAG}=old`, 'operator'), /only an admin can change its tag/)
   t.strictSame(cluster.vm('volume.old_data').tags, {})
   await t.resolves(tag('volume.old_data', 'team=web', 'operator'))
   await t.resolves(tag('volume.old_free', `${APPLICATION_TAG}=old`, 'operator'))
@@ -384,7 +384,7 @@ t.test('only an admin sets or drops a tag in which a role keeps a record', async
   const cluster = new Replicas()
   const define = async (permission: string, ...tags: readonly string[]): Promise<unknown> =>
     await cluster.run('define', { name: 'own', tags }, { asker: { permission } })
-  const message = /only an admin sets or removes the tag hivemind-preview/
+  const message = /only an admin can set or remove the tag hivemind-preview/
   await t.rejects(define('operator', 'hivemind-preview=R1'), message)
   await define('admin', 'hivemind-preview=R1')
   await t.rejects(define('operator', 'hivemind-preview=R2'), message)

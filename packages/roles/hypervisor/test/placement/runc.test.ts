@@ -62,5 +62,5 @@ t.test('a runc that does not tell its version is a warning', async t => {
     process.env['PATH'] = path
   })
   const hosts = new Map([['N1', { name: 'a', offer: { runc: program.fact } }]])
-  t.match(runcWarnings({ hosts } as unknown as PlacementView), [{ cause: /gives no version.*root on a$/ }])
+  t.match(runcWarnings({ hosts } as unknown as PlacementView), [{ cause: /does not report a version.*root on a$/ }])
 })

@@ -60,7 +60,7 @@ export async function unpackArchive(
 }
 
 export const notArchive = (why: string): Error =>
-  new Error(`this is no intact archive of hivemind vm export: ${why}. Nothing was imported`)
+  new Error(`this is not an intact archive from hivemind vm export: ${why}. Nothing was imported`)
 
 function readDescription(text: string): Description {
   let json: unknown

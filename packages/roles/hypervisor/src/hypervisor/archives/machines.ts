@@ -71,7 +71,7 @@ export async function checkDisks(
     const found = await examine(path).catch((error: Error) => {
       throw refusal(`disk ${disk}: ${error.message}`)
     })
-    if (found.type !== 'qcow2') throw refusal(`the disk ${disk} is no qcow2 file`)
+    if (found.type !== 'qcow2') throw refusal(`the disk ${disk} is not a qcow2 file`)
     // Exit code 3 means leaked clusters, which are harmless.
     await runTool('qemu-img', ['check', '-q', '-f', 'qcow2', path], { signal, good: [0, 3] })
     sizes.set(disk, found.sizeMiB)

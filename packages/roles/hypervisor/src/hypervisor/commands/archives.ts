@@ -64,7 +64,7 @@ export const exportAction = (archives: Archives) => ({
   needs: 'operator' as const,
   async run({ name }: { readonly name: string }, { config, view, self, signal, log }: ActionContext<Config, View>) {
     if (config.exports === undefined)
-      throw new Error('an admin must name a directory: hivemind role update hypervisor --set exports.directory=PATH')
+      throw new Error('an admin must set a directory: hivemind role update hypervisor --set exports.directory=PATH')
     const isNamed = matcherOf(name)
     const named = [...view.vms.values()]
       .map(readVm)
@@ -92,7 +92,7 @@ export async function save(
   { directory, keep }: NonNullable<Config['exports']>,
   now = new Date()
 ): Promise<string> {
-  if (!existsSync(directory)) throw new Error(`there is no directory ${directory}; make it, or mount it`)
+  if (!existsSync(directory)) throw new Error(`there is no directory ${directory}; create or mount it`)
   // The @ is a safe separator, because no guest has one in its name.
   const file = `${name}@${now.toISOString().replace(/[-:]|\.\d+/g, '')}.tar.gz`
   const path = join(directory, file)

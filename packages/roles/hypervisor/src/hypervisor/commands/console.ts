@@ -72,7 +72,7 @@ class Consoles {
     if (size !== undefined) await stream?.resize?.(size)
     if (stream?.writable !== true || text === '') return
     if (stream.writableLength > TYPED_BYTES_MAX)
-      throw new Error('the guest does not read what is typed; this text was not sent')
+      throw new Error('the guest is not reading its input; this text was not sent')
     stream.write(text)
   }
 }

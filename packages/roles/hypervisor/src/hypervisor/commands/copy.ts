@@ -21,7 +21,7 @@ export function copyAsk(find: (vm: string) => GuestPlace): Ask<unknown, View> {
       requireEntry(request.vm, context)
       const place = find(request.vm)
       if (request.key !== undefined && place.vm.replica?.attachHash !== hash('sha256', request.key))
-        throw new Error(`${request.vm} does not wait for this client`)
+        throw new Error(`${request.vm} is not waiting for this client`)
       const copy = { owner: place.vm.replica?.application ?? place.vm.name }
       return await offerTunnel(context, async tunnel => {
         if ([...copies].filter(({ owner }) => owner === copy.owner).length >= COPIES_MAX)

@@ -86,7 +86,7 @@ export function snapshotAsks(find: (vm: string) => SnapshotGuest): Readonly<Reco
     restore: changeAsk(name => ({
       method: 'restore',
       begun: 'restoring its disks',
-      done: `is as in the snapshot ${name}`
+      done: `is reverted to the snapshot ${name}`
     })),
     'snapshot-remove': changeAsk(name => ({
       method: 'remove',

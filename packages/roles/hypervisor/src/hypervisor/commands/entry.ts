@@ -28,7 +28,7 @@ export function requireEntry(
   const networks = view.tracked.networks().filter(({ name, tags }) => tags[APPLICATION_TAG] === app || joined.has(name))
   requireApp(caller, app, { isAdminOnly: !isOpen(guests, networks) })
   if (!applicationsIn(networks, view).every(peer => coversApp(caller.scope, peer)))
-    throw new Error(`an application outside those of this token shares a network with ${app}`)
+    throw new Error(`an application that this token does not cover shares a network with ${app}`)
 }
 
 const applicationOf = (guest: ResourceRow | undefined): string | undefined =>

@@ -76,7 +76,7 @@ export function attachAsks(
         const { signal, caller, view } = context
         const replica = replicaFields.safeParse(view.vms.get(vm)?.definition['replica']).data
         requireApp(caller, replica?.application)
-        if (replica?.attachHash !== hash('sha256', key)) throw new Error(`${vm} does not wait for this client`)
+        if (replica?.attachHash !== hash('sha256', key)) throw new Error(`${vm} is not waiting for this client`)
         if (tunnel) return offerTunnel(context, async opened => await connect(attach(vm, rest), opened))
         return programs.run(() => attach(vm, rest), signal)
       },

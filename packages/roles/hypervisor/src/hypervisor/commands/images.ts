@@ -35,10 +35,10 @@ const parameters = z
   .regex(/^[\x20-\x7e]*$/, 'expected one line of ASCII')
   .optional()
   .describe('For a kernel: its parameters.')
-const tag = z.string().max(512).optional().describe('Which image, if an archive or a layout has several.')
+const tag = z.string().max(512).optional().describe('Image to import, if the archive or layout contains several.')
 const architecture = architectureName
   .optional()
-  .describe('CPU architecture of the image, amd64 or arm64; by default that of the node that fetches it.')
+  .describe('CPU architecture of the image, amd64 or arm64; defaults to the architecture of the node that fetches it.')
 
 const importInput = z.strictObject({
   name,
@@ -54,7 +54,7 @@ const importInput = z.strictObject({
   demo: z
     .boolean()
     .default(false)
-    .describe('Make a small guest from the kernel and BusyBox of this node, without a file.')
+    .describe("Build a small demo image from this node's kernel and BusyBox instead of a file.")
 })
 const uploadInput = z.strictObject({
   name,
@@ -67,7 +67,9 @@ const uploadInput = z.strictObject({
 })
 const pullInput = z.strictObject({
   reference: z.string().max(512).describe('As for docker pull: `nginx:1.27`, `example.org:5000/team/app@sha256:…`.'),
-  name: name.optional().describe('Name of the image; by default the last word and the tag, such as `nginx-1.27`.'),
+  name: name
+    .optional()
+    .describe('Name of the image; by default the last path segment and the tag, such as `nginx-1.27`.'),
   architecture
 })
 
@@ -87,7 +89,7 @@ const importAsk = (store: Store): ImageAsk =>
     importInput,
     ({ name, file = '', demo, initrd = '', parameters = '', sha256 = '', tag = '' }, { signal }) => {
       if (demo === (file !== '')) throw new Error('expected either a file or URL, or --demo')
-      if (tag !== '') throw new Error('--tag is for a tar archive or an OCI layout on the machine where you type it')
+      if (tag !== '') throw new Error('--tag is for a tar archive or an OCI layout on your local machine')
       const request = { source: file, initrd, parameters, sha256 }
       return withProgress(async say => ({
         name,
@@ -176,10 +178,11 @@ export const imageCommands: Readonly<Record<string, CommandInput>> = {
     about: 'Import an image for guests from a file, an OCI layout or a URL.',
     details:
       'It can be a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files for containers (tar, docker save, ' +
-      'OCI), or a Linux kernel, also compressed with gzip, bzip2, xz or zstd. A file on your machine is uploaded, ' +
-      'without the layers that the cluster has: an operator may upload images for containers, and an admin all others. ' +
-      'A guest that boots a kernel gets its address in the parameter ip=. An archive with gzip or zstd is first ' +
-      'decompressed into $TMPDIR. One from a URL, or with xz or bzip2, shares no layers with other images.',
+      'OCI), or a Linux kernel, optionally compressed with gzip, bzip2, xz or zstd. A file on your machine is ' +
+      'uploaded, skipping layers that the cluster already has. Operators may upload container images; other images ' +
+      'require an admin. A guest that boots a kernel gets its address in the ip= parameter. A gzip or zstd archive ' +
+      'is first decompressed into $TMPDIR. An archive from a URL, or compressed with xz or bzip2, shares no layers ' +
+      'with other images.',
     arguments: ['name', 'file'],
     paths: ['file', 'initrd'],
     examples: [
@@ -192,10 +195,10 @@ export const imageCommands: Readonly<Record<string, CommandInput>> = {
   },
   'image pull': {
     ...ADD,
-    about: 'Pull an image for containers from a registry.',
+    about: 'Pull a container image from a registry.',
     details:
-      'One hypervisor pulls the layers that the cluster lacks, and the others fetch them from it. The image stays ' +
-      `as it is when the tag moves. Passwords come from the secret ${REGISTRY_SECRET}.`,
+      'One hypervisor pulls the layers that the cluster lacks, and the others fetch them from it. The image does not ' +
+      `change when the tag is updated. Passwords come from the secret ${REGISTRY_SECRET}.`,
     arguments: ['reference'],
     examples: ['hivemind image pull nginx:1.27', 'hivemind image pull example.org:5000/team/app:v2 --name app-2']
   }

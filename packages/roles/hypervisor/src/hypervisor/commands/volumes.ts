@@ -12,11 +12,11 @@ export const confirmAsk = (confirmations: Pick<VolumeConfirmations, 'confirm'>):
 
 export const volumeCommands: Readonly<Record<string, CommandInput>> = {
   'volume confirm': {
-    about: 'Start the containers of a volume although its standby may have taken its place.',
+    about: "Start a volume's containers even though its standby may have been promoted.",
     details:
-      'After a boot, a volume with a standby waits for a quorum. Run this on its node if you know that the ' +
-      'standby was not promoted. If it was, the containers serve old data, and what they write is missing when the ' +
-      'other nodes return. The command does not wait for the containers to start.',
+      'After a boot, a volume with a standby waits for a quorum. Run this on its node if you know that the standby ' +
+      'was not promoted. If it was, the containers serve old data, and their writes will be missing when the other ' +
+      'nodes return. The command does not wait for the containers to start.',
     arguments: ['name'],
     columns: ['message'],
     examples: ['hivemind volume confirm shop_data']

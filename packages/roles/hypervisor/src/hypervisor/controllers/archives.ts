@@ -128,7 +128,9 @@ export class Archives {
       throw new Error(refusalText(vm, 'no-disk'))
     expectNotKept(vm.name, worker.fact, 'export')
     if (isContainer(vm) || isQemuMachine(vm)) return { vm, worker }
-    throw new Error(isVolume(vm) ? 'a volume is exported with its container' : `the driver ${vm.driver} has no export`)
+    throw new Error(
+      isVolume(vm) ? 'a volume is exported with its container' : `the ${vm.driver} driver does not support export`
+    )
   }
 
   async #copy(id: string, directory: string, signal: AbortSignal): Promise<Description> {
@@ -167,7 +169,7 @@ export class Archives {
       })
     }
     const now = this.#node.lookup.find(id)
-    if (!keepsDisks(vm, now)) throw new Error(`${vm.name} was wiped while it was copied`)
+    if (!keepsDisks(vm, now)) throw new Error(`${vm.name} was wiped while it was being copied`)
     const about = { name: vm.name, tags: vm.tags, definition: definitionOf(vm), volumes, instance: instanceOf(vm) }
     return { format: 1, createdAt, ...about, ...content }
   }
@@ -227,7 +229,7 @@ export class Archives {
     if (typeof vm === 'string') throw notArchive(vm)
     const fitsContainer = isContainer(vm) && config !== undefined && parameters === undefined && disks.length === 0
     const fitsMachine = isQemuMachine(vm) && config === undefined && volumes.length === 0
-    if (!fitsContainer && !fitsMachine) throw notArchive(`its files do not fit the driver ${vm.driver}`)
+    if (!fitsContainer && !fitsMachine) throw notArchive(`its files are not compatible with the ${vm.driver} driver`)
     if (!replace && [...this.#node.view().vms.values()].some(row => row.name === name))
       throw new Error(
         `there is a guest ${name} already; give the new one another name, or add --replace. Nothing was imported`

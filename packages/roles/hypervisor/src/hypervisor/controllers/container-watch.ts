@@ -107,7 +107,7 @@ function setupProblem(vm: Vm, directory: string, run: RunRecord, node: string): 
 
 function confinementProblem(vm: Vm, directory: string, run: RunRecord, node: string): Problem | undefined {
   const lost = lostControllers(cgroupOf({ vm: declared(vm), directory }), run.pid)
-  if (lost.length > 0) return impairedGuestProblem(vm, node, `it was taken out of its limits for ${lost.join(' and ')}`)
+  if (lost.length > 0) return impairedGuestProblem(vm, node, `it has lost its limits for ${lost.join(' and ')}`)
   return run.profileFailure !== undefined && appArmor.isUnconfined(run.pid)
     ? unconfinedGuestProblem(vm, node, run.profileFailure || 'something has unloaded the profile')
     : undefined

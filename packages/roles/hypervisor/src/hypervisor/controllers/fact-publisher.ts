@@ -80,7 +80,7 @@ export class FactPublisher {
       observe({ ...guests.observations(), ...keptData(guests.all, self.id) })
       networks.publish()
     } catch (error) {
-      log('error', `cannot tell others about guests: ${(error as Error).message}`)
+      log('error', `cannot publish the state of guests: ${(error as Error).message}`)
     }
   }
 

@@ -113,7 +113,7 @@ export class GuestLookup {
     } = this.#running(id)
     if (execute !== undefined) return request => execute(place, request)
     const { driver, name } = place.vm
-    throw new Error(`the driver ${driver} runs no programs in its guests; use ssh, or: hivemind vm console ${name}`)
+    throw new Error(`the ${driver} driver cannot run programs in its guests; use ssh, or: hivemind vm console ${name}`)
   }
 
   /** @throws unless the guest is a container that runs on this node */
@@ -131,7 +131,7 @@ export class GuestLookup {
     if (vm === null || directory === undefined || vm.parent !== self.id)
       throw new Error(`${vm?.name ?? id} is not on ${self.name}; ${whereAdvice(vm)}`)
     const { output } = this.#node.driver(vm.driver)
-    if (output === undefined) throw new Error(`the driver ${vm.driver} does not keep the output of its guests`)
+    if (output === undefined) throw new Error(`the ${vm.driver} driver does not keep the output of its guests`)
     return output({ directory })
   }
 
@@ -155,7 +155,7 @@ export class GuestLookup {
     const refusal = whyRefused(vm, 'snapshot')
     if (refusal !== null) throw new Error(refusal)
     const { snapshots } = this.#node.driver(vm.driver)
-    if (snapshots === undefined) throw new Error(`guests of the driver ${vm.driver} have no snapshots`)
+    if (snapshots === undefined) throw new Error(`the ${vm.driver} driver does not support snapshots`)
     const wake = (): void => {
       worker.wake()
       this.#node.changed()

@@ -87,12 +87,12 @@ function checkShare(actor: string, { files, meteredBytes }: Account, directory: 
   const share = blocks * bsize * STORED_SHARE
   const free = bavail * bsize
   if (free < RESERVED_BYTES)
-    throw new Error(`the disk for images on this node has only ${formatSize(free)} free, which is kept for admins`)
+    throw new Error(`the disk for images on this node has only ${formatSize(free)} free, which is reserved for admins`)
   if (free >= share) return
   const own = [...files.values()].reduce((sum, bytes) => sum + bytes, meteredBytes)
   if (own <= share) return
   throw new Error(
-    `${actor} has ${formatSize(own)} of images on this node, and the last ${formatSize(share)} of its ` +
-      'disk are kept for others. A node deletes an image a day after its last release has gone'
+    `${actor} has ${formatSize(own)} of images on this node, and the last ${formatSize(share)} of its disk are ` +
+      'reserved for others. A node deletes an image a day after the last release that uses it is removed'
   )
 }

@@ -48,20 +48,20 @@ function killRemedy({ vm: { replica }, suspect, advice }: MemoryKill): readonly 
   const raise = step(`Give ${replica.service} a higher mem_limit in the Compose file, and apply the file again.`)
   if (!replica.sharesMemory) return [raise]
   if (replica.isTransient && suspect === undefined)
-    return [replica.keepsLimit ? raise : step('Try it again when more memory is free.'), MORE_MEMORY]
+    return [replica.keepsLimit ? raise : step('Try again when more memory is free.'), MORE_MEMORY]
   return [limitStep(suspect ?? replica, advice), MORE_MEMORY]
 }
 
 /** A restore whose backup is damaged never ends by itself. @param name - of the resource that it would replace */
 const restoreRemedy = (vm: Vm, name: string): readonly Step[] => [
-  step('The restore is tried further, and a new one takes its place.'),
+  step('The cluster keeps retrying the restore; starting a new one replaces it.'),
   isVolume(vm)
     ? step(
         'To give it up: ',
         cancelRestoreCommand([{ name: volumeNameOf({ name }), app: applicationOfVolume(vm) }]),
         '.'
       )
-    : step('To give it up, repeat its command with --cancel.')
+    : step('To cancel it, repeat its command with --cancel.')
 ]
 
 function replicaRemedy({ replica: { application, service } }: Replica, code?: ProblemCode): readonly Step[] {
@@ -72,8 +72,8 @@ function replicaRemedy({ replica: { application, service } }: Replica, code?: Pr
     case 'full-shared-disk':
       return [
         step(
-          'Restart the service that has filled the disk, which deletes its files outside of volumes and so helps ' +
-            'all replicas there.'
+          'Restart the service that filled the disk. This deletes its files outside of volumes, and frees space ' +
+            'for all replicas on that disk.'
         ),
         step("The node's page in the console shows the disk use of each running replica."),
         enlarge
@@ -82,7 +82,7 @@ function replicaRemedy({ replica: { application, service } }: Replica, code?: Pr
       return [
         step('Read its output (', hivemind`app logs ${application} ${service}`, ').'),
         step(
-          `Correct the node, or correct the service ${service} in the Compose file and apply that again (`,
+          `Fix the node, or fix the service ${service} in the Compose file and apply it again (`,
           hivemind`apply`,
           ').'
         )
@@ -94,12 +94,12 @@ function replicaRemedy({ replica: { application, service } }: Replica, code?: Pr
 const lostDiskStep = ({ name, backup }: Vm): Step =>
   backup === undefined
     ? step(
-        'Put the missing files back, or install it afresh, which wipes all its disks (',
+        'Put the missing files back, or reinstall the guest, which wipes all its disks (',
         hivemind`vm provision ${name}`,
         ').'
       )
     : step(
-        'Put the missing files back, or take all its disks from the last backup (',
+        'Put the missing files back, or restore all its disks from the last backup (',
         hivemind`vm restore-backup ${name}`,
         ').'
       )
@@ -114,7 +114,7 @@ function guestRemedy(vm: Vm, code?: ProblemCode): readonly Step[] {
       ]
     case 'deleted-disk':
       return [
-        step('Keep it running, but let nobody write to it.'),
+        step('Keep it running, but stop all writes to it.'),
         step('Save its disks (', hivemind`vm snapshot ${name} rescued`, '),'),
         step('and only then run ', hivemind`vm stop ${name}`, ','),
         step('', hivemind`vm restore ${name} rescued`),
@@ -125,18 +125,15 @@ function guestRemedy(vm: Vm, code?: ProblemCode): readonly Step[] {
         step('See whether a snapshot has the disk (', hivemind`vm snapshots ${name}`, ').'),
         lostDiskStep(vm),
         step(
-          `To give up only a data disk, delete ${markName('NAME')} in that directory: the next start makes it empty.`
+          `To discard only a data disk, delete ${markName('NAME')} in that directory: the next ` +
+            'start recreates the disk empty.'
         )
       ]
     case 'no-disks':
       return [step('See whether a node keeps them (', hivemind`vm disks`, ').'), lostDiskStep(vm)]
     default:
       return [
-        step(
-          'Correct the node or the guest (',
-          hivemind`vm define ${name} OPTIONS`,
-          ') and start it again, or stop it.'
-        )
+        step('Fix the node or the guest (', hivemind`vm define ${name} OPTIONS`, ') and start it again, or stop it.')
       ]
   }
 }
@@ -150,12 +147,12 @@ function failureRemedy(vm: Vm, code?: ProblemCode): readonly Step[] {
       return vm.grows === true
         ? [
             step(
-              'Make space on the node, or move the volume with its containers (',
+              'Free up space on the node, or move the volume with its containers (',
               hivemind`volume migrate ${vm.volumeName} --to NODE`,
               ').'
             )
           ]
-        : [step('Correct the node, or the size of the volume. In a Compose file, that is x-hivemind.size.')]
+        : [step("Fix the node, or change the volume's size (x-hivemind.size in a Compose file).")]
     case 'replica':
       return replicaRemedy(vm, code)
     default:
@@ -171,7 +168,7 @@ const restartSteps = (before: string, { name, replica }: Vm): readonly Step[] =>
 /** Why a node cannot be sure that its copy of a volume is the current one. */
 const DOUBTS = {
   'old-log': { why: 'cannot tell without a quorum', until: 'a majority of the voters is back' },
-  fenced: { why: 'is still fenced, and cannot tell', until: 'the role placement sees that the node is back' }
+  fenced: { why: 'is still fenced, and cannot tell', until: 'the placement role sees that the node is back' }
 } as const
 export type Doubt = keyof typeof DOUBTS
 
@@ -182,18 +179,18 @@ export const guestProblemTypes = {
   'guest-fails': defineProblem({
     about: ['vm'],
     meaning:
-      'A guest, replica or volume cannot be installed, started or stopped, is unhealthy, or has crashed twice ' +
-      'within ten minutes. After crashes, the problem ends when the guest has run for a minute, and for twice ' +
-      'the time between its last two starts. A virtual machine also has it after a kernel panic, or when the file ' +
-      'of a disk is gone. The volume `shop_data` is the object `vm/volume.shop_data`.',
-    advice: 'Correct the node, the guest or the Compose file.',
+      'A guest, replica or volume cannot be installed, started or stopped, is unhealthy, or has crashed twice within ' +
+      'ten minutes. After crashes, the problem ends when the guest has run for a minute, and for twice the time ' +
+      'between its last two starts. It is also reported for a virtual machine after a kernel panic, or when a disk ' +
+      'file is missing. The volume `shop_data` is the object `vm/volume.shop_data`.',
+    advice: 'Fix the node, the guest or the Compose file.',
     cause: ({ name, vm, node, failure }: GuestStatus & { node: string }) =>
       `${titleOf(vm ?? { name })} on ${node}: ${failure}`,
     remedy: ({ vm, node, code }) =>
       vm === undefined
         ? [
             step(
-              'The node no longer has to run it. See why it cannot clean up: ',
+              'The guest is no longer needed on this node. See why the node cannot clean it up: ',
               hivemind`role logs hypervisor --on ${node}`
             )
           ]
@@ -208,8 +205,8 @@ export const guestProblemTypes = {
     about: ['vm'],
     severity: 'critical',
     meaning:
-      'A running guest is frozen, has a read-only disk, has lost its limits, a route or the files of its ' +
-      'image, or has a link that is gone, is down or has too large an MTU.',
+      'A running guest is frozen, or its disk is read-only; it has lost its limits, a route or its image files; or ' +
+      'its network link is missing, down or has too large an MTU.',
     advice: 'Restart it with `app restart` or `vm reboot`.',
     cause: ({ vm, node, why }: Fault) => `${titleOf(vm)} on ${node}: ${why}`,
     remedy: ({ vm }) => restartSteps('Restart it: ', vm)
@@ -225,7 +222,7 @@ export const guestProblemTypes = {
     advice: 'Install `apparmor` on the node, and restart the container.',
     cause: ({ vm, node, why }: Fault) => `${titleOf(vm)} on ${node} runs without its AppArmor profile: ${why}`,
     remedy: ({ vm }) => [
-      step('Make sure that the node has the package apparmor and may load profiles.'),
+      step('Make sure that the node has the apparmor package and is allowed to load profiles.'),
       ...restartSteps('Then run: ', vm)
     ]
   }),
@@ -234,8 +231,8 @@ export const guestProblemTypes = {
     about: ['vm'],
     severity: 'critical',
     meaning:
-      'The containers of a volume [wait after a boot](../how-to/standbys.md#when-the-node-boots-alone), ' +
-      'because its standby may have taken its place.',
+      'The containers of a volume [wait after a boot](../how-to/standbys.md#when-the-node-boots-alone), because its ' +
+      'standby may have been promoted.',
     advice:
       'Bring the voters back. If you know that the standby was not promoted, run `volume confirm` on that ' + 'node.',
     // `status` shows no remedies, so the cause has the command and its risk too.
@@ -244,7 +241,7 @@ export const guestProblemTypes = {
       'place. If it has, their writes would be lost. ' +
       confirmationStep('To start them at that risk', volume, node).text,
     remedy: ({ volume, node, doubt }) => [
-      step(`They start by themselves when ${DOUBTS[doubt].until}.`),
+      step(`They start automatically when ${DOUBTS[doubt].until}.`),
       confirmationStep('Only if you know that the standby was not promoted', volume, node)
     ]
   }),
@@ -253,11 +250,11 @@ export const guestProblemTypes = {
     about: ['vm'],
     severity: 'critical',
     meaning:
-      'The file of a mounted volume or disk was deleted. Its data lasts until the container stops. It is also ' +
-      'reported if a volume has lost the directory of its files, and so its data.',
+      'The backing file of a mounted volume or disk was deleted, so its data will be lost when the container stops. ' +
+      "Also reported when a volume's data directory is missing.",
     advice:
-      'Copy the device back to the file, and then restart the container. Without the directory, [restore the ' +
-      'volume](../how-to/restores.md), or let it begin empty.',
+      'Copy the device back to the file, and then restart the container. If the directory is missing, [restore the ' +
+      'volume](../how-to/restores.md), or start with an empty one.',
     cause: ({ vm, node, lost }: OnNode & { lost: DeletedFile | { volume: Volume } }) => {
       const why =
         'volume' in lost
@@ -269,7 +266,7 @@ export const guestProblemTypes = {
       'volume' in lost
         ? encloseSteps('A restart does not help, so ', [restoreAdvice(lost.volume)])
         : [
-            step('Keep it running, but let nobody write to it.'),
+            step('Keep it running, but stop all writes to it.'),
             // Both are commands, because a copy without the `sync` would lack the last writes.
             step(`Copy the data back on ${node} (`, ['sync']),
             step('&& ', ['cp', lost.device, lost.file], '),'),
@@ -287,7 +284,7 @@ export const guestProblemTypes = {
       const bounds = [
         hasMemoryLimit(vm.replica) && `its limit is ${formatSize(vm.memoryMiB * MIB)}`,
         sharesMemory && `the services without mem_limit share ${formatSize(sharedMiB * MIB)} there`,
-        isTransient && 'runs and test copies use that memory too, and are killed first'
+        isTransient && 'one-off runs and test copies use that memory too, and are killed first'
       ]
       const bound = bounds.filter(Boolean).join('; ')
       const blame =
@@ -326,13 +323,13 @@ export const guestProblemTypes = {
     about: ['vm'],
     severity: 'warning',
     meaning:
-      'A replica keeps a [shared disk](volumes.md#shared-disks-of-replicas) that has grown and is mostly ' +
-      'empty, while its node has no space for growth.',
+      'A replica holds a [shared disk](volumes.md#shared-disks-of-replicas) that has grown and is mostly empty, ' +
+      'while its node has no space for growth.',
     advice: 'Restart its service with `app restart`.',
     cause: ({ vm, node, sizeMiB }: OnNode & { sizeMiB: number }) =>
       `${titleOf(vm)} keeps a shared disk that has grown to ${formatSize(sizeMiB * MIB)} and is mostly empty, ` +
       `while ${node} has no space for volumes to grow`,
-    remedy: ({ vm }) => restartSteps('The disk is deleted with its last replica, so replace them: ', vm)
+    remedy: ({ vm }) => restartSteps('The disk is deleted with its last replica, so replace the replicas: ', vm)
   }),
 
   'growth-fails': defineProblem({
@@ -344,7 +341,9 @@ export const guestProblemTypes = {
       `${isVolume(vm) ? titleOf(vm) : `the disk of ${vm.name}`} on ${node} needs more ` +
       `${isByInodes ? 'inodes, because it has too many files' : 'space'}: ${why}`,
     remedy: () => [
-      step('Delete files in it, or stop all containers that use it: it also grows when the first one starts.')
+      step(
+        'Delete files in it, or stop all containers that use it: it can also grow when the first of them starts again.'
+      )
     ]
   }),
 
@@ -355,9 +354,7 @@ export const guestProblemTypes = {
     meaning: 'A volume cannot be converted for backups and standbys.',
     advice: 'Remove the cause. The node tries again within an hour.',
     cause: ({ vm, node, why }: Fault<Volume>) =>
-      `${titleOf(vm)} on ${node} gets no backup or standby before it is converted: ${why}`,
-    remedy: () => [
-      step('Correct that, and the node tries again within an hour. The volume works, and its data is unchanged.')
-    ]
+      `${titleOf(vm)} on ${node} gets no backup or standby until it is converted: ${why}`,
+    remedy: () => [step('Fix the cause; the node retries within an hour. The volume works, and its data is unchanged.')]
   })
 }

@@ -38,7 +38,7 @@ function natRemedy({ ends, behindNat, isEncrypted, port }: BrokenTunnel): readon
     step(
       open === undefined
         ? `Forward UDP port ${port} to one of the two nodes on its router.`
-        : `Open UDP port ${port} of ${open} for the router of ${behindNat[0]}, and let that router send to it.`
+        : `Open UDP port ${port} of ${open} to the router of ${behindNat[0]}, and allow that traffic on the router.`
     ),
     step('Until then, new guests are placed only where they do not need this tunnel.')
   ]
@@ -54,15 +54,15 @@ function tunnelRemedy(tunnel: BrokenTunnel): readonly Step[] {
           `Open UDP port ${port} between ${both} in both directions, in the firewalls of the nodes and of their ` +
             'provider.'
         ),
-        step('The firewall of a node must also accept what arrives on the devices hn*.'),
+        step("Each node's firewall must also accept incoming traffic on the hn* devices."),
         step('If the port is open, look for lost packets with ping.')
       ]
     : [
         step('Repair the network between them.'),
         step(
-          `Or give the network cards of ${both} that MTU (`,
+          `Or set that MTU on the network interfaces of ${both} (`,
           ['ip', 'link', 'set', 'DEVICE', 'mtu', String(mtu)],
-          '), also in their network configuration, and restart the guests that are then reported.'
+          '), save it in their network configuration, and restart the guests that are then reported.'
         )
       ]
 }
@@ -76,7 +76,7 @@ const DROPPED = {
 export const networkProblemTypes = {
   'network-fails': defineProblem({
     about: ['network'],
-    meaning: 'The node cannot set up a network of guests, or a foreign route covers a part of it.',
+    meaning: 'The node cannot set up a guest network, or another route overlaps part of it.',
     advice: 'Remove the cause. The node tries again every 30 seconds.',
     cause: (found: OfNetwork & (ForeignRoutes | { why: string })) => {
       const why =
@@ -99,7 +99,7 @@ export const networkProblemTypes = {
               '), or give the guests another subnet.'
             )
           ]
-        : [step('Correct that on the node. It tries again every 30 seconds.')],
+        : [step('Fix the cause on the node. The node retries every 30 seconds.')],
     severity: {
       rule: 'warning, or critical if a route covers an address in use',
       of: found => ('routes' in found && found.isInUse ? 'critical' : 'warning')
@@ -110,8 +110,8 @@ export const networkProblemTypes = {
     about: ['tunnel'],
     meaning: 'No packets, or only small ones, pass between two hypervisors.',
     advice:
-      'Open the named port in the firewalls between them, forward it on a router with NAT, or [give their ' +
-      'network devices the named MTU](../how-to/nodes.md#use-a-vpn-or-a-private-network).',
+      'Open the reported port in the firewalls between them, forward it on the NAT router, or [set the reported MTU ' +
+      'on their interfaces](../how-to/nodes.md#use-a-vpn-or-a-private-network).',
     cause: (tunnel: BrokenTunnel & { isInUse: boolean }) => tunnelCause(tunnel),
     remedy: tunnelRemedy,
     severity: {
@@ -123,7 +123,7 @@ export const networkProblemTypes = {
   'network-split': defineProblem({
     about: ['network'],
     severity: 'critical',
-    meaning: 'A network with guests uses such a tunnel.',
+    meaning: 'A network with guests depends on a broken tunnel between hypervisors.',
     advice: 'Follow the remedy of `tunnel-fails`.',
     cause: ({ network, ends }: BrokenTunnel & { network: string }) =>
       `the network ${network} does not work between ${ends.join(' and ')}`,
@@ -133,13 +133,13 @@ export const networkProblemTypes = {
   // An admin may want to keep guests from the outside, so that is only a warning.
   'firewall-drops': defineProblem({
     about: ['network'],
-    meaning: 'Another firewall on the node drops the connections of guests.',
-    advice: '[Let it accept the devices `hn*`](../how-to/guest-networks.md#what-a-node-needs).',
+    meaning: 'Another firewall on the node drops guest connections.',
+    advice: '[Let it accept traffic on the `hn*` devices](../how-to/guest-networks.md#what-a-node-needs).',
     cause: ({ network, node, flow }: OfNetwork & { flow: keyof typeof DROPPED }) =>
       `another firewall on ${node} drops ${DROPPED[flow]}, which affects the network ${network}`,
     remedy: ({ node, flow }) => [
       step(`Find its ${flow === 'resolver' ? 'input' : 'forward'} chain on ${node} (`, ['nft', 'list', 'ruleset'], ','),
-      step('or ', ['iptables', '-S'], '), and let it accept the packets from and to the devices hn*.')
+      step('or ', ['iptables', '-S'], '), and let it accept traffic to and from the hn* devices.')
     ],
     severity: {
       rule: 'critical, or warning for traffic to the outside',
@@ -150,14 +150,15 @@ export const networkProblemTypes = {
   'name-servers-silent': defineProblem({
     about: ['node'],
     severity: 'warning',
-    meaning: "Guests have asked for outside names within five minutes, and none of the node's name servers answers.",
-    advice: 'Repair them, or name others in `/etc/resolv.conf`.',
+    meaning:
+      "Guests have looked up external names in the last five minutes, but none of the node's name servers responds.",
+    advice: 'Fix the name servers, or list others in `/etc/resolv.conf`.',
     cause: ({ node, silent }: { node: string; silent: readonly string[] }) =>
       `no name server in /etc/resolv.conf of ${node} answers (${silent.join(', ')}), so its guests cannot resolve ` +
       'outside names',
     remedy: ({ node }) => [
       step(
-        `Repair those servers or the way to their port 53, or name others on ${node} (`,
+        `Fix those servers or access to their port 53, or configure others on ${node} (`,
         ['cat', '/etc/resolv.conf'],
         ' usually says which program writes that file). Guests need no restart.'
       )
@@ -169,13 +170,13 @@ export const networkProblemTypes = {
     about: ['node'],
     severity: 'warning',
     meaning: 'The node has just restored rules, devices or programs of its networks.',
-    advice: 'If it returns, find the program that removes them.',
+    advice: 'If this recurs, find the program that removes them.',
     cause: ({ node, restored }: { node: string; restored: readonly string[] }) =>
       `${node} has restored what something else had removed, changed or stopped: ${restored.join('; ')}`,
     remedy: () => [
       step(
-        'This ends by itself. If it returns, find the program that does it, such as a firewall that runs ' +
-          '"flush ruleset", or a network manager that takes over the devices hn* and hg*.'
+        'This clears automatically. If it recurs, find the program responsible, such as a firewall that runs ' +
+          '"flush ruleset", or a network manager that takes over the hn* and hg* devices.'
       )
     ]
   }),
@@ -190,8 +191,10 @@ export const networkProblemTypes = {
       `${node} forwards packets between other hosts, and an earlier release may have turned that on`,
     remedy: () => [
       step('This ends with its next reboot.'),
-      step('If it is no router, run there: ', ['sysctl', '-w', 'net.ipv4.ip_forward=0'], '.'),
-      step('Within three seconds it is turned on again, for guests only; until then they have no way out.')
+      step('If the node is not a router, run this on it: ', ['sysctl', '-w', 'net.ipv4.ip_forward=0'], '.'),
+      step(
+        'Forwarding is turned back on within three seconds, for guests only; until then they have no outbound access.'
+      )
     ]
   })
 }

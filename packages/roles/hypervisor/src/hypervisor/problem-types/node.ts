@@ -50,7 +50,7 @@ export function limitStep(service: ServiceName, advice: LimitAdvice | undefined)
 }
 
 const STOP_ANOTHER = step('Stop a service that you can do without.')
-export const MORE_MEMORY = step("Otherwise add memory or a node, or lower the hypervisor's setting reservedMiB.")
+export const MORE_MEMORY = step("Otherwise add memory or a node, or lower the hypervisor's reservedMiB setting.")
 
 function shortageText({ node, capMiB, consumers, suspect, isVictim }: MemoryShortage): string {
   const largest = [...Map.groupBy(consumers, serviceOf)]
@@ -90,34 +90,35 @@ export const nodeProblemTypes = {
     about: ['node'],
     severity: 'warning',
     adminOnly: true,
-    meaning: 'The setting `directory` has changed, and the node still has guests or kept disks in the former one.',
+    meaning: 'The `directory` setting has changed, but the node still has guests or kept disks in the old directory.',
     advice: 'Drain the node, and discard its kept disks.',
     cause: ({ node, present }: { node: string; present: string }) =>
-      `${node} does not follow the setting "directory" yet, because it has guests or kept disks in ${present}`,
+      `${node} does not use the new "directory" setting yet, because it has guests or kept disks in ${present}`,
     remedy: ({ node }) => [
       step('Move its guests away (', hivemind`node drain ${node}`, '),'),
       step('discard its kept disks (', hivemind`vm disks`, '), restart its agent, and end the drain.'),
-      step('Or give the setting its former value.')
+      step('Or revert the setting.')
     ]
   }),
 
   'storage-fails': defineProblem({
     about: ['storage'],
     severity: 'warning',
-    meaning: 'A storage cannot be used, or has hung for two seconds. Only the commands for its own guests wait.',
-    advice: 'Mount it, or correct the setting `storages`.',
+    meaning:
+      'A storage cannot be used, or has hung for two seconds. Only commands for guests on that storage are blocked.',
+    advice: 'Mount it, or correct the `storages` setting.',
     cause: ({ name, why }: { name: string; why: string }) => `storage ${name} cannot be used: ${why}`,
-    remedy: () => [step('Mount it, or correct the setting "storages": ', hivemind`role show hypervisor`)]
+    remedy: () => [step('Mount it, or correct the "storages" setting: ', hivemind`role show hypervisor`)]
   }),
 
   'driver-fails': defineProblem({
     about: ['node'],
     severity: 'warning',
-    meaning: 'The node has lost something that the driver of its running guests needs, such as runc.',
+    meaning: "A dependency of the driver for the node's running guests, such as runc, is missing.",
     advice: 'Install it again.',
     cause: ({ node, driver, why }: Fault & { driver: string }) =>
       `${node} could not restart its guests with the driver ${driver}: ${why}`,
-    remedy: () => [step('Correct that on the node. It checks again every 30 seconds.')]
+    remedy: () => [step('Fix the cause on the node. The node checks again every 30 seconds.')]
   }),
 
   'memory-pressure': defineProblem({
@@ -144,11 +145,14 @@ export const nodeProblemTypes = {
     about: ['node'],
     severity: 'warning',
     adminOnly: true,
-    meaning: 'The program in the setting `runc` does not work.',
+    meaning: 'The program in the `runc` setting does not work.',
     advice: 'Install it, or correct the setting.',
-    cause: ({ node, why }: Fault) => `${node} uses the runc of its system, and not that of the setting "runc": ${why}`,
+    cause: ({ node, why }: Fault) => `${node} uses the system runc instead of the one in the "runc" setting: ${why}`,
     remedy: () => [
-      step('Put that program on the node, or correct the setting: ', hivemind`role update hypervisor --set runc=PATH`)
+      step(
+        'Install that program on the node, or correct the setting: ',
+        hivemind`role update hypervisor --set runc=PATH`
+      )
     ]
   })
 }

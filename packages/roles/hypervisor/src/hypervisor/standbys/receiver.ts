@@ -100,7 +100,9 @@ export class Receiver {
     if (isStandby(vm) || !this.#isHere(vm) || readStandby(place) === undefined) return
     await withFileLock(volumeFile(place), async () => {
       await this.#node.journal.replay()
-      await promote(place, ({ message }) => this.#node.log('warn', `${vm.name}: old snapshots stay in it: ${message}`))
+      await promote(place, ({ message }) =>
+        this.#node.log('warn', `${vm.name}: cannot delete its old snapshots: ${message}`)
+      )
     })
     this.#node.log('info', `${vm.name}: the standby has become a volume`)
   }

@@ -70,7 +70,8 @@ export class Sender {
       const isGone = this.#volumeOf(standby)?.id !== id
       if (!isGone && !(isSilent && (await measureFill(volumeFile(place))).usedPercent >= FULL_PERCENT)) continue
       this.#sends.get(standby)?.abort()
-      if (!isGone) this.#node.log('warn', `${name}: it is full, so its silent standby will need all data again`)
+      if (!isGone)
+        this.#node.log('warn', `${name}: the volume is full, so its unresponsive standby will need a full copy again`)
       await parents?.drop(standby)
     }
   }

@@ -58,7 +58,7 @@ export const fileMap = z.object({
 export const diskList = z
   .array(
     z.object({
-      name: z.string().min(1).max(255).refine(isEntry, 'expected the name of a file'),
+      name: z.string().min(1).max(255).refine(isEntry, 'expected a file name'),
       isTree: z.boolean(),
       /** Size of a file system whose files can be fetched as a tree. Release 0.1.2 neither says nor reads it. */
       fileSystemMiB: z.int().min(0).optional(),

@@ -28,7 +28,7 @@ function closedPartsOf(row: ResourceRow | undefined, view: View): readonly Resou
 export function closedProblem({ id }: Pick<ResourceRow, 'id'>, { rows }: View): string | null {
   const row = rows.get(id)
   const isClosed = row !== undefined && (isMarked(row) || (row.kind === NETWORK_KIND && isHandedOver(row)))
-  return isClosed ? `${row.name} is admin-only, so only an admin changes or removes it` : null
+  return isClosed ? `${row.name} is admin-only, so only an admin can change or remove it` : null
 }
 
 /** @throws if one of these resources is closed to the caller */
@@ -53,14 +53,15 @@ export const importedTags = (app: string, view: View): ResourceRow['tags'] => ({
 export function adminOnlyProblem(row: ResourceRow, view: View): string | null {
   const before = view.rows.get(row.id)
   const [part] = [...closedPartsOf(row, view), ...closedPartsOf(before, view)]
-  if (part !== undefined) return `${part.name} is admin-only, so only an admin defines a guest that has it`
+  if (part !== undefined) return `${part.name} is admin-only, so only an admin can define a guest that uses it`
   const app = row.tags[APPLICATION_TAG]
   const joinsClosed =
     app !== undefined &&
     (app !== before?.tags[APPLICATION_TAG] || row.name !== before.name) &&
     isClosedApplication(app, view)
   return (
-    closedProblem(row, view) ?? (joinsClosed ? `${app} is admin-only, so only an admin hands something to it` : null)
+    closedProblem(row, view) ??
+    (joinsClosed ? `${app} is admin-only, so only an admin can hand resources over to it` : null)
   )
 }
 

@@ -40,8 +40,8 @@ export function applicationProblem(row: ResourceRow, view: View): string | null 
   const taken = added.find(part => owners.get(part) !== undefined)
   return taken === undefined
     ? null
-    : `the ${taken} belongs to the application ${owners.get(taken)}; only an admin gives it to a guest, with ` +
-        'hivemind vm define'
+    : `the ${taken} belongs to the application ${owners.get(taken)}; only an admin can give it ` +
+        'to a guest, with hivemind vm define'
 }
 
 /** Why an operator may not change or remove a resource by hand: it is a volume that an application has or mounts. */
@@ -51,8 +51,8 @@ export function ownedVolumeProblem({ id }: ResourceRow, view: View): string | nu
   const owner = ownersIn(view).get(`volume ${volume.volumeName}`)
   return owner === undefined
     ? null
-    : `the volume ${volume.volumeName} belongs to the application ${owner}; only an admin writes its resource, so ` +
-        'use hivemind volume define or hivemind volume remove'
+    : `the volume ${volume.volumeName} belongs to the application ${owner}; only an admin can edit its resource ` +
+        'directly, so use hivemind volume define or hivemind volume remove'
 }
 
 /**
@@ -62,12 +62,13 @@ export function ownedVolumeProblem({ id }: ResourceRow, view: View): string | nu
 export function tagsProblem({ id, tags }: ResourceRow, view: View): string | null {
   const before = view.vms.get(id)
   const closed = closedTagIn(tags, before?.tags)
-  if (closed !== undefined) return `only an admin sets or removes the tag ${closed}`
+  if (closed !== undefined) return `only an admin can set or remove the tag ${closed}`
   if (before === undefined || !isVolume(before) || tags[APPLICATION_TAG] === before.tags[APPLICATION_TAG]) return null
   const owner = ownersIn(view).get(`volume ${before.volumeName}`)
   return owner === undefined
     ? null
-    : `the application ${owner} uses the volume ${before.volumeName}; only an admin changes its tag ${APPLICATION_TAG}`
+    : `the application ${owner} uses the volume ${before.volumeName}; only an admin can change ` +
+        `its tag ${APPLICATION_TAG}`
 }
 
 /** Another schedule could end the backups or standbys of an application, or stop its replicas to convert the volume. */
@@ -76,7 +77,8 @@ function scheduleProblem({ volumeName, backup, standbySeconds }: Volume, next: V
   const owner = isSame ? undefined : ownersIn(view).get(`volume ${volumeName}`)
   return owner === undefined
     ? null
-    : `the volume ${volumeName} belongs to the application ${owner}; only an admin changes its backup schedule or standby`
+    : `the volume ${volumeName} belongs to the application ${owner}; only an admin can change ` +
+        'its backup schedule or standby'
 }
 
 /** Under another name, or without its tag, the volume of an application would be open to every guest. */
@@ -85,7 +87,7 @@ function ownershipProblem(before: Volume, { name, tags, driver }: Vm): string | 
   if (owner === undefined || (name === before.name && driver === before.driver && tags[APPLICATION_TAG] === owner))
     return null
   return (
-    `the volume ${before.volumeName} belongs to the application ${owner}; only an admin takes it from there, ` +
-    `by giving it other tags with hivemind vm define ${before.name}`
+    `the volume ${before.volumeName} belongs to the application ${owner}; only an admin can detach it, ` +
+    `by changing its tags with hivemind vm define ${before.name}`
   )
 }

@@ -44,12 +44,15 @@ export function checkNetwork(row: Checked, view: NetworkView): string | null {
   const isSame = ({ bridge, vxlan }: Network): boolean =>
     network.bridge === bridge && (bridge !== '' || vxlan === network.vxlan)
   const same = isVxlan(network) ? others.find(isSame) : undefined
-  if (same !== undefined) return `vxlan: network ${same.name} has the number ${network.vxlan} already`
+  if (same !== undefined) return `vxlan: network ${same.name} already uses the number ${network.vxlan}`
   const inside = isVxlan(network) ? memberIn(network, view) : null
   if (inside !== null) return `subnet: ${subnetText(network)} contains ${inside}; guests need a network of their own`
   const before = view.networks.find(({ id }) => id === network.id)
   if (takesLinkLocal(network) && (before === undefined || !takesLinkLocal(before) || !isSameSubnet(before, network)))
-    return `subnet: ${subnetText(network)} overlaps with ${LINK_LOCAL}, where nodes reach the services of a cloud`
+    return (
+      `subnet: ${subnetText(network)} overlaps with ${LINK_LOCAL}, which nodes use to reach ` +
+      'cloud provider services'
+    )
   const isEncrypted = network.encrypted === true
   const pending = isEncrypted && before?.encrypted !== true ? upgradeProblem('encrypted', view) : null
   if (before === undefined || pending !== null) return pending
@@ -115,7 +118,7 @@ export function cardsProblem(vm: Declared, view: PlacementView): string | null {
 export const upgradeProblem = (what: string, { hosts }: Pick<PlacementView, 'hosts'>): string | null =>
   [...hosts.values()].some(host => supportsGuestNetworks(host.offer))
     ? null
-    : `${what}: no hypervisor has reported that it can do this; after an upgrade, run: hivemind upgrade finish`
+    : `${what}: no hypervisor has reported support for this; after an upgrade, run: hivemind upgrade finish`
 
 /** Check the aliases, services and published ports of a guest, unless they and its networks are unchanged. */
 function exposureProblem(vm: Declared, view: NetworkView): string | null {

@@ -80,7 +80,8 @@ function runOptionsProblem(vm: Vm, { hosts }: PlacementView): string | null {
 function backupProblem(vm: Vm, { vms, hosts, capabilities = [] }: PlacementView): string | null {
   const before = vms.get(vm.id)
   if (before !== undefined && !permits(before, 'order')) return whyRefused(before, 'order')
-  if (linkOf(vm) !== undefined) return 'only placement makes standbys: hivemind volume define NAME --standby 1m'
+  if (linkOf(vm) !== undefined)
+    return 'standbys cannot be created directly; use: hivemind volume define NAME --standby 1m'
   if (!needsProtection(vm)) return null
   if (!isVolume(vm) && vm.standbySeconds !== undefined) return 'only volumes have standbys'
   if (!isVolume(vm) && !isQemuMachine(vm))

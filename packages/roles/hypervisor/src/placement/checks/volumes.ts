@@ -69,5 +69,5 @@ export function unprotectedPaths(vm: Vm, { images }: Pick<PlacementView, 'images
   return (images.find(({ name }) => name === image)?.volumes ?? [])
     .map(path => posix.join('/', path, '.'))
     .filter(path => !volumes.some(mount => `${path}/`.startsWith(`${mount.path}/`)))
-    .map(path => `its image keeps data in ${path}, which a new installation deletes; to keep it: --volume NAME:${path}`)
+    .map(path => `its image keeps data in ${path}, which a reinstall deletes; to keep it: --volume NAME:${path}`)
 }

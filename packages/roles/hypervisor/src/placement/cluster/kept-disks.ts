@@ -50,7 +50,7 @@ export function findKept(names: readonly string[], node: string | undefined, vie
     const isNamed = matcherOf(name)
     const matches = there.filter(one => (name === '*' ? neverExpires(one) : one.id === name || isNamed(one.name)))
     if (matches.length === 0 && name === '*' && there.length > 0)
-      throw notFound('all kept disks were given up on purpose, so name those that you want: hivemind vm disks')
+      throw notFound('all kept disks were released deliberately, so name the ones to adopt: hivemind vm disks')
     if (matches.length === 0) {
       const hint =
         didYouMean(
@@ -100,8 +100,8 @@ export function expectNoWriter({ id, name, holder }: KeptDisks, { hosts }: Hosts
   const who = last?.name ?? `a node that had the id ${holder}`
   const ways = last === undefined ? 'Let it join again' : `Bring it back, or run hivemind vm fence ${last.name}`
   throw new Error(
-    `${who} has used the shared disks of ${name} last, and may still write to them. ${ways}; ` +
-      'or add --force if you know that it does not. Nothing was changed'
+    `${who} was the last to use the shared disks of ${name}, and may still write to them. ${ways}; or add --force if ` +
+      'you know that it does not. Nothing was changed'
   )
 }
 

@@ -39,7 +39,7 @@ export function expectNoPendingJob(vm: Vm, view: Pick<PlacementView, 'vms'>): vo
 export function expectNoReplica({ name, replica }: Vm): void {
   if (replica === undefined) return
   throw new Error(
-    `${name} is a replica of the application ${replica.application}; change that with hivemind apply, ` +
-      'or hivemind app restart, scale or remove. Nothing was changed'
+    `${name} is a replica of the application ${replica.application}; change it with hivemind apply, or hivemind app ` +
+      'restart, scale or remove. Nothing was changed'
   )
 }

@@ -27,13 +27,13 @@ const machineOptions = {
   processor: z
     .enum([BEST, ...PROCESSOR_NAMES])
     .optional()
-    .describe('CPU model of a virtual machine; for a new one the best that all hypervisors support.'),
-  firmware: z.enum(['bios', 'uefi']).optional().describe('Firmware of a virtual machine on x86; bios for a new one.'),
+    .describe('CPU model of a virtual machine; for a new guest, defaults to the best that all hypervisors support.'),
+  firmware: z.enum(['bios', 'uefi']).optional().describe('Firmware of a virtual machine on x86; bios for a new guest.'),
   'data-disk': z
     .array(z.string().max(64))
     .max(15)
     .optional()
-    .describe('Another disk of a virtual machine, such as data=100G. It is added or grown; data=none removes it.')
+    .describe('Add or grow an extra disk of a virtual machine, such as data=100G; data=none removes it.')
 }
 
 /**
@@ -51,7 +51,7 @@ function dataDisks(given: readonly string[], present: Vm): Disk[] {
       throw new Error(`--data-disk ${text}: expected NAME=SIZE, such as data=100G`)
     if (name === (root?.name ?? 'root')) throw new Error(`${name} is the first disk; set its size with --disk`)
     if (size !== 'none') {
-      if (present.driver === 'container') throw new Error('--data-disk is for virtual machines, and not for containers')
+      if (present.driver === 'container') throw new Error('--data-disk is for virtual machines, not for containers')
       disks.set(name, { name, sizeMiB: parseMiB(size) })
     } else if (disks.delete(name) && hasDisks(present))
       throw new Error(
@@ -67,12 +67,12 @@ const exposureOptions = {
     .array(z.string().max(63))
     .max(16)
     .optional()
-    .describe('More names in its networks, which several guests can share; "" for none.'),
+    .describe('Additional names in its networks, which several guests can share; "" for none.'),
   service: z
     .array(z.string().max(70))
     .max(8)
     .optional()
-    .describe('Services of which it is an instance, for routes and DNS: NAME:PORT; "" for none.'),
+    .describe('Services to register the guest under, for routes and DNS: NAME:PORT; "" for none.'),
   publish: z
     .array(z.string().max(40))
     .max(32)
@@ -145,7 +145,7 @@ export const definitionOptions = {
   cpus: z.int().min(1).max(1_024).optional().describe('Number of CPUs; 1 for a new guest.'),
   memory: size('Memory, such as 2G; 512M for a new guest.'),
   ...machineOptions,
-  disk: size('Size of its first disk, such as 20G; by default that of the image, and no limit for a container.'),
+  disk: size('Size of its first disk, such as 20G; by default the image size, or unlimited for a container.'),
   volume: z
     .array(z.string().max(400))
     .max(16)
@@ -162,13 +162,13 @@ export const definitionOptions = {
     .array(z.string().max(4_096))
     .max(256)
     .optional()
-    .describe('Program and arguments of a container, as JSON, instead of those of its image.'),
+    .describe("Program and arguments of a container, as JSON, overriding the image's command."),
   environment: z
     .array(z.string().max(4_224))
     .max(256)
     .optional()
     .describe('Environment variable of a container; repeat it for each. They replace the existing ones.'),
-  driver: word.optional().describe('Driver that runs it; qemu for a new guest.'),
+  driver: word.optional().describe('Driver that runs the guest; qemu for a new guest.'),
   storage: word.optional().describe('Storage of its disks; local for a new guest.'),
   tags: z
     .array(z.string().max(200))
@@ -180,7 +180,7 @@ export const definitionOptions = {
   'when-lost': z
     .enum(['wait', 'restart'])
     .optional()
-    .describe('What happens when its node is lost: restart needs a shared storage.')
+    .describe("Action when the guest's node is lost; restart needs shared storage.")
 }
 /** How the command line treats commas and repetitions in these options. */
 export const definitionOptionStyles = { environment: { split: false }, 'node-tags': { join: ',' } } as const
@@ -289,11 +289,11 @@ const { intervalSeconds, timeoutSeconds, retries, startSeconds } = healthCheck.s
 
 export const runOptions = {
   entrypoint: runFields.entrypoint.describe(
-    'Program of a container, or JSON with its arguments, instead of the ' + 'entry point and the command of its image.'
+    "Program of a container, or JSON with its arguments, overriding the image's entry point and command."
   ),
-  user: runFields.runAs.describe('USER or USER:GROUP of a container, instead of that of its image.'),
-  workdir: runFields.workdir.describe('Working directory of a container, instead of that of its image.'),
-  stopSignal: runFields.stopSignal.describe('Signal that shuts a container down, instead of that of its image.'),
+  user: runFields.runAs.describe("USER or USER:GROUP of a container, overriding the image's user."),
+  workdir: runFields.workdir.describe("Working directory of a container, overriding the image's default."),
+  stopSignal: runFields.stopSignal.describe("Signal that shuts a container down, overriding the image's stop signal."),
   stopTimeoutSeconds: runFields.stopSeconds,
   restart: z.enum(RESTART_POLICIES).optional().describe('Restart policy of a container; on-failure for a new guest.'),
   healthCommand: z
@@ -303,13 +303,17 @@ export const runOptions = {
     .max(4_096)
     .optional()
     .describe(
-      'Health check of a container: a line for ' +
-        '/bin/sh, JSON with a program and its arguments, or none. By default that of its image.'
+      'Health check of a container: a shell command, JSON with a program and its arguments, or ' +
+        "none. Defaults to the image's check."
     ),
   healthIntervalSeconds: intervalSeconds.describe('Time between health checks; by default as in the image, or 30s.'),
   healthTimeoutSeconds: timeoutSeconds.describe('Time limit of a health check; by default as in the image, or 30s.'),
-  healthRetries: retries.describe('Failed checks in a row that make it unhealthy; by default as in the image, or 3.'),
-  healthStartPeriodSeconds: startSeconds.describe('Time after a start in which failed checks do not count.'),
+  healthRetries: retries.describe(
+    'Consecutive failed checks before the container is unhealthy; by default as in the image, or 3.'
+  ),
+  healthStartPeriodSeconds: startSeconds.describe(
+    'Grace period after a start, during which failed checks do not count.'
+  ),
   shmSize: z.string().max(32).optional().describe('Size of /dev/shm of a container, such as 1G; 64M for a new guest.'),
   unset: z
     .array(z.enum(Object.keys(UNSET_FIELDS) as [keyof typeof UNSET_FIELDS]))
@@ -380,7 +384,7 @@ export const backupOption = z
     'expected hourly, daily, weekly, an interval from 1m to 31d, or none'
   )
   .optional()
-  .describe('How often it is backed up: hourly, daily, weekly, an interval such as 15m, or none.')
+  .describe('Backup schedule: hourly, daily, weekly, an interval such as 15m, or none.')
 
 export function withBackup<Definition extends Readonly<Record<string, unknown>>>(
   definition: Definition,
@@ -395,7 +399,7 @@ export const standbyOption = z
   .max(32)
   .refine(text => text === NONE || parseStandby(text) !== undefined, `${STANDBY_EXPECTED}, or none`)
   .optional()
-  .describe('How often it is replicated to another node: an interval such as 1m, or none.')
+  .describe('How often to replicate the volume to another node: an interval such as 1m, or none.')
 
 export function withStandby(
   definition: Readonly<Record<string, unknown>>,

@@ -74,7 +74,7 @@ function delayedEffectNote(row: ResourceRow, image: string | undefined, { images
   const isDisk = images.some(one => one.name === image && one.format !== 'kernel')
   if (isDisk && hasDisks(lifeOf(row)) && definition['image'] !== image)
     return `its disks stay; ${image} is used after: hivemind vm provision ${name} --name ${name}`
-  return definition['wanted'] === 'running' ? 'it runs, and uses this from its next start on' : ''
+  return definition['wanted'] === 'running' ? 'it is running; the change applies at its next start' : ''
 }
 
 export const definitionAsks: Asks = {
@@ -142,15 +142,13 @@ export const definitionCommands: Commands = {
   'vm define': {
     about: 'Define a virtual machine or container, or change its definition.',
     details:
-      'A running guest uses a changed definition from its next start on, and another image when it is ' +
-      'installed afresh. ' +
-      'Its driver and storage cannot change while it has disks. --network and --tags replace the whole list. A disk ' +
-      'without a size has that of the image, or 1 GiB. A virtual machine sees a data disk as ' +
-      '/dev/disk/by-id/virtio-NAME, with the name cut to 20 characters; NAME=none removes one only from a guest ' +
-      'that is not installed. Each of --alias, --service and --publish replaces its whole list, and applies at ' +
-      'once. A change of a published port does not affect open connections, or a UDP client that keeps sending ' +
-      'from the same port. Without --stop-timeout, only a reboot or a move cuts the shutdown of a container ' +
-      'short, after the setting shutdownSeconds.',
+      'A running guest picks up a changed definition at its next start, and a new image when it is reinstalled. Its ' +
+      "driver and storage cannot change while it has disks. --network and --tags replace the whole list. A disk's " +
+      'size defaults to the image size, or 1 GiB. A virtual machine sees a data disk as /dev/disk/by-id/virtio-NAME, ' +
+      'with the name cut to 20 characters; NAME=none removes one only from a guest that is not installed. Each of ' +
+      '--alias, --service and --publish replaces its whole list, and applies at once. Changing a published port does ' +
+      'not affect open connections, or a UDP client that keeps sending from the same port. Without --stop-timeout, ' +
+      "only a reboot or a move limits a container's shutdown time, to the shutdownSeconds setting.",
     arguments: ['name'],
     files: ['user-data'],
     options: definitionOptionStyles,
@@ -168,8 +166,8 @@ export const definitionCommands: Commands = {
   'vm undefine': {
     about: 'Remove the definitions of stopped guests.',
     details:
-      'Their disks are kept for some days, in which hivemind vm adopt brings them back. ' +
-      'To wipe them at once, run hivemind vm deprovision first.',
+      'Their disks are kept for some days, during which hivemind vm adopt can recover them. To wipe them at once, ' +
+      'run hivemind vm deprovision first.',
     arguments: ['names'],
     columns: ['name', 'state', 'note'],
     confirm: 'remove the definitions of the guests',

@@ -77,16 +77,16 @@ export const fenceAsks: Asks = {
   'vm-fence': defineAsk(
     z.strictObject({
       node: z.string().min(1).max(128).describe('Name or id of an unreachable node.'),
-      reason: z.string().min(1).max(400).describe('How you know that it is off. It is kept in the log.')
+      reason: z.string().min(1).max(400).describe('How you know that the node is off; recorded in the log.')
     }),
     async ({ node, reason }, context) => {
       await context.refresh()
       const hosts = [...context.view.hosts.values()]
       const host = hosts.find(({ id, name }) => id === node || name === node)
-      if (host === undefined) throw notFound(`there is no node "${node}" with the role hypervisor. Nothing was changed`)
+      if (host === undefined) throw notFound(`there is no node "${node}" with the hypervisor role. Nothing was changed`)
       if (host.reachable)
         throw new Error(
-          `${host.name} is reachable, so its guests run; move them with: hivemind node drain ${host.name}`
+          `${host.name} is reachable, so its guests are still running; move them with: hivemind node drain ${host.name}`
         )
       const ordered = await orderFence(host, reason, context)
       if (!context.dryRun) await confirmFence(ordered, reason, context)
@@ -101,8 +101,8 @@ export const fenceCommands: Commands = {
   'vm fence': {
     about: 'Declare an unreachable node powered off, so that its guests start elsewhere.',
     details:
-      'If it still runs, two nodes write to the same disks and destroy them. Switch it off first. The fence ' +
-      'ends when the node is back. It promotes no standby: hivemind volume promote does that.',
+      'Power the node off first: if it is still running, two nodes will write to the same disks and destroy them. ' +
+      'The fence is lifted when the node returns. To promote standbys, use hivemind volume promote.',
     arguments: ['node'],
     columns: ['node', 'state', 'note'],
     examples: ['hivemind vm fence px-09 --reason "its power supply is unplugged"']

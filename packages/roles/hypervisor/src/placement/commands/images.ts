@@ -64,7 +64,7 @@ async function awaitCopy(image: Content, context: PlacementAskContext): Promise<
   const endMs = performance.now() + RECEIPT_WAIT.limitMs
   while (!isReceived(image, context)) {
     if (performance.now() > endMs)
-      throw new Error(`no hypervisor says that it has the image ${image.sha256}; import it again. Nothing was changed`)
+      throw new Error(`no hypervisor reports having the image ${image.sha256}; import it again. Nothing was changed`)
     await delay(RECEIPT_WAIT.pollMs, undefined, { signal: context.signal })
   }
 }

@@ -73,14 +73,14 @@ export const networkAsks: Asks = {
         .array(z.string().max(15))
         .max(4)
         .optional()
-        .describe('Name servers for outside names; by default those of each node.'),
+        .describe("Name servers for external names; by default each node's own."),
       encrypted: z.boolean().optional().describe('Encrypt traffic between nodes with WireGuard.'),
       range: z
         .string()
         .max(31)
         .optional()
         .describe('Range of automatically assigned addresses: FIRST-LAST. By default all.'),
-      bridge: z.string().max(15).optional().describe('Existing bridge of each node that is used instead of a VXLAN.'),
+      bridge: z.string().max(15).optional().describe('Existing bridge on each node, to use instead of a VXLAN.'),
       vxlan: z.int().min(1).max(16_777_215).optional().describe('Number of the VXLAN; by default a free one.')
     }),
     async ({ name, subnet, gateway, dns, range, bridge, vxlan, encrypted }, context) => {
@@ -180,7 +180,7 @@ export const networkCommands: Commands = {
     ]
   },
   'network list': {
-    about: 'List the networks of guests.',
+    about: 'List guest networks.',
     columns: NETWORK_COLUMNS,
     examples: ['hivemind network list']
   },

@@ -144,7 +144,7 @@ export const orderAsks: Asks = {
   'vm-provision': defineAsk(
     z.strictObject({
       names: guestNames,
-      name: confirmation.describe('The same names, to confirm that their data is deleted.'),
+      name: confirmation.describe('Repeat the names to confirm deleting their data.'),
       ...waitOptions
     }),
     ({ name, ...input }, context) =>
@@ -157,7 +157,7 @@ export const orderAsks: Asks = {
   'vm-deprovision': defineAsk(
     z.strictObject({
       names: guestNames,
-      name: confirmation.describe('The same names, to confirm that their data is deleted.'),
+      name: confirmation.describe('Repeat the names to confirm deleting their data.'),
       ...waitOptions
     }),
     ({ name, ...input }, context) =>
@@ -174,8 +174,8 @@ const progress = { arguments: ['names'], columns: ['message'], explain: { role: 
 
 export const orderCommands: Commands = {
   'vm start': {
-    about: 'Start guests, after scheduling those without a node and installing those without disks.',
-    details: 'Exit code 1 means that a guest does not run. The cluster keeps trying to start it.',
+    about: 'Start guests, first scheduling and installing them if needed.',
+    details: 'Exit code 1 means that a guest is not running. The cluster keeps trying to start it.',
     ...progress,
     examples: ['hivemind vm start web', 'hivemind vm start web db "test-*" --detach']
   },
@@ -189,17 +189,17 @@ export const orderCommands: Commands = {
   'vm migrate': {
     about: 'Move guests to another node, with their disks. The migration is live if their driver supports it.',
     details:
-      'The target node first gets the image, and checks its space and the networks. ' +
-      'It compares a container and each of its volumes with the free space separately, so together they may still ' +
-      'not fit. A moved volume reserves its space only at its next mount.',
+      'The target node first gets the image, and checks its space and the networks. Free space is checked separately ' +
+      'for a container and each of its volumes, so together they may still not fit. A moved volume reserves its ' +
+      'space only at its next mount.',
     ...progress,
     examples: ['hivemind vm migrate web', 'hivemind vm migrate web --to b', 'hivemind vm migrate web --cancel']
   },
   'volume migrate': {
     about: 'Move a volume to another node, with its containers and their other volumes.',
     details:
-      'The containers stop while the files are copied. If the volume has a standby, hivemind volume promote ' +
-      'takes a much shorter pause.',
+      'The containers stop while the files are copied. If the volume has a standby, hivemind ' +
+      'volume promote causes much less downtime.',
     ...progress,
     arguments: ['name'],
     examples: ['hivemind volume migrate shop_data --to b']
@@ -207,8 +207,8 @@ export const orderCommands: Commands = {
   'vm provision': {
     about: 'Reinstall guests from their images.',
     details:
-      'The names of guests that have data must be repeated in --name. A running guest runs again afterwards. ' +
-      'A guest without volumes gets another node if its own is fenced.',
+      'The names of guests that have data must be repeated in --name. A running guest is restarted afterwards. A ' +
+      'guest without volumes moves to another node if its own is fenced.',
     ...progress,
     examples: ['hivemind vm provision web --name web']
   },

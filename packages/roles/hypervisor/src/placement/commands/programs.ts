@@ -49,14 +49,17 @@ export const programAsks: Asks = {
       name,
       follow: z.boolean().default(false).describe('Keep running and show new lines, also after a restart.'),
       tail: z.int().min(0).optional().describe('Number of lines to show from the end of the log.'),
-      health: z.boolean().optional().describe('Show what its health check printed when it was last unhealthy instead.')
+      health: z
+        .boolean()
+        .optional()
+        .describe('Show the health check output from when the guest was last unhealthy, instead of the logs.')
     }),
     ({ name, health, ...options }, { view, caller }) => {
       // A token for one application may read the logs of its replicas, because `apply` shows them after a failure. Its
       // scope is checked first, since the error for an unknown name would reveal other names.
       requireApp(caller, [...view.vms.values()].find(vm => vm.name === name)?.replica?.application)
       const vm = findVm(name, view)
-      if (!hasNode(vm)) throw new Error(`${vm.name} is on no node yet; ${startAdvice(vm)}`)
+      if (!hasNode(vm)) throw new Error(`${vm.name} is not on a node yet; ${startAdvice(vm)}`)
       return { on: vm.parent, vm: vm.id, ...options, ...healthLogField(health) }
     },
     { fromLog: true, scoped: { app: null } }
@@ -72,11 +75,11 @@ export const programCommands: Commands = {
   'vm logs': {
     about: 'Show the logs of a guest on its node, including earlier runs.',
     details:
-      'For a virtual machine, that is its serial port. With -o ndjson, the lines of a container have their ' +
-      'time. A node keeps the last 1 to 4 MiB of stdout and stderr of a container, merged; each line takes 46 bytes ' +
-      'more than its text. For a virtual machine it keeps up to 2 MiB of this run and the previous one, and enforces ' +
-      'that limit only while the role runs. Colors are removed. A line longer than 32 KiB is split, and all its ' +
-      'parts but the last are marked. It keeps more for the replicas of applications: see "hivemind app logs".',
+      'For a virtual machine, this is the serial console output. With -o ndjson, container log lines include ' +
+      'timestamps. A node keeps the last 1 to 4 MiB of stdout and stderr of a container, merged; each line takes 46 ' +
+      'bytes more than its text. For a virtual machine it keeps up to 2 MiB of this run and the previous one, and ' +
+      'enforces that limit only while the role runs. Colors are removed. A line longer than 32 KiB is split, and all ' +
+      'its parts but the last are marked. It keeps more for the replicas of applications: see "hivemind app logs".',
     arguments: ['name'],
     options: { follow: { short: 'f' }, tail: { short: 'n' } },
     format: 'lines',
@@ -86,10 +89,10 @@ export const programCommands: Commands = {
   'vm exec': {
     about: 'Run a program in a container, and exit with its code.',
     details:
-      'It gets stdin, and a TTY if stdin and stdout are terminals. It is stopped when you disconnect. ' +
-      'It then gets SIGHUP, and later SIGKILL. Stdin and stdout are copied byte for byte. Exit code 255 means that ' +
-      'it could not start. Redirect the output of background processes, or their next write fails once the command ' +
-      'has returned.',
+      'The program gets stdin, and a TTY if stdin and stdout are terminals. It is stopped when you disconnect. It ' +
+      'then gets SIGHUP, and later SIGKILL. Stdin and stdout are copied byte for byte. Exit code 255 means that it ' +
+      'could not start. Redirect the output of background processes, or their next write fails once the command has ' +
+      'returned.',
     arguments: ['name', 'command'],
     options: { command: { split: false }, user: { short: 'u' } },
     examples: [

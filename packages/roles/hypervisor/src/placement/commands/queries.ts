@@ -99,7 +99,7 @@ export const queryAsks: Asks = {
         image,
         cpus,
         memoryMiB,
-        ...(!hasMemoryLimit(vm.replica) && { memoryLimit: 'none; placement counts the memory as an estimate' }),
+        ...(!hasMemoryLimit(vm.replica) && { memoryLimit: 'none; placement uses a memory estimate' }),
         ...(isQemuMachine(vm) && { virtualization: accelerationOf(view.hosts.get(vm.parent)?.offer?.features) }),
         disks,
         networks,
@@ -168,12 +168,12 @@ export const queryAsks: Asks = {
 
 export const queryCommands: Commands = {
   'vm list': {
-    about: 'List guests with their nodes and states, and why any is not in its desired state.',
+    about: 'List guests with their nodes and states, and why a guest is not in its desired state.',
     details:
-      'Like vm show, it works even while no node holds placement. ' +
-      'CPU (100% is one CPU) and memory are updated at most every 15 seconds, and only when they change by more ' +
-      'than a tenth; metrics have the exact counters. A list of more than about 4,000 guests omits them. The reason ' +
-      'for a failed move is shown for ten minutes.',
+      'Like vm show, it works even while no node holds the placement role. CPU (100% is one CPU) and memory are ' +
+      'updated at most every 15 seconds, and only when they change by more than a tenth; metrics have the exact ' +
+      'counters. A list of more than about 4,000 guests omits them. The reason for a failed move is shown for ten ' +
+      'minutes.',
     columns: ['name', 'state', 'node', 'address', 'health', 'cpu', 'memory', 'problem'],
     options: { tags: { join: ',' } },
     examples: ['hivemind vm list -w', 'hivemind vm list --node a --state running', 'hivemind vm list --name "web-*"']
@@ -191,7 +191,7 @@ export const queryCommands: Commands = {
     examples: ['hivemind vm show web']
   },
   'vm place': {
-    about: 'Show on which node a guest fits best, without changing anything.',
+    about: 'Show the best node for a guest, without changing anything.',
     arguments: ['name'],
     files: ['user-data'],
     options: definitionOptionStyles,

@@ -63,8 +63,8 @@ export const start = (capacity: ClusterCapacity): Order => {
     if (free !== null && !counted.has(id)) {
       if (free < memoryMiB)
         throw new Error(
-          `the node of ${name} has ${Math.max(0, free)} MiB of memory left, and it needs ${memoryMiB}. ` +
-            `Move it first: hivemind vm migrate ${name}. Nothing was changed`
+          `the node of ${name} has ${Math.max(0, free)} MiB of memory left, but the guest needs ${memoryMiB}. Move ` +
+            `it first: hivemind vm migrate ${name}. Nothing was changed`
         )
       capacity.add(parent, { ...vm, wanted: 'running' })
       counted.add(id)

@@ -86,7 +86,7 @@ export async function adopt(
     .filter(network => !added.includes(`network ${network}`) && !view.networks.some(one => one.name === network))
   const notes = [
     added.length > 0 && `with ${added.join(', ')}`,
-    networks.some(card => !('address' in card)) && 'its address was taken; it has another one from its next start on',
+    networks.some(card => !('address' in card)) && 'its address was taken; it gets a new one at its next start',
     lacking.length > 0 && `it needs the network ${lacking.join(', ')}: hivemind network add`
   ]
   return { name, node: host.name, note: notes.filter(note => note !== false).join('; ') }
@@ -100,8 +100,8 @@ function expectSavedGuest({ id, name, host }: KeptDisks): SavedGuest {
     throw new Error(`${host.name} says that ${name} is a replica of an application, which cannot be adopted`)
   if (saved !== null) return saved
   throw new Error(
-    `${host.name} has not told how ${name} was defined. It tells that for some hundred guests at a time: ` +
-      'adopt or discard others first'
+    `${host.name} has not reported the definition of ${name}. It reports only a few hundred guests at a time: adopt ` +
+      'or discard others first'
   )
 }
 
@@ -113,8 +113,8 @@ function expectSameGuest(
 ): void {
   if (present === undefined || present.parent === host.id || [name, wanted].includes(present.name)) return
   throw new Error(
-    `${host.name} calls these disks ${name}, but they would replace those of ${present.name}. Only if ` +
-      `that is the same guest under another name, use --as ${present.name}. Nothing was changed`
+    `${host.name} keeps these disks under the name ${name}, but they would replace those of ${present.name}. Use ` +
+      `--as ${present.name} only if that is the same guest under another name. Nothing was changed`
   )
 }
 
@@ -172,7 +172,7 @@ async function addDependencies({ needs }: SavedGuest, context: PlacementAskConte
     if (isInLog(need, context.view)) continue
     const { version: _, ...body }: ResourceRow = { ...need, ...NEW }
     const problem = resourceProblem({ ...body, version: 1 }, context.view)
-    if (problem !== null) throw new Error(`it needs the ${need.kind} ${need.name}: ${problem}. Add one of that name`)
+    if (problem !== null) throw new Error(`it needs the ${need.kind} ${need.name}: ${problem}. Add one with that name`)
     await context.propose({ type: 'resource-created', body })
     added.push(`${need.kind} ${need.name}`)
   }

@@ -108,7 +108,7 @@ function delayOf(vm: Vm, hasStandby: boolean, view: PlacementView): string | und
   if (isReplaceable(vm)) return undefined
   if (!isReachable(vm.parent, view)) return 'its node is unreachable'
   const job = groupOf(vm, view).find(isPendingJob)
-  if (job !== undefined) return `the job ${job.name} has to end first`
+  if (job !== undefined) return `the job ${job.name} must finish first`
   const fact = currentFact(vm, view)
   if (hasStandby || (fact !== undefined && isReadyToLeave(vm, fact))) return uploadDelay(vm, view)
   return fact?.problem || `it should be ${vm.wanted} with complete disks first, and is ${fact?.state ?? 'not reported'}`

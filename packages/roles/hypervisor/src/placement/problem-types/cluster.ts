@@ -13,10 +13,10 @@ export const clusterProblemTypes = {
   'fence-fails': defineProblem({
     about: ['node'],
     meaning: 'The node cannot be switched off.',
-    advice: "Correct [the provider's token or the setting `fence`](../how-to/fencing.md).",
+    advice: "Correct [the provider's token or the `fence` setting](../how-to/fencing.md).",
     cause: ({ name, reachable, error }: { name: string; reachable: boolean; error: string }) =>
       `${name} ${reachable ? 'could not be switched off if it were lost' : 'cannot be switched off'}: ${error}`,
-    remedy: () => [step('Correct the token of the provider, or the setting "fence": ', hivemind`role show placement`)],
+    remedy: () => [step('Correct the provider\'s token or the "fence" setting: ', hivemind`role show placement`)],
     severity: {
       rule: 'critical if the node is lost, otherwise warning',
       of: ({ reachable }) => (reachable ? 'warning' : 'critical')
@@ -26,7 +26,7 @@ export const clusterProblemTypes = {
   'failover-withheld': defineProblem({
     about: ['node'],
     severity: 'warning',
-    meaning: 'A lost node does not fail over by itself.',
+    meaning: 'A lost node does not fail over automatically.',
     advice: 'Switch it off, then run `volume promote` or `vm fence`.',
     cause: ({ name, obstacles }: { name: string; obstacles: readonly string[] }) =>
       `${name} does not fail over by itself: ${obstacles.join('; ')}`,
@@ -41,10 +41,10 @@ export const clusterProblemTypes = {
     about: ['role'],
     severity: 'warning',
     adminOnly: true,
-    meaning: 'A restored or recovered cluster switches no node off.',
+    meaning: 'A restored or recovered cluster does not power off nodes.',
     advice: 'Set `fence.lineage` to the value in the remedy.',
     cause: (_lineage: string) =>
-      'this cluster was restored or recovered, so it switches no node off and promotes no standby by itself',
+      'this cluster was restored or recovered, so it does not power off nodes or promote standbys automatically',
     remedy: lineage => [
       step('If no other cluster uses its machines: ', hivemind`role update placement --set fence.lineage=${lineage}`)
     ]
@@ -74,13 +74,13 @@ export const clusterProblemTypes = {
     about: ['secret'],
     severity: 'warning',
     adminOnly: true,
-    meaning: "The hypervisors' transfer key cannot be read, made or replaced, so a removed node may still have it.",
-    advice: 'Remove the named cause, or set `placement.transfer` again.',
+    meaning: "The hypervisors' transfer key cannot be read, created or rotated, so a removed node may still have it.",
+    advice: 'Fix the reported cause, or set `placement.transfer` again.',
     cause: (why: string) =>
-      'the key with which hypervisors exchange images and disks cannot be kept up to date, ' +
-      `so it may be missing, or known to a removed node: ${why}`,
+      'the key that hypervisors use to exchange images and disks cannot be kept up to date, so it may be missing, or ' +
+      `known to a removed node: ${why}`,
     remedy: () => [
-      step('It is tried again every ten seconds.'),
+      step('The role retries every ten seconds.'),
       step(
         'If the key cannot be read, pipe 32 random bytes into: ',
         hivemind`secret set ${TRANSFER_SECRET} --roles placement,hypervisor`
@@ -93,17 +93,17 @@ export const clusterProblemTypes = {
     severity: 'warning',
     adminOnly: true,
     meaning:
-      'The cluster has operators or deployer tokens, and a prepared image could escape from this version of ' + 'runc.',
+      'The cluster has operators or deployer tokens, and a malicious image could escape from this version of runc.',
     advice:
-      '[Install a newer runc](../how-to/containers.md#a-runc-without-known-escapes), and name it in the ' +
-      'setting `runc`.',
+      '[Install a newer runc](../how-to/containers.md#a-runc-without-known-escapes), and set its ' +
+      'path in the `runc` setting.',
     cause: ({ version, escapes, nodes }: OfNodes & { version: string; escapes: readonly string[] }) => {
       const more = nodes.length > NAMES_SHOWN ? ` and ${nodes.length - NAMES_SHOWN} more` : ''
       const found =
         version === UNKNOWN_RUNC
-          ? '"runc --version" gives no version that rules out known escapes'
+          ? '"runc --version" does not report a version that is safe from known escapes'
           : `runc ${version} has known escapes (${escapes.join(', ')})`
-      return `${found}, so a prepared image may become root on ${nodes.slice(0, NAMES_SHOWN).join(', ')}${more}`
+      return `${found}, so a malicious image may become root on ${nodes.slice(0, NAMES_SHOWN).join(', ')}${more}`
     },
     remedy: () => [
       step(

@@ -20,7 +20,7 @@ function absenceRemedy(vm: Vm, node: string): readonly Step[] {
   if (!mayBeginElsewhere(vm)) return steps
   return [
     ...steps,
-    step(`To give up its files instead, switch ${node} off, and run: `, hivemind`vm fence ${node} --reason off`),
+    step(`To abandon its files instead, switch ${node} off, and run: `, hivemind`vm fence ${node} --reason off`),
     step('Then reinstall it on another node: ', hivemind`vm provision ${vm.name} --name ${vm.name}`)
   ]
 }
@@ -90,7 +90,7 @@ function keptRemedy({ id, name, node, isReplaced, hasLateWrites, obstacle }: Kep
   }
   if (obstacle !== '') return isReplaced ? [keep] : [keep, step('To use them: ', adopt)]
   return isReplaced
-    ? [step('If the restored data is right, delete them: ', discard)]
+    ? [step('If the restored data is correct, delete them: ', discard)]
     : [step('Use them (', adopt, '),'), step('or delete them: ', discard)]
 }
 
@@ -109,8 +109,8 @@ export const guestProblemTypes = {
 
   'not-as-ordered': defineProblem({
     about: ['vm'],
-    meaning: 'Its node is unreachable, it cannot move, or an order takes over ten minutes.',
-    advice: 'Bring the node back, or remove the named obstacle.',
+    meaning: "A guest's node is unreachable, the guest cannot move, or an operation takes over ten minutes.",
+    advice: 'Bring the node back, or remove the reported obstacle.',
     cause: (order: UnmetOrder & { state: string; node: string; isSettled: boolean; isPast: boolean }) => {
       const { vm, why, state, node, isSettled } = order
       // A volume never runs, so its wanted state says nothing.
@@ -124,7 +124,7 @@ export const guestProblemTypes = {
     },
     remedy: orderRemedy,
     severity: {
-      rule: 'critical if it should run and does not, info for a move that was given up without harm, otherwise warning',
+      rule: 'critical if it should run and does not, info for a move that was safely aborted, otherwise warning',
       of: ({ isPast, isDown }) => (isPast ? 'info' : isDown ? 'critical' : 'warning')
     }
   }),
@@ -134,8 +134,8 @@ export const guestProblemTypes = {
     severity: 'info',
     afterMs: 0,
     meaning:
-      'A drain moves a service that has to stop for that. This is not listed by itself: the errors that begin ' +
-      'meanwhile [name the drain](../how-to/monitoring.md#drained-nodes), and keep their severity.',
+      'A drain has stopped a service in order to move it. This is not listed separately: errors that start during ' +
+      'the move [name the drain](../how-to/monitoring.md#drained-nodes), and keep their severity.',
     advice: 'Wait until the service works on its new node.',
     cause: ({ node, title }: { vm: Vm; node: string; title: string }) =>
       `the drain of ${node} has interrupted ${title}`,
@@ -145,7 +145,7 @@ export const guestProblemTypes = {
   'invalid-guest': defineProblem({
     about: ['vm'],
     severity: 'warning',
-    meaning: 'Its definition cannot be read.',
+    meaning: "The guest's definition cannot be read.",
     advice: 'Correct the resource.',
     cause: ({ name, why }: { name: string; why: string }) => `guest ${name} is left alone: ${why}`,
     remedy: ({ name }) => [step('Correct it: ', hivemind`resource change vm/${name} -d JSON`)]
@@ -155,15 +155,15 @@ export const guestProblemTypes = {
     about: ['vm'],
     impact: 'aside',
     severity: {
-      rule: 'info if a restore has replaced them while their node was up, otherwise warning',
+      rule: 'info if a restore replaced the disks while their node was up, otherwise warning',
       of: ({ isLeftOver }) => (isLeftOver ? 'info' : 'warning')
     },
     meaning:
-      'A node keeps disks that the log does not describe. If they were written after their replacement, the ' +
-      'problem names the period.',
+      'A node keeps disks that the cluster log does not account for. If they were written to after being replaced, ' +
+      'the problem shows when.',
     advice:
-      'Run `volume adopt` or `volume discard`; for a guest, `vm` has the same verbs. While their application ' +
-      'has a problem other than a lack of space, the remedy says to keep them.',
+      'Run `volume adopt` or `volume discard`; for a guest, `vm adopt` or `vm discard`. While their application has ' +
+      'a problem other than a lack of space, the remedy says to keep them.',
     cause: ({ name, node, isRunning, why, others }: KeptCopy) =>
       `${node} keeps disks of ${name}${isRunning ? ', which runs there' : ''}: ${why}` +
       (others.length === 0 ? '' : `; there are more on ${others.join(', ')}`),
@@ -178,7 +178,7 @@ export const guestProblemTypes = {
     severity: 'warning',
     impact: 'aside',
     meaning: 'No node has the disk space to restore the newest backup of a volume.',
-    advice: '[Free](../how-to/disk-space.md#a-node-is-full) or add as much space as the problem says.',
+    advice: '[Free](../how-to/disk-space.md#a-node-is-full) or add the reported amount of space.',
     cause: ({ subject, lack }: Record<'subject' | 'lack' | 'addition', string>) =>
       `the newest backup of ${subject} could not be restored: ${lack}`,
     remedy: ({ addition }) => [
@@ -189,13 +189,13 @@ export const guestProblemTypes = {
 
   'restore-waits': defineProblem({
     about: ['vm'],
-    meaning: 'A restore or promotion cannot go on.',
+    meaning: 'A restore or promotion is stuck.',
     advice: 'Remove the cause, or [cancel the restore](../how-to/restores.md#when-a-restore-is-stuck).',
     cause: ({ name, kind, why }: { name: string; kind: 'restore' | 'promotion'; why: string; isSwitching: boolean }) =>
       `the ${kind} of ${name} waits: ${why}`,
     remedy: ({ kind }) => [
-      step('It goes on by itself once that is solved.'),
-      ...(kind === 'restore' ? [step('To give it up, repeat its command with --cancel.')] : [])
+      step('It resumes automatically once the cause is fixed.'),
+      ...(kind === 'restore' ? [step('To cancel it, repeat its command with --cancel.')] : [])
     ],
     severity: {
       rule: 'critical while it switches, otherwise warning',

@@ -42,9 +42,9 @@ function whyUnusable(standby: UnusableStandby): string {
     case 'cannot-leave':
       return `cannot leave: ${standby.refusal}`
     case 'incomplete':
-      return `cannot be promoted without one of the volume ${standby.lacking.volumeName}`
+      return `cannot be promoted without a standby for the volume ${standby.lacking.volumeName}`
     case 'unfit':
-      return `is where its containers cannot run: ${standby.refusal}`
+      return `is on a node where its containers cannot run: ${standby.refusal}`
   }
 }
 
@@ -67,7 +67,7 @@ export const standbyProblemTypes = {
   'volume-lost': defineProblem({
     about: ['vm'],
     severity: 'critical',
-    meaning: 'The node of a volume with a standby is unreachable, or has left.',
+    meaning: 'The node of a volume with a standby is unreachable, or has left the cluster.',
     advice: 'Bring an unreachable node back, or [use the newest copy](../how-to/nodes.md#replace-a-dead-node).',
     cause: ({ volume, others, node, standby }: LostVolume) => {
       const subject = others.length === 0 ? volume : `${volume}, together with ${others.join(', ')},`
@@ -84,13 +84,13 @@ export const standbyProblemTypes = {
   'writes-lost': defineProblem({
     about: ['vm'],
     severity: 'info',
-    meaning: 'An automatic failover in the last 24 hours has lost the writes of the named period.',
-    advice: 'Repeat them, or look for them in the kept disk.',
+    meaning: 'An automatic failover in the last 24 hours lost the writes made in the reported period.',
+    advice: 'Redo the writes, or look for them on the kept disk.',
     cause: ({ volume, loss }: { volume: string; loss: string }) =>
       `the volume ${volume} has failed over to its standby, and ${loss}`,
     remedy: () => [
       step('Repeat those writes.'),
-      step('If the old node returns, it keeps the copy that has them: ', hivemind`volume disks`)
+      step('If the old node returns, its kept disk contains those writes: ', hivemind`volume disks`)
     ]
   }),
 
@@ -98,17 +98,18 @@ export const standbyProblemTypes = {
     about: ['vm'],
     severity: 'warning',
     impact: 'aside',
-    meaning: 'No other node has the space or the programs for the standby. A shared storage cannot have one.',
+    meaning:
+      'No other node has the space or software for the standby. Volumes on shared storage cannot have a standby.',
     advice: 'Add a hypervisor, or free some space.',
     cause: ({ volume, why }: Fault) => `no node can take the standby of the volume ${volume}: ${why}`,
-    remedy: () => [step('Add a node with the role hypervisor, or make room on one: ', hivemind`node list`)]
+    remedy: () => [step('Add a node with the hypervisor role, or free up space on one: ', hivemind`node list`)]
   }),
 
   'standby-behind': defineProblem({
     about: ['vm'],
     severity: 'warning',
     impact: 'aside',
-    meaning: 'The standby has no complete copy, or one that is older than three intervals.',
+    meaning: 'The standby has no complete copy, or its copy is more than three intervals old.',
     advice: 'Check both nodes and their network.',
     cause: ({ volume, node, receivedAt, failure }: LateStandby) => {
       const state = receivedAt === null ? 'has no complete copy yet' : `is behind, at ${formatMoment(receivedAt)}`
@@ -117,8 +118,9 @@ export const standbyProblemTypes = {
     remedy: ({ node, isReachable }) => [
       step(
         isReachable
-          ? 'It catches up by itself. If it does not, check both nodes and their network, or choose a longer interval.'
-          : `Bring ${node} back. The standby then catches up by itself.`
+          ? 'The standby should catch up automatically. If it does not, check both nodes and their network, or ' +
+              'choose a longer interval.'
+          : `Bring ${node} back. The standby then catches up automatically.`
       )
     ]
   }),
@@ -138,9 +140,9 @@ export const standbyProblemTypes = {
   'promotion-failed': defineProblem({
     about: ['vm'],
     severity: 'info',
-    meaning: 'A planned promotion was given up in the last ten minutes, and nothing is lost.',
+    meaning: 'A planned promotion was aborted in the last ten minutes. No data was lost.',
     advice: 'Try again, or drain the node.',
-    cause: ({ volume, why }: Fault) => `the volume ${volume} has lost nothing, but ${why}`,
+    cause: ({ volume, why }: Fault) => `the volume ${volume} has lost no data, but ${why}`,
     remedy: ({ volume }) => [
       step('A drain moves the volume instead.'),
       step('Otherwise try again: ', hivemind`volume promote ${volume}`)

@@ -59,7 +59,7 @@ export async function* orderReplacements(
   while (guests().some(isSuspended)) await delay(POLL_MS, undefined, { signal: context.signal })
   yield* awaitGuests(guests(), START_MS, context)
   yield* awaitSuccessors(retired, names, context)
-  yield { message: `restored ${[...names].join(', ')}; ${disksLine(...names)} lists the data that this has replaced` }
+  yield { message: `restored ${[...names].join(', ')}; ${disksLine(...names)} lists the replaced data` }
 }
 
 /** The IDs of the replicas that serve with one of these volumes. */
@@ -78,7 +78,7 @@ async function* awaitSuccessors(
 ): Messages {
   const endMs = performance.now() + SUCCESSORS_MS
   while (readyReplicas(names, context).filter(id => !retired.includes(id)).length < retired.length) {
-    if (performance.now() > endMs) return yield { message: 'not all replicas serve again: hivemind app list' }
+    if (performance.now() > endMs) return yield { message: 'not all replicas are serving again: hivemind app list' }
     await delay(POLL_MS, undefined, { signal: context.signal })
   }
 }
@@ -95,7 +95,7 @@ async function* awaitSwitch(ids: readonly string[], context: PlacementAskContext
     if (message !== shown) yield { message }
     shown = message
     if (hasDamagedBackup(status) || isStalled(status.obstacle, performance.now()))
-      throw incomplete(`${message}. The restore is tried further, unless you give it up with --cancel`)
+      throw incomplete(`${message}. The cluster keeps retrying the restore until you stop it with --cancel`)
   }
 }
 

@@ -43,7 +43,7 @@ export function stepsAfterForce(host: Host, group: StandbyGroup, view: Placement
   const fit = fitNodeFor({ ...group, node: host.id }, view)
   return fit === undefined
     ? [step('No other node can run the containers either.'), correctionOf(host, group, view)]
-    : [step(`Once the next standby has a copy on ${fit.name}, bring the data there: `, promoteCommand(group))]
+    : [step(`Once the next standby has a copy on ${fit.name}, move the data there: `, promoteCommand(group))]
 }
 
 /** For a promotion that is refused only because of such a node. */
@@ -51,7 +51,7 @@ export function refusedPromotionRemedy(host: Host, group: StandbyGroup, view: Pl
   if (host.isDraining) return [step('End the drain first: ', hivemind`node drain ${host.name} --undo`)]
   if (isReachable(group.node, view)) return unfitStandbyRemedy(host, group, view)
   const forced = hivemind`volume promote ${group.volumes[0].volumeName} --force`
-  return [step('Promote it all the same: ', forced, '.'), ...stepsAfterForce(host, group, view)]
+  return [step('Promote it anyway: ', forced, '.'), ...stepsAfterForce(host, group, view)]
 }
 
 /** @returns undefined unless a container waits for the node of its volumes, and could run beside their standbys */
@@ -61,5 +61,5 @@ export function strandedRemedy(vm: Vm, view: PlacementView): readonly Step[] | u
   const promotion = promotionOf(group, view)
   if (typeof promotion === 'string') return undefined
   const { name } = promotion.host
-  return [step(`Bring its volumes to their standbys on ${name}, which loses nothing: `, promoteCommand(group))]
+  return [step(`Switch its volumes to their standbys on ${name}, without data loss: `, promoteCommand(group))]
 }

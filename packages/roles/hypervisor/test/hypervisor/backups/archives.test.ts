@@ -53,7 +53,7 @@ t.test('an archive gives back what was packed, and never something else when it 
     // The first bytes have a time, and the last ones the checksum.
     const at = round < 8 ? archive.length - 1 - round : 10 + Math.floor(random() * (archive.length - 10))
     const damaged = round % 2 === 0 ? archive.subarray(0, at) : Buffer.from(archive.with(at, (archive[at] ?? 0) ^ 1))
-    await t.rejects(unpack(damaged), /no intact archive/)
+    await t.rejects(unpack(damaged), /not an intact archive/)
   }
 })
 
@@ -73,8 +73,12 @@ t.test('only plain files with known names are taken', async t => {
     nothing: []
   }
   for (const [name, entries] of Object.entries(cases))
-    await t.rejects(unpack(gzipSync(tarArchive(entries))), /no intact archive/, name)
-  await t.rejects(unpack(gzipSync(tarArchive([first, disk]).subarray(0, 100_000))), /no intact archive/, 'half a file')
+    await t.rejects(unpack(gzipSync(tarArchive(entries))), /not an intact archive/, name)
+  await t.rejects(
+    unpack(gzipSync(tarArchive([first, disk]).subarray(0, 100_000))),
+    /not an intact archive/,
+    'half a file'
+  )
   t.same(
     readdirSync(root).filter(name => !name.startsWith('work-')),
     []
@@ -82,7 +86,7 @@ t.test('only plain files with known names are taken', async t => {
 })
 
 t.test('an archive that is compressed twice is refused', async t => {
-  await t.rejects(unpack(gzipSync(gzipSync(tarArchive([first, disk])))), /no intact archive.*compressed/)
+  await t.rejects(unpack(gzipSync(gzipSync(tarArchive([first, disk])))), /not an intact archive.*compressed/)
 })
 
 const skip = findProgram('qemu-img') === undefined && 'qemu-utils is not installed'
@@ -109,7 +113,7 @@ t.test(
     await restoreMachine(clone, archive)
     execFileSync('qemu-img', ['compare', own, join(clone.disks, 'root.qcow2')])
     writeFileSync(join(archive, disk.name), readFileSync(own))
-    await t.rejects(checkDisks(vm, ABOUT, archive, signal), /no intact archive.*disk root: .*(other|another) file/)
+    await t.rejects(checkDisks(vm, ABOUT, archive, signal), /not an intact archive.*disk root: .*(other|another) file/)
   }
 )
 

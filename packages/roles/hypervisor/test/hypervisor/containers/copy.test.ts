@@ -72,7 +72,7 @@ t.test('a tmpfs takes no more than that memory, and the container survives the a
 t.test('links lead to where they lead in the container, and /proc is closed', async t => {
   await inside(`mkdir -p ${home}/outside; ln -s ${'../'.repeat(20)}${home}/outside /up; ln -s ${home}/outside /way`)
   await t.rejects(copyOut('/up/secret', 'none'), /no such file/)
-  await t.rejects(copyOut(`/proc/1/root${home}/outside/secret`, 'none'), /\/proc is no plain file or folder/)
+  await t.rejects(copyOut(`/proc/1/root${home}/outside/secret`, 'none'), /\/proc is not a regular file or folder/)
   await copyIn(archiveOf('small'), '/way')
   t.strictSame([await inside('cat /up/copy'), readdirSync(`${home}/outside`)], ['new', ['secret']])
 })

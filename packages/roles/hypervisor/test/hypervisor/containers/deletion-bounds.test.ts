@@ -8,10 +8,10 @@ const volumes = [{ name: 'data', path: '/data', point: '/not/mounted/on/this/nod
 const mounted = ['/', '/data', '/data/site/uploads']
 
 for (const [what, target, named, error] of [
-  ['a folder outside all volumes', '/etc', '/etc', /\/etc is in no volume/],
+  ['a folder outside all volumes', '/etc', '/etc', /\/etc is not in a volume/],
   ['a volume with a mount in it', '/data', '/data', /\/data\/site\/uploads is another mount/],
   ['a folder with a mount in it', '/data/site', '/data/site', /\/data\/site\/uploads is another mount/],
-  ['a folder of an inner mount', '/data/site/uploads/a', '/data/site/uploads/a', /is in no volume/],
+  ['a folder of an inner mount', '/data/site/uploads/a', '/data/site/uploads/a', /is not in a volume/],
   ['a folder behind a link', '/data/other', '/data/link', /through a link/],
   ['a volume whose users are unknown', '/data/other', '/data/other', /another container mounts the volume data/]
 ] as const) {

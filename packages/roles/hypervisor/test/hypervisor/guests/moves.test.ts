@@ -74,7 +74,7 @@ t.test('a guest begins to move when its snapshot is complete', async t => {
   order({ moveTo: 'B', move: 1 })
   await until(() => fact()?.state === 'migrating')
   t.equal(move(), undefined, 'the next node hears nothing yet')
-  await t.rejects(late.next(), { message: /web moves to another node/ })
+  await t.rejects(late.next(), { message: /web is moving to another node/ })
   snapshot.resolve()
   await taken
   await until(() => move() !== undefined)

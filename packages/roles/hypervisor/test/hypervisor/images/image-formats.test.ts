@@ -27,7 +27,7 @@ t.test('references mean what they mean to Docker', async t => {
   ] as const)
     t.same([formatReference(parseReference(text)), defaultName(parseReference(text))], [whole, name])
   for (const text of ['', 'Nginx', 'https://a.b/c', 'a.b/../c', 'a:', 'a@sha256:1', 'a.b:99999/c', 'u:p@a.b/c', 'a?b'])
-    t.throws(() => parseReference(text), { message: /is no reference of an image/ }, text)
+    t.throws(() => parseReference(text), { message: /is not an image reference/ }, text)
 })
 
 t.test('a reference is refused, or stays inside its repository and means the same when it is written', async t => {
@@ -56,7 +56,7 @@ t.test('a reference is refused, or stays inside its repository and means the sam
       try {
         reference = parseReference(pieces.join(''))
       } catch (error) {
-        return /is no reference/.test(String(error))
+        return /is not an image reference/.test(String(error))
       }
       accepted++
       const written = formatReference(reference)
@@ -84,7 +84,7 @@ t.test('each registry gets only its own credentials', async t => {
     null,
     null
   ])
-  await t.rejects(credentialsFor('a.b', 'ann:hunter2'), { message: /^(?!.*hunter2).*is not like/ })
+  await t.rejects(credentialsFor('a.b', 'ann:hunter2'), { message: /^(?!.*hunter2).*does not have the form/ })
 })
 
 t.test('a credential helper of the node gives the password of its registry', async t => {
@@ -101,7 +101,7 @@ t.test('a credential helper of the node gives the password of its registry', asy
   const ask = async (suffix: string, registry = 'a.b'): Promise<string | null> =>
     await credentialsFor(registry, JSON.stringify({ credHelpers: { 'a.b': suffix } }))
   t.same([await ask('good'), await ask('good', 'c.d'), await ask('absent')], [btoa('get:a.b'), null, null])
-  await t.rejects(ask('odd'), { message: /^(?!.*hunter2).*has printed no JSON/ })
+  await t.rejects(ask('odd'), { message: /^(?!.*hunter2).*did not print JSON/ })
   await t.rejects(ask('bad'), /docker-credential-bad exited with 1: no token/)
   Object.assign(process.env, { HOME: bin, HIVEMIND_PROXY: 'http://proxy.test/' })
   t.equal(atob((await ask('home')) ?? ''), `${userInfo().homedir}:http://proxy.test/`, "it has the account's home")

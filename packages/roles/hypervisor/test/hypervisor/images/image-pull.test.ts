@@ -162,7 +162,9 @@ void t.test('a private authority and plain HTTP each need their setting', async 
   const registry = await registryWith(t, { http: { tls: { certificate, key } } })
   await t.rejects(pull(registry, 'team/app:small', { plainHttp: false }), { message: /self.signed.*"caFile"/ })
   await t.resolves(pull(registry, 'team/app:small', { plainHttp: false, ca: [readFileSync(certificate, 'utf8')] }))
-  await t.rejects(pull(open, 'team/app:small', { plainHttp: false }), { message: /does not speak HTTPS.*"plainHttp"/ })
+  await t.rejects(pull(open, 'team/app:small', { plainHttp: false }), {
+    message: /does not support HTTPS.*"plainHttp"/
+  })
 })
 
 void t.test('a password goes to the registry, and not to the storage to which that redirects', async t => {
@@ -174,7 +176,9 @@ void t.test('a password goes to the registry, and not to the storage to which th
   const middleware = { storage: [{ name: 'redirect', options: { baseurl: storage.url } }] }
   const registry = await registryWith(t, { auth: BASIC, middleware })
   await t.rejects(pull(registry, 'team/app:small'), { message: /401.*needs an account in the secret/ })
-  await t.rejects(pull(registry, 'team/app:small', account('ann:wrong')), { message: /401.*is wrong or may not read/ })
+  await t.rejects(pull(registry, 'team/app:small', account('ann:wrong')), {
+    message: /401.*is wrong or has no read access/
+  })
   await pull(registry, 'team/app:small', account('ann:secret'))
   t.same(seen, [undefined, undefined], 'the configuration and the layer')
   const encrypted = await registryWith(t, { middleware, http: { tls: { certificate, key } } })
@@ -305,11 +309,13 @@ void t.test('what goes wrong is said, and leaves no image', async t => {
   const busy = await serve(t, (_, response) => response.writeHead(429, { 'retry-after': '60' }).end())
   await t.rejects(pull(busy, 'app', { node }), { message: /429: too many requests; try again in 60 s/ })
   const liar = await serve(t, (_, response) => response.end('{}'))
-  await t.rejects(pull(liar, `app@${smallImage.digest}`, { node }), { message: /has another hash/ })
+  await t.rejects(pull(liar, `app@${smallImage.digest}`, { node }), { message: /has a different hash/ })
   const bomb = tarArchive([{ type: 'file', name: 'zeros', text: Buffer.alloc(20 * MB) }])
   layout.tag('bomb', layout.image([bomb]))
   await push(`oci:${layout.path}:bomb`, open, 'bomb:latest')
-  await t.rejects(pull(open, 'bomb', { node, bytesMax: MB }), { message: /larger than the setting "imageMaxMiB"/ })
+  await t.rejects(pull(open, 'bomb', { node, bytesMax: MB }), {
+    message: /larger than the hypervisor role's "imageMaxMiB"/
+  })
   const stored = (digest: string): string =>
     join(directory, 'storage/docker/registry/v2/blobs/sha256', digest.slice(7, 9), digest.slice(7), 'data')
   const {

@@ -111,11 +111,13 @@ void t.test('a download follows redirects, and keeps the bytes that the publishe
   const get = async (path: string, sha256: string) =>
     await first.store.import({ source: `${base}${path}`, initrd: '', parameters: '', sha256 }, signal, () => {})
   t.match(await get('/latest?key=secret', sha256), { format: 'rootfs', bytes: archive.length })
-  await t.rejects(get('/latest?key=secret', ''), { message: /latest brings; use https:, or add --sha256/ })
+  await t.rejects(get('/latest?key=secret', ''), {
+    message: /latest could be tampered with in transit; use https:, or add --sha256/
+  })
   await t.rejects(get('/1.tgz', 'a'.repeat(64)), {
     message: `the file has the SHA-256 ${sha256}, expected ` + `${'a'.repeat(64)}. Nothing was imported`
   })
-  await t.rejects(get('/broken', sha256), { message: /the download of .*\/broken broke off: .*; try again/ })
+  await t.rejects(get('/broken', sha256), { message: /the download of .*\/broken was interrupted: .*; try again/ })
   t.same(
     readdirSync(join(directory, 'A/images')).filter(name => name.startsWith('import-')),
     []

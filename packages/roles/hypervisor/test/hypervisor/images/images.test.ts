@@ -30,9 +30,9 @@ void t.test('formats are recognized by their content', async t => {
   t.same(recognized(bytes({ 510: '\x55\xaa', 514: 'HdrS' })), { type: 'kernel' })
   t.same(recognized(bytes({ 257: 'ustar' })), { type: 'rootfs' })
   t.same(recognized(bytes({ 0: '\x1f\x8b' })), { type: 'compressed', by: 'gzip' })
-  t.throws(() => recognized(Buffer.from('root:x:0:0:root:/root:/bin/bash\n')), { message: /no known image/ })
+  t.throws(() => recognized(Buffer.from('root:x:0:0:root:/root:/bin/bash\n')), { message: /not a known image/ })
   t.throws(() => recognized(bytes({ 0: 'disk.raw', 257: 'ustar' })), { message: /unpack it with tar/ })
-  t.throws(() => recognized(bytes({ 510: '\x55\xaa', 32769: 'CD001' })), { message: /a CD to install/ })
+  t.throws(() => recognized(bytes({ 510: '\x55\xaa', 32769: 'CD001' })), { message: /an installation CD/ })
   t.throws(() => recognized(NONE), { message: /empty/ })
 })
 

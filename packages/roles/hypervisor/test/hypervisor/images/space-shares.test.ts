@@ -63,11 +63,11 @@ t.test('a token with a quarter of the disk leaves another quarter, and everybody
   disk.bavail = 3
   await t.rejects(upload(node, SHOP, 'more'), /token:shop has 4.0 GiB of images/, 'an image without a name counts')
   logged.push({ ...large, id: 'R1', name: imageNameOf('shop', large.sha256) })
-  await t.rejects(upload(new StoreNode('N', directory, logged), SHOP, 'more'), /kept for others/, 'after a restart')
+  await t.rejects(upload(new StoreNode('N', directory, logged), SHOP, 'more'), /reserved for others/, 'after a restart')
   await t.resolves(upload(node, BLOG, 'blog'))
   fs.rmSync(layer)
   await t.resolves(upload(node, SHOP, 'more'))
   disk.bavail = 1.2
-  await t.rejects(upload(node, BLOG, 'last'), /kept for admins/)
+  await t.rejects(upload(node, BLOG, 'last'), /reserved for admins/)
   await t.resolves(upload(node, ADMIN, 'last'))
 })

@@ -109,7 +109,7 @@ t.test('an archive has no trap in place of a file, and no disk that names anothe
     const archive = gzipSync(tarArchive(files.with(at, traps.entry(name, traps.pick(TRAPS)))))
     await t.rejects(
       unpackArchive(Readable.from([archive]), fresh(), () => {}),
-      /no intact archive/,
+      /not an intact archive/,
       name
     )
   }

@@ -86,7 +86,7 @@ t.test('on a full disk, a start names the remedy, and works once the writer is r
 })
 
 for (const [kind, order, remedy] of [
-  ['shared', { diskGroup: 'previews' }, /^Restart the service that has filled the disk.* page in the console/],
+  ['shared', { diskGroup: 'previews' }, /^Restart the service that filled the disk.* page in the console/],
   ['private', {}, /^Replacing the replica deletes its files/]
 ] as const) {
   t.test(`a start on a ${kind} disk without inodes names cause and remedy, and leaves no mount`, { skip }, async t => {

@@ -247,7 +247,7 @@ t.test('a pause ends after its time, whatever this process does', async t => {
   const work = async (): Promise<void> => {
     await until(async () => (await findContainer(guest))?.status !== 'paused')
   }
-  await t.rejects(whilePaused([guest], work, 0.05), /went on while its files were copied/)
+  await t.rejects(whilePaused([guest], work, 0.05), /resumed while its files were being copied/)
 })
 
 t.test('a container runs on when runc gives up on its pause, and can no longer tell its state', async t => {
@@ -275,7 +275,7 @@ t.test('a container that an export has left paused is resumed by the next status
       await container.status(guest) // As the next process of the role does after a crash.
       t.match(await findContainer(guest), { status: 'running' })
     }),
-    /went on while its files were copied/
+    /resumed while its files were being copied/
   )
 })
 

@@ -80,7 +80,7 @@ t.test('shared disks are taken only when their last user is known not to write',
   const all = { names: ['*'] }
   const one = { guest: 'db', name: 'db' }
   const away = cluster([], { A, B: null })
-  await t.rejects(away('adopt', all), /b has used the shared disks of db last.*vm fence b/)
+  await t.rejects(away('adopt', all), /b was the last to use the shared disks of db,.*vm fence b/)
   await t.rejects(away('discard', one), /may still write/)
   t.match(await away('adopt', { ...all, force: true }), [{ node: 'a' }])
   const fence = { ...db, id: 'F1', kind: 'fence', parent: '', definition: { node: 'B', isOff: true } }

@@ -113,7 +113,7 @@ t.test('an undefined guest is listed, and comes back with all of its definition'
   t.match(await cluster.run('undefine', { names: ['web'] }), [{ note: /for 7 days; to undo: hivemind vm adopt web/ }])
   t.match(await cluster.kept(1), [{ name: 'web', node: 'a', why: 'it was undefined', expiresAt: /^20/ }])
   t.same([await cluster.log.problems(), cluster.node.observed['A']], [[], undefined])
-  await t.rejects(cluster.run('adopt', { names: ['*'] }), /given up on purpose/, '"*" does not bring it back')
+  await t.rejects(cluster.run('adopt', { names: ['*'] }), /released deliberately/, '"*" does not bring it back')
   await cluster.run('define', { name: 'web' })
   await t.rejects(cluster.run('adopt', { names: ['web'] }), /there is another guest "web"; choose a name with --as/)
   await cluster.run('adopt', { names: ['web'], as: 'shop' })
@@ -226,7 +226,7 @@ for (const [name, isRestored] of [
       { name: up, state: 'running' }
     ])
     await cluster.run('adopt', { names: [up] })
-    const refusal = /the id FORMER has used the shared disks of .* last, and may still write/
+    const refusal = /the id FORMER was the last to use the shared disks of .*, and may still write/
     await t.rejects(cluster.run('adopt', { names: [down] }), refusal)
     await t.rejects(cluster.run('discard', { guest: down, name: down }), refusal)
     await cluster.run('adopt', { names: [down], force: true })
@@ -264,5 +264,5 @@ t.test('a node that keeps disks reports that it does not use a new directory', a
   cluster = new Cluster('last', [], 7, { directory: join(directory, 'second-disk') })
   await cluster.node.settled()
   const { cause } = (await cluster.node.problems()).find(({ type }) => type === 'directory-unused') ?? {}
-  t.equal(cause, `a does not follow the setting "directory" yet, because it has guests or kept disks in ${directory}`)
+  t.equal(cause, `a does not use the new "directory" setting yet, because it has guests or kept disks in ${directory}`)
 })

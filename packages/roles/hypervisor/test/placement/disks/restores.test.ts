@@ -152,7 +152,7 @@ t.test('an imported volume has the host names of its archive', async t => {
 t.test('an import on an unknown node says that there is no such hypervisor', async t => {
   const cluster = await running(t)
   const archive = { node: 'zz', id: randomUUID(), guest: { name: 'w', tags: {}, definition: {}, volumes: [] } }
-  await t.rejects(follow(cluster, 'vm-import', archive), /no node "zz" with the role hypervisor.*Nothing was imported/)
+  await t.rejects(follow(cluster, 'vm-import', archive), /no node "zz" with the hypervisor role.*Nothing was imported/)
 })
 
 t.test('an archive takes effect only on a node that can run the replicas of its volumes', async t => {

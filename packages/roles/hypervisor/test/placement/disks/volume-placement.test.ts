@@ -25,7 +25,7 @@ const GROUP = ['app', 'web', 'volume.files', 'volume.cache']
 
 t.test('a mount is written as for Docker', async t => {
   t.same(parseMount('pg_data:/var/lib/db/:ro'), { name: 'pg_data', path: '/var/lib/db', readOnly: true })
-  for (const text of ['/etc:/etc', './x:/x']) t.throws(() => parseMount(text), /cannot mount files of a node/)
+  for (const text of ['/etc:/etc', './x:/x']) t.throws(() => parseMount(text), /cannot mount host files/)
   for (const text of ['a', 'a:/x:z', 'a:/x:ro:z']) t.throws(() => parseMount(text), /expected NAME:PATH/)
   for (const text of ['a:x', 'a:/', 'a:/x/../proc', 'a:/proc/1', 'a:/dev'])
     t.throws(() => parseMount(text), /absolute path/)
@@ -181,7 +181,7 @@ t.test('a container is adopted with its own volumes, also when another one has t
 
 t.test('a new volume mentions a kept one of its name, which can be adopted as another volume', async t => {
   keep('K4', 'volume.logs', volumeDefinition(16, 'local'))
-  t.match(await define('logger', 'logs:/logs'), { note: /c keeps an earlier one of that name/ })
+  t.match(await define('logger', 'logs:/logs'), { note: /c keeps an earlier volume of that name/ })
   await adopt({ names: ['volume.logs'], as: 'old-logs' })
   t.match(await cluster.role.ask('volume-show', { name: 'old-logs' }), { id: 'K4' })
 })

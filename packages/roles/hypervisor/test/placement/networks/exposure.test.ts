@@ -34,13 +34,13 @@ t.test('a definition that cannot work is refused, and nothing is written', async
   const { cluster, define } = await start(t, { a: NEW })
   await cluster.role.ask('network-add', { name: 'closed', subnet: '10.21.0.0/24', gateway: 'none' })
   for (const [options, error] of [
-    [{ publish: ['22:22'] }, /port 22 is below 1024: an admin must add it to the setting "lowPorts"/],
+    [{ publish: ['22:22'] }, /port 22 is below 1024: an admin must add it to the hypervisor role's "lowPorts"/],
     [{ publish: ['7400:80'] }, /port 7400 is reserved/],
     [{ publish: ['4789:80/udp'] }, /port 4789 is reserved/],
     [{ publish: ['8080:80', '10.0.0.1:8080:81'] }, /10\.0\.0\.1:8080\/tcp is given twice/],
     [{ publish: ['8080'] }, /expected \[ADDRESS:\]PORT:PORT/],
     [{ publish: ['70000:80'] }, /ports\.0\.port/],
-    [{ publish: ['127.0.0.1:8080:80'] }, /an address that other machines reach/],
+    [{ publish: ['127.0.0.1:8080:80'] }, /an address that other machines can reach/],
     [{ publish: ['8080:80'], network: ['closed'] }, /needs a network whose gateway is on its node/],
     [{ alias: ['db'], network: [] }, /aliases: it needs a network/],
     [{ alias: ['a b'] }, /expected a DNS label/],

@@ -126,7 +126,7 @@ export class BackupJobs {
     try {
       this.#publish(Object.fromEntries(facts))
     } catch (error) {
-      this.#node.services().log('error', `cannot tell others about backups: ${(error as Error).message}`)
+      this.#node.services().log('error', `cannot publish the state of backups: ${(error as Error).message}`)
     }
   }
 

@@ -47,7 +47,7 @@ export class VolumeConfirmations {
     if (this.#find(name) === null)
       throw notFound(`${node} has no volume "${name}"; run this on the node that reports it. Nothing was changed`)
     if (this.#isFailingOver(name)) throw new Error(`the standby of ${name} is taking its place. Nothing was changed`)
-    if (this.#doubtAbout(name) === null) return `${name} waits for no confirmation on ${node}`
+    if (this.#doubtAbout(name) === null) return `${name} is not waiting for confirmation on ${node}`
     if (!dryRun) this.#confirmed.add(name)
     return (
       `${name}: its containers ${dryRun ? 'would' : 'will'} start on ${node}. If its standby has taken its place, ` +

@@ -36,7 +36,7 @@ export async function brakeDuring(
   const awaitStep = async (): Promise<void> => await step.catch(() => {})
   for (const user of users) {
     pauseUsers([user], PAUSE_SECONDS, awaitStep).catch((error: Error) =>
-      warn(`${user.vm.name} may fill its disk before that has grown: ${error.message}`)
+      warn(`${user.vm.name} may fill its disk before the disk can grow: ${error.message}`)
     )
   }
   await ended

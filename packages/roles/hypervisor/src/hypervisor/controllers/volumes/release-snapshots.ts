@@ -176,7 +176,7 @@ export class ReleaseSnapshots {
     try {
       this.#publish(Object.fromEntries([...this.#facts].map(([id, one]) => [factName(id), one])))
     } catch (error) {
-      this.#node.log('error', `cannot tell others about snapshots: ${(error as Error).message}`)
+      this.#node.log('error', `cannot publish the state of snapshots: ${(error as Error).message}`)
     }
   }
 }

@@ -47,7 +47,7 @@ export async function whilePaused(places: readonly GuestPlace[], work: PausedWor
   const release = async (): Promise<readonly boolean[]> => await Promise.all(pausers.map(one => one.release()))
   const resume = async (): Promise<void> => {
     const early = places[(await release()).indexOf(false)]
-    if (early !== undefined) throw new Error(`${early.vm.name} went on while its files were copied; try again`)
+    if (early !== undefined) throw new Error(`${early.vm.name} resumed while its files were being copied; try again`)
   }
   try {
     await Promise.all(pausers.map(({ ready }) => ready))

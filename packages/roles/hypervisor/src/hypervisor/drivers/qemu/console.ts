@@ -26,7 +26,7 @@ export async function openConsole(place: Place): Promise<Duplex> {
     if (recent.length > 0) socket.unshift(recent)
     return socket
   } catch (error) {
-    throw new Error('the guest does not run, so it has no console', { cause: error })
+    throw new Error('the guest is not running, so it has no console', { cause: error })
   }
 }
 

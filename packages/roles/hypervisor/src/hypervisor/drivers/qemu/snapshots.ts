@@ -34,7 +34,7 @@ const about = z.object({ createdAt: z.iso.datetime() })
 
 export function snapshotPath({ disks }: Disks, name: string): string {
   if (!NAME.test(name))
-    throw new Error(`"${name}" cannot be the name of a snapshot: use up to 63 letters, digits, "-" and "_"`)
+    throw new Error(`"${name}" is not a valid snapshot name: use up to 63 letters, digits, "-" and "_"`)
   return join(disks, DIRECTORY, name)
 }
 
@@ -45,7 +45,7 @@ export const areDisksBusy = ({ disks }: Disks): boolean => busy.has(disks)
 
 /** @throws when the guest runs, or its disks are busy */
 export async function useDisks<Result>(place: GuestPlace, work: () => Promise<Result>): Promise<Result> {
-  if (areDisksBusy(place)) throw new Error(`the disks of ${place.vm.name} are used now; try again in a moment`)
+  if (areDisksBusy(place)) throw new Error(`the disks of ${place.vm.name} are busy; try again in a moment`)
   busy.add(place.disks)
   try {
     if ((await findProcess(place)) !== null) throw new Error(`${place.vm.name} runs; stop it first`)

@@ -58,7 +58,7 @@ export function checkPlatform(config: unknown, asked: string | undefined): void 
   const platform = `${found?.os || 'linux'}/${found?.architecture || goArchitecture(architecture)}`
   if (platform === wanted) return
   if (asked !== undefined)
-    throw unmetInput('architecture', `the image is for ${platform.slice(0, 50)}, and not for ${wanted}`)
+    throw unmetInput('architecture', `the image is for ${platform.slice(0, 50)}, not for ${wanted}`)
   throw unmetInput(
     'architecture',
     `the image is for ${platform.slice(0, 50)}, and this node is ${wanted}; ` +
@@ -103,7 +103,7 @@ const blobOf = ({ digest }: Descriptor): string => `blobs/${digest.replace(':', 
 function readIndex(json: unknown): z.output<typeof ociIndex> {
   const index = ociIndex.safeParse(json).data
   if (index === undefined)
-    throw new Error('the manifest of the image is missing, or neither one of OCI nor one of Docker in schema 2')
+    throw new Error('the image manifest is missing, or is in neither OCI nor Docker schema 2 format')
   return index
 }
 

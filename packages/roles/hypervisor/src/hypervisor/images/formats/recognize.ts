@@ -40,15 +40,15 @@ export type DetectedFormat =
   | { readonly type: 'disk'; readonly format: 'raw' | 'vmdk' | 'vdi' | 'vhdx' | 'vpc' }
 
 const SUPPORTED =
-  'a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files (tar, docker save, OCI) or a Linux ' +
-  'kernel, also compressed with gzip, bzip2, xz or zstd'
+  'a disk (qcow2, raw, VMDK, VDI, VHD, VHDX), an archive of files (tar, docker save, OCI) or a Linux kernel, ' +
+  'optionally compressed with gzip, bzip2, xz or zstd'
 
 /** @throws when the format is unknown, or cannot be used on its own */
 export function recognize({ head, tail }: Ends): DetectedFormat {
   const has = (offset: number, text: string): boolean => head.toString('latin1', offset, offset + text.length) === text
   const by = compressionIn(head)
   if (by !== null) return { type: 'compressed', by }
-  if (has(0, MANIFEST_HEAD)) throw new Error('this file only names the layers of an image, and does not contain them')
+  if (has(0, MANIFEST_HEAD)) throw new Error('this file only lists the layers of an image, without their content')
   if (has(0, 'QFI\xfb')) return { type: 'qcow2', sizeMiB: checkQcow2(head) }
   if (has(0, 'KDMV') || has(0, 'COWD') || has(0, '# Disk DescriptorFile')) return checkVmdk(head)
   if (has(0, 'vhdxfile')) return { type: 'disk', format: 'vhdx' }
@@ -57,10 +57,10 @@ export function recognize({ head, tail }: Ends): DetectedFormat {
   // The kernel of a PC has the mark of a boot sector too.
   if (has(0x202, 'HdrS') || has(0x38, 'ARM\x64')) return { type: 'kernel' }
   if (has(257, 'ustar')) return checkArchive(head)
-  if (has(0x8001, 'CD001')) throw new Error('this is a CD to install a system from; a guest needs a disk with a system')
+  if (has(0x8001, 'CD001')) throw new Error('this is an installation CD; a guest needs a disk with an installed system')
   if (has(510, '\x55\xaa') || has(512, 'EFI PART')) return { type: 'disk', format: 'raw' }
   if (head.length === 0) throw new Error('the file is empty')
-  throw new Error(`this is no known image; expected ${SUPPORTED}`)
+  throw new Error(`this is not a known image format; expected ${SUPPORTED}`)
 }
 
 /** Disks are often packed in an archive with a description. */
@@ -73,7 +73,7 @@ function checkArchive(head: Buffer): DetectedFormat {
 
 const QCOW2 = { version: 4, backingOffset: 8, size: 24, encryption: 32, features: 72 } as const
 const EXTERNAL_DATA = 4n
-const CONVERT = 'make one that is complete: qemu-img convert -O qcow2 OLD NEW'
+const CONVERT = 'create a standalone image: qemu-img convert -O qcow2 OLD NEW'
 
 export const QCOW2_HEADER_BYTES = 104
 
@@ -90,9 +90,10 @@ function checkQcow2(head: Buffer): number {
   if (version !== 2 && version !== 3)
     throw new Error(`its qcow2 header is damaged, or of version ${version}; expected 2 or 3`)
   const { hasBackingFile, hasDataFile } = referencesOf(head)
-  if (hasBackingFile) throw new Error(`it only has the differences to another file (its backing file); ${CONVERT}`)
+  if (hasBackingFile)
+    throw new Error(`it contains only the differences from another file (its backing file); ${CONVERT}`)
   if (hasDataFile) throw new Error(`its data is in another file; ${CONVERT}`)
-  if (head.readUInt32BE(QCOW2.encryption) !== 0) throw new Error('it is encrypted, so that no guest can start from it')
+  if (head.readUInt32BE(QCOW2.encryption) !== 0) throw new Error('it is encrypted, so no guest can start from it')
   return Math.ceil(Number(head.readBigUInt64BE(QCOW2.size)) / MIB)
 }
 
@@ -102,8 +103,8 @@ function checkVmdk(head: Buffer): DetectedFormat {
   // Without a capacity of its own, the file only describes others.
   const isWhole =
     head.toString('latin1', 0, 4) === 'KDMV' && head.length >= 512 && head.readBigUInt64LE(VMDK.capacity) !== 0n
-  if (!isWhole) throw new Error(`this VMDK file refers to others with the data; ${CONVERT}`)
+  if (!isWhole) throw new Error(`this VMDK file keeps its data in other files; ${CONVERT}`)
   if (head.includes('parentFileNameHint'))
-    throw new Error(`this VMDK file only has the differences to another one; ${CONVERT}`)
+    throw new Error(`this VMDK file contains only the differences from another file; ${CONVERT}`)
   return { type: 'disk', format: 'vmdk' }
 }

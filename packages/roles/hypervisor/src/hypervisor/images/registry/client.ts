@@ -47,7 +47,7 @@ export async function pullImage(request: PullRequest, tools: LayerTools): Promis
   const files = await followIndexes(checkedJson(top, digest), readManifest, architecture)
   const config = checkedJson(await readSmall(client.blob(digestIn(files.config))), digestIn(files.config))
   if (!imageConfig.safeParse(config).success)
-    throw new Error('this is no image for containers, but another thing that registries keep')
+    throw new Error('this is not a container image, but another kind of registry artifact')
   checkPlatform(config, request.architecture)
   // `assemble` checks the layers against the hashes in the configuration.
   const layers = files.layers.map(name => () => client.blob(digestIn(name)))
@@ -63,7 +63,7 @@ const digestOf = (bytes: Buffer, algorithm: string): string =>
 
 function checkedJson(bytes: Buffer, digest: string): unknown {
   if (digestOf(bytes, digest.replace(/:.*/, '')) !== digest)
-    throw new Error(`what the registry has sent for ${digest} has another hash`)
+    throw new Error(`the data that the registry sent for ${digest} has a different hash`)
   return parseJson(bytes)
 }
 
@@ -178,8 +178,8 @@ class RegistryClient {
     if (!isTransient(error)) throw error
     if (await retries.pause()) return
     throw incomplete(
-      `the download from ${this.#reference.registry} broke off: ${(error as Error).message}; ` +
-        'pull it again, which keeps the layers that are complete'
+      `the download from ${this.#reference.registry} was interrupted: ${(error as Error).message}; pull again to ` +
+        'resume from the completed layers'
     )
   }
 
@@ -200,7 +200,7 @@ class RegistryClient {
     const parameter = (name: string): string =>
       new RegExp(`[ ,]${name}=(?:"([^"]*)"|([^ ,]*))`, 'i').exec(challenge)?.slice(1).join('') ?? ''
     const url = URL.parse(parameter('realm'))
-    if (url === null) throw new Error(`${this.#reference.registry} wants a token, and does not say from where`)
+    if (url === null) throw new Error(`${this.#reference.registry} requires a token, but does not say where to get it`)
     if (parameter('service') !== '') url.searchParams.set('service', parameter('service'))
     url.searchParams.set('scope', `repository:${this.#reference.repository}:pull`)
     const answer = await this.#readWhole(async () => (await this.#follow(url, basic)).response)
@@ -231,7 +231,7 @@ class RegistryClient {
       if (next === null) break
       from = next
     }
-    throw new Error(`${this.#reference.registry} redirects more than ${REDIRECTS_MAX} times, or to no URL`)
+    throw new Error(`${this.#reference.registry} redirects more than ${REDIRECTS_MAX} times, or to an invalid URL`)
   }
 
   async #refusal(response: IncomingMessage): Promise<Error> {
@@ -252,23 +252,23 @@ class RegistryClient {
     }
     if (statusCode !== 401 && statusCode !== 403) return failure(response, `cannot pull ${image}: ${answer}`)
     const cause = this.#hasCredentials
-      ? `the account in ${secret} is wrong or may not read it`
+      ? `the account in ${secret} is wrong or has no read access`
       : `needs an account in ${secret}, or a credential helper that this node has; a deployer needs --grant registries`
     return new Error(`${answer}: ${image} does not exist, or ${cause}`)
   }
 }
 
 const readSmall = async (chunks: AsyncIterable<Buffer>): Promise<Buffer> =>
-  await buffer(limitBytes(chunks, JSON_BYTES_MAX, () => new Error('a manifest or a configuration has more than 4 MiB')))
+  await buffer(limitBytes(chunks, JSON_BYTES_MAX, () => new Error('a manifest or configuration is larger than 4 MiB')))
 
 const jsonIn = async (response: IncomingMessage): Promise<unknown> =>
   await readSmall(response).then(parseJson, () => null)
 
 function explainTls(error: Error): never {
-  const setting = 'in the setting "registries" of the role hypervisor'
+  const setting = 'in the hypervisor role\'s "registries" setting'
   if (/wrong version number|packet length too long/.test(error.message))
-    throw new Error(`the registry does not speak HTTPS; to use it without, give it "plainHttp" ${setting}`)
+    throw new Error(`the registry does not support HTTPS; to use plain HTTP, give it "plainHttp" ${setting}`)
   if (/self.signed|unable to (verify|get)/.test(error.message))
-    throw new Error(`${error.message}; for a private authority, give the registry a "caFile" ${setting}`)
+    throw new Error(`${error.message}; for a private CA, give the registry a "caFile" ${setting}`)
   throw error
 }

@@ -34,7 +34,7 @@ export async function credentialsFor(registry: string, secret: string): Promise<
   const { auths = {}, credHelpers = {} } = parseSecret(
     file,
     secret,
-    `the secret ${REGISTRY_SECRET} is not like {"auths":{"HOST":{"username":"…","password":"…"}}}`
+    `the secret ${REGISTRY_SECRET} does not have the form {"auths":{"HOST":{"username":"…","password":"…"}}}`
   )
   // Docker writes `https://index.docker.io/v1/` for Docker Hub.
   const isFor = (key: string): boolean => registryName(key.replace(/^https?:\/\/([^/]*).*$/, '$1')) === registry
@@ -49,7 +49,7 @@ async function askForPassword(program: string, server: string): Promise<string> 
   // A role has a home of its own, but an admin configures the helper in that of the account, as in ~/.aws.
   const env = { ...process.env, ...proxyVariables(), HOME: userInfo().homedir }
   const { stdout } = await run(program, ['get'], { input: server, env, timeoutMs: ANSWER_MS })
-  const answer = parseSecret(printedAccount, stdout, `${program} has printed no JSON with "Username" and "Secret"`)
+  const answer = parseSecret(printedAccount, stdout, `${program} did not print JSON with "Username" and "Secret"`)
   return basicAuth(answer.Username, answer.Secret)
 }
 

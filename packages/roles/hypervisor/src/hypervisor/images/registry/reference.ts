@@ -25,7 +25,7 @@ export const registryName = (host: string): string =>
 export function parseReference(text: string): Reference {
   const fail = (expected: string): never => {
     throw new Error(
-      `"${text}" is no reference of an image such as nginx:1.27 or example.org:5000/team/app: ` + `expected ${expected}`
+      `"${text}" is not an image reference such as nginx:1.27 or example.org:5000/team/app: expected ${expected}`
     )
   }
   const [, name = '', tag, digest] = /^([^@]*?)(?::([^:/@\]]*))?(?:@(.*))?$/s.exec(text) ?? []
@@ -36,7 +36,7 @@ export function parseReference(text: string): Reference {
   const hasHost = rest.length > 0 && (/[.:]/.test(first) || first === 'localhost')
   if (hasHost && !(REGISTRY.test(first) && URL.canParse(`https://${first}`))) fail('a host, without https://')
   const [registry, path] = hasHost ? [registryName(first), rest] : [DOCKER_HUB, [first, ...rest]]
-  if (!path.every(one => COMPONENT.test(one))) fail('a name of lower-case letters and digits, with . _ - / between')
+  if (!path.every(one => COMPONENT.test(one))) fail('a name of lower-case letters and digits, separated by . _ - or /')
   return {
     registry,
     repository: (registry === DOCKER_HUB && path.length === 1 ? ['library', ...path] : path).join('/'),

@@ -53,7 +53,7 @@ export async function assemble(parts: ImageParts, bytesMax: number, tools: Layer
   }
   const path = join(tools.work, 'manifest')
   const text = writeManifest({ config: { config }, layers })
-  if (Buffer.byteLength(text) > JSON_BYTES_MAX) throw new Error('the configuration of the image has more than 4 MiB')
+  if (Buffer.byteLength(text) > JSON_BYTES_MAX) throw new Error('the image configuration is larger than 4 MiB')
   await writeFile(path, text)
   // The manifest leaves it out, so that an image keeps the hash that earlier releases gave it.
   const architecture = architectureIn(parts.config)
@@ -73,7 +73,7 @@ export async function assemble(parts: ImageParts, bytesMax: number, tools: Layer
 }
 
 export const tooLarge = (): Error =>
-  new Error('the image is larger than the setting "imageMaxMiB" of the role hypervisor allows')
+  new Error('the image is larger than the hypervisor role\'s "imageMaxMiB" setting allows')
 
 function readConfig({ config, layers }: ImageParts): { readonly config: unknown; readonly hashes: readonly string[] } {
   if (layers.length === 0 || layers.length > LAYERS_MAX)
@@ -82,7 +82,7 @@ function readConfig({ config, layers }: ImageParts): { readonly config: unknown;
   if (read === undefined) throw new Error('the configuration of the image is missing or damaged')
   const hashes = read.rootfs?.diff_ids.map(digest => digest.slice('sha256:'.length))
   if (hashes !== undefined && hashes.length !== layers.length)
-    throw new Error(`the image has ${layers.length} layers, and its configuration names ${hashes.length}`)
+    throw new Error(`the image has ${layers.length} layers, but its configuration lists ${hashes.length}`)
   return { config: read.config, hashes: hashes ?? [] }
 }
 

@@ -50,7 +50,7 @@ export class Uploads {
     signal.throwIfAborted()
     const id = randomUUID()
     const { promise, resolve, reject } = Promise.withResolvers<string | null>()
-    const giveUp = (): void => reject(new Error('the client sends no more; run the command again'))
+    const giveUp = (): void => reject(new Error('the client stopped sending data; run the command again'))
     const timer = setTimeout(giveUp, ANSWER_MS)
     signal.addEventListener('abort', giveUp)
     this.#awaited.set(id, resolve)

@@ -36,7 +36,7 @@ export async function download({ url, isKnown, count }: Download, path: string, 
       if (!isTransient(error)) throw error
       // It begins anew, because the file may have changed.
       if (!(await retries.pause()))
-        throw incomplete(`the download of ${nameOf(from)} broke off: ${(error as Error).message}; try again`)
+        throw incomplete(`the download of ${nameOf(from)} was interrupted: ${(error as Error).message}; try again`)
     } finally {
       response.destroy()
     }
@@ -52,7 +52,7 @@ async function followRedirects(
   let from = new URL(url)
   for (let left = REDIRECTS_MAX; left >= 0; left--) {
     if (from.protocol === 'http:' && !isKnown)
-      throw new Error(`anybody on the way can change what ${nameOf(from)} brings; use https:, or add --sha256`)
+      throw new Error(`the download of ${nameOf(from)} could be tampered with in transit; use https:, or add --sha256`)
     const response = await request(from, signal)
     const {
       statusCode = 0,
@@ -62,7 +62,7 @@ async function followRedirects(
     response.destroy()
     from = new URL(location, from)
   }
-  throw new Error(`cannot download ${nameOf(new URL(url))}: it leads through more than ${REDIRECTS_MAX} others`)
+  throw new Error(`cannot download ${nameOf(new URL(url))}: it redirects more than ${REDIRECTS_MAX} times`)
 }
 
 /** One request, without redirects. It is repeated while its failure may pass; the last response is returned. */

@@ -43,11 +43,11 @@ export async function uploadImage(request: UploadRequest, read: ReadPart, tools:
     return await assemble({ config, layers }, bytesMax, tools)
   }
   if (content === 'layout')
-    throw new Error('this directory is no OCI layout; for the files of a system, import a tar archive of them')
+    throw new Error('this directory is not an OCI layout; to import a root file system, pack it into a tar archive')
   const path = join(tools.work, FILE)
   const chunks = tools.meter(limitBytes(chunksOf(read, FILE), bytesMax, tooLarge))
   const copied = await copyToFile(chunks, path, counter('receiving', null, tools.say))
-  if ((await examine(path)).type !== 'rootfs') throw new Error('this is no tar archive')
+  if ((await examine(path)).type !== 'rootfs') throw new Error('this is not a tar archive')
   return { path, facts: { ...copied, format: 'rootfs', sizeMiB: 0, parameters: '' } }
 }
 

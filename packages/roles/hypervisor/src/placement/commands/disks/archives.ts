@@ -146,7 +146,7 @@ function expectImportable(vm: Vm, rows: readonly ResourceRow[], node: string, vi
     vms: new Map([...view.vms, ...planned.map(one => [one.id, one] as const)])
   })
   const found = capacity.rank(planned.at(-1) ?? vm).find(({ id }) => id === node)
-  if (found === undefined) throw refusal(`there is no node "${node}" with the role hypervisor; choose a node with --on`)
+  if (found === undefined) throw refusal(`there is no node "${node}" with the hypervisor role; choose a node with --on`)
   if (found.score === null)
     throw refusal(`${found.name} cannot run ${vm.name}: ${found.reasons.join(', ')}; choose a node with --on`)
 }
@@ -186,7 +186,7 @@ async function* importGuest(given: Input, context: PlacementAskContext): Message
   await context.refresh()
   if (given.replace) {
     checkRestore({}, context.view.capabilities)
-    if (given.name !== undefined) throw refusal('with --replace, the guest has the name that is in the archive')
+    if (given.name !== undefined) throw refusal('with --replace, the guest keeps the name stored in the archive')
     if (APPLICATION_TAG in given.guest.tags) return yield* importIntoApplication(given, context)
   }
   const { resources } = context

@@ -19,7 +19,7 @@ const POLL_MS = 50
 const WAIT_MS = 10_000
 const COLUMNS = ['name', 'node', 'state', 'size', 'written', 'why', 'expiresAt', 'id']
 
-const node = z.string().min(1).max(128).optional().describe('The node that keeps them, if several do.')
+const node = z.string().min(1).max(128).optional().describe('Node that keeps the disks, if there are several.')
 
 function describeKeptDisks(kept: KeptDisks, view: PlacementAskContext['view']) {
   const { id, name, host, run, deleteAt, sizeMiB = null, writtenAt } = kept
@@ -80,7 +80,7 @@ const adoptInput = z.strictObject({
   names: guestNames,
   node,
   as: guestName.optional().describe('Another name for the guest.'),
-  force: z.boolean().default(false).describe('Take shared disks although another node may still write to them.')
+  force: z.boolean().default(false).describe('Adopt shared disks even if another node may still write to them.')
 })
 
 async function adoptNamed(
@@ -127,11 +127,11 @@ export const keptAsks: Asks = {
     z.strictObject({
       guest: guestName.describe('Name or id of the guest.'),
       node,
-      name: guestName.optional().describe('Its name again, to confirm that its data is deleted.'),
+      name: guestName.optional().describe('Repeat the name to confirm deleting its data.'),
       force: z
         .boolean()
         .default(false)
-        .describe('Stop the guest if it runs with these disks, and delete shared ones that another node used last.')
+        .describe('Stop the guest if it runs with these disks, and delete shared disks last used by another node.')
     }),
     ({ guest, node, name, force }, { view }: PlacementAskContext) => {
       const [kept, ...others] = findKept([guest], node, view)
@@ -169,7 +169,7 @@ export const keptAsks: Asks = {
     z.strictObject({
       name: volumeName.describe('Name of the volume, or id of its kept disk.'),
       node,
-      force: z.boolean().default(false).describe('Delete a shared disk that another node used last.')
+      force: z.boolean().default(false).describe('Delete a shared disk last used by another node.')
     }),
     ({ name, node, force }, { view }: PlacementAskContext) => {
       const [kept] = findKept(asResources([name], view), node, view) as [KeptDisks]
@@ -189,12 +189,12 @@ export const keptCommands: Commands = {
   'vm adopt': {
     about: 'Define guests again from their kept disks, with their images and networks.',
     details:
-      'This undoes hivemind vm undefine, and brings guests back after a restore. A running guest keeps ' +
-      'running. "*" stands for all guests but those that were undefined. If its name is taken, use --as. A volume ' +
-      'whose name is taken gets the name of its container as a prefix; adopt all containers that share it in one ' +
-      'command. If its address is taken, it gets a new one at its next start. If several nodes keep disks, choose ' +
-      'one with --node and discard the others. If the log has the guest on another node, stop it there, and give the ' +
-      'exact name and --node. The copy that you adopt may be older, and the other one is kept in turn.',
+      'This undoes hivemind vm undefine, and brings guests back after a restore. A running guest keeps running. "*" ' +
+      "stands for all guests except undefined ones. If a guest's name is taken, use --as. A volume whose name is " +
+      'taken gets the name of its container as a prefix; adopt all containers that share it in one command. If a ' +
+      "guest's address is taken, it gets a new one at its next start. If several nodes keep disks, choose one with " +
+      '--node and discard the others. If the cluster has assigned the guest to another node, stop it there, and give ' +
+      'the exact name and --node. The copy that you adopt may be older, so the other copy is kept.',
     arguments: ['names'],
     columns: ['name', 'node', 'note'],
     examples: ['hivemind vm adopt web', 'hivemind vm adopt "*"', 'hivemind vm adopt web --node b --as web-old']
@@ -222,7 +222,7 @@ export const keptCommands: Commands = {
   },
   'volume discard': {
     about: 'Delete a kept disk of a volume.',
-    details: 'The volume that has this name now keeps its data. If several disks are kept, give an id or --node.',
+    details: 'A current volume with the same name is not affected. If several disks are kept, give an id or --node.',
     arguments: ['name'],
     columns: ['message'],
     confirm: 'delete this kept disk for good',

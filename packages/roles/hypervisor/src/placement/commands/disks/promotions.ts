@@ -20,8 +20,8 @@ import { findVolume } from './volumes.ts'
 
 const request = z.strictObject({
   name: volumeName.describe('Name of the volume.'),
-  force: z.boolean().default(false).describe('Take the standby as it is, also if its node lacks room.'),
-  lossless: z.boolean().default(false).describe('Refuse it if data would be lost.')
+  force: z.boolean().default(false).describe('Promote the standby as it is, even if its node lacks room.'),
+  lossless: z.boolean().default(false).describe('Refuse the promotion if data would be lost.')
 })
 
 /** Order a switchover, which loses nothing. If the node is unreachable or with `force`, order a failover instead. */
@@ -65,8 +65,12 @@ async function promote(
 }
 
 const progressRequest = z.strictObject({
-  id: z.string().max(128).describe('Id of the first volume of the plan, which gets its name last.'),
-  containers: z.int().min(0).default(0).describe('How many containers have to run before it is done.')
+  id: z.string().max(128).describe('Id of the first volume of the plan, which is renamed last.'),
+  containers: z
+    .int()
+    .min(0)
+    .default(0)
+    .describe('Number of containers that must be running for the promotion to complete.')
 })
 
 /** The progress after the switch: the promotion is done when enough containers run again. */

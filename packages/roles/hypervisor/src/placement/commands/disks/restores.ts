@@ -49,12 +49,14 @@ const volumeRequest = z.strictObject({
   ...restoreOptions,
   salvage: salvageOption,
   empty: z.array(volumeName).max(64).optional().describe('Volumes to recreate empty.'),
-  as: volumeName.optional().describe('Make a new volume of this name, and leave the original alone.')
+  as: volumeName.optional().describe('Restore into a new volume with this name, leaving the original unchanged.')
 })
 const machineRequest = z.strictObject({
   name: guestName.describe('Name of the virtual machine.'),
   ...restoreOptions,
-  as: guestName.optional().describe('Make a stopped copy of this name without networks, and leave the original alone.')
+  as: guestName
+    .optional()
+    .describe('Restore into a stopped copy with this name and no networks, leaving the original unchanged.')
 })
 
 const refusal = (problem: string): Error => new Error(`${problem.replace(/\.$/, '')}. Nothing was changed`)
@@ -149,7 +151,7 @@ async function* undo(names: readonly string[], context: PlacementAskContext): Me
   const rows = rowsOf(all, view)
   const closed = isAdmin ? undefined : rows.find(needsAdminToUndo)
   if (closed !== undefined)
-    throw refusal(`the earlier data of ${closed.name} is admin-only, so only an admin returns to it`)
+    throw refusal(`the earlier data of ${closed.name} is admin-only, so only an admin can go back to it`)
   const keepersOf = (id: string): string[] =>
     allKept(view)
       .filter(kept => kept.id === id && kept.host.reachable)
@@ -186,7 +188,7 @@ async function* restoreVolumes(request: z.output<typeof volumeRequest>, context:
     }
     // The copy would belong to no application, so every operator could mount it.
     if (as !== undefined && source?.backup.isAdminOnly === true)
-      throw refusal(`${name} is for admins only, and every operator could read a copy of it`)
+      throw refusal(`${name} is for admins only, but every operator could read a copy of it`)
     const tags = old?.tags ?? (source?.backup.isAdminOnly === true ? ADMIN_ONLY_MARK : {})
     drafts.push({ name: resourceNameOf(as ?? name), tags, definition })
     yield { message: source?.message ?? `${name}: it begins empty` }
@@ -243,8 +245,8 @@ export const restoreCommands: Commands = {
   'volume restore': {
     about: 'Restore volumes from their backups, even if their node is lost.',
     details:
-      'Their containers run until the data is complete, and are restarted then. The data that this replaces ' +
-      'is kept until you discard it.',
+      'Their containers keep running until the data is restored, and then restart. The replaced ' +
+      'data is kept until you discard it.',
     arguments: ['names'],
     columns: ['message'],
     confirm: 'replace the data of the volumes',
@@ -253,8 +255,8 @@ export const restoreCommands: Commands = {
   'vm restore-backup': {
     about: 'Restore the disks of a virtual machine from a backup, even if its node is lost.',
     details:
-      'It runs until the new disks are complete, and is restarted then, with its present definition and ' +
-      'addresses. The disks that this replaces are kept until you discard them.',
+      'The machine keeps running until the disks are restored, and then restarts with its current definition and ' +
+      'addresses. The replaced disks are kept until you discard them.',
     arguments: ['name'],
     columns: ['message'],
     confirm: 'replace the disks of the machine',

@@ -16,7 +16,7 @@ const snapshot = z.string().min(1).max(63).describe('Name of the snapshot: lette
 
 export function locate(name: string, context: PlacementAskContext): { readonly on: string; readonly vm: string } {
   const vm = findVm(name, context.view)
-  if (!hasNode(vm)) throw new Error(`${vm.name} is on no node yet; ${startAdvice(vm)}`)
+  if (!hasNode(vm)) throw new Error(`${vm.name} is not on a node yet; ${startAdvice(vm)}`)
   const { state, problem } = guestState(vm, context.view)
   if (state === 'unknown') throw new Error(`cannot ask the node of ${vm.name}: ${problem}`)
   return { on: vm.parent, vm: vm.id }
@@ -50,7 +50,7 @@ export const snapshotCommands: Commands = {
   'vm restore': {
     about: 'Revert the disks of a stopped guest to a snapshot.',
     ...change,
-    details: 'What was written since is lost, unless you take a snapshot of that first.',
+    details: 'Later changes are lost, unless you take another snapshot first.',
     confirm: 'discard what was written since a snapshot',
     examples: ['hivemind vm restore web before-update'],
     next: { role: 'hypervisor', ask: 'restore' }

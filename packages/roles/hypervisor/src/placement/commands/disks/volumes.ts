@@ -59,7 +59,7 @@ export async function createMissingVolumes(
     made.push(`the volume ${name} is new, and has ${sizeText(SIZE_DEFAULT_MIB)}`)
     const earlier = allKept(context.view).find(one => one.name === resourceNameOf(name))
     if (earlier !== undefined)
-      made.push(`${earlier.host.name} keeps an earlier one of that name: hivemind volume disks`)
+      made.push(`${earlier.host.name} keeps an earlier volume of that name: hivemind volume disks`)
   }
   return made
 }
@@ -110,7 +110,10 @@ function protectionNotes(
   if (app !== undefined && containersOf(volume, view).some(({ replica }) => replica?.application === app))
     refuse(`the volume ${volume.volumeName} belongs to the application ${app}; set x-hivemind.${key} in its file`)
   return given.some(([, value]) => value !== 'none') && hasDisks(volume) && !isProtected(volume)
-    ? ['its node converts it for snapshots as soon as no container uses it; restart those that run: hivemind vm reboot']
+    ? [
+        'its node converts it for snapshots as soon as no container uses it; restart any ' +
+          'running containers: hivemind vm reboot'
+      ]
     : []
 }
 
@@ -119,7 +122,7 @@ export const volumeAsks: Asks = {
     z.strictObject({
       name,
       size: z.string().max(32).optional().describe('Size, such as 20G; 2G for a new volume.'),
-      storage: z.string().min(1).max(63).optional().describe('Storage that it is in; local for a new volume.'),
+      storage: z.string().min(1).max(63).optional().describe('Storage for the volume; local for a new volume.'),
       backup: backupOption,
       standby: standbyOption,
       app: applicationName.optional().describe('Hand an existing volume over to this application.')
@@ -191,7 +194,8 @@ export const volumeCommands: Commands = {
   'volume define': {
     notes: 'notes',
     about: 'Create or expand a volume for containers, or change its backup schedule or standby.',
-    details: 'It gets its node and its space when its first container starts. It can be expanded while in use.',
+    details:
+      'The volume is placed on a node and allocated when its first container starts. It can be expanded while in use.',
     arguments: ['name'],
     columns: ['name', 'state'],
     examples: ['hivemind volume define pgdata --size 20G --backup hourly']
@@ -205,7 +209,7 @@ export const volumeCommands: Commands = {
   'volume show': { about: 'Show a volume.', arguments: ['name'], examples: ['hivemind volume show pgdata'] },
   'volume remove': {
     about: 'Remove an unused volume.',
-    details: 'Its content is kept for some days, in which hivemind volume adopt brings it back.',
+    details: 'Its content is kept for some days, during which hivemind volume adopt can recover it.',
     arguments: ['name'],
     columns: ['name', 'state', 'note'],
     examples: ['hivemind volume remove pgdata']

@@ -32,7 +32,7 @@ function expectPlain(descriptor: number, path: string): void {
   if (found.isSymbolicLink()) throw new Error(`${path} is a link`)
   if ((found.isFile() || found.isDirectory()) && !KERNEL_FILE_SYSTEMS.includes(statfsSync(pathOf(descriptor)).type))
     return
-  throw Object.assign(new Error(`${path} is no plain file or folder`), { code: 'ENOTSUP' })
+  throw Object.assign(new Error(`${path} is not a regular file or folder`), { code: 'ENOTSUP' })
 }
 
 /** @param root - a descriptor of the container's root directory */

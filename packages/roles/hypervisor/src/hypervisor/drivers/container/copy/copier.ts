@@ -79,7 +79,7 @@ try {
     const onPartial = (partial: string): void => report({ partial })
     const checkTarget = (path: string): void => {
       if (bounds?.volumes.some(volume => isAtOrBelow(path, tree.resolve(volume.path))) === false)
-        throw new Error(`${path} is in no volume, and a stopped service keeps nothing else`)
+        throw new Error(`${path} is not in a volume, and a stopped service keeps files only in volumes`)
       if (request.deletes) checkDeletion(path, request.path, bounds ?? { volumes: [], mounted: [] }, tree)
     }
     const options = { ...request, tree, allowsAnyLink: true, keepsOwners: request.archive, onPartial, checkTarget }

@@ -102,7 +102,7 @@ async function runCopier(
       error ??
         (code === null
           ? 'the copy was killed, probably for lack of memory; files in a tmpfs count as memory of the container'
-          : `the copy has ended with exit code ${code}; the log of the node says why`)
+          : `the copy exited with code ${code}; see the node's log for the cause`)
     )
   } finally {
     closeSync(root)

@@ -27,7 +27,7 @@ export function checkDeletion(target: string, named: string, { volumes, mounted 
   const [top] = mounted.filter(point => isAtOrBelow(target, point)).sort((one, other) => other.length - one.length)
   const volume = volumes.find(({ path }) => tree.resolve(path) === top)
   if (top === undefined || volume === undefined)
-    throw new Error(`${target} is in no volume, so --delete does not go there`)
+    throw new Error(`${target} is not in a volume, so --delete cannot be used there`)
 
   // The service may have left a link there. Those of the image that lead to the volume itself are harmless.
   const direct = join(resolve('/', volume.path), relative(top, target))
@@ -36,7 +36,9 @@ export function checkDeletion(target: string, named: string, { volumes, mounted 
 
   const inner = mounted.find(point => point !== top && isAtOrBelow(point, target))
   if (inner !== undefined)
-    throw new Error(`--delete stays within one volume, but ${inner} is another mount: copy each folder beside it`)
+    throw new Error(
+      `--delete stays within one volume, but ${inner} is another mount: copy the folders next to it one by one`
+    )
   if (hasOtherUser(volume))
     throw new Error(`another container mounts the volume ${volume.name}: stop it before a copy with --delete`)
 }

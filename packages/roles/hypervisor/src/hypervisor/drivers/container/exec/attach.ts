@@ -55,7 +55,7 @@ export function attach(place: GuestPlace, { terminal, env }: ProgramRequest): Pr
 export function takeContainer(place: GuestPlace): (programCode: number) => void {
   const run = readRun(place)
   if (run === null || !isAlive(run) || run.attachedBy !== undefined)
-    throw new Error(`${place.vm.name} does not wait for a client`)
+    throw new Error(`${place.vm.name} is not waiting for a client`)
   expectStarted(place)
   writeRun(place, { ...run, attachedBy: process.pid })
   return programCode => {

@@ -17,7 +17,7 @@ export async function copyIdleProcess(place: GuestPlace): Promise<IdleProcess> {
   const sleep = findProgram('gnusleep') ?? findProgram('sleep') ?? '/bin/sleep'
   const libraries = (await run('ldd', [sleep])).stdout.match(/\/\S+(?= \(0x)/g) ?? []
   const loader = libraries.map(path => basename(path)).find(name => /^ld(64)?[-.]/.test(name))
-  if (loader === undefined) throw new Error(`ldd names no loader for ${sleep}; use "app run --detach" on this node`)
+  if (loader === undefined) throw new Error(`ldd reports no loader for ${sleep}; use "app run --detach" on this node`)
   const source = join(bundleOf(place), 'idle')
   await mkdir(source, { recursive: true })
   await chmod(source, 0o755) // Every user must enter it, whatever the agent's umask is.

@@ -56,5 +56,5 @@ function openNamespace(place: GuestPlace): number {
   const isOfNode = fstatSync(namespace).ino === statSync('/proc/self/ns/net').ino
   if (isAlive(run) && !isOfNode) return namespace
   closeSync(namespace)
-  throw new Error(isOfNode ? `${place.vm.name} uses the network of its node, whose ports are not forwarded` : stopped)
+  throw new Error(isOfNode ? `${place.vm.name} uses the host network, whose ports are not forwarded` : stopped)
 }
