@@ -52,7 +52,7 @@ t.test(
     t.match(await store(), { code: 6, stderr: /hivemind upgrade finish/ })
     await site.run('upgrade finish')
     t.match(await apply(site), { code: 0, stdout: /release 2: nothing changes/ })
-    t.match(await store(), { code: 0, stdout: /one hivemind apply is needed/ })
+    t.match(await store(), { code: 0, stdout: /run hivemind apply once/ })
     const older = ['apply', '-f', site.path('compose.yaml'), '--data-dir', site.living.dataDir]
     t.match(await run(older, old?.hivemind), { code: 6, stderr: /has stored variables/ })
     rmSync(site.path('.env'))

@@ -83,7 +83,7 @@ t.test('variables are stored on a new cluster, and a checkout without .env deplo
   expectOk(await ci(`context add ci ${url}/#${pin}`))
   t.match(await ci(`apply -f ${file} --builder buildah`, '', { PASSWORD: `${MARK}-laptop` }), {
     code: 0,
-    stdout: /^note: these variables are stored, and win over the shell and \.env: KEY, PASSWORD$/m
+    stdout: /^note: these variables are stored, and override the shell and \.env: KEY, PASSWORD$/m
   })
   t.equal(await served(), `${MARK} $1`)
 })

@@ -124,7 +124,7 @@ t.test('a refresh deletes the disks of earlier refreshes, says so first, and spa
   t.notMatch(stderr, 'this deletes')
   const second = await idOfCopy()
   const before = footprint()
-  const announcement = new RegExp(`this deletes the disks that earlier refreshes.*\\(${first}, `)
+  const announcement = new RegExp(`this deletes the disks kept by earlier refreshes.*\\(${first}, `)
   const asked = await site.try(REFRESH)
   t.match(asked.stdout + asked.stderr, announcement)
   t.strictSame(await keptIds(), [ofRestore, first].sort())

@@ -73,8 +73,8 @@ t.test('five commands move the stack', async t => {
 t.test('a stopped service takes nothing outside its volumes, and no devices or setuid bits', async t => {
   expectOk(await app('stop', '--wait', '3m'))
   t.match(await appStatus(site, 'blog'), { state: 'stopped' })
-  t.match(await app('cp', project.file, 'php:/tmp'), { stderr: /is in no writable volume/ })
-  t.match(await app('cp', project.file, 'php:/data/away'), { stderr: /\/etc\/compose.yaml is in no volume/ })
+  t.match(await app('cp', project.file, 'php:/tmp'), { stderr: /is not in a writable volume/ })
+  t.match(await app('cp', project.file, 'php:/data/away'), { stderr: /\/etc\/compose.yaml is not in a volume/ })
   runSystem('sh', '-ec', 'mkdir "$0"; cd "$0"; mknod null c 1 3; install -m 6755 -o 5 -g 6 /dev/null su', `${home}/odd`)
   t.match(await app('cp', '-a', `${home}/odd`, 'php:/data'), { code: 6, stderr: /put the files into \/data\/odd/ })
   t.match(await app('cp', '-a', `${home}/odd/.`, 'php:/data/odd'), { code: 10, stdout: /null: it is a special file/ })
@@ -83,7 +83,10 @@ t.test('a stopped service takes nothing outside its volumes, and no devices or s
 t.test('a broken copy keeps the service stopped until it is repeated', async t => {
   mkdirSync(`${home}/more`)
   for (const name of ['dan', 'empty']) writeFileSync(`${home}/more/${name}`, '')
-  t.match(await app('cp', `${home}/more/.`, 'php:/data'), { code: 1, stderr: /empty exists, and is no plain file/ })
+  t.match(await app('cp', `${home}/more/.`, 'php:/data'), {
+    code: 1,
+    stderr: /empty exists, and is no plain file/
+  })
   t.match(await app('start'), { stderr: /the copy to php:\/data has broken off/ })
   rmSync(`${home}/more/empty`)
   expectOk(await app('cp', `${home}/more/.`, 'php:/data'))

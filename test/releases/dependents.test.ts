@@ -91,7 +91,7 @@ t.test('a restart says that it deletes what was written to a copied folder', asy
     async () => (await site.try('app restart shop --dry-run')).stderr.match(/^warning: .*/gm) ?? false
   )
   t.same(lines, [
-    'warning: this deletes what front has written to /site, which is a copy from the project and in no volume'
+    'warning: this deletes what front has written to /site, which is copied from the project and not in a volume'
   ])
 })
 

@@ -102,7 +102,7 @@ t.test('a token that a shared network locks out is named, whichever comes first'
   expectOk(await create('early'))
   const services = { web: { image: 'etcd', command: ['sleep', '1000'], networks: ['store'] } }
   const { stderr } = await applyFile(site, write({ name: 'shop', services, networks: { store: { external: true } } }))
-  t.match(stderr, /closes store to the deployer tokens .*: early/)
+  t.match(stderr, /blocks access to store for deployer tokens .*: early/)
   t.match(await create('late'), { code: 0, stderr: /share a network with one outside --apps: store/ })
 })
 

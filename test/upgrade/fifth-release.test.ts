@@ -75,8 +75,8 @@ async function refuseNewOrders(t: Test): Promise<void> {
 
 step('nodes of 0.1.4 refuse the new commands, which name the release that they need', async t => {
   await refuseNewOrders(t)
-  await t.rejects(type('new', 'hive:app start wiki'), /0\.1\.4 knows no app start/)
-  await t.rejects(type('new', 'hive:app restore wiki --as notes --replace --yes'), /0\.1\.4 knows no --replace/)
+  await t.rejects(type('new', 'hive:app start wiki'), /0\.1\.4 does not support app start/)
+  await t.rejects(type('new', 'hive:app restore wiki --as notes --replace --yes'), /0\.1\.4 does not support --replace/)
   await t.rejects(type('new', `hive:app cp wiki --archive ${OTHER} store:/pages`), /--archive needs release 0\.1\.5/)
 })
 

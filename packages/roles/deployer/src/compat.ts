@@ -92,8 +92,8 @@ export function withAppArmor<Wanted extends NamedSpec>(
     })),
     warnings: ignored.map(
       ({ name }) =>
-        `service ${name}: apparmor:unconfined is ignored unless an admin applies the ` +
-        'file, so the service has the AppArmor profile from its next change on'
+        `service ${name}: apparmor:unconfined is ignored unless an admin applies the file, so the AppArmor profile ` +
+        "applies after the service's next change"
     )
   }
 }
@@ -110,18 +110,18 @@ export function upgradeProblems({ feeds }: View): readonly string[] {
 export const runtimeProblem = (spec: ServiceSpec, view: View): string | null =>
   (isLegacySpec(spec) && newResourceOptions(spec).length === 0) || supportsRuntimeOptions(view)
     ? null
-    : 'no hypervisor knows its options yet; enable that role, or after an upgrade run: hivemind upgrade finish'
+    : 'no hypervisor supports its options yet; enable that role, or after an upgrade run: hivemind upgrade finish'
 
 /** @throws while nodes of release 0.1.2, which knows no runs, may read the log */
 export function expectRunSupport(view: View): void {
   if (!supportsJobs(view) || !supportsRuntimeOptions(view))
-    throw new Error('release 0.1.2 knows no runs; upgrade all nodes, and run: hivemind upgrade finish')
+    throw new Error('release 0.1.2 does not support runs; upgrade all nodes, and run: hivemind upgrade finish')
 }
 
 /** Why services cannot have a schedule or a timeout yet; null if they can, or have none. */
 export const jobOptionsProblem = (specs: readonly ServiceSpec[], view: View): string | null =>
   specs.some(spec => (spec.schedule ?? spec.timeoutSeconds) !== undefined) && !supportsJobs(view)
-    ? 'release 0.1.2 knows no schedules and timeouts; upgrade all nodes, and run: hivemind upgrade finish'
+    ? 'release 0.1.2 does not support schedules or timeouts; upgrade all nodes, and run: hivemind upgrade finish'
     : null
 
 /** Release 0.1.3 knows no snapshots before releases. */
@@ -140,7 +140,7 @@ export const snapshotNotes = (backups: object, view: View): string[] =>
     : ['volumes get no snapshot before a release until you run: hivemind upgrade finish']
 
 export const NO_STORED_VARIABLES =
-  'release 0.1.3 knows no stored variables; upgrade all nodes, and run: hivemind upgrade finish'
+  'release 0.1.3 does not support stored variables; upgrade all nodes, and run: hivemind upgrade finish'
 
 /** A deployer of release 0.1.3 would not fill them in, and would never remove the secret of a release's templates. */
 export const supportsVariables = capability(STORED_VARIABLES)
@@ -174,7 +174,7 @@ export const supportsRouteAccess = capability(ROUTE_ACCESS)
 export const routeKeysProblem = ({ routes }: ServiceSpec, view: View): string | null =>
   supportsRouteAccess(view) || routes.every(({ redirect, settings }) => (redirect ?? settings?.compress) === undefined)
     ? null
-    : 'release 0.1.4 knows neither redirect nor compress; upgrade all nodes, and run: hivemind upgrade finish'
+    : 'release 0.1.4 supports neither redirect nor compress; upgrade all nodes, and run: hivemind upgrade finish'
 
 /** A deployer of release 0.1.5 would not keep the owners of access rules up to date. */
 export const supportsRuleOwners = capability(RULE_OWNERS)

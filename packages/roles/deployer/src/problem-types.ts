@@ -79,13 +79,7 @@ export const problemTypes = {
       `${replaced === undefined ? '' : `${replaced} fails its health check; `}${replica}: ${note}`,
     remedy: missing => [
       ...(missing.followsRefresh && missing.obstacle.type === 'program'
-        ? [
-            step(
-              'If the data of its last refresh is the cause, go back: ',
-              hivemind`app restore ${missing.app} --undo`,
-              '.'
-            )
-          ]
+        ? [step('If its last data refresh is the cause, undo it: ', hivemind`app restore ${missing.app} --undo`, '.')]
         : []),
       ...replicaSteps(missing)
     ]
@@ -107,7 +101,7 @@ export const problemTypes = {
   'dependency-stopped': defineProblem({
     about: ['app'],
     severity: 'critical',
-    meaning: 'A service is stopped or scaled to 0, and one that depends on it fails.',
+    meaning: 'A service is stopped or scaled to 0, and a service that depends on it is failing.',
     advice: 'Start it or scale it up, or stop its dependents too.',
     cause: ({ dependents, isStopped }: OfService & { dependents: readonly string[]; isStopped: boolean }) =>
       `it is ${isStopped ? 'stopped' : 'scaled to 0 replicas'}, and what depends on it fails: ${dependents.join(', ')}`,
@@ -120,9 +114,8 @@ export const problemTypes = {
   'dependent-fails': defineProblem({
     about: ['app'],
     severity: 'critical',
-    meaning:
-      "A service fails its route's test or its health check since one that it depends on was changed or " + 'stopped.',
-    advice: 'Start or correct the service that it depends on.',
+    meaning: 'A service has been failing its route test or health check since a dependency was changed or stopped.',
+    advice: 'Start or fix the dependency.',
     cause: ({ why }: OfService & { why: string }) => `a service that it depends on was changed or stopped, and ${why}`,
     remedy: ({ app, service }) => [
       step('See whether those services run (', hivemind`app show ${app}`, '),'),
@@ -134,9 +127,9 @@ export const problemTypes = {
     about: ['app'],
     severity: { rule: 'warning, or info after a healthy minute', of: ({ isOver }) => (isOver ? 'info' : 'warning') },
     meaning:
-      'A replica was restarted more than once for failing its health check, without ten healthy minutes in ' +
-      'between.',
-    advice: 'Correct the service or its check.',
+      'A replica was restarted more than once for failing its health check, without staying ' +
+      'healthy for ten minutes in between.',
+    advice: 'Fix the service or its health check.',
     cause: ({ replica, restarts }: OfService & { replica: string; restarts: number; isOver: boolean }) =>
       `${replica} was restarted ${restarts} times, because it kept failing its health check`,
     remedy: ({ app, service }) => [
@@ -164,7 +157,7 @@ export const problemTypes = {
     cause: ({ number, at, note }: OfRun & { at: number }) =>
       `run ${number} of ${new Date(at).toISOString()} was missed: ${note}`,
     remedy: ({ app, service }) => [
-      step('See what was in its way (', hivemind`app runs ${app} ${service}`, '),'),
+      step('See what blocked it (', hivemind`app runs ${app} ${service}`, '),'),
       runAgain(app, service)
     ]
   }),
@@ -193,7 +186,7 @@ export const problemTypes = {
     about: ['app'],
     severity: 'warning',
     impact: 'aside',
-    meaning: 'A shadow has kept the release from serving.',
+    meaning: 'A shadow test has blocked the release.',
     advice: 'Read `app show`, correct the release, and apply it again.',
     cause: ({ release, serving, reason }: OfRelease) =>
       `release ${release} was stopped by its shadow, and ${serving} serves: ${reason}`,
@@ -208,21 +201,24 @@ export const problemTypes = {
     severity: 'warning',
     impact: 'aside',
     meaning:
-      'The [snapshot before a release](../how-to/restores.md#snapshots-before-releases) was lost before its ' +
-      'upload. The next regular backup ends the problem.',
+      'The [snapshot before a release](../how-to/restores.md#snapshots-before-releases) was lost before its upload. ' +
+      'The next regular backup clears the problem.',
     advice: 'Check the data, and run `app backup`. Enlarge the volume if it lacked space.',
     cause: ({ release, reason }: Omit<OfRelease, 'serving'>) =>
       `the snapshot before release ${release} was dropped before its upload: ${reason}`,
     remedy: ({ app }) => [
-      step('Only earlier backups can undo that release. If the data is right, save it: ', hivemind`app backup ${app}`)
+      step(
+        'Only earlier backups can undo that release. If the data is correct, back it up: ',
+        hivemind`app backup ${app}`
+      )
     ]
   }),
 
   'rollout-stalls': defineProblem({
     about: ['app'],
     severity: 'warning',
-    meaning: 'Services have been starting for 30 minutes, or a removal has taken two.',
-    advice: 'Read `app show`. End a job that hangs with `app stop`, or run `app rollback`.',
+    meaning: 'Services have been starting for 30 minutes, or a removal has taken two minutes.',
+    advice: 'Read `app show`. Stop a hung job with `app stop`, or run `app rollback`.',
     cause: (stall: StalledRemoval | StalledStart) =>
       stall.phase === 'removing'
         ? `it is not removed yet${stall.left ? `: ${stall.left.replica} on ${stall.left.node} has not stopped` : ''}`
@@ -257,20 +253,20 @@ export const problemTypes = {
     severity: 'warning',
     impact: 'aside',
     adminOnly: true,
-    meaning: 'A guest has a volume or network of an admin-only application, and no admin has confirmed that.',
+    meaning: "A guest uses a volume or network of an admin-only application without an admin's confirmation.",
     advice: 'Remove the guest, or check it and give it the tag `hivemind-admin-only=true`.',
     cause: ({ guest, part, app }: OfApp & { guest: string; part: string; admit: CommandWords }) =>
-      `${guest} has ${part} of the admin-only application ${app}, and no admin has confirmed that`,
+      `${guest} uses ${part} of the admin-only application ${app} without an admin's confirmation`,
     remedy: ({ admit }) => [step('Remove the guest, or check all its volumes and networks, and confirm them: ', admit)]
   }),
 
   'app-write-refused': defineProblem({
     about: ['app'],
     severity: 'warning',
-    meaning: 'The log refuses a write, for example because a name is taken.',
-    advice: 'Remove or rename what is in the way.',
+    meaning: 'The cluster log rejects a write, for example because a name is taken.',
+    advice: 'Remove or rename the conflicting resource.',
     cause: (refusal: string) => refusal,
-    remedy: () => [step('Remove or rename what is in the way. The write is tried again by itself.')]
+    remedy: () => [step('Remove or rename the conflicting resource. The write is retried automatically.')]
   })
 }
 
@@ -328,11 +324,11 @@ function unfitNodeSteps({ node, volume, architecture, standbyNode }: UnfitNode, 
   const correction =
     architecture === undefined
       ? 'Give that node the capacity and the tags that it needs'
-      : `Apply it with "platform: linux/${architecture}" for the processor of that node`
+      : `Apply it with "platform: linux/${architecture}" to match that node's CPU architecture`
   const first = `Its volumes are on ${node}. ${correction}`
   if (standbyNode === undefined) return [step(`${first}.`), show]
   return [
     step(`${first},`),
-    step(`or bring them to ${standbyNode}, which loses nothing: `, hivemind`volume promote ${volume}`)
+    step(`or move them to ${standbyNode} without data loss: `, hivemind`volume promote ${volume}`)
   ]
 }

@@ -6,7 +6,7 @@ import type { View } from './view.ts'
 export function unattendedApplications(change: ProposedChange, view: View): readonly string[] {
   if (change.type !== 'disabled' || !change.isLast || new Snapshot(view).applications.size === 0) return []
   return [
-    'ends the rollouts, repairs and scheduled jobs of all applications; while the role is disabled, a replica ' +
+    'stops the rollouts, repairs and scheduled jobs of all applications; while the role is disabled, a replica ' +
       'with variables or secrets cannot restart'
   ]
 }

@@ -112,7 +112,7 @@ t.test('an operator chooses no image in an application of which one service has 
   const imported = { 'resource-list': () => ({ items: [{ ...IMAGE, name: 'redis' }] }) }
   t.match(await apply(t, imported, [], undefined, beside('redis')), {
     exit: 6,
-    err: /service helper gets rights.*imported the image redis/
+    err: /service helper has privileges.*imported the image redis/
   })
   const [order] = ordersIn((await apply(t, {}, [], undefined, beside('nginx:1'))).asked)
   t.equal(order?.application.services.find(({ name }) => name === 'web')?.spec.image, 'app-shop.ffffffffffffffff')
@@ -171,7 +171,7 @@ t.test('Ctrl-C leaves the rollout to the cluster', async t => {
     if (++looks === 3) stop.abort()
     return answer(status({ state: 'rolling' }))
   }
-  t.match(await apply(t, { 'role-look': look }, [], { stop: stop.signal }), { exit: 130, err: /The cluster goes on/ })
+  t.match(await apply(t, { 'role-look': look }, [], { stop: stop.signal }), { exit: 130, err: /The cluster continues/ })
 })
 
 t.test('a refusal ends it before any image is brought', async t => {

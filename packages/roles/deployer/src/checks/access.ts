@@ -53,7 +53,10 @@ export function invalidUsers({ release, snapshot }: ChangeWith<'release'>): Cons
     release.draft.services.flatMap(service =>
       authSecretsOf(service).flatMap(name => {
         if (!supportsRouteAccess(snapshot.view))
-          return `service ${service.name}: release 0.1.4 knows no auth; upgrade all nodes, and run: hivemind upgrade finish`
+          return (
+            `service ${service.name}: release 0.1.4 does not support auth; upgrade all nodes, ` +
+            'and run: hivemind upgrade finish'
+          )
         try {
           if (name !== '') usersIn(service.private, name)
           return []
@@ -95,7 +98,7 @@ export function returningUsers({ application, release: { draft, parts } }: Chang
   return announce(
     'opens',
     routes.map(
-      ({ host, path }) => `restores the earlier users and passwords of ${host}${path}, also those removed since`
+      ({ host, path }) => `restores the earlier users and passwords of ${host}${path}, including any removed since`
     )
   )
 }

@@ -33,7 +33,9 @@ import { type Change, type ChangeWith, isOnlyShadow } from './change.ts'
 import { announce, announceLoss, note, refuse, warn } from './check.ts'
 
 export function isolation({ app, origin }: Change): Consequence[] {
-  return origin === 'copy' ? note(`${app} has no routes, no backups and no way out until a file is applied to it`) : []
+  return origin === 'copy'
+    ? note(`${app} has no routes, no backups and no outbound access until a file is applied to it`)
+    : []
 }
 
 /** A copy has the data of a backup, and lacks what the visitors of its source have written since. */
@@ -41,7 +43,7 @@ export function routesToOldData({ app, application, after, release, inventory }:
   if (application === undefined || ownMountsOf(after.services).length === 0) return []
   const served = hostsOf(withoutRoutes(servicesOf(application, application.app.serving), application.app.ceded))
   const gained = hostsOf(release.takeover.routed).filter(host => !served.includes(host))
-  const text = `serves these hosts from the copy ${app}, which lacks all that its source has stored after the backup`
+  const text = `serves these hosts from the copy ${app}, which lacks everything written to its source since the backup`
   return announce('unprotects', listed(text, hostsFromSource(gained, application, inventory)))
 }
 
@@ -53,7 +55,7 @@ export function liveCopy({ app, application, restore, inventory, snapshot }: Cha
   const hosts = hostsFromSource([...declared, ...routed], application, inventory)
   if (hosts.length === 0) return []
   return refuse(
-    `${app} serves ${someOf(hosts)}, which ${restore.request.name} had, so --replace would overwrite ` +
+    `${app} serves ${someOf(hosts)}, previously served by ${restore.request.name}, so --replace would overwrite ` +
       'live data. To make another copy, give --as a new name and leave out --replace'
   )
 }
@@ -70,8 +72,8 @@ export function sourceWithOtherRights({ app, restore, snapshot }: ChangeWith<'re
   if (isDataClosed === isCopyClosed) return []
   if (isCopyClosed) return warn('opens', `${app} is admin-only, but operators could write the data of ${source}`)
   return refuse(
-    `the data of ${source} is admin-only, but operators could read it in ${app}. Apply a file to ` +
-      `${app} that needs an admin too, or make a new copy`
+    `the data of ${source} is admin-only, but operators could read it in ${app}. Apply a file that makes ${app} ` +
+      'admin-only too, or make a new copy'
   )
 }
 
@@ -105,7 +107,7 @@ export function widerReachOfData(change: ChangeWith<'release'>): Consequence[] {
 
 function warnOfReach(app: string, source: string, { routes, outgoing, joined }: Reach): Consequence[] {
   return warn('opens', [
-    ...listed(`everybody reaches the data of ${source} at these open routes`, routes),
+    ...listed(`anyone can access the data of ${source} through these open routes`, routes),
     ...listed(`these services have egress, so they can send mail or call APIs with the data of ${source}`, outgoing),
     ...listed(`${app} also reaches other applications through these networks`, joined)
   ])
@@ -142,8 +144,8 @@ export function disposableDisks({ restore: { selection } }: ChangeWith<'restore'
   )
   const when = selection.volumes.some(({ draft }) => draft.discards?.services.length !== 0)
     ? 'once this one has succeeded'
-    : 'as soon as the new data is in place, since no service runs to try it'
-  return announceLoss(listed(`the disks that earlier refreshes have kept, ${when}`, disks))
+    : 'as soon as the new data is in place, since no service is running to test it'
+  return announceLoss(listed(`the disks kept by earlier refreshes, ${when}`, disks))
 }
 
 /** Older nodes do not report the size of a kept disk, so that of the present volume stands in for it. */
@@ -157,7 +159,7 @@ export function keptParts({ app, restore, snapshot, now }: ChangeWith<'restore'>
   const sizes = volumes.filter(({ mib }) => mib > 0).map(({ name, mib }) => `${name} (${sizeText(mib)})`)
   return [
     ...note(`${app} keeps its release and its variables, and its migrations do not run again`),
-    ...note(listed('the present data stays for --undo, and takes its space until the next refresh', sizes)),
+    ...note(listed('the current data is kept for --undo, and uses disk space until the next refresh', sizes)),
     ...warn(
       'warning',
       volumes.flatMap(({ name, ids, mib }) => keptDiskLines(name, ids, mib))

@@ -101,8 +101,8 @@ export function deletionInUse({ app, application, run, snapshot }: ChangeWith<'r
   if (users.length === 0) return []
   const names = [...new Set(users.map(({ name }) => name))].join(' ')
   return refuse(
-    `--delete needs a volume that nothing running mounts, but ${volume} is in use. Wait for the end of ` +
-      `any run or copy, and stop its services: hivemind app stop ${app} ${names}`
+    `--delete needs an unused volume, but ${volume} is in use. Wait for any run or copy to finish, and stop its ` +
+      `services: hivemind app stop ${app} ${names}`
   )
 }
 
@@ -163,7 +163,7 @@ export function severalWriters(change: Change): Consequence[] {
     if (spec.runtime?.networkOf !== undefined)
       return refuse(`${name} shares a network namespace with another service, so it has one replica`)
     return refuse(
-      `the replicas of ${name} would write to the same volume; if they may, give it more than one in the file`
+      `the replicas of ${name} would write to the same volume; to allow that, set more than one replica in the file`
     )
   })
 }
@@ -185,11 +185,11 @@ export function filesOutsideVolumes(change: Change): Consequence[] {
   return servicesLosingReplicas(change).flatMap(({ name, spec }) => {
     const written = new Set(live.get(name)?.flatMap(({ writtenCopies = [] }) => writtenCopies))
     const possible = unmountedPaths(spec, inventory).map(
-      path => `what ${name} has written to ${path}, which is in no volume`
+      path => `what ${name} has written to ${path}, which is not in a volume`
     )
     const reported = spec.files
       .filter((_, index) => written.has(index))
-      .map(({ path }) => `what ${name} has written to ${path}, which is a copy from the project and in no volume`)
+      .map(({ path }) => `what ${name} has written to ${path}, which is copied from the project and not in a volume`)
     return [...announceLoss(possible), ...announceLoss(reported).map(loss => ({ ...loss, isReported: true }) as const)]
   })
 }

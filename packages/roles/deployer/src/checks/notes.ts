@@ -38,8 +38,8 @@ function previewNotes(app: string, expiresAt: number, snapshot: Snapshot): strin
   return [
     `${app} is a preview, without backups or standbys. Unless it is applied again, it is removed at ` +
       `${new Date(expiresAt).toISOString()}, and the volumes that it has created are deleted`,
-    ...listed('these volumes will stay, because they are older or others use them', kept),
-    ...listed('these stored variables will end with it', variables)
+    ...listed('these volumes will stay, because they are older or used by others', kept),
+    ...listed('these stored variables will be deleted with it', variables)
   ]
 }
 
@@ -84,8 +84,8 @@ export function aboutNewVolumes({ app, release: { draft }, snapshot }: ChangeWit
   })
   return note(
     listed(
-      'these new volumes begin at this size and grow; if a program sets its limit by the free ' +
-        'space at its start, give its volume an x-hivemind.size',
+      'these new volumes start at this size and grow; if a program sizes itself by the free space at startup, set ' +
+        'x-hivemind.size on its volume',
       sizes
     )
   )

@@ -51,7 +51,7 @@ export function adminOnlyDisposableVolumes({ app, application, origin, release, 
   const expiresAt = release?.request.preview?.expiresAt ?? Infinity
   const endsSooner = origin === 'remove' || expiresAt < (application?.app.preview?.expiresAt ?? 0)
   const closed = endsSooner ? disposableVolumes(app, snapshot).filter(isMarked) : []
-  return requireAdmin(listed('its end deletes these admin-only volumes', closed.map(labelOf)))
+  return requireAdmin(listed('removing it deletes these admin-only volumes', closed.map(labelOf)))
 }
 
 export function keptDisksWithOtherRights({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {

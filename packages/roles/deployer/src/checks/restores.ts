@@ -16,8 +16,8 @@ export function intactVolumes({ app, application, restore, now }: ChangeWith<'re
   const advice = recoveryAdvice(sources)
   const alternative = advice ? `However, ${adviceText(advice)}` : 'To use it: hivemind apply'
   return refuse(
-    `${app} was removed, but these volumes still have newer data than their backups: ${someOf(intact)}. ` +
-      `To replace it, add --volume or --at. ${alternative}`
+    `${app} was removed, but these volumes still have newer data than their backups: ${someOf(intact)}. To ` +
+      `overwrite that data, add --volume or --at. ${alternative}`
   )
 }
 
@@ -32,7 +32,7 @@ export function incompleteSet({ restore, now }: ChangeWith<'restore'>): Conseque
   const isRecoverable = volumes.sourcesOf(needed, now).some(hasOtherSource)
   const advice = isRecoverable ? recoveryAdvice(volumes.sourcesOf(volumes.names, now)) : undefined
   if (advice !== undefined) return refuse(`${found}. ${advice.remedy}`)
-  return refuse(`${found}; to go on without its data, add --empty ${needed.join()}`)
+  return refuse(`${found}; to continue without its data, add --empty ${needed.join()}`)
 }
 
 /** Somebody who has lost one volume may not expect the others to go back in time with it. */
@@ -79,7 +79,7 @@ export function untouchedParts({ restore: { services, restarted, left, lost } }:
     .filter(({ name }) => !restarted.includes(name))
     .filter(({ spec }) => spec.dependsOn.some(one => one.restart && restarted.includes(one.service)))
   return note([
-    ...listed('these volumes keep their present data', left),
+    ...listed('these volumes keep their current data', left),
     ...listed('these volumes are lost and not restored, so their services stay down unless you add --empty', lost),
     ...listed(
       'these may keep an old address, so restart them afterwards',

@@ -46,7 +46,7 @@ export function untestedVersions({ release: { draft, stops } }: ChangeWith<'rele
   const stopped = stops.isFirst ? [] : changed.filter(name => stops.stopped.includes(name))
   return warn('warning', [
     ...untestedWarnings(draft),
-    ...listed('these stay stopped, so the release passes without a test of their new version', stopped)
+    ...listed('these stay stopped, so the release passes without testing their new version', stopped)
   ])
 }
 

@@ -147,8 +147,8 @@ export function variableLimits({ app, variables, inventory, caller }: ChangeWith
   const isOneMore = !inventory.applications.has(app) && !undeployed.includes(app)
   if (isOneMore && undeployed.length >= UNDEPLOYED_MAX[caller.scope === undefined ? 'others' : 'scoped']) {
     return refuse(
-      `${undeployed.length} names have variables but no application: apply ${app} first, or unset those ` +
-        `of another, which an operator finds with hivemind resource list ${VARIABLE_SET.name}`
+      `${undeployed.length} names have variables but no application: apply ${app} first, or unset the variables of ` +
+        `another name; an operator can list them with hivemind resource list ${VARIABLE_SET.name}`
     )
   }
   return refuse(budgetRefusals([], [variables], inventory, caller))

@@ -17,7 +17,7 @@ const ONE_OFFS_MAX = 16
 export function removalUnderway({ app, application, snapshot }: Change): Consequence[] {
   if (application?.app.removing !== true) return []
   return refuse([
-    `${app} is being removed: wait until it has left hivemind app list`,
+    `${app} is being removed: wait until it disappears from hivemind app list`,
     ...removalObstacles(app, snapshot)
   ])
 }
@@ -34,8 +34,8 @@ export function restoreUnderway({ app, snapshot }: Change): Consequence[] {
       .restoresOf(app)
       .map(({ promotion }) =>
         promotion !== undefined
-          ? `a standby of ${app} is being promoted: wait for that`
-          : `${app} is being restored: wait for that, or run hivemind app restore ${app} --cancel`
+          ? `a standby of ${app} is being promoted: wait for it to finish`
+          : `${app} is being restored: wait for it to finish, or run hivemind app restore ${app} --cancel`
       )
   )
 }
@@ -58,7 +58,7 @@ export function stopDuringRollout(change: Change): Consequence[] {
   const { rollout, serving } = application.app
   const takes = application.releases.get(serving)?.takes
   if (rollout?.phase !== 'finishing' || takes === undefined) return []
-  return refuse(`${app} still takes routes from ${takes.from}: wait, or apply a file without them`)
+  return refuse(`${app} is still taking over routes from ${takes.from}: wait, or apply a file without them`)
 }
 
 function rolloutMessage({ row, app: { wanted, serving } }: Application): string {
@@ -73,7 +73,8 @@ export function startAheadOfRollout({ app, after }: Change): Consequence[] {
   return refuse(
     early.map(
       ({ name, spec }) =>
-        `${name} ${spec.job ? 'is a job' : 'has a route'}, so it first starts with all others: hivemind app start ${app}`
+        `${name} ${spec.job ? 'is a job' : 'has a route'}, so its first start must be together with the other ` +
+        `services: hivemind app start ${app}`
     )
   )
 }
@@ -86,8 +87,9 @@ export function stoppedApplication({ app, origin, release }: ChangeWith<'release
     jobs
   } = release
   if (noStart && !stops.isWhole)
-    return refuse(`${app} runs, so leave out --no-start, or begin with: hivemind app stop ${app}`)
-  if (noStart && (canaryPercent ?? shadow) !== undefined) return refuse('with --no-start, there is no canary or shadow')
+    return refuse(`${app} is running, so omit --no-start, or first run: hivemind app stop ${app}`)
+  if (noStart && (canaryPercent ?? shadow) !== undefined)
+    return refuse('--no-start cannot be combined with a canary or shadow')
   if (noStart || !stops.isWhole || origin !== 'apply') return []
   if (jobs.size > 0 && !stops.isFirst) return [] // `jobsWithStoppedServices` has the better advice.
   return refuse(`${app} is stopped: run hivemind app start ${app} first, or add --no-start`)
@@ -143,5 +145,5 @@ export function otherRuns({ app, run: { record }, snapshot }: ChangeWith<'run'>)
     )
   }
   if (open.filter(one => !isJobRun(one)).length < ONE_OFFS_MAX) return []
-  return refuse(`${app} runs ${ONE_OFFS_MAX} commands, and no more are possible: hivemind app runs ${app}`)
+  return refuse(`${app} already runs ${ONE_OFFS_MAX} commands, the maximum: hivemind app runs ${app}`)
 }

@@ -11,8 +11,7 @@ interface FinishedCopy extends Copied, Readonly<Record<'app' | 'replica' | 'sour
 }
 
 const LEFT_BEHIND =
-  'this has overwritten files, but others that the source lacks are still there, and a database ' +
-  'may read them as its own'
+  'files were overwritten, but files that are not in the source remain, and a database may mistake them for its own'
 const UNNEST = 'To fill the destination itself, delete that folder, and end the source with "/."'
 const REMEDIES = {
   in: 'To delete them, stop the service, and copy FOLDER/. with --archive --delete',
@@ -30,8 +29,8 @@ export function showCopied({ output, progress }: Context, item: FinishedCopy): E
   const { files, bytes, direction, replica, source, leftOut, leftOutCount, deleted, nestedAt } = item
   const warnings = [
     ...(nestedAt === undefined ? [] : [printable(`the destination exists, so the copy is in ${nestedAt}. ${UNNEST}`)]),
-    ...listed('the copy lacks what is named in parentheses', item.dropped),
-    ...listed('these links point outside the copy, so whatever you write to them goes there', item.outwardLinks),
+    ...listed('the items in parentheses were not copied', item.dropped),
+    ...listed('these links point outside the copy, so writing to them changes files outside it', item.outwardLinks),
     ...listed(`${LEFT_BEHIND}. ${REMEDIES[direction]}`, item.leftBehind)
   ]
   for (const warning of warnings) progress.print(`warning: ${warning}`)

@@ -39,10 +39,10 @@ export function expectOneTarget(
   const commandFor = (folder: string): string =>
     shellLine(hivemind`app cp ${app} ${content} ${`${service}:${folder}`} --archive --delete`)
   const namesake = posix.basename(destination) === name ? destination : posix.join(destination, name)
-  const whole = `  To make all of ${destination} equal to it: ${commandFor(destination)}`
+  const whole = `  To make all of ${destination} match the source: ${commandFor(destination)}`
   throw usageError(
     '--delete needs a source that ends with "/.", so that a repeated copy goes to the same folder',
-    `To make ${namesake} equal to the source: ${commandFor(namesake)}${namesake === destination ? '' : whole}`
+    `To make ${namesake} match the source: ${commandFor(namesake)}${namesake === destination ? '' : whole}`
   )
 }
 
@@ -73,7 +73,10 @@ export function sourceWarnings(files: Iterable<LocalFile>, { beganMs, endedMs, c
     if (callerUid !== undefined && uid !== callerUid) owners.add(String(uid))
   }
   return [
-    ...listed('the copy may be inconsistent; stop the program that still writes to these, and copy again', changed),
+    ...listed(
+      'the copy may be inconsistent; stop the program that is still writing to these files, and copy again',
+      changed
+    ),
     ...listed('the copy belongs to the user of the container; add --archive to keep these owners', [...owners])
   ]
 }

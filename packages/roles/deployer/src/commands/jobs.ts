@@ -92,21 +92,23 @@ export const jobCommands: Readonly<Record<string, CommandInput>> = {
   },
   'app runs': {
     about: 'List the last runs of scheduled jobs and of "app run", with their exit codes.',
-    details: 'The output of run 7 of the service report: hivemind app logs shop --replica shop.report.run-7',
+    details: 'To see the output of run 7 of the report service: hivemind app logs shop --replica shop.report.run-7',
     arguments: ['name', 'service'],
     columns: ['service', 'run', 'state', 'exitCode', 'at', 'seconds', 'by', 'command', 'note'],
     examples: ['hivemind app runs shop', 'hivemind app runs shop report -w']
   },
   'app trigger': {
     about: 'Start a scheduled job now.',
-    details: 'It does not wait for the end, which "app runs" shows. It is refused while the job runs.',
+    details:
+      'The command does not wait for the run to finish; see "app runs" for the result. It fails ' +
+      'if the job is already running.',
     arguments: ['name', 'service'],
     columns: ['service', 'run', 'state', 'replica'],
     examples: ['hivemind app trigger shop report']
   },
   'app cancel': {
     about: 'Cancel a run of a scheduled job or of "app run".',
-    details: 'Its program gets the stop signal of its service, and is killed after the grace period.',
+    details: "The program receives the service's stop signal, and is killed after the grace period.",
     arguments: ['name', 'service', 'run'],
     columns: ['service', 'run', 'state', 'note'],
     examples: ['hivemind app cancel shop report 7']

@@ -44,7 +44,7 @@ function replicasOf(app: string, names: readonly string[], view: RoleState): Pla
 const execInput = appInput.extend({
   service: applicationName.describe('Name of the service.'),
   ...execOptions,
-  replica: z.string().max(128).optional().describe('Name of the replica; by default the first one that serves.')
+  replica: z.string().max(128).optional().describe('Name of the replica; defaults to the first serving replica.')
 })
 
 const locateInput = execInput.pick({ name: true, service: true, replica: true })
@@ -125,7 +125,7 @@ export const logsAsk: Ask<unknown, RoleState> = defineAsk(logsInput, locateLogs,
 export const programCommands: Readonly<Record<string, CommandInput>> = {
   'app exec': {
     about: 'Run a program in a replica of a service, and exit with its code.',
-    details: 'It gets stdin, and a TTY if stdin and stdout are terminals. It is stopped when you disconnect.',
+    details: 'The program gets stdin, and a TTY if stdin and stdout are terminals. It is stopped when you disconnect.',
     arguments: ['name', 'service', 'command'],
     options: { command: { split: false }, user: { short: 'u' } },
     examples: ['hivemind app exec shop web -- sh', 'hivemind app exec shop db -- pg_dump -U postgres shop > shop.sql'],

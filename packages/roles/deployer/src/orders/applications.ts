@@ -54,7 +54,7 @@ export async function apply(request: z.output<typeof applyRequest>, context: Ord
     ...terms
   } = request
   if (terms.version === undefined && !context.dryRun)
-    throw new Error('version: expected that of the plan, which a dry run of this request gives')
+    throw new Error("version: expected the plan's version, as returned by a dry run of this request")
   const inventory = inventoryOf(context.view)
   const application = inventory.applications.get(app)
   const { volumeAliases = {}, variables } = terms.safeguards ?? {}
@@ -110,7 +110,9 @@ export async function rollBack(
   const state = releaseState(application.app, release.number)
   const hasNotServed = ['failed', 'replaced', 'shadow', 'shadowed'].includes(state)
   if (hasNotServed && services.some(({ spec }) => spec.job && !spec.schedule))
-    throw new Error(`release ${release.number} has never served, and a rollback runs no jobs: apply its file again`)
+    throw new Error(
+      `release ${release.number} has never served, and a rollback does not run jobs: apply its file again`
+    )
   const request: ReleaseRequest = { ...repeating(release, services, application), origin: 'rollback', at: now }
   return await orderRelease(await withTemplates(request, release, context), context)
 }
@@ -170,7 +172,7 @@ async function withTemplates(
 
 function expectRunning({ name, spec }: Pick<ServiceVersion, 'name' | 'spec'>, { row, app }: Application): void {
   if (spec.schedule) throw new Error(`${name} is a scheduled job: hivemind app trigger starts it, app stop pauses it`)
-  if (spec.job) throw new Error(`${name} is a job: it runs once, when apply changes it or what waits for it`)
+  if (spec.job) throw new Error(`${name} is a job: it runs once, when apply changes it or a service that depends on it`)
   if (isStopped(app, name)) throw new Error(stoppedMessage(row.name, name))
 }
 
@@ -187,7 +189,7 @@ export async function readServices(
     const part = service?.name === name ? parts.get(service.secret) : undefined
     if (service !== undefined && part !== undefined)
       return { name, replicas, spec: service.spec, images: service.images, private: part }
-    throw new Error(`service ${name} of release ${release.number} cannot be read, or its secret: apply the file again`)
+    throw new Error(`cannot read service ${name} of release ${release.number}, or its secret: apply the file again`)
   })
 }
 
@@ -229,7 +231,7 @@ export async function promote({ name }: { readonly name: string }, context: Orde
   if (hasFailed(app)) throw new Error(`release ${app.wanted} has failed: hivemind app history ${name}`)
   if (currentRelease(app) !== app.wanted)
     throw new Error(
-      `release ${app.wanted} is a shadow, and no canary; to roll it out, run hivemind apply without --shadow`
+      `release ${app.wanted} is a shadow, not a canary; to roll it out, run hivemind apply without --shadow`
     )
   const hasCanary = isUnderway(app) && app.canaryPercent !== undefined
   const revise = ({ canaryPercent: _ended, ...others }: App): App => withNextVersion(others)

@@ -25,12 +25,12 @@ export function previewAfter(
   if (lifetime === undefined) return undefined
   if (application !== undefined && present === undefined) {
     throw new Error(
-      `${application.row.name} exists and is no preview, and --expires works only when an application ` +
-        'is created: choose another name with -p'
+      `${application.row.name} exists and is not a preview; --expires works only for a new ` +
+        'application: choose another name with -p'
     )
   }
   if (!supportsRuntimeOptions(view))
-    throw new Error('--expires needs the role hypervisor; after an upgrade, run: hivemind upgrade finish')
+    throw new Error('--expires needs the hypervisor role; after an upgrade, run: hivemind upgrade finish')
   return { seconds: lifetime, expiresAt: now + 1_000 * lifetime }
 }
 

@@ -70,7 +70,7 @@ export async function restore(request: Request, context: OrderContext, now: numb
 
 function checkCopyOptions({ as, replace, temporary, undo, cancel }: Request): void {
   if (replace && (as === undefined || temporary))
-    throw new Error('--replace needs --as with the name of a copy that stays. Nothing was changed')
+    throw new Error('--replace needs --as with the name of a permanent copy. Nothing was changed')
   if (as === undefined || undo === cancel) return
   // Somebody who only left out --as would change the source.
   const option = undo ? '--undo' : '--cancel'
@@ -190,8 +190,8 @@ async function restoreCopy(app: string, order: Order): Promise<RestorePlan> {
   const release = application?.releases.get(application.app.serving)
   if (application === undefined || release === undefined) {
     throw new Error(
-      `${request.name} has no release that serves, and a copy needs one. To see what its own volumes ` +
-        `would get: hivemind app restore ${request.name} --dry-run`
+      `${request.name} has no serving release, which a copy needs. To preview a restore of its own volumes: hivemind ` +
+        `app restore ${request.name} --dry-run`
     )
   }
   if (isCopyOf(application, inventory.applications.get(app)))

@@ -61,8 +61,8 @@ function oneOffOf(request: RunRequest, version: ServiceVersion, services: readon
   const shared = spec.volumes.filter(volume => !volume.readOnly && written.some(one => one.name === volume.name))
   if (!hasProgram && !spec.job && shared[0] !== undefined) {
     throw new Error(
-      `${service} writes the volume ${shared[0].name}, so its own command must not run twice. Name ` +
-        `another one: hivemind app run ${name} ${service} -- COMMAND`
+      `${service} writes to the volume ${shared[0].name}, so its default command must not run twice. Give another ` +
+        `command: hivemind app run ${name} ${service} -- COMMAND`
     )
   }
   const program = {
@@ -155,8 +155,8 @@ function refuseNesting({ path, arrivesAs = '.', isFolder }: CopyOrder, { name, s
   if (!isFolder || arrivesAs === '.' || !spec.volumes.some(one => one.path === folder)) return
   const nested = posix.join(folder, arrivesAs)
   throw new Error(
-    `this would put the files into ${nested}. To fill the volume at ${folder}, end the source with ` +
-      `"/."; to get that subfolder, also name it: ${name}:${nested}`
+    `this would put the files into ${nested}. To fill the volume at ${folder}, end the source with "/."; to create ` +
+      `that subfolder, include it in the destination: ${name}:${nested}`
   )
 }
 
@@ -173,7 +173,7 @@ function volumesForCopy(path: string, { name, spec }: ServiceVersion): string[] 
   const advice = spec.files.some(one => one.path === mount)
     ? `${mount} is a copy from the project; mount a named volume there, and apply the file again`
     : `${name} writes to ${someOf(written.map(one => one.path)) || 'none'}`
-  throw new Error(`${path} is in no writable volume, and a stopped service keeps nothing else: ${advice}`)
+  throw new Error(`${path} is not in a writable volume, and a stopped service keeps files only in volumes: ${advice}`)
 }
 
 /** An operator may trigger a job: it runs only what the file says, so it reveals no secrets. */

@@ -44,7 +44,7 @@ async function editVariables(edit: Edit, context: OrderContext, now: number): Pr
   const { app, application, before } = base
   const isRollingOut = application !== undefined && isUnderway(application.app) && application.app.removing !== true
   if (isRollingOut && !before.awaitsFirstStart)
-    throw new Error(`${app} has a rollout underway: wait for its end, which hivemind app show ${app} tells`)
+    throw new Error(`${app} has a rollout underway: wait for it to finish (see hivemind app show ${app})`)
   const result = await applyEdit(edit, base, context)
   const names = [...edit.assigned.keys(), ...edit.removed].sort()
 
@@ -132,7 +132,7 @@ function applyNote(app: string, application: Application | undefined): string {
     return `${app} would start with its old values; before app start, run hivemind apply --no-start again`
   return application.app.serving === 0
     ? `no release of ${app} serves; its next apply gets the stored variables`
-    : `release ${application.app.serving} does not record where its variables go, so one hivemind apply is needed`
+    : `release ${application.app.serving} does not record where its variables are used, so run hivemind apply once`
 }
 
 /** The set comes before its secret, because a role cannot list secrets, and the pruner would not find an orphan. */

@@ -88,8 +88,8 @@ export function adoptionRefusals(
       ...[...parts, ...cloned].flatMap(part =>
         strangersIn(part, snapshot).map(
           guest =>
-            `${app} is admin-only, and the guest ${guest.name} would share ${labelOf(part)}. Remove that guest, or check ` +
-            `it and close it to operators: ${shellLine(admitCommand(guest))}`
+            `${app} is admin-only, and the guest ${guest.name} would share ${labelOf(part)}. Remove that guest, or ` +
+            `check it and make it admin-only: ${shellLine(admitCommand(guest))}`
         )
       )
     ])

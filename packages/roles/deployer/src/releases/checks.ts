@@ -85,9 +85,9 @@ export function hiddenVolumeRefusals(present: readonly NamedSpec[], wanted: read
       return volume === undefined
         ? []
         : [
-            `service ${name}: ${path} has the volume ${volume}, and would become a ` +
-              `copy of files of the project, without that data. To keep it, mount it by name (${volume}:${path}, and ` +
-              `${volume} under "volumes:"). To use the files, first apply once without a mount there`
+            `service ${name}: the volume ${volume} at ${path} would be replaced by a copy of project files. To ` +
+              `keep its data, mount it by name (${volume}:${path}, and ${volume} under "volumes:"). To use the ` +
+              'files, first apply once without a mount there'
           ]
     })
   })
@@ -96,15 +96,15 @@ export function hiddenVolumeRefusals(present: readonly NamedSpec[], wanted: read
 export function scaleRefusals(services: ReadonlyArray<{ readonly replicas: number }>, scale: App['scale']): string[] {
   const sum = services.reduce((sum, { replicas }) => sum + replicas, 0)
   return [
-    ...(sum > REPLICAS_MAX ? [`it would have ${sum} replicas, and at most ${REPLICAS_MAX} are possible`] : []),
+    ...(sum > REPLICAS_MAX ? [`it would have ${sum} replicas, but the limit is ${REPLICAS_MAX}`] : []),
     ...(bytesOf(scale) > SCALE_BYTES_MAX
-      ? ['too many services are scaled by hand: put their numbers into the file']
+      ? ['too many services are scaled manually: put their replica counts in the file']
       : [])
   ]
 }
 
 export const exposureRefusals = ({ length }: readonly Exposure[]): string[] =>
-  length > EXPOSURES_MAX ? [`it has ${length} routes and ports, and at most ${EXPOSURES_MAX} are possible`] : []
+  length > EXPOSURES_MAX ? [`it has ${length} routes and ports, but the limit is ${EXPOSURES_MAX}`] : []
 
 /** The names of its variables only make a later check more exact, so a release at its size limit omits them. */
 export function fittedRelease(release: Release): Release {
@@ -124,8 +124,8 @@ export function sizeRefusals(
     ...applicationShareRefusals(release.app, inventory, caller),
     ...(bytesOf(release) > DEFINITION_BYTES_MAX
       ? [
-          `the list of its services has ${bytesOf(release)} bytes, and at most ${DEFINITION_BYTES_MAX} are possible: ` +
-            'shorten their names, or split the application'
+          `its service list takes ${bytesOf(release)} bytes, but the limit is ${DEFINITION_BYTES_MAX}: shorten the ` +
+            'service names, or split the application'
         ]
       : []),
     ...budgetRefusals(revisions, release.templates === undefined ? [] : [release.templates], inventory, caller)
@@ -166,7 +166,8 @@ export function shadowRefusals(
   } = application
   if (isUnderway(app) && releaseState(app, app.wanted) !== 'shadow')
     return [
-      `release ${app.wanted} is being rolled out: wait for that, promote it, or run hivemind app rollback ${name}`
+      `release ${app.wanted} is being rolled out: wait for it to finish, promote it, or run ` +
+        `hivemind app rollback ${name}`
     ]
   const routes = routesToShadow(
     view,
@@ -174,13 +175,13 @@ export function shadowRefusals(
     services.map(one => ({ ...one, replicas: one.change.replicas }))
   )
   if (routes.length === 0)
-    return ['a shadow gets the requests of HTTP routes, and this release has none in common with the one that serves']
+    return ['a shadow mirrors HTTP routes, but this release shares none with the serving release']
   return [
     ...chosen
       .filter(route => !routes.includes(route))
-      .map(route => `no shadow is possible for the route ${route}; it is for: ${someOf(routes)}`),
+      .map(route => `the route ${route} cannot be shadowed; these can: ${someOf(routes)}`),
     ...(routes.length > SHADOWED_ROUTES_MAX
-      ? [`it has ${routes.length} routes, and a shadow can have ${SHADOWED_ROUTES_MAX}`]
+      ? [`it has ${routes.length} routes, but a shadow supports at most ${SHADOWED_ROUTES_MAX}`]
       : []),
     ...shadowShareRefusals(name, routes, view, caller)
   ]

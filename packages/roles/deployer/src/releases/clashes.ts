@@ -61,7 +61,7 @@ function foreignOf(service: NamedSpec, app: string, snapshot: Snapshot, moved: r
 const missingVolumes = ({ spec }: NamedSpec, app: string, snapshot: Snapshot): readonly string[] =>
   spec.volumes
     .filter(volume => volume.external && snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume)) === undefined)
-    .map(({ name }) => `there is no volume ${name}, which is external; add it first: hivemind volume define ${name}`)
+    .map(({ name }) => `the external volume ${name} does not exist; add it first: hivemind volume define ${name}`)
 
 function describeOwner(row: ResourceRow, app: string): string {
   const { kind, name, tags } = row
@@ -84,8 +84,10 @@ function routeProblem(ingress: Ingress, app: string, snapshot: Snapshot): string
 function sizeProblem(service: NamedSpec, app: string): string | null {
   const { replicas, networks } = service.spec
   if (ingressesOf(app, service).length === 0) return null
-  if (networks.length === 0) return 'it has routes or ports, and no network'
-  return replicas > ROUTED_REPLICAS_MAX ? `with routes or ports it can have ${ROUTED_REPLICAS_MAX} replicas` : null
+  if (networks.length === 0) return 'it has routes or ports but no network'
+  return replicas > ROUTED_REPLICAS_MAX
+    ? `with routes or ports it can have at most ${ROUTED_REPLICAS_MAX} replicas`
+    : null
 }
 
 function poolProblem(service: NamedSpec, app: string, snapshot: Snapshot): string | null {
@@ -96,7 +98,7 @@ function poolProblem(service: NamedSpec, app: string, snapshot: Snapshot): strin
   if (row === undefined) return `there is no pool ${pool}; add it first: hivemind pool add ${pool}`
   if (job || volumes.length > 0) return 'a job, or a service with volumes, cannot have a pool'
   if (ingress === undefined || ingress.test === '')
-    return 'with a pool, its first route needs a test: the pool compares response times with that'
+    return 'with a pool, its first route needs a test: the pool uses it as the baseline for response times'
   const {
     tags: { [TAGS.app]: owner },
     definition: { service: followed = '', minimum = 0 }

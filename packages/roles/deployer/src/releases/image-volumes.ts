@@ -77,8 +77,8 @@ export const imageVolumeRefusals = ({ services }: Draft): string[] =>
     return replicas <= 1
       ? []
       : [
-          `service ${name}: several replicas would all write to the volume ${volume.name}, which ` +
-            `it has for the VOLUME of its image. To do without that data, list ${volume.path} under "tmpfs"`
+          `service ${name}: several replicas would all write to the volume ${volume.name}, created for its image's ` +
+            `VOLUME. If that data is not needed, list ${volume.path} under "tmpfs"`
         ]
   })
 

@@ -28,9 +28,9 @@ import type { Draft, DraftedService } from './draft.ts'
 import { unmountedPaths } from './image-volumes.ts'
 
 const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolean>> = {
-  'these images are compared only when apply has built or pulled them': ({ spec }) =>
+  'these images are compared only after apply builds or pulls them': ({ spec }) =>
     spec.image === UNKNOWN_IMAGE || spec.filesImage === UNKNOWN_IMAGE,
-  'these are global, so their number of replicas is for each node': ({ spec }) => spec.runtime?.global === true
+  'these are global, so their replica count is per node': ({ spec }) => spec.runtime?.global === true
 }
 
 /** Only somebody who applies a file or rolls back expects other numbers of replicas. */
@@ -38,7 +38,7 @@ const keptScaleNotes = (services: readonly DraftedService[], origin: Release['or
   origin !== 'apply' && origin !== 'rollback'
     ? []
     : listed(
-        'these keep the replicas of "app scale" until the file has another number',
+        'these keep the replica count from "app scale" until the count in the file changes',
         services.filter(({ change, replicas }) => change.replicas !== replicas).map(({ name }) => name)
       )
 
@@ -47,8 +47,8 @@ function stopNotes(services: readonly DraftedService[], serving: readonly Servic
   const pauses = ({ spec }: NamedSpec): boolean => spec.routes.length > 0 && stopsForVolumes(spec, spec)
   const known = new Set(serving.filter(pauses).map(({ name }) => name))
   const text =
-    'these pause for each update; a volume with files such as uploads may say "concurrent: true", but ' +
-    'never one with a database, even SQLite'
+    'these pause for each update; you can set "concurrent: true" on a volume of plain files such as uploads, but ' +
+    'never on a database, even SQLite'
   return listed(
     text,
     services.filter(one => pauses(one) && !known.has(one.name)).map(({ name }) => name)
@@ -60,7 +60,7 @@ const volumesOf = (services: ReadonlyArray<Pick<DraftedService, 'spec'>>): Set<s
 
 const keepsAddress = (spec: ServiceSpec): boolean => stopsForVolumes(spec, spec) || sharesNetwork(spec)
 
-const STALE_ADDRESS = 'one that looks a name up only once fails until its test or health check restarts it'
+const STALE_ADDRESS = 'a service that resolves names only once fails until its test or health check restarts it'
 
 /** Replicas have new addresses, which a program that has looked up the name once never learns. */
 function addressNotes(services: readonly DraftedService[]): string[] {
@@ -77,8 +77,8 @@ function addressNotes(services: readonly DraftedService[]): string[] {
       spec.dependsOn.some(({ service }) => moving.has(service) && service !== spec.runtime?.networkOf)
   )
   const text =
-    'these keep running while what they depend on gets new addresses; ' +
-    `${STALE_ADDRESS}, unless it has "restart: true" in depends_on`
+    `these keep running while their dependencies get new addresses; ${STALE_ADDRESS}, unless it ` +
+    'has "restart: true" in depends_on'
   return listed(
     text,
     staying.map(({ name }) => name)
@@ -103,7 +103,7 @@ export function scaleNotes(services: readonly ScaledService[], counts: ReadonlyM
 
 export const imageVolumeNotes = ({ services }: Draft, inventory: Inventory): string[] => [
   ...listed(
-    'these get a volume for a VOLUME of their image',
+    'these get a volume for a VOLUME declared by their image',
     services.flatMap(({ name, spec, change }) =>
       spec.volumes.filter(({ ofImage }) => ofImage && change.action === 'add').map(({ path }) => `${name} (${path})`)
     )
@@ -117,8 +117,7 @@ export const imageVolumeNotes = ({ services }: Draft, inventory: Inventory): str
 function earlierRevisionNotes(services: readonly DraftedService[], present: readonly ServiceVersion[]): string[] {
   const earlier = new Map(present.filter(({ spec }) => isLegacySpec(spec)).map(one => [one.name, one.number]))
   const kept = services.filter(({ name, spec, keeps = 0 }) => !isLegacySpec(spec) && earlier.get(name) === keeps)
-  const text =
-    'these keep the limits of release 0.1.2, and ignore the keys that it ignored, until they change otherwise'
+  const text = 'these keep the limits of release 0.1.2, and ignore the same keys as it did, until they are next changed'
   return listed(
     text,
     kept.map(({ name }) => name)
@@ -143,7 +142,7 @@ export function notesOf(
   const isReplacing = changed && app !== undefined && isUnderway(app) && !awaitsFirstStart(app)
   return [
     ...(isReplacing ? [`it replaces release ${app.wanted}, whose rollout has not ended`] : []),
-    ...(changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release serves yet, so this is no canary'] : []),
+    ...(changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release serves yet, so this is not a canary'] : []),
     ...Object.entries(SERVICE_NOTES).flatMap(([text, has]) =>
       listed(
         text,
@@ -159,7 +158,7 @@ export function notesOf(
       'these volumes are no longer used, and keep their data',
       [...before].filter(name => !mounted.has(name))
     ),
-    ...listed('these balancers are no hypervisors, so they answer 503', isExposed ? apart.map(one => one.name) : [])
+    ...listed('these balancers are not hypervisors, so they answer 503', isExposed ? apart.map(one => one.name) : [])
   ]
 }
 
@@ -167,11 +166,10 @@ const CLONE_NOTES: Readonly<Record<string, (spec: ServiceSpec) => boolean>> = {
   'the clone has no published ports, and gets no copies of their connections': ({ ports }) => ports.length > 0,
   'in the clone these have no privileges, capabilities or devices': ({ rights = {} }) =>
     rights.privileged === true || (rights.capAdd?.length ?? 0) + (rights.devices?.length ?? 0) > 0,
-  'in the clone these have no network, instead of that of their node': ({ runtime }) => runtime?.hostNetwork === true,
+  'in the clone these have no network instead of the host network': ({ runtime }) => runtime?.hostNetwork === true,
   'in the clone these reach no other application': ({ networks }) => networks.some(({ external }) => external),
-  'in the clone these see the paths of their node as they change, and what they write there stays their own': ({
-    rights
-  }) => (rights?.hostPaths?.length ?? 0) > 0
+  'in the clone these see live changes to host paths, but their own writes there stay private': ({ rights }) =>
+    (rights?.hostPaths?.length ?? 0) > 0
 }
 
 /** How the clone of a shadow differs from the release. */

@@ -91,11 +91,11 @@ export function backupNotes(
     return own.some(name => saved.includes(name)) && own.some(name => unsaved.includes(name))
   })
   const notes = {
-    'these volumes have no backup, which "x-hivemind: { backup: daily }" would give them': unsaved.join(', '),
+    'these volumes have no backup; add "x-hivemind: { backup: daily }" to enable it': unsaved.join(', '),
     'these volumes get a new backup schedule': someOf(changed.map(name => `${name} (${backups[name]})`)),
     'these volumes are converted for snapshots, and their services stay stopped while the data is copied':
       someOf(converted),
-    'only some volumes of these services are backed up, which may be too few to start from': someOf(
+    'only some volumes of these services are backed up, which may not be enough to start them after a restore': someOf(
       halved.map(({ name }) => name)
     )
   }
@@ -107,7 +107,7 @@ export function endedBackupWarnings(services: readonly NamedSpec[], schedules: S
   const ended = [...new Set(ownMountsOf(services).map(({ name }) => name))].filter(
     name => ownValue(before.backups, name) !== undefined && ownValue(schedules.backups, name) === undefined
   )
-  return listed('the backups of these volumes end, because the file no longer gives them a schedule', ended)
+  return listed('backups of these volumes stop, because the file no longer gives them a schedule', ended)
 }
 
 type Standbys = Schedules['standbys']
@@ -176,7 +176,7 @@ export function standbyNotes(
       changed.map(name => `${name} (every ${standbys[name]}s)`)
     ),
     ...listed(
-      'these volumes need one because they run together with such a volume',
+      'these volumes need a standby because they are used together with a volume that has one',
       changed.filter(name => ownValue(asked, name) === undefined)
     ),
     ...listed(
@@ -184,7 +184,7 @@ export function standbyNotes(
       none.filter(name => ownValue(before, name) !== undefined)
     ),
     ...listed(
-      'no second node has room for these services, so they could not run with their standbys',
+      'no second node has room for these services, so they could not fail over to their standbys',
       crowded.flat().map(({ name }) => name)
     )
   ]

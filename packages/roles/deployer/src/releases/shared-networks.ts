@@ -40,7 +40,7 @@ const includes = (memberships: readonly Membership[], { name, resource }: Member
   memberships.some(one => one.name === name && one.resource === resource)
 
 const outsiderRefusal = ({ name }: Pick<Membership, 'name'>): string =>
-  `an application outside those of this token is in the network ${name}`
+  `an application that this token does not cover is in the network ${name}`
 
 /** What an order for one application has to know about the networks of the others. */
 export class SharedNetworks {
@@ -148,7 +148,7 @@ export class SharedNetworks {
       .filter(([app]) => this.#covers(app))
       .map(
         ([app, tokens]) =>
-          `closes ${app} to the deployer tokens that do not cover every application in its networks` +
+          `blocks access to ${app} for deployer tokens that do not cover every application in its networks` +
           (this.#scope === undefined ? `: ${someOf(tokens.map(({ name }) => name))}` : '')
       )
   }
@@ -159,8 +159,8 @@ export class SharedNetworks {
     if (owners.length > 1) return [`several networks have the name ${name}; rename all but one: ${someOf(owners)}`]
     return [
       `the network ${name} is external, and no other application${this.#scope ? ' of this token' : ''} has it. ` +
-        `First apply one that is no preview and gives a network "name: ${name}". Instead of the network of a proxy, ` +
-        'give a service a route under x-hivemind'
+        `First apply a non-preview application that defines a network with "name: ${name}". Instead of joining a ` +
+        "proxy's network, give a service a route under x-hivemind"
     ]
   }
 

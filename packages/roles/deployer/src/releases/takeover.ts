@@ -117,13 +117,13 @@ export class Takeover {
     if (owner === undefined || from === app) return [`--take-from: there is no other application ${from}`]
     if (this.#taken.length === 0) return []
     if (!supportsRouteAccess(this.#snapshot.view))
-      return ['release 0.1.4 knows no --take-from; upgrade all nodes, and run: hivemind upgrade finish']
+      return ['release 0.1.4 does not support --take-from; upgrade all nodes, and run: hivemind upgrade finish']
     if ((canaryPercent ?? shadow ?? preview) !== undefined)
-      return ['routes move at once and for good, so a canary, a shadow or a preview cannot take any']
+      return ['routes move immediately and permanently, so a canary, a shadow or a preview cannot take them over']
     if (isUnderway(owner) || owner.rollout?.phase === 'finishing')
-      return [`${from} has a rollout underway, so wait for that: hivemind app show ${from}`]
+      return [`${from} has a rollout underway, so wait for it to finish: hivemind app show ${from}`]
     if (this.#taken.length + (owner.ceded ?? []).length > CEDED_MAX)
-      return [`at most ${CEDED_MAX} routes can leave ${from} before its file is applied without them`]
+      return [`at most ${CEDED_MAX} routes can be taken from ${from} before its file is applied without them`]
     const routes = new Set(this.routes)
     const taker = this.#snapshot.applications.get(app)?.app
     return services.flatMap(one =>
@@ -145,11 +145,11 @@ export class Takeover {
     const { auth, directives } = accessIn(row.definition)
     if (auth.startsWith(usersPrefix(from)) && !ingress.auth)
       return (
-        `its users come from the file of ${from}, and would end with that application; name them with "auth" ` +
+        `its users come from the file of ${from}, and would be deleted with that application; set them with "auth" ` +
         'in this file too, or with hivemind route change --auth'
       )
     if (directives.some(isAddressRule) && (!ingress.isPublic || ingress.settings?.allow !== undefined))
-      return 'it has directives about addresses, which do not go with "allow" or "public: false"'
+      return 'it has address directives, which conflict with "allow" or "public: false"'
     return settingsClash(ingress, takenOver(row, ingress))
   }
 
@@ -172,11 +172,11 @@ export class Takeover {
   get notes(): string[] {
     const { takeFrom: from } = this.#request
     if (from === undefined) return []
-    if (this.#taken.length === 0) return [`the file names no route that ${from} has, so none moves`]
+    if (this.#taken.length === 0) return [`the file shares no route with ${from}, so no routes move`]
     const taken = this.#taken.map(({ match }) => matchText(match))
     const staying = this.#offered.map(({ definition }) => matchText(routeEntryOf(definition)))
     return [
-      ...listed(`these move here from ${from}, with their access rules and what "route change" has set`, taken),
+      ...listed(`these move here from ${from}, with their access rules and their "route change" settings`, taken),
       ...listed(
         `these stay with ${from}`,
         staying.filter(text => !taken.includes(text))

@@ -147,13 +147,13 @@ export class VolumeIdentity {
     const described = (key: string): string => `${key} (${volumeName(this.#app, this.#volumeOf(key, aliases))})`
     const added = ownMountsOf(wanted).filter(({ name }) => !this.#exists(name))
     return [
-      ...listed('these keys keep the volume that their "name" says', kept.map(described)),
+      ...listed('these keys keep the volume given in their "name"', kept.map(described)),
       ...listed(
-        '"name" is not used for these keys, which have a volume already or name none that exists',
+        '"name" is ignored for these keys, which already have a volume or refer to one that does not exist',
         ignored.map(described)
       ),
       ...listed(
-        '--empty does nothing for these, which are no new volumes',
+        '--empty has no effect on these, which are not new volumes',
         empty.filter(one => !added.some(({ name }) => this.#means(one, name)))
       )
     ]

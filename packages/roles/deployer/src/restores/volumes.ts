@@ -167,7 +167,7 @@ export class AppVolumes {
       wanted.includes(name) ? backups.find(one => partIn(one, volumeName(source, name))) : undefined
     const absent = named.find(name => wanted.includes(name) && backupOf(name) === undefined)
     if (absent !== undefined)
-      throw notFound(`the backup ${backup?.name} lacks the volume ${absent}; restore that by itself`)
+      throw notFound(`the backup ${backup?.name} lacks the volume ${absent}; restore that volume separately`)
     const isNew = newCopyIn(request) !== undefined
     const chosen = among.filter(name => isNew || backupOf(name) !== undefined || emptied.includes(name))
     return { backup, volumes: chosen.map(name => this.#newVolume(name, backupOf(name), request)) }

@@ -55,7 +55,7 @@ export function unmountedBackupAdvice(app: string, record: string, snapshot: Sna
   if (mountsIn(application.app.serving).length > 0) return undefined
   const last = application.app.past.find(({ release, outcome }) => outcome === 'served' && mountsIn(release).length > 0)
   const remount =
-    last === undefined ? 'apply a file that names them' : `run: hivemind app rollback ${app} ${last.release}`
+    last === undefined ? 'apply a file that mounts them' : `run: hivemind app rollback ${app} ${last.release}`
   const found = `has only volumes that ${app} no longer mounts (${someOf(saved)})`
   const removed = saved.filter(name => snapshot.find(GUEST_KINDS.guest, volumeResourceName(name)) === undefined)
   if (removed.length === 0) return `${found}. They still exist; to let ${app} itself use them again, ${remount}`

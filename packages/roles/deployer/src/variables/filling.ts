@@ -64,8 +64,8 @@ export class Filler {
     this.#filled[unit] += amount
     if (this.#filled[unit] <= RELEASE_MAX[unit]) return
     throw new Error(
-      `its services would get more than ${RELEASE_MAX[unit]} ${unit} of stored variables together: ` +
-        'name the variables that a service needs under "environment", instead of giving it all with "env_file"'
+      `its services would get more than ${RELEASE_MAX[unit]} ${unit} of stored variables in total: list the ` +
+        'variables that a service needs under "environment", instead of passing all of them with "env_file"'
     )
   }
 

@@ -139,7 +139,7 @@ export class ReleaseVariables {
         [...this.#stored].filter(name => !variables.values.has(name))
       ),
       ...listed(
-        `${app} needs an admin, who must set the variables that others have stored again ${again}`,
+        `${app} is admin-only, so an admin must set the variables stored by others again ${again}`,
         foreign.filter(name => used.has(name))
       ),
       ...listed(
@@ -166,7 +166,7 @@ export class ReleaseVariables {
         : []
     return [
       ...listed(
-        'these variables are stored, and win over the shell and .env',
+        'these variables are stored, and override the shell and .env',
         this.#request.origin === 'env' ? [] : [...this.#filler.used].sort()
       ),
       ...listed('these variables are not stored, and come from your shell or env files', [...new Set(given)].sort())
@@ -215,10 +215,10 @@ export class ReleaseVariables {
   #untemplatedRefusals(parts: PrivateParts): string[] {
     const { app, origin } = this.#request
     if (origin === 'apply')
-      return [`${app} has stored variables, which this command line does not know: use that of release 0.1.4 or later`]
+      return [`${app} has stored variables, which this CLI does not support: use release 0.1.4 or later`]
     const differs = (one: WantedService) => !isDeepStrictEqual(one.private, this.#servingPart(one.name, parts)?.part)
     return origin === 'rollback' && this.services.some(differs)
-      ? ['that release cannot take stored variables, so it would bring old values back: apply its file again']
+      ? ['that release does not support stored variables, so it would restore old values: apply its file again']
       : []
   }
 

@@ -149,9 +149,9 @@ for (const [app, auth, expected] of [
     const ended = usersSecretName(app, 'staff')
     model.log.create('hivemind-route-access', 'a.test', { app, auth: ended, allow: [], directives: [] })
     const passwords = writtenPasswords(model)
-    t.match((await apply(t, model, site(at('a.test')))).losses, [/^admits nobody to these routes .*: a.test\/$/])
+    t.match((await apply(t, model, site(at('a.test')))).losses, [/^blocks all access to these routes .*: a.test\/$/])
     t.strictSame([...passwords], [ended])
-    t.notMatch((await apply(t, model, site(at('a.test', { auth })))).losses.join(), /admits nobody/)
+    t.notMatch((await apply(t, model, site(at('a.test', { auth })))).losses.join(), /blocks all access/)
     t.equal(routeOf(model, 'a.test')?.['auth'], expected)
   })
 }

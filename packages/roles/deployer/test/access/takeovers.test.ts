@@ -193,7 +193,7 @@ t.test('an application cannot stop while routes move to it', async t => {
   deployer.end('succeeded')
   const app = deployer.app()
   deployer.put(APP.name, 'shop', { ...app, rollout: { ...app.rollout, phase: 'finishing' } })
-  await t.rejects(deployer.order('stop'), /still takes routes from old/)
+  await t.rejects(deployer.order('stop'), /is still taking over routes from old/)
   deployer.end('succeeded')
   t.equal((await deployer.order('stop')).changed, true)
 })

@@ -28,7 +28,7 @@ function upgraded(deployer = new Deployer()): Deployer {
 t.test('auth is refused before the upgrade is finished, and with a password in place of a hash', async t => {
   const earlier = new Deployer()
   earlier.role.apply({ capabilities: [RUNTIME_OPTIONS] })
-  await t.rejects(apply(earlier, lineOf('ann')), /knows no auth.*upgrade finish/)
+  await t.rejects(apply(earlier, lineOf('ann')), /does not support auth.*upgrade finish/)
   await t.rejects(apply(upgraded(), 'ann:hunter2'), /^(?!.*hunter2).*staff of auth: line 1: expected NAME:HASH/)
 })
 

@@ -7,7 +7,7 @@ import { addBackedUpVolume, patchApp, placeGuests, upgraded } from './states.ts'
 
 const REFRESH = { as: 'store', replace: true }
 const DRY = { ...ADMIN, dryRun: true }
-const LIVE = /store serves shop.test, which shop had, so --replace would overwrite live data/
+const LIVE = /store serves shop.test, previously served by shop, so --replace would overwrite live data/
 
 const site = (host: string): Services => ({
   web: { volumes: [{ name: 'data', path: '/data' }], routes: [{ host, port: 80 }] }

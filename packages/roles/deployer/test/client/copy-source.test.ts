@@ -25,14 +25,14 @@ t.test('--delete takes only a source whose copy goes to the same folder each tim
   for (const source of ['pg', 'pg/']) {
     t.throws(check(source, '/data/pg'), {
       code: 'HIVE_CLI_USAGE',
-      hint: `To make /data/pg equal to the source: ${command('pg/. db:/data/pg')}`
+      hint: `To make /data/pg match the source: ${command('pg/. db:/data/pg')}`
     })
   }
   t.throws(check('my pg', '/data'), {
     code: 'HIVE_CLI_USAGE',
     hint:
-      `To make /data/my pg equal to the source: ${command("'my pg/.' 'db:/data/my pg'")}  ` +
-      `To make all of /data equal to it: ${command("'my pg/.' db:/data")}`
+      `To make /data/my pg match the source: ${command("'my pg/.' 'db:/data/my pg'")}  ` +
+      `To make all of /data match the source: ${command("'my pg/.' db:/data")}`
   })
 })
 

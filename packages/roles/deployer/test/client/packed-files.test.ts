@@ -92,5 +92,5 @@ t.test('a file that is missing, or changes after its hash was taken, is refused'
   t.throws(() => pack(join(folder, 'none')), { code: 'HIVE_CLI_FILES' })
   const files = pack(folder)
   writeFileSync(join(folder, 'a'), '2')
-  t.throws(() => layerOf(files), { code: 'HIVE_CLI_FILES', message: /has changed/ })
+  t.throws(() => layerOf(files), { code: 'HIVE_CLI_FILES', message: /changed while/ })
 })

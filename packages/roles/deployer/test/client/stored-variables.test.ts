@@ -265,11 +265,11 @@ t.test('a release without templates needs one apply, and older clients are refus
   await shop.deploy(older)
   await t.rejects(shop.set({ KEY: 'new' }), /upgrade finish/)
   t.equal((await shop.finishUpgrade().ship(file, { KEY: 'old' })).changed, false)
-  t.match(await shop.set({ KEY: 'old' }), { changed: false, notes: [/one hivemind apply is needed/] })
-  await t.rejects(shop.apply(older), /which this command line does not know/)
+  t.match(await shop.set({ KEY: 'old' }), { changed: false, notes: [/run hivemind apply once/] })
+  await t.rejects(shop.apply(older), /which this CLI does not support/)
   t.strictSame(changesIn(await shop.ship(file)), ['web keep'])
   shop.pass(await shop.set({ KEY: 'new' }))
-  await t.rejects(shop.order('rollback'), /would bring old values back/)
+  await t.rejects(shop.order('rollback'), /would restore old values/)
 })
 
 t.test('a change needs the rights of apply, even if it replaces nothing', async t => {
@@ -281,7 +281,7 @@ t.test('a change needs the rights of apply, even if it replaces nothing', async 
   await shop.ship(web('ports: ["8081:81"]'))
   await t.rejects(shop.set({ UNUSED: 'b' }, token), /--grant ports/)
   const privileged = web('privileged: true\nenv_file: .env')
-  await t.rejects(shop.ship(privileged, {}, ADMIN), /others have stored .*: KEY/)
+  await t.rejects(shop.ship(privileged, {}, ADMIN), /stored by others .*: KEY/)
   await shop.set({ KEY: 'a' }, ADMIN)
   await shop.ship(privileged, {}, ADMIN)
   await t.rejects(shop.set({ KEY: 'a' }), /only an admin/)

@@ -80,7 +80,7 @@ t.test('stopping a service by which a release is judged ends its rollout', async
 t.test('a release warns that it cannot test a stopped service', async t => {
   const deployer = await deployed()
   await deployer.order('scale', { replicas: { db: 0 } })
-  t.match((await deployer.plan(NEW_DB)).warnings, [/passes without a test of their new version: db$/])
+  t.match((await deployer.plan(NEW_DB)).warnings, [/passes without testing their new version: db$/])
 })
 
 t.test('several replicas on the files of one database are refused', async t => {

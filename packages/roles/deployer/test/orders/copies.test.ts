@@ -57,7 +57,7 @@ t.test('a refresh replaces only the volumes that the backup has, and makes no re
   const before = deployer.role.resources
   const plan = await deployer.order('restore', REFRESH)
   t.same([plan.app, changesIn(plan)], ['staging', ['db change: data']])
-  t.equal(plan.notes[0], 'these volumes keep their present data: cache')
+  t.equal(plan.notes[0], 'these volumes keep their current data: cache')
   const [added, ...others] = newVolumes(deployer)
   t.same([added?.tags, others], [{ 'hivemind-app': 'staging' }, []])
   t.match(added?.definition, { restored: { subject: 'app/shop' }, replaces: { name: 'volume.staging_data' } })
@@ -140,7 +140,7 @@ t.test('a refresh names the open routes and the egress of the copy', async t => 
   const deployer = await copied(file(), file({ routes }))
   deployer.put(ROUTE.name, 'added', { host: 'added.test', path: '/', to: ['service:staging-db'] })
   t.same(await warnings(deployer), [
-    'everybody reaches the data of shop at these open routes: open.test/, added.test/',
+    'anyone can access the data of shop through these open routes: open.test/, added.test/',
     'these services have egress, so they can send mail or call APIs with the data of shop: db'
   ])
 })
@@ -148,7 +148,7 @@ t.test('a refresh names the open routes and the egress of the copy', async t => 
 const site = (host: string, more: object = {}) => ({ host, port: 80, public: true, ...more })
 const STAFF = { secretTexts: { staff: btoa(`ann:$6$salt$${'x'.repeat(86)}\n`) } }
 const OPEN_COPY = file({ routes: [site('staging.test')] })
-const OPENED = 'everybody reaches the data of shop at these open routes: staging.test/'
+const OPENED = 'anyone can access the data of shop through these open routes: staging.test/'
 
 async function reachWarnings(deployer: Deployer, services: Services): Promise<string[]> {
   const { warnings = [] } = await deployer.plan(services, ADMIN, 'staging')
@@ -193,7 +193,7 @@ t.test('after apply --empty, the advice for an earlier backup leads back to the 
   const advice = /no longer mounts \(shop_data\)\. They still exist; .* hivemind app rollback shop 1$/
   await t.rejects(beforeRelease, advice)
   await t.rejects(deployer.order('restore', { at: 'last' }), advice)
-  await t.rejects(deployer.order('restore', { at: 'last', as: 'other' }), /^(?!.*rollback).*no backup/)
+  await t.rejects(deployer.order('restore', { at: 'last', as: 'other' }), /^(?!.*rollback).*not a backup/)
   t.same((await deployer.order('rollback', { release: 1 }, DRY)).refusals, [])
   deployer.put('vm', 'volume.shop_data', null)
   await t.rejects(beforeRelease, /\(hivemind app restore shop --volume shop_data --at last\), and run/)
@@ -307,5 +307,5 @@ t.test('a plan tells the first size of a volume that is new, and has none in its
     { name: 'set', path: '/b', sizeMiB: 64 }
   ]
   const { notes } = await (await copied(file({ runtime: {} }))).plan(file({ runtime: {}, volumes }))
-  t.match(notes.join('\n'), /^these new volumes begin .* x-hivemind.size: new \(2.0 GiB\)$/m)
+  t.match(notes.join('\n'), /^these new volumes start .* x-hivemind.size on its volume: new \(2.0 GiB\)$/m)
 })

@@ -55,7 +55,7 @@ t.test('files cannot replace a volume until one release has mounted nothing at t
     { web, db: copy },
     { web, renamed: copy }
   ])
-    t.match((await deployer.plan(services)).refusals, [/\/data has the volume data, .*mount it by name/])
+    t.match((await deployer.plan(services)).refusals, [/the volume data at \/data .*mount it by name/])
   t.same((await deployer.plan(withWeb(copy))).refusals, [], 'another service')
   await deployer.deploy({ web, db: {} })
   t.same((await deployer.plan({ web, db: copy })).refusals, [])
@@ -81,7 +81,7 @@ t.test('a plan warns of balancers that cannot reach replicas', async t => {
   })
   deployer.role.apply({ members: [member('a', 'routes', 'hypervisors'), member('b', 'routes')] })
   t.same((await deployer.plan({ web: { routes: [{ host: 'shop.test', port: 80 }] } })).notes, [
-    'these balancers are no hypervisors, so they answer 503: b'
+    'these balancers are not hypervisors, so they answer 503: b'
   ])
 })
 
@@ -248,7 +248,7 @@ t.test('a rollback does not go to a release whose migration may not have run', a
   const deployer = await serving()
   await deployer.apply({ ...withWeb({ content: 'v2' }), migrate: { job: true } })
   deployer.end('rolled-back')
-  await t.rejects(deployer.order('rollback', { release: 2 }), /has never served, and a rollback runs no jobs/)
+  await t.rejects(deployer.order('rollback', { release: 2 }), /has never served, and a rollback does not run jobs/)
 })
 
 t.test('a name that somebody else has is refused in the plan, and in the order', async t => {
@@ -271,7 +271,7 @@ t.test('a removal names the volumes that stay, and other orders wait for its end
 t.test('applying the file again repairs a secret that is lost', async t => {
   const deployer = await serving()
   for (const name of deployer.role.secrets) deployer.role.setSecret(name, null)
-  await t.rejects(deployer.order('restart'), /cannot be read/)
+  await t.rejects(deployer.order('restart'), /cannot read service/)
   t.match(changesIn(await deployer.apply(SHOP)), [/^web change: .*unreadable/, /^db change/])
   t.equal(deployer.role.secrets.length, 2)
 })
@@ -288,7 +288,7 @@ t.test('an order that is too large is refused, and writes nothing', async t => {
     [many(257, () => ({})), /<=256 items/],
     [many(3, () => ({ replicas: 400 })), /1200 replicas/],
     [many(20, at => ({ ports: ports(at) })), /640 routes and ports/],
-    [many(256, () => ({}), 'x'.repeat(37)), /shorten their names/],
+    [many(256, () => ({}), 'x'.repeat(37)), /shorten the service names/],
     [many(200, at => ({ environment: { A: String(at).repeat(21_000) } })), /bytes of secrets/]
   ] as const) {
     deployer.upload(imageOf('v1'))

@@ -32,7 +32,7 @@ t.test('--expires is refused for an existing application, and before the upgrade
   const deployer = new Deployer()
   await t.rejects(deployer.apply(FILE, HOUR), /upgrade finish/)
   await deployer.finishUpgrade().deploy(FILE)
-  await t.rejects(deployer.apply(FILE, HOUR), /shop exists and is no preview/)
+  await t.rejects(deployer.apply(FILE, HOUR), /shop exists and is not a preview/)
   t.equal(deployer.app().preview, undefined)
 })
 

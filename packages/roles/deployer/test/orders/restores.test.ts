@@ -76,7 +76,7 @@ t.test('volumes that run together all get a standby, and the plan says if no sec
   t.match(first.notes.slice(1), [
     /are converted.*: data, logs$/,
     /: data \(every 60s\), logs \(every 60s\)$/,
-    /run together.*: logs$/,
+    /used together.*: logs$/,
     /no second node has room.*: db$/
   ])
   deployer.end('succeeded')
@@ -115,7 +115,7 @@ t.test('only an admin restores a removed application, or a volume that has left 
   const changed = await deployed({ db: {} })
   await t.rejects(removed.order('restore'), /there is no application/)
   record(removed, 'new', 1)
-  await t.rejects(removed.order('restore', { as: 'copy' }, ADMIN), /a copy needs one/)
+  await t.rejects(removed.order('restore', { as: 'copy' }, ADMIN), /a copy needs/)
   await t.rejects(changed.order('restore', { as: 'copy', volumes: ['data'] }, ADMIN), /has no volume "data"/)
   for (const deployer of [removed, changed]) {
     for (const more of [{}, { empty: ['data'] }])
@@ -172,7 +172,7 @@ t.test('apply warns when backups end, and a backup that lacks a volume is not sa
     { name: 'data', path: '/data' },
     { name: 'logs', path: '/logs', backup: 'daily' }
   ]
-  t.match((await deployer.apply({ db: { volumes } })).warnings?.at(-1), /^the backups of these volumes end.*: data$/)
+  t.match((await deployer.apply({ db: { volumes } })).warnings?.at(-1), /^backups of these volumes stop.*: data$/)
   deployer.end('succeeded')
   t.match(await verdict(), /^failed: has not passed: it lacks the volume logs,/)
   record(deployer, 'without data', 0, false, { volume: 'shop_logs' })

@@ -39,7 +39,7 @@ t.test('schedules, timeouts and runs wait for the end of an upgrade', async t =>
 t.test('only the volumes that a replica writes are protected from a command', async t => {
   const dump = job(undefined, { volumes: [VOLUME, { name: 'dumps', path: '/dumps' }] })
   const { run } = await start({ db: { volumes: [VOLUME] }, dump })
-  await t.rejects(run('db', { writeVolumes: true }), /its own command must not run twice/)
+  await t.rejects(run('db', { writeVolumes: true }), /its default command must not run twice/)
   const runs = [await run('db'), await run('dump'), await run('dump', {})]
   t.same(
     runs.map(({ readOnly }) => readOnly),

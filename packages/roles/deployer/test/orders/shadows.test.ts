@@ -22,10 +22,10 @@ async function serving(): Promise<Deployer> {
 }
 
 t.test('a shadow is refused without a release that serves, without a route, and during a rollout', async t => {
-  await t.rejects(new Deployer().apply(web('v1'), { shadow: {} }), /no release serves/)
+  await t.rejects(new Deployer().apply(web('v1'), { shadow: {} }), /no release is serving/)
   const deployer = await serving()
-  await t.rejects(deployer.apply({ web: { content: 'v2' } }, { shadow: {} }), /has none in common/)
-  await t.rejects(deployer.apply(web('v2'), { shadow: { routes: ['other'] } }), /it is for: shop.example.com$/)
+  await t.rejects(deployer.apply({ web: { content: 'v2' } }, { shadow: {} }), /shares none/)
+  await t.rejects(deployer.apply(web('v2'), { shadow: { routes: ['other'] } }), /these can: shop.example.com$/)
   await t.rejects(deployer.apply(web('v2'), { shadow: { ignorePaths: ['/'] } }), /a path that is not ignored/)
   await deployer.apply(web('v2'))
   await t.rejects(deployer.apply(web('v3'), { shadow: {} }), /release 2 is being rolled out/)
@@ -36,7 +36,7 @@ t.test('repeating the order of a shadow changes nothing, and any other order rep
   const deployer = await serving()
   await deployer.apply(web('v2'), { shadow: {} })
   t.match(await deployer.apply(web('v2'), { shadow: {} }), { changed: false, release: 2 })
-  await t.rejects(deployer.order('promote'), /is a shadow, and no canary/)
+  await t.rejects(deployer.order('promote'), /is a shadow, not a canary/)
   t.same(changesIn(await deployer.apply(web('v2'), { shadow: { promote: true } })), ['web change: image'])
   t.match(await deployer.show(), { state: 'shadow', serving: 1, wanted: 3, shadow: { release: 3 } })
   t.match(await deployer.order('rollback'), { changed: true, release: 4 })

@@ -47,7 +47,7 @@ t.test('for other services, a plan names the data that it deletes', async t => {
     await deployer.deploy({ cache })
     t.equal((await deployer.plan({ cache: { ...cache, runtime: {} } })).losses, undefined)
     const { losses } = await deployer.apply({ cache: { ...cache, runtime: {}, environment: { A: '1' } } })
-    t.same(losses, ['what cache has written to /data, which is in no volume'])
+    t.same(losses, ['what cache has written to /data, which is not in a volume'])
     t.same(volumesOfRevisions(deployer), [[], []])
   }
 })

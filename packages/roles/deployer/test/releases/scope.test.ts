@@ -31,7 +31,7 @@ t.test('a token lists and changes only its own applications', async t => {
 t.test('a token cannot take over the requests of other applications', async t => {
   const deployer = start()
   for (const host of ['bank.test', '*', '*.test', 'pr.test'])
-    await t.rejects(deployer.apply(routed(host), {}, CI), /is not among those of this token/, host)
+    await t.rejects(deployer.apply(routed(host), {}, CI), /is not allowed for this token/, host)
   t.same((await deployer.plan(routed('1.pr.test'), CI)).refusals, [])
   deployer.put('route', 'other', { host: '1.pr.test', path: '/' })
   await t.rejects(deployer.apply(routed('1.pr.test'), {}, CI), /1.pr.test has a route outside/)
@@ -43,17 +43,13 @@ t.test('a token cannot take over the requests of other applications', async t =>
 t.test('a token adds no wildcard route, which would get hosts beyond its own, but keeps one that serves', async t => {
   const deployer = start()
   for (const host of ['*.pr.test', '*'])
-    await t.rejects(
-      deployer.apply(routed(host), {}, token({ hosts: [host] })),
-      /also gets hosts with more labels/,
-      host
-    )
+    await t.rejects(deployer.apply(routed(host), {}, token({ hosts: [host] })), /also matches deeper subdomains/, host)
   t.strictSame(deployer.role.written, [])
   const file = (path: string, content: string) =>
     web({ container: { memoryMiB: 64, diskMiB: 64 }, content, routes: [{ host: '*.pr.test', path, port: 80 }] })
   await deployer.deploy(file('/shop', 'v1'))
   await deployer.deploy(file('/shop', 'v2'), CI)
-  await t.rejects(deployer.apply(file('/', 'v2'), {}, CI), /also gets hosts with more labels/)
+  await t.rejects(deployer.apply(file('/', 'v2'), {}, CI), /also matches deeper subdomains/)
 })
 
 t.test('only an admin adds a journald tag that imitates the system, and anybody may keep it', async t => {
@@ -158,8 +154,8 @@ t.test('what runs without a limit gets no default, and the token is refused unti
   const file = web({ volumes: [{ ...MOUNT, readOnly: true }] })
   await deployer.deploy(file)
   deployer.put('vm', 'volume.shop_data', { ...volume(2_048), grows: true }, { 'hivemind-app': 'shop' })
-  await t.rejects(deployer.apply(file, {}, CI), /none today: memory of web, volume data/)
-  await t.rejects(deployer.order('scale', { replicas: { web: 2 } }, CI), /none today: memory of web/)
+  await t.rejects(deployer.apply(file, {}, CI), /no limit yet: memory of web, volume data/)
+  await t.rejects(deployer.order('scale', { replicas: { web: 2 } }, CI), /no limit yet: memory of web/)
   await deployer.deploy(web({ container: { memoryMiB: 64 }, volumes: [{ ...MOUNT, sizeMiB: 2_048 }] }), CI)
 })
 

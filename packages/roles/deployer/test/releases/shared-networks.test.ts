@@ -71,8 +71,11 @@ t.test('a token must cover every application in a network', async t => {
   const deployer = await withOwner()
   await t.rejects(deployer.apply(visitor(), {}, token('shop')), /no other application of this token has it/)
   await deployer.deploy(visitor(), token('shop', 'data'))
-  await t.rejects(deployer.apply(owner({ content: 'v2' }), { app: 'data' }, token('data')), /outside those of this/)
-  await t.rejects(deployer.apply(visitor(), { app: 'blog' }, token('blog', 'data')), /outside those of this/)
+  await t.rejects(
+    deployer.apply(owner({ content: 'v2' }), { app: 'data' }, token('data')),
+    /that this token does not cover/
+  )
+  await t.rejects(deployer.apply(visitor(), { app: 'blog' }, token('blog', 'data')), /that this/)
 })
 
 t.test('joining a network announces the tokens that it locks out, on both sides and only once', async t => {
@@ -81,7 +84,7 @@ t.test('joining a network announces the tokens that it locks out, on both sides 
   for (const [name, apps] of Object.entries(tokens))
     deployer.put('access-token', name, { ...token(...apps).asker, expiresAt: name === 'expired' ? 0 : 2 ** 50 })
   const closes = (app: string): string =>
-    `closes ${app} to the deployer tokens that do not cover every application in its networks`
+    `blocks access to ${app} for deployer tokens that do not cover every application in its networks`
   t.same((await deployer.plan(visitor())).announcements, [`${closes('data')}: data-ci`, `${closes('shop')}: shop-ci`])
   t.same((await deployer.plan(visitor(), token('shop', 'data'))).announcements, [closes('data'), closes('shop')])
   await deployer.deploy(visitor())
@@ -109,6 +112,6 @@ t.test('a token runs a command only if it has all applications of the shared net
   const deployer = await withOwner()
   await deployer.deploy(visitor(), token('shop', 'data'))
   const run = { service: 'web', command: ['sh'] }
-  await t.rejects(deployer.order('run', run, token('shop')), /outside those of this token is in the network backend/)
+  await t.rejects(deployer.order('run', run, token('shop')), /that this token does not cover is in the network backend/)
   await t.resolves(deployer.order('run', run, token('shop', 'data')))
 })

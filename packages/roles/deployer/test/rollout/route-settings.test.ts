@@ -41,7 +41,7 @@ t.test('the plan refuses settings that clash with those of route change', async 
   const keys = [routeKey({ host: ROUTE.host, path: '/' }, sha256)]
   deployer.put('route', ROUTE.host, { streaming: true }, { [APPLICATION_TAG]: 'shop' })
   deployer.role.apply({ resources: deployer.rows('route').map(row => ({ ...row, keys })) })
-  t.match((await deployer.plan(having({ cache: '1m' }))).refusals, [/streamed cannot be kept/])
+  t.match((await deployer.plan(having({ cache: '1m' }))).refusals, [/streamed responses cannot be cached/])
   t.same((await deployer.plan(having({ cache: '1m', streaming: false }))).refusals, [])
 })
 

@@ -64,7 +64,10 @@ t.test('the plan names the services that stop first', async t => {
   const reader = { volumes: [{ name: 'other', path: '/other', readOnly: true }] }
   const linesFor = async (web: Draft): Promise<string> =>
     (await deployer.plan({ web, reader: { ...reader, ...version(2) } })).announcements?.join('\n') ?? ''
-  t.match((await deployer.plan({ web: alone(1) })).notes.join('\n'), /"concurrent: true", but never .*SQLite: web$/m)
+  t.match(
+    (await deployer.plan({ web: alone(1) })).notes.join('\n'),
+    /"concurrent: true" on a volume of plain files such as uploads, but never .*SQLite: web$/m
+  )
   await deployer.deploy({ web: alone(1), reader })
   for (const name of ['uploads', 'other'])
     deployer.put('vm', `volume.shop_${name}`, volumeDefinition(), { [APPLICATION_TAG]: 'shop' })

@@ -52,7 +52,7 @@ t.test('a release needs what its jobs depend on, and leaves other services stopp
   const next = { ...SHOP, web: { ...SHOP.web, content: 'v2' } }
   await t.rejects(deployer.apply(next), /must run migrate, so begin with: hivemind app start shop db/)
   await deployer.order('start', { services: ['db'] })
-  await t.rejects(deployer.apply(next, { noStart: true }), /shop runs/)
+  await t.rejects(deployer.apply(next, { noStart: true }), /shop is running/)
   t.match((await deployer.apply(next)).warnings?.join(), /stay stopped.*web/)
   t.strictSame(deployer.app().stopped, ['web'])
   await t.rejects(deployer.order('stop'), /release 2 is being rolled out/)
@@ -92,7 +92,7 @@ t.test('a copy needs an admin, a stopped service and a volume', async t => {
   await t.rejects(deployer.order('copy', copyTo('/data'), OPERATOR), /admin/)
   await t.rejects(deployer.order('copy', copyTo('/data', 'web'), ADMIN), /web has not stopped/)
   for (const path of ['/', '/database', '/data/../etc', '/data/tmp/x'])
-    await t.rejects(deployer.order('copy', copyTo(path), ADMIN), /is in no writable volume/, path)
+    await t.rejects(deployer.order('copy', copyTo(path), ADMIN), /is not in a writable volume/, path)
   t.strictSame(deployer.names(RUN.name), [])
 })
 

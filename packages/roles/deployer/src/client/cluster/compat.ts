@@ -72,8 +72,8 @@ function withoutRuntime({ spec: { runtime, ...spec }, ...service }: ProjectServi
   throw new HivemindError(
     errorOf(
       'HIVE_CLI_REFUSED',
-      `service ${service.name} has options that release 0.1.2 does ` +
-        `not know (${refused.join(', ')}); upgrade all nodes, and run: hivemind upgrade finish`
+      `service ${service.name} has options that release 0.1.2 does not support (${refused.join(', ')}); upgrade ` +
+        'all nodes, and run: hivemind upgrade finish'
     )
   )
 }
@@ -101,7 +101,7 @@ function refuseIfUnknown(error: unknown): void {
     Object.entries(NEW_ASKS).find(([ask]) => lacksAsk(error, ask)) ??
     []
   if (unknown === undefined) return
-  const message = `release 0.1.4 knows no ${unknown}; upgrade all nodes, and run: hivemind upgrade finish`
+  const message = `release 0.1.4 does not support ${unknown}; upgrade all nodes, and run: hivemind upgrade finish`
   throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
 }
 
@@ -135,7 +135,7 @@ export async function askToApply(context: Context, request: ApplyRequest, option
       throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
   }
   const plan = await askDeployer<Plan>(context, 'app-apply', known, options)
-  const warning = 'until all nodes are upgraded, nothing checks whether the variables that are not set had values'
+  const warning = 'until all nodes are upgraded, there is no check whether unset variables previously had values'
   return unset.length === 0 ? plan : { ...plan, warnings: [warning] }
 }
 
@@ -143,7 +143,7 @@ export async function askToApply(context: Context, request: ApplyRequest, option
 export async function requireScopedTokens(client: Client): Promise<void> {
   if (await isUpgraded(client)) return
   throw new HivemindError(
-    errorOf('HIVE_CLI_REFUSED', 'release 0.1.2 does not know the permission deployer', {
+    errorOf('HIVE_CLI_REFUSED', 'release 0.1.2 does not support the deployer permission', {
       hint: 'Upgrade all nodes, and run: hivemind upgrade finish.'
     })
   )
@@ -157,7 +157,8 @@ export async function replicaSources(context: Context, query: Query): Promise<re
   const { app: name, services, replica, release, follow } = query
   const all = await askDeployer<readonly PlacedReplica[]>(context, 'app-replicas', { name, services }, { reads: true })
   if (release !== undefined) {
-    const message = 'nodes of release 0.1.2 do not know --release; upgrade all nodes, and run: hivemind upgrade finish'
+    const message =
+      'nodes on release 0.1.2 do not support --release; upgrade all nodes, and run: hivemind upgrade finish'
     throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
   }
   const replicas = all.filter(one => replica === undefined || one.name === replica)

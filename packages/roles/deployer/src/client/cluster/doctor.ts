@@ -15,7 +15,7 @@ async function servicesRow(client: Client): Promise<CheckRow> {
   try {
     const { item } = await client.call('role-look', { params: { name: DEPLOYER, ask: 'app-unchecked' }, query: {} })
     const names = item.answer as readonly string[]
-    if (names.length === 0) return ['services', 'ok', 'each that runs has a healthcheck']
+    if (names.length === 0) return ['services', 'ok', 'every running service has a healthcheck']
     return [
       'services',
       'warning',

@@ -40,7 +40,7 @@ export function leftoversIn(rows: readonly ResourceRow[], traces: Traces): reado
       return [rollout(application, traces), code(application, traces), variables, replicas(application, traces)].flat()
     }),
     ...traces.images.filter(isImported).map(name => ({
-      what: `the image ${name}, which wins over a pulled one`,
+      what: `the image ${name}, which takes precedence over a pulled one`,
       command: `hivemind image remove ${name}`
     }))
   ]
@@ -129,7 +129,7 @@ function replicas(application: Application, traces: Traces): Leftover[] {
   const couldEnter = coversApp({ apps: traces.entered }, name)
   if (app.serving === 0 || !(couldEnter || imagesInUse(application, traces).some(isImported))) return []
   const what = couldEnter
-    ? 'any files that it copied and processes that it started. Volumes keep theirs until "app restore"'
+    ? 'any files that it copied and processes that it started. Files in volumes remain until "app restore"'
     : 'the stopped replicas that keep its image for a rollback'
   return [{ what: `${name}: ${what}`, command: `hivemind app restart ${name}` }]
 }

@@ -51,20 +51,20 @@ function parseScale(text: string): readonly [string, number] {
 
 export const appScale = defineCommand({
   ...orderCommand('scale'),
-  about: 'Change the number of replicas of services, and wait until they serve.',
+  about: 'Change the replica count of services, and wait until they are ready.',
   details: 'The replica count persists across deployments, until you change the count in the Compose file.',
   examples: ['hivemind app scale shop web=5 worker=2'],
-  operands: [NAME, { name: 'SERVICE=COUNT', about: 'A service and its replicas; 0 stops it.', many: true }],
+  operands: [NAME, { name: 'SERVICE=COUNT', about: 'A service and its replica count; 0 stops it.', many: true }],
   run: async ({ operands: [name, ...counts], options }, context) =>
     await order(context, 'app-scale', { name, replicas: Object.fromEntries(counts.map(parseScale)) }, options)
 })
 
 export const appStop = defineCommand({
   ...orderCommand('stop'),
-  about: 'Stop services and scheduled jobs until "app start". Volumes and numbers of replicas stay.',
+  about: 'Stop services and scheduled jobs until "app start". Volumes and replica counts are kept.',
   details:
-    'Each service stops after those that depend on it, and its containers are removed. Naming a job that runs ' +
-    'during a rollout ends it, and its release fails.',
+    'Services stop in reverse dependency order, and their containers are removed. Stopping a job ' +
+    'during a rollout fails its release.',
   examples: ['hivemind app stop shop', 'hivemind app stop shop worker'],
   operands: [NAME, { name: 'SERVICE', about: 'Services to stop; by default all.', optional: true, many: true }],
   run: async ({ operands: [name, ...services], options }, context) =>
@@ -73,13 +73,13 @@ export const appStop = defineCommand({
 
 export const appStart = defineCommand({
   ...orderCommand('start'),
-  about: 'Start stopped services with those that they depend on, and wait until they serve.',
+  about: 'Start stopped services and their dependencies, and wait until they are ready.',
   details: 'After "apply --no-start" of a new application, this rolls out its first release, with its jobs.',
   examples: ['hivemind app start shop', 'hivemind app start shop db'],
   operands: [NAME, { name: 'SERVICE', about: 'Services to start; by default all.', optional: true, many: true }],
   options: {
     ...options,
-    force: { kind: 'flag', about: 'Start although a copy into a volume is incomplete, or has no snapshot yet.' }
+    force: { kind: 'flag', about: 'Start even if a copy into a volume is incomplete or has no snapshot yet.' }
   },
   run: async ({ operands: [name, ...services], options }, context) =>
     await order(context, 'app-start', { name, services, force: options.force }, options).catch(explainOldDeployer)
@@ -88,7 +88,7 @@ export const appStart = defineCommand({
 export const appRestart = defineCommand({
   ...orderCommand('restart'),
   about: 'Restart services by replacing their replicas, as an update does.',
-  details: 'This is a new release with the same content. Jobs do not run again.',
+  details: 'This creates a new release with the same content. Jobs do not run again.',
   examples: ['hivemind app restart shop web'],
   operands: [NAME, { name: 'SERVICE', about: 'Services to restart; by default all.', optional: true, many: true }],
   run: async ({ operands: [name, ...services], options }, context) =>
@@ -99,7 +99,7 @@ export const appRollback = defineCommand({
   ...orderCommand('rollback'),
   about: 'Roll back to an earlier release, or abort a rollout or canary.',
   details:
-    'This is a new release with the images, environment and secrets of the earlier one. Jobs do not run again, ' +
+    'This creates a new release with the images, environment and secrets of the earlier one. Jobs do not run again, ' +
     'and volumes and stored variables stay as they are.',
   examples: ['hivemind app rollback shop', 'hivemind app rollback shop 12'],
   operands: [
@@ -107,7 +107,7 @@ export const appRollback = defineCommand({
     {
       name: 'RELEASE',
       optional: true,
-      about: 'Its number; by default the one that serves during a rollout, and otherwise the one before that.'
+      about: 'Release number. Defaults to the serving release during a rollout, and otherwise to the one before it.'
     }
   ],
   async run({ operands: [name, release], options }, context) {
@@ -128,7 +128,7 @@ export const appPromote = defineCommand({
 export const appRemove = defineCommand({
   ...orderCommand('remove'),
   about: 'Remove an application with its replicas, routes, networks and releases. Its volumes stay.',
-  details: 'Only a preview, which was created with --expires, is deleted with the volumes that it has created.',
+  details: 'The exception is a preview (created with --expires): the volumes that it created are deleted too.',
   examples: ['hivemind app remove shop'],
   operands: [NAME],
   async run({ operands: [name = ''], options }, context) {
@@ -148,7 +148,7 @@ async function awaitEnd(
   { detach = false, wait = Infinity }: FollowOptions,
   pending: (status: AppStatus) => string
 ): Promise<void> {
-  const hint = 'The cluster goes on with it: hivemind app list.'
+  const hint = 'The cluster continues the removal: hivemind app list.'
   for (const beganMs = performance.now(); !detach; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, hint)
     const status = await withRetries(context, hint, async () => await fetchStatus(context, app))

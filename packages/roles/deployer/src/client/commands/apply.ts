@@ -49,11 +49,11 @@ export const applyCommand = (core: CoreServices) =>
     name: 'apply',
     about: 'Deploy the application of a Compose file, or apply the configuration of a cluster.',
     details:
-      'It reads compose.yaml, or the files of -f, builds and pulls the images, and submits a release. The ' +
-      'cluster rolls it out, even after Ctrl-C. Exit code 0 means that the release serves, or that its canary does; 1 ' +
-      'that it has failed. With --shadow and without --promote, 0 means the verdict "same". On a new cluster it offers ' +
-      'an admin to enable the roles that the application needs. It also takes a configuration, as hivemind export ' +
-      'writes it; without a Compose file it looks for hivemind.yaml.',
+      'It reads compose.yaml, or the files of -f, builds and pulls the images, and submits a release. The cluster ' +
+      'rolls it out, even after Ctrl-C. Exit code 0 means that the release or its canary is serving; 1 means that it ' +
+      'failed. With --shadow and without --promote, 0 means the verdict "same". On a new cluster it prompts an admin ' +
+      'to enable the required roles. It also accepts a cluster configuration written by hivemind export; without a ' +
+      'Compose file it looks for hivemind.yaml.',
     examples: [
       'hivemind apply',
       'hivemind apply --yes --agree-terms',
@@ -78,7 +78,7 @@ export const applyCommand = (core: CoreServices) =>
         value: 'PROGRAM',
         choices: BUILDERS,
         about:
-          'Program that builds images. By default the one that has built them before, or else a working docker, podman or buildah.'
+          'Program that builds images. Defaults to the one used before, or else a working docker, podman or buildah.'
       },
       yes: {
         kind: 'flag',
@@ -158,7 +158,7 @@ async function sendOrder(
   reason: string | undefined
 ): Promise<Plan> {
   const { version, ...wanted } = request
-  const hint = `The cluster may have the order: hivemind app history ${request.application.name}.`
+  const hint = `The cluster may have accepted the request: hivemind app history ${request.application.name}.`
   return await withRetries(context, hint, async isRepeated => {
     const now = isRepeated ? await askToApply(context, wanted, { dryRun: true }) : null
     // The version has moved on and nothing is left to change, so the first attempt succeeded and its answer was lost.
@@ -172,9 +172,9 @@ export const planCommand = (core: CoreServices) =>
     name: 'plan',
     about: 'Show what "hivemind apply" would change, and what it would expose.',
     details:
-      'It reads compose.yaml, or the files of -f. Nothing is built, pulled or changed, so it cannot tell whether ' +
-      'a build gives a new image. Exit code 6 means that the cluster would refuse it. It also takes ' +
-      'the configuration of a cluster, as hivemind export writes it; without a Compose file it looks for hivemind.yaml.',
+      'It reads compose.yaml, or the files of -f. Nothing is built, pulled or changed, so it cannot tell whether a ' +
+      'build gives a new image. Exit code 6 means that the cluster would refuse it. It also accepts a cluster ' +
+      'configuration written by hivemind export; without a Compose file it looks for hivemind.yaml.',
     examples: [
       'hivemind plan',
       'hivemind plan -f compose.yaml -f production.yaml -o json',
@@ -220,7 +220,7 @@ export const planCommand = (core: CoreServices) =>
   })
 
 const roleNote = (role: NeededRole): string =>
-  isForHttps(role) ? httpsNote(role) : `apply offers an admin to enable a role: ${enableLine(role)}`
+  isForHttps(role) ? httpsNote(role) : `apply will prompt an admin to enable a role: ${enableLine(role)}`
 
 async function requestPlan(
   context: Context,
@@ -248,7 +248,7 @@ const firstPlan = ({ name, services }: Project): Plan => ({
   })),
   exposed: exposuresOf(services),
   needsAdmin: services.flatMap(({ name, spec }) =>
-    needsAdmin(spec) ? [`${name} has rights on its node, or external volumes`] : []
+    needsAdmin(spec) ? [`${name} uses node privileges or external volumes`] : []
   ),
   refusals: [],
   notes: []

@@ -79,7 +79,7 @@ const COMPOSE_OPTIONS = [
 
 export const pruneOption = {
   kind: 'flag',
-  about: 'For a configuration of the cluster: remove what its source has created and no longer has.'
+  about: 'For a cluster configuration: remove objects that the same source created but no longer lists.'
 } as const
 
 /** Only regular files are examined: reading a pipe would consume the text before the Compose reader gets it. */

@@ -53,11 +53,11 @@ export const appCopy = defineCommand({
   permission: shippedPermission('hypervisor', 'copy'),
   about: 'Copy a file or folder out of a replica of a service, or into it.',
   details:
-    'As with "docker cp", the source goes into a destination that is a folder, and otherwise gets its name. ' +
-    'If the source ends with "/.", only its content is copied. Paths in the container begin at its root. ' +
-    'A stopped service takes files only into its volumes. If special files or unsafe links were left out, ' +
-    'it exits with 10. --delete needs a volume that nothing running mounts, and a source that ends with "/." and ' +
-    'has at least one file.',
+    'As with "docker cp", if the destination is a folder the source is copied into it; otherwise the copy takes the ' +
+    'destination\'s name. If the source ends with "/.", only its content is copied. Paths in the container are ' +
+    'relative to its root. For a stopped service, you can copy only into its volumes. If special files or unsafe ' +
+    'links were left out, it exits with 10. --delete needs a volume that is not in use, and a source that ends with ' +
+    '"/." and has at least one file.',
   examples: [
     'hivemind app cp shop web:/app/report.csv .',
     'hivemind app cp shop photos web:/data',
@@ -70,14 +70,17 @@ export const appCopy = defineCommand({
     { name: 'DESTINATION', about: 'A path on this machine, or SERVICE:PATH.' }
   ],
   options: {
-    replica: { kind: 'text', value: 'NAME', about: 'Name of the replica; by default the first one that serves.' },
+    replica: { kind: 'text', value: 'NAME', about: 'Name of the replica; defaults to the first serving replica.' },
     user: { kind: 'text', short: 'u', about: 'Copy as root, UID or UID:GID; by default as the user of the container.' },
     archive: {
       kind: 'flag',
       short: 'a',
       about: 'Copy as root, and keep numeric owners, permissions, times, holes, hard links and all symbolic links.'
     },
-    delete: { kind: 'flag', about: 'With --archive, delete from the folder in a volume what its source lacks.' },
+    delete: {
+      kind: 'flag',
+      about: 'With --archive, delete files from the destination folder in a volume that are not in the source.'
+    },
     'follow-link': { kind: 'flag', short: 'L', about: 'If the source is a link, copy what it points to.' }
   },
   async run({ operands: [name = '', source = '', destination = ''], options }, context) {
@@ -88,7 +91,10 @@ export const appCopy = defineCommand({
     if (archive && user) throw usageError('--archive keeps the owners, so it cannot be used with --user')
     if (options.delete && !archive) throw usageError('--delete needs --archive')
     if (options.delete && direction === 'out')
-      throw usageError('--delete works only into a service', 'For an exact copy on this machine, name a new folder.')
+      throw usageError(
+        '--delete works only into a service',
+        'For an exact copy on this machine, copy into a new folder.'
+      )
     if (options.delete) expectOneTarget(name, paths)
     context.calls.skipWait() // The cluster changes only for a stopped service, whose run is followed to its end.
     try {
@@ -116,11 +122,11 @@ export const appCopy = defineCommand({
       }
       return showCopied(context, { ...copied, ...paths, app: name })
     } catch (error) {
-      throwIfInterrupted(context.io.stop, 'Only complete files have replaced others.')
+      throwIfInterrupted(context.io.stop, 'Existing files were replaced only by complete copies.')
       if (lacksTunnelAsk(error))
         throw new HivemindError(errorOf('HIVE_CLI_ROLE', '"app cp" needs release 0.1.4 on the nodes'))
       if (declinesKey(error, 'archive'))
-        throw new HivemindError(errorOf('HIVE_CLI_ROLE', '--archive needs release 0.1.5 on the node of the replica'))
+        throw new HivemindError(errorOf('HIVE_CLI_ROLE', "--archive needs release 0.1.5 on the replica's node"))
       if (error instanceof HivemindError) throw error
       throw copyError(source, error)
     }
@@ -138,8 +144,8 @@ async function isExactCopyPossible(context: Context, deletes: boolean): Promise<
   const advice = 'upgrade all nodes, and run: hivemind upgrade finish'
   if (deletes) throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `release 0.1.5 knows no --delete; ${advice}`))
   context.progress.print(
-    'warning: with release 0.1.5, a copy loses holes, hard links, ACLs and attributes without ' +
-      `naming them, and a copy out of a service may give a group more than its ACL did; ${advice}`
+    'warning: with release 0.1.5, a copy loses holes, hard links, ACLs and attributes without reporting it, and a ' +
+      `copy out of a service may give a group more access than its ACL did; ${advice}`
   )
   return undefined
 }
@@ -159,7 +165,7 @@ async function atService<Result>(
     }
   )
   if (running !== undefined && deletes) {
-    const message = `--delete needs a volume that nothing running mounts: hivemind app stop ${name} ${service}`
+    const message = `--delete needs a volume that is not in use: hivemind app stop ${name} ${service}`
     throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
   }
   if (running !== undefined) return await use(running)
@@ -182,7 +188,7 @@ function parsePaths(from: string, to: string): Paths {
   if ((first === undefined) === (second === undefined))
     throw usageError(
       'exactly one of the two paths must be SERVICE:PATH',
-      'Begin a local path that has a colon with "./".'
+      'If a local path contains a colon, start it with "./".'
     )
   const source = first?.[2] ?? from
   const destination = second?.[2] ?? to

@@ -24,24 +24,25 @@ const options = {
   yes: {
     kind: 'flag',
     short: 'y',
-    about: 'Skip confirmation: interrupt services, and enable the roles for applications on a new cluster.'
+    about: 'Skip confirmation: interrupt services, and enable the application roles on a new cluster.'
   },
   ...followOptions,
   'dry-run': checkOption,
   reason: reasonOption
 } as const
 
-const VALUE_HINT = 'A value is never an argument. Type it at the prompt, or run: hivemind app env set APP NAME < FILE'
+const VALUE_HINT =
+  'Values cannot be passed as arguments. Type the value at the prompt, or run: hivemind app env set APP NAME < FILE'
 
 export const appEnv = defineCommand({
   name: 'app env',
   about: 'Set, list or unset the stored environment variables of an application.',
   details:
-    'A stored variable overrides the shell and .env in the environment, secrets and configs of services, so ' +
-    'apply does not need its value. set asks for the value, or reads stdin; a single line loses its line end. set ' +
-    'and unset replace the services that use the variable, without a build. If that release fails, the previous ' +
-    'value returns and the exit code is 1. They need the rights of apply, and work before the first one too. list ' +
-    'shows no values.',
+    'A stored variable overrides the shell and .env in the environment, secrets and configs of services, so apply ' +
+    'does not need its value. set asks for the value, or reads stdin; the trailing newline of a single line is ' +
+    'removed. set and unset replace the services that use the variable, without a build. If that release fails, the ' +
+    'previous value is restored and the exit code is 1. Both need the same permissions as apply, and also work ' +
+    'before the first apply. list shows no values.',
   examples: [
     'hivemind app env set shop STRIPE_KEY',
     'hivemind app env set shop --file .env',
@@ -106,7 +107,7 @@ async function set(
 async function readValue(context: Context, name: string): Promise<string> {
   const bytes = await readSecretValue(context, undefined, name)
   if (!isUtf8(bytes) || bytes.includes(0))
-    throw usageError(`the value of ${name} is no text in UTF-8`, 'Encode binary data, for example with base64.')
+    throw usageError(`the value of ${name} is not UTF-8 text`, 'Encode binary data, for example with base64.')
   return new TextDecoder().decode(bytes)
 }
 
@@ -125,14 +126,20 @@ async function readFile(context: Context, app: string, file: string): Promise<En
   const needingStored = incomplete.filter(name => gaps.get(name)?.some(gap => stored.includes(gap)))
   if (needingStored.length > 0) {
     throw usageError(
-      `these values name a stored variable, which this machine cannot read: ${someOf(needingStored)}`,
-      'Put such a value together under "environment" of the Compose file, where it follows the stored variable.'
+      `these values refer to a stored variable, which this machine cannot read: ${someOf(needingStored)}`,
+      'Build such a value under "environment" in the Compose file, where it tracks the stored variable.'
     )
   }
   const remarks = [
-    ...listed('warning: in these values, a $ names a variable that is not set; single quotes keep a $', incomplete),
-    ...listed('note: these are stored as they expand now, and will not follow the variables in them', derived),
-    ...(templates.size > values.size ? ['note: lines that only name a variable which is not set are left out'] : [])
+    ...listed(
+      'warning: in these values, a $ refers to an unset variable; use single quotes for a literal $',
+      incomplete
+    ),
+    ...listed(
+      'note: these are stored already expanded, and will not change with the variables that they refer to',
+      derived
+    ),
+    ...(templates.size > values.size ? ['note: lines with only the name of an unset variable are skipped'] : [])
   ]
   for (const remark of remarks) progress.print(printable(remark))
   return [...values].map(([name, value]) => ({ name, value }))

@@ -30,16 +30,19 @@ export const appForward = defineCommand({
   permission: shippedPermission('hypervisor', 'forward'),
   about: 'Forward a local port to a service (port-forward), until Ctrl-C.',
   details:
-    `It listens only on ${LOOPBACK}, where every user of this machine can connect. The service need not ` +
-    'publish the port, and sees the connections come from its own container.',
+    `It listens only on ${LOOPBACK}, where every user of this machine can connect. The service need not publish the ` +
+    'port; connections appear to come from its own container.',
   examples: ['hivemind app forward shop db 5432', 'hivemind app forward shop db 15432:5432'],
   operands: [
     { name: 'NAME', about: 'Name of the application.' },
     { name: 'SERVICE', about: 'Name of the service.' },
-    { name: 'PORT', about: 'Its TCP port. With LOCAL:PORT this machine uses another one, and with 0:PORT a free one.' }
+    {
+      name: 'PORT',
+      about: 'TCP port of the service. Use LOCAL:PORT for a different local port, or 0:PORT for any free one.'
+    }
   ],
   options: {
-    replica: { kind: 'text', value: 'NAME', about: 'Name of the replica; by default the first one that serves.' }
+    replica: { kind: 'text', value: 'NAME', about: 'Name of the replica; defaults to the first serving replica.' }
   },
   async run({ operands: [name = '', service = '', ports = ''], options: { replica } }, context) {
     const { local, port } = parsePorts(ports)
@@ -50,7 +53,7 @@ export const appForward = defineCommand({
     context.output.show({
       kind: 'ApplicationForward',
       item: { app: name, service, port, address },
-      text: () => `${address} leads to port ${port} of ${service}. End it with Ctrl-C.`
+      text: () => `${address} leads to port ${port} of ${service}. Press Ctrl-C to stop.`
     })
     await serve(context, server, target)
     return EXIT.ok
@@ -90,7 +93,7 @@ async function listen(local: number, port: number): Promise<Server> {
   await once(server, 'listening').catch(({ code }: NodeJS.ErrnoException) => {
     throw usageError(
       `cannot listen on ${LOOPBACK}:${local}: ${code}`,
-      `Name another local port, or a free one: 0:${port}`
+      `Choose another local port, or a free one: 0:${port}`
     )
   })
   return server

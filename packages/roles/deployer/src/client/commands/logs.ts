@@ -17,9 +17,9 @@ export const appLogs = defineCommand({
   permission: shippedPermission('hypervisor', 'app-logs'),
   about: 'Show the container logs of an application, in chronological order.',
   details:
-    'With --since, --until, --release or --replica it includes replicas that are gone, whose logs stay on ' +
-    'their node for up to seven days. Times are an age such as 2h, or a time such as 2026-12-24T08:00:00Z. ' +
-    'If a node does not answer, it says so, shows the lines of the others, and exits with 10.',
+    'With --since, --until, --release or --replica it includes removed replicas, whose logs stay on their node for ' +
+    'up to seven days. Times are an age such as 2h, or a time such as 2026-12-24T08:00:00Z. If a node does not ' +
+    'answer, it says so, shows the lines of the others, and exits with 10.',
   examples: [
     'hivemind app logs shop --tail 20',
     'hivemind app logs shop web -f',
@@ -37,7 +37,10 @@ export const appLogs = defineCommand({
     release: { kind: 'count', minimum: 1, about: 'Only the replicas and jobs of this release.' },
     replica: { kind: 'text', value: 'NAME', about: 'Only this replica, or this run of a job.' },
     timestamps: { kind: 'flag', short: 't', about: 'Show the time of each line, in UTC.' },
-    health: { kind: 'flag', about: 'Show instead what health checks printed when their replicas were last unhealthy.' }
+    health: {
+      kind: 'flag',
+      about: 'Show the health check output from when each replica was last unhealthy, instead of the logs.'
+    }
   },
   async run({ operands: [app = '', ...services], options }, context) {
     const { follow, tail, release, replica, timestamps } = options
@@ -87,7 +90,7 @@ async function showHealthOutput(
       isEmpty = false
     }
   }
-  if (isEmpty) context.progress.hint('(no node has answered with the output of a failed health check)')
+  if (isEmpty) context.progress.hint('(no node returned output from a failed health check)')
   return EXIT.ok
 }
 

@@ -12,7 +12,7 @@ export const emptyOption = {
 export const takeFromOption = {
   kind: 'text',
   value: 'APP',
-  about: 'Move the routes that the file names from this application, without a gap, once the release has passed.'
+  about: "Take over the file's routes from this application, without downtime, once the release passes."
 } as const
 
 export const noStartOption = {
@@ -23,7 +23,7 @@ export const noStartOption = {
 export const canaryOption = {
   kind: 'text',
   value: 'PERCENT',
-  about: 'Give the new release only that share of the requests, until it is promoted.'
+  about: 'Give the new release only this share of requests, until it is promoted.'
 } as const
 
 /** @throws {HivemindError} HIVE_CLI_USAGE */
@@ -37,7 +37,7 @@ export const expiresOption = {
   kind: 'duration',
   value: 'TIME',
   minimum: 1_000,
-  about: 'Create a preview, which is deleted with its volumes this long after its last apply.'
+  about: 'Create a preview, which is deleted with its volumes when this time has passed since its last apply.'
 } as const
 
 /** @throws {HivemindError} HIVE_CLI_USAGE */
@@ -95,7 +95,7 @@ export const shadowOptions = {
     kind: 'duration',
     value: 'TIME',
     minimum: 1_000,
-    about: 'With --shadow: longest time for which writes wait while volumes are copied. The default is 10s.'
+    about: 'With --shadow: maximum time that writes are paused while volumes are copied. The default is 10s.'
   }
 } as const
 

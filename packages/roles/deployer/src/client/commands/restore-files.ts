@@ -16,8 +16,8 @@ export const fileOptions = {
     kind: 'text',
     value: 'PATH',
     about:
-      'Fetch only this file or folder of one --volume to this machine, and change nothing. It needs the ' +
-      'right of app exec.'
+      'Download only this file or folder from one --volume, without changing anything. Requires ' +
+      'the same permission as app exec.'
   },
   to: { kind: 'text', value: 'DIR', about: 'Destination folder for --path; by default the current one.' }
 } as const
@@ -36,7 +36,7 @@ function readRequest(options: Options): { readonly path: string; readonly target
   if (other !== undefined) throw usageError(`--path cannot be combined with --${other}`)
   if (!/^\w[\w.-]*$/.test(volume)) throw usageError('--path needs exactly one --volume')
   const names = namesInPath(path)
-  if (names.includes('..')) throw usageError('--path begins at the top of the volume, and cannot contain ".."')
+  if (names.includes('..')) throw usageError('--path is relative to the volume root, and cannot contain ".."')
   return { path: names.join('/'), target: join(to, names.at(-1) ?? volume) }
 }
 
@@ -102,7 +102,7 @@ async function* fetchMessages(context: Context, input: object, reason: string | 
     if (message !== undefined) yield message
   }
   throwIfInterrupted(signal, 'Nothing was written.')
-  throw cutShort('the transfer has ended too early')
+  throw cutShort('the transfer ended prematurely')
 }
 
 /** Read what comes before the data. */
@@ -112,7 +112,7 @@ async function readHead(messages: Messages) {
     const { value: message } = await messages.next()
     if (message?.type === 'left-out') absent.push(message)
     else if (message?.type === 'archive') return { ...message, absent }
-    else throw cutShort(`the role ${BACKUP_ROLE} has sent no archive`)
+    else throw cutShort(`the ${BACKUP_ROLE} role sent no archive`)
   }
 }
 

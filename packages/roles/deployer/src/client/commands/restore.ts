@@ -55,13 +55,14 @@ function sentenceOf({ outcome, reason }: RestoreResult, { app, restore }: Restor
   const spared = restore.discards?.length ? '. The disks of earlier refreshes stay too: hivemind volume disks' : ''
   const lack = `the data of ${app} is in place, but a service lacks memory or a node: ${reason}${spared}`
   const restored = restore.isUnmounted
-    ? `the volumes of ${app} are restored, but no release serves them. With a file that names them, run: hivemind apply`
+    ? `the volumes of ${app} are restored, but no serving release uses them. With a file that ` +
+      'mounts them, run: hivemind apply'
     : `${app} is restored${down}${back}`
   return {
     ordered: `the restore is ordered; follow it with: ${followCommand({ app, restore })}`,
     restored: isCopy ? `${app} runs` : restored,
     cancelled: reason === '' ? `the restore of ${app} is cancelled` : `the restore of ${app} has not ended: ${reason}`,
-    stalled: `${reason}. The restore is tried further; to give it up: hivemind app restore ${app} --cancel`,
+    stalled: `${reason}. The cluster keeps retrying the restore; to cancel it: hivemind app restore ${app} --cancel`,
     unverified: lack,
     failed: LACKS_RESOURCES.test(reason) ? lack : `${app} does not work with that data: ${reason}${back}${spared}`
   }[outcome]
@@ -73,10 +74,10 @@ export const appRestore = defineCommand({
   permission: shippedPermission(DEPLOYER, ASK),
   about: 'Restore the volumes of an application from a backup, even if their node is lost.',
   details:
-    'Its services run until the data is complete, and those with these volumes are restarted then. The data ' +
-    'that this replaces is kept until you discard it, or after --replace until the next one has succeeded. The ' +
-    'release stays the same, and jobs do not run again. It also restores a failed or removed application, and with ' +
-    '--volume a volume that its file no longer names.',
+    'Services keep running until the data is restored; then those that use the volumes restart. The replaced data is ' +
+    'kept until you discard it or, with --replace, until the next refresh succeeds. The release stays the same, and ' +
+    'jobs do not run again. It also restores a failed or removed application, and with --volume a volume that is no ' +
+    'longer in its file.',
   examples: [
     'hivemind app restore shop --at "2 hours ago"',
     'hivemind app restore shop --as shop-copy',
@@ -98,13 +99,22 @@ export const appRestore = defineCommand({
       minimum: 1,
       about: 'Use the snapshot from just before the migration of this release.'
     },
-    volume: { kind: 'text', value: 'VOLUME', repeats: ',', about: 'Only these volumes; by default all of the backup.' },
+    volume: {
+      kind: 'text',
+      value: 'VOLUME',
+      repeats: ',',
+      about: 'Restore only these volumes; by default all volumes in the backup.'
+    },
     empty: { kind: 'text', value: 'VOLUME', repeats: ',', about: 'Volumes to recreate empty.' },
-    as: { kind: 'text', value: 'NAME', about: 'Make an isolated copy of this name, and leave the application alone.' },
+    as: {
+      kind: 'text',
+      value: 'NAME',
+      about: 'Restore into an isolated copy with this name, leaving the application unchanged.'
+    },
     replace: { kind: 'flag', about: 'With --as, refresh the volumes of an existing copy, which keeps its release.' },
     ...fileOptions,
     salvage: { kind: 'flag', about: 'Restore the readable files of a damaged backup, and list the others.' },
-    undo: { kind: 'flag', about: 'Go back to the data that the last restore has replaced.' },
+    undo: { kind: 'flag', about: 'Go back to the data that the last restore replaced.' },
     cancel: { kind: 'flag', about: 'Cancel a restore that has not taken effect yet.' },
     detach: { kind: 'flag', about: 'Return once the request is accepted, without waiting for the restore.' },
     wait: { kind: 'duration', value: 'TIME', default: '6h', about: 'Maximum time to wait for the restore.' },
@@ -255,7 +265,7 @@ function restorePlanText(plan: RestorePlan, style: Style): string {
       `volume ${name}: ${
         {
           backup: `${files} files with ${formatSize(bytes)}, from the backup of ${at ?? plan.restore.at}`,
-          'kept disk': 'the data that the last restore has replaced',
+          'kept disk': 'the data that the last restore replaced',
           nothing: 'it begins empty'
         }[from]
       }`
@@ -311,7 +321,7 @@ async function followRestore(
   { waitMs, isRefresh }: Patience,
   onSalvaged: (volumes: readonly Salvaged[]) => void
 ): Promise<RestoreResult> {
-  const hint = `The cluster goes on with the restore: ${followCommand(plan)}.`
+  const hint = `The cluster continues the restore: ${followCommand(plan)}.`
   const beganMs = performance.now()
   const isStalled = stallWatch()
   const staysDown = stallWatch(START_MS)
@@ -324,7 +334,7 @@ async function followRestore(
     const nowMs = performance.now()
     if (status?.restore?.id !== plan.restore.id) {
       if (nowMs - seenMs > ARRIVAL_MS)
-        return restoreResult('cancelled', 'somebody has cancelled it, or ordered another one')
+        return restoreResult('cancelled', 'it was cancelled or superseded by another restore')
       continue
     }
     seenMs = nowMs

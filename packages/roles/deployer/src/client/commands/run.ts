@@ -10,7 +10,7 @@ import { askDeployer } from '../cluster/requests.ts'
 const POLL_MS = 200
 /** A higher exit code means that a signal ended the program. Only the record of the run knows the reason. */
 const SIGNALLED = 128
-const NOT_RUN = 'The command has not run.'
+const NOT_RUN = 'The command was not run.'
 const ATTACH = {
   name: 'app run',
   ask: 'attach',
@@ -25,19 +25,24 @@ export const appRun = defineCommand({
   permission: shippedPermission(DEPLOYER, 'app-run'),
   about: 'Run a one-off command in a new container of a service, and exit with its code.',
   details:
-    'The container has the image, environment, networks and volumes of the release that serves, and gets no ' +
+    'The container has the image, environment, networks and volumes of the serving release, but receives no ' +
     'requests. The command gets stdin, and a TTY if stdin and stdout are terminals. It is stopped when you ' +
-    'disconnect, unless you give --detach. Every viewer can read its arguments in "app runs", so put no password ' +
-    'there.',
+    'disconnect, unless you give --detach. Every viewer can read its arguments in "app runs", so do not put ' +
+    'passwords there.',
   examples: ['hivemind app run shop web -- ./manage.py shell', 'hivemind app run shop web --detach -- ./reindex.sh'],
   operands: [
     { name: 'NAME', about: 'Name of the application.' },
     { name: 'SERVICE', about: 'Name of the service.' },
-    { name: 'COMMAND', about: 'Program and arguments, after "--"; by default its own.', optional: true, many: true }
+    {
+      name: 'COMMAND',
+      about: 'Program and arguments, after "--"; by default the service\'s command.',
+      optional: true,
+      many: true
+    }
   ],
   options: {
     detach: { kind: 'flag', short: 'd', about: 'Run the command in the background. "app logs" shows its output.' },
-    'write-volumes': { kind: 'flag', about: 'Let it write to volumes that a replica writes too.' },
+    'write-volumes': { kind: 'flag', about: 'Allow writing to volumes that a replica also writes to.' },
     entrypoint: { kind: 'text', value: 'PROGRAM', about: 'Override the entrypoint of the image.' },
     env: {
       kind: 'text',
@@ -47,7 +52,7 @@ export const appRun = defineCommand({
       about: 'Set an environment variable; without a value, copy it from this shell. Not with --detach.'
     },
     'no-tty': noTtyOption,
-    rm: { kind: 'flag', about: 'Changes nothing, since the container is always removed.' },
+    rm: { kind: 'flag', about: 'Has no effect, since the container is always removed.' },
     reason: reasonOption
   },
   async run({ operands: [name = '', service, ...command], options }, context) {
@@ -55,7 +60,7 @@ export const appRun = defineCommand({
     if (detach && options.env !== undefined) {
       throw usageError(
         '--env cannot be used with --detach, because every viewer could read the values of that run',
-        'For a value that is no secret, begin the command with: env NAME=VALUE'
+        'For a value that is not secret, begin the command with: env NAME=VALUE'
       )
     }
     const env = options.env?.flatMap(given => variableOf(given, context))
@@ -77,7 +82,7 @@ export const appRun = defineCommand({
 
 /** As in Compose, a name that this shell lacks too leaves the variable of the service as it is. */
 function variableOf(given: string, { io }: Context): string[] {
-  if (!/^[^=]/.test(given)) throw usageError('--env: expected NAME=VALUE or NAME, and found no name')
+  if (!/^[^=]/.test(given)) throw usageError('--env: expected NAME=VALUE or NAME, but the name is missing')
   if (given.includes('=')) return [given]
   return io.env[given] === undefined ? [] : [`${given}=${io.env[given]}`]
 }

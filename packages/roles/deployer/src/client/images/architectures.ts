@@ -34,7 +34,9 @@ export async function fetchArchitectures(
   if (answer.refusals.length === 0) return new Map(answer.chosen)
   throw new HivemindError(
     errorOf('HIVE_CLI_REFUSED', answer.refusals.join('; '), {
-      hint: 'Remove "platform" and "build.platforms" from the service, name an image for its nodes, or add such a node.'
+      hint:
+        'Remove "platform" and "build.platforms" from the service, use an image that matches its ' +
+        'nodes, or add a matching node.'
     })
   )
 }

@@ -54,8 +54,8 @@ function platformOf(job: BuildJob): string | undefined {
 
 /** Only the builder knows whether a build needs an emulator: a Dockerfile may just copy files, or cross-compile. */
 const emulationHint = ({ architecture }: BuildJob): string =>
-  `Read the output of the build above. It is for ${architecture} nodes, so "exec format error" means that the builder ` +
-  `cannot emulate them: install qemu-user-static where it runs, or apply from an ${architecture} machine.`
+  `Read the build output above. The build targets ${architecture} nodes, so "exec format error" means that the ` +
+  `builder cannot emulate them: install qemu-user-static where it runs, or apply from an ${architecture} machine.`
 
 /**
  * Podman and buildah know only caches in a registry, and choose the tags themselves. @returns none for another cache
@@ -130,14 +130,14 @@ async function runBuild(context: Context, builder: Builder, job: BuildJob): Prom
   const { io, progress } = context
   const { caches = [], ...uncached } = job.build
   const usable = caches.flatMap(cache => cacheOptions(builder, cache))
-  if (usable.length < caches.length) progress.hint(`note: ${builder} uses only caches of the type registry`)
+  if (usable.length < caches.length) progress.hint(`note: ${builder} supports only registry caches`)
   const env = { ...io.env, ...Object.fromEntries(secretsOf(job).map(({ variable, value }) => [variable, value])) }
   const status = await runShown(context, builder, argumentsOf(builder, job, env), {
     env,
     stdin: job.build.dockerfileText
   })
   if (status === 0 || usable.length === 0) return status
-  progress.hint('note: the build has failed, and is tried once more without cache_from and cache_to')
+  progress.hint('note: the build failed; retrying without cache_from and cache_to')
   return await runBuild(context, builder, { ...job, build: uncached })
 }
 

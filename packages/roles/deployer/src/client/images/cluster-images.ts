@@ -99,8 +99,8 @@ export async function pullImage(
 export function errorOfService(error: unknown, service: string, image: string): unknown {
   if (!(error instanceof HivemindError) || !IMAGE_FAILURES.includes(error.code)) return error
   const hint = isForOtherProcessor(error)
-    ? 'Use an image for the processor of the nodes, which "hivemind node show NODE" names. To keep this image, the ' +
-      'service needs a node with its processor, and a "platform" that names it.'
+    ? 'Use an image for the nodes\' CPU architecture, shown by "hivemind node show NODE". To keep this image, add a ' +
+      'node with its architecture and set the service\'s "platform" to match.'
     : error.hint
   return new HivemindError({ ...error.details, message: `service ${service}, image ${image}: ${error.message}`, hint })
 }

@@ -142,7 +142,7 @@ function writeLayer(entries: readonly Entry[], path: string): { readonly sha256:
 
 function blocksOf({ path, type, mode, content, from }: Entry): readonly Buffer[] {
   const bytes = from === undefined ? Buffer.alloc(0) : readFileSync(from)
-  if (from !== undefined && hashOf(bytes) !== content) throw packError(`${from} has changed while it was packed`)
+  if (from !== undefined && hashOf(bytes) !== content) throw packError(`${from} changed while it was being packed`)
   // Web servers make an ETag of time and size, so the time is derived from the content. It always lies before 2005.
   const mtime = new Date((Number.parseInt(hashOf(content).slice(0, 7), 16) + 800_000_000) * 1_000)
   const names = { path, ...(type === 'SymbolicLink' && { linkpath: content }) }

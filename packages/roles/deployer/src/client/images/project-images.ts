@@ -37,7 +37,7 @@ import { listFiles, type PackedFiles, writeLayout } from './packed-files.ts'
 
 export const pullOption = {
   kind: 'flag',
-  about: 'Look up the tags of images again. Without it, an application keeps the image that it has for a tag.'
+  about: 'Resolve image tags again. Otherwise an application keeps its current image for each tag.'
 } as const
 
 const sourceOf = (image: Build | Pull): string => (image.kind === 'pull' ? image.reference : 'build')
@@ -61,9 +61,8 @@ function importedOf(
   throw new HivemindError(
     errorOf(
       'HIVE_CLI_REFUSED',
-      `service ${privileged.name} gets rights on its node, and any ` +
-        `operator may have imported the image ${name}: write ${name}:latest to pull it, or ${name}@sha256:${sha256} if ` +
-        'you trust it'
+      `service ${privileged.name} has privileges on its node, and any operator may have imported the image ` +
+        `${name}: write ${name}:latest to pull it, or ${name}@sha256:${sha256} if you trust it`
     )
   )
 }

@@ -27,13 +27,15 @@ export function dataChangeLines(app: string, { mayHaveChangedData, snapshot, fir
     if (one?.state !== 'taken' && one?.state !== 'saved') return []
     const moment = one === firstSnapshot ? `release ${one.release}, the first that failed` : 'this release'
     return [
-      `To go back to the data before ${moment}, without what was written since ${one.at}:`,
+      `To go back to the data before ${moment}, losing what was written since ${one.at}:`,
       `  hivemind app restore ${app} --before-release ${one.release}`
     ]
   })
   return [
     ...warnings,
-    'A job of this release had begun, so the data may have changed. Data never goes back by itself.',
-    ...(ways.length > 0 ? ways : [`No snapshot precedes it. If it has backups, see: hivemind backup list ${app}`])
+    'A job of this release had started, so the data may have changed. Data is never rolled back automatically.',
+    ...(ways.length > 0
+      ? ways
+      : [`No snapshot was taken before this release. To look for backups, run: hivemind backup list ${app}`])
   ]
 }

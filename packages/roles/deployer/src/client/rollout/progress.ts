@@ -52,7 +52,7 @@ export async function followRollout(context: Context, plan: Plan, options: Follo
 }
 
 async function awaitResult(context: Context, plan: Plan, waitMs: number): Promise<RolloutResult> {
-  const hint = `The cluster goes on with the rollout: hivemind app show ${plan.app}.`
+  const hint = `The cluster continues the rollout: hivemind app show ${plan.app}.`
   const beganMs = performance.now()
   const shown = new Map(plan.services.flatMap(({ service, action }) => (action === 'keep' ? [] : [[service, '']])))
   for (let isSeen = false, isExplained = false; ; ) {
@@ -67,7 +67,7 @@ async function awaitResult(context: Context, plan: Plan, waitMs: number): Promis
       if (!isExplained) isExplained = explainFailure(context, plan, status)
     }
     if (waitedMs > waitMs) {
-      const message = `release ${plan.release} of ${plan.app} does not serve after ${formatDuration(waitMs)}`
+      const message = `release ${plan.release} of ${plan.app} is still not serving after ${formatDuration(waitMs)}`
       throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint }))
     }
     const pollMs = Math.min(POLL_MS.most, (status?.replicas.length ?? 0) * POLL_MS.perReplica)

@@ -174,7 +174,7 @@ export function rolloutText(rollout: Rollout, style: Style): string {
     ordered: `is ordered; follow it with: hivemind app show ${app}`,
     serving: `serves${changed ? `, after ${seconds} s` : ''}${reason && `, but ${reason}`}`,
     stopped: `waits for: hivemind app start ${app}`,
-    canary: `is a canary; go on with "hivemind app promote ${app}", or back with "hivemind app rollback ${app}"`,
+    canary: `is a canary; continue with "hivemind app promote ${app}", or abort with "hivemind app rollback ${app}"`,
     shadowed:
       verdict === 'same'
         ? `answers the same as release ${serving}${isSlower(rollout) ? ', but is clearly slower' : ''}; ` +
@@ -182,7 +182,7 @@ export function rolloutText(rollout: Rollout, style: Style): string {
         : `was stopped by its shadow (${verdict}), and release ${serving} serves: ${reason}`,
     'rolled-back': `was rolled back, and release ${serving} serves: ${reason}`,
     failed: `has failed: ${reason}`,
-    replaced: `was replaced by a later order: hivemind app history ${app}`
+    replaced: `was superseded by a later request: hivemind app history ${app}`
   }
   const mark = isSuccess(rollout)
     ? paint(style, 'green', sign(style, 'done'))
@@ -190,7 +190,7 @@ export function rolloutText(rollout: Rollout, style: Style): string {
   return [
     ...shadows.filter(() => verdict !== 'failed').map(shadow => `${shadowText(shadow, style)}\n`),
     `${mark} release ${release} of ${app} ${printable(sentences[outcome])}`,
-    ...quoted('Its health check has printed:', checkLines),
+    ...quoted('Health check output:', checkLines),
     ...quoted(`The last lines of ${printable(replica)}:`, lastLines),
     ...dataChangeLines(app, rollout).map(printable)
   ].join('\n')

@@ -123,8 +123,8 @@ export function forecastAccess(order: Order, next: readonly NamedSpec[], view: V
         inherited === undefined ? [] : widerListLines(entry, inherited.from ?? { ...entry, access: inherited.access })
       ),
       ...listed(
-        'admits nobody to these routes until the file has "auth: SECRET" or "auth: false", because they had ' +
-          'a password whose users are deleted',
+        'blocks all access to these routes until the file sets "auth: SECRET" or "auth: false", because their ' +
+          'password users were deleted',
         textsOf(routes.filter(({ isClosed }) => isClosed))
       ),
       ...routes.flatMap(({ entry, present }) => {
@@ -137,7 +137,7 @@ export function forecastAccess(order: Order, next: readonly NamedSpec[], view: V
         .filter(({ isTaken }) => isTaken)
         .flatMap(({ entry, present, ingress: { settings = {} } }) =>
           listed(
-            `ends what the file of ${order.takes?.from} has set on ${matchText(entry)}`,
+            `drops the settings that the file of ${order.takes?.from} made on ${matchText(entry)}`,
             filedSettings(present?.definition ?? {}).filter(name => name !== 'allow' && !(name in settings))
           )
         ),
@@ -155,7 +155,7 @@ export function forecastAccess(order: Order, next: readonly NamedSpec[], view: V
         textsOf(routes.filter(({ present, entry }) => hasNeighbours && !present && isPrivateList(entry.access.allow)))
       ),
       ...listed(
-        'these inherit a password or networks, which "hivemind route change" can remove',
+        'these inherit a password or allowed networks, which "hivemind route change" can remove',
         textsOf(
           routes.filter(
             ({ ingress, inherited, entry }) =>
@@ -166,7 +166,7 @@ export function forecastAccess(order: Order, next: readonly NamedSpec[], view: V
         )
       ),
       ...listed(
-        'these keep the password that they have, so "auth" has no effect on them',
+        'these keep their existing password, so "auth" has no effect on them',
         textsOf(routes.filter(({ ingress, entry, hasNewAuth }) => hasNewAuth && ingress.auth !== entry.access.auth))
       )
     ]

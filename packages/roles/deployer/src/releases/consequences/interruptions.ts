@@ -87,7 +87,7 @@ export function updateInterruptions(
     )
   const outages = [
     ...listed(
-      'may cost a quorum, because these services with the same image are down already',
+      'may break a quorum, because these services with the same image are down already',
       missingMembers(new Set(namesOf(updates)), new RolloutState(app, snapshot, new Clock(0)))
     ),
     ...balancerInterruptions(

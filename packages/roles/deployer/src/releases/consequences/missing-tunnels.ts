@@ -35,11 +35,11 @@ export function tunnelNotes(services: readonly Service[], { tunnels }: Snapshot)
   )
   return [
     ...listed(
-      'these hypervisors have only IPv6, so they run and reach no replica',
+      'these hypervisors have only IPv6, so they can neither run nor reach replicas',
       leftOut.map(({ name }) => name)
     ),
     ...firstObstacles(others).map(
-      obstacle => `${obstacle}; replicas stay on one side, which a balancer on the other side does not reach`
+      obstacle => `${obstacle}; replicas stay on one side, out of reach of balancers on the other`
     )
   ]
 }

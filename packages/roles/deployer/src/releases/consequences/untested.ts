@@ -54,7 +54,7 @@ export function rolloutEndedBy(
 
 export const untestedWarnings = ({ services }: Draft): string[] =>
   listed(
-    'these are scaled to 0, so the release passes without a test of their new version',
+    'these are scaled to 0, so the release passes without testing their new version',
     services
       .filter(({ change, replicas }) => change.action === 'change' && change.replicas === 0 && replicas > 0)
       .map(({ name }) => name)

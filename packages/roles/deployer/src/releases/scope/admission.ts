@@ -38,9 +38,9 @@ function routeRefusals(scope: TokenScope, app: string, service: NamedSpec, { res
     foreign.some(({ definition }) => [definition[field]].flat().includes(value))
   return ingressesOf(app, service).flatMap(({ isHttp, match: { host }, offer }) => {
     if (isHttp && !coversHost(scope, host))
-      return `the host ${host} is not among those of this token (${someOf(scope.hosts) || 'it has none'})`
-    if (isHttp && isTaken('host', host)) return `the host ${host} has a route outside the applications of this token`
-    return isTaken('to', `service:${offer}`) ? `a route outside the applications of this token leads to ${offer}` : []
+      return `the host ${host} is not allowed for this token (${someOf(scope.hosts) || 'it has none'})`
+    if (isHttp && isTaken('host', host)) return `the host ${host} has a route outside this token's applications`
+    return isTaken('to', `service:${offer}`) ? `a route outside this token's applications leads to ${offer}` : []
   })
 }
 
@@ -54,8 +54,8 @@ function wildcardRefusals(scope: TokenScope, { spec }: NamedSpec, serving: reado
     .filter(one => one.host.startsWith('*') && coversHost(scope, one.host) && !served.has(matchText(one)))
     .map(
       ({ host }) =>
-        `the route ${host} also gets hosts with more labels, which are not among those of this token: ` +
-        'name each host, or let an operator apply this route once'
+        `the route ${host} also matches deeper subdomains, which this token does not allow: list each host, or let ` +
+        'an operator apply this route once'
     )
 }
 
@@ -68,7 +68,7 @@ export function scopeRefusals(
 ): string[] {
   const { view } = snapshot
   if (!supportsRuntimeOptions(view))
-    return ['a deployer needs the role hypervisor; after an upgrade, an admin must run: hivemind upgrade finish']
+    return ['a deployer needs the hypervisor role; after an upgrade, an admin must run: hivemind upgrade finish']
   const [serving = []] = runningReleases(app, snapshot)
   const refusals = services.flatMap(one =>
     [

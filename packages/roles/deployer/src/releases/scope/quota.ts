@@ -153,7 +153,7 @@ export function limitNotes(filed: readonly NamedSpec[], limited: readonly NamedS
   const added = [...limitsOf(limited)].flatMap(([what, mib]) =>
     mib === undefined || before.get(what) !== undefined ? [] : [`${what} ${sizeText(mib)}`]
   )
-  return listed('it counts against a quota, so it has limits that its file does not name', added)
+  return listed('it counts against a quota, so it gets limits that its file does not set', added)
 }
 
 const withoutLimit = (services: readonly NamedSpec[]): string[] =>
@@ -168,7 +168,7 @@ export const unlimitedParts = (app: string, present: readonly NamedSpec[], snaps
 export function unlimitedRefusals(services: readonly NamedSpec[]): string[] {
   return listed(
     'a quota needs limits, so apply the file with "mem_limit" for services and "x-hivemind.size" for volumes. ' +
-      'These have none today',
+      'These have no limit yet',
     withoutLimit(services)
   )
 }

@@ -62,8 +62,8 @@ export function memoryRefusals(
     nodes.length === 0
       ? []
       : [
-          `${need}, but ${someOf(nodes.map(node => `${node.name} has ${sizeText(roomMiBOf(node))}`))} beside the limits ` +
-            "of other guests. Lower mem_limit, add a node, or lower the hypervisor's setting reservedMiB"
+          `${need}, but ${someOf(nodes.map(node => `${node.name} has ${sizeText(roomMiBOf(node))}`))} beside the ` +
+            "limits of other guests. Lower mem_limit, add a node, or lower the hypervisor's reservedMiB setting"
         ]
 
   for (const service of grown) {

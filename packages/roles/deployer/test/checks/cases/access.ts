@@ -46,7 +46,7 @@ export const ACCESS: Cases = {
   invalidUsers: {
     web: withUsers(cheapLine('ann')),
     disturb: deployer => dropCapability(deployer, ROUTE_ACCESS),
-    line: /^refusal: service web: release 0.1.4 knows no auth/,
+    line: /^refusal: service web: release 0.1.4 does not support auth/,
     orders: RELEASES,
     spared: ['remove', 'scale to 0']
   },
@@ -106,7 +106,7 @@ export const ACCESS: Cases = {
     web: MOUNT,
     next: { routes: [{ host: 'shop.test', port: 80, public: true }] },
     disturb: addSource,
-    line: /^opens: everybody reaches the data of origin at these open routes: shop.test\/$/,
+    line: /^opens: anyone can access the data of origin through these open routes: shop.test\/$/,
     orders: [...APPLIES, 'rollback'],
     spared: ['restart', 'env']
   },

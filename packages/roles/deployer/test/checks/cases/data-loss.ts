@@ -66,7 +66,7 @@ export const DATA_LOSS: Cases = {
     others: { twin: MOUNT },
     options: { copy: { service: 'twin', deletes: true } },
     disturb: addReplica,
-    line: /^refusal: --delete needs a volume that nothing running mounts.*app stop shop web/,
+    line: /^refusal: --delete needs an unused volume.*app stop shop web/,
     orders: ['cp']
   },
   unfilledVolumes: {
@@ -101,14 +101,14 @@ export const DATA_LOSS: Cases = {
   endedBackups: {
     web: { volumes: [{ name: 'data', path: '/data', backup: 'daily' }] },
     next: MOUNT,
-    line: /^unprotects: the backups of these volumes end/,
+    line: /^unprotects: backups of these volumes stop/,
     orders: ['apply', 'apply --no-start'],
     spared: ['rollback']
   },
   hiddenVolumes: {
     web: MOUNT,
     next: { volumes: [], ...filesAt('/data') },
-    line: /^refusal: service web: \/data has the volume data, and would become a copy of files/,
+    line: /^refusal: service web: the volume data at \/data would be replaced by a copy of project files/,
     orders: APPLIES,
     spared: ['rollback']
   },
@@ -141,7 +141,7 @@ export const DATA_LOSS: Cases = {
   },
   liveCopy: {
     web: { ...MOUNT, routes: [{ host: 'origin.test', port: 80 }] },
-    line: /^refusal: shop serves origin.test, which origin had/,
+    line: /^refusal: shop serves origin.test, previously served by origin/,
     orders: ['refresh'],
     spared: ['restore', 'undo']
   },
@@ -157,7 +157,7 @@ export const DATA_LOSS: Cases = {
   disposableDisks: {
     web: MOUNT,
     disturb: deployer => keepDisk(deployer, false, ['V1']),
-    line: /^deletes: the disks that earlier refreshes have kept/,
+    line: /^deletes: the disks kept by earlier refreshes/,
     orders: ['refresh'],
     spared: ['restore', 'undo']
   },

@@ -71,20 +71,20 @@ export const NOTICES: Cases = {
   aboutServices: {
     others: { ...CALLER, db: MOUNT },
     options: { restart: { services: ['web'] } },
-    line: /^note: these keep running while what they depend on gets new addresses/,
+    line: /^note: these keep running while their dependencies get new addresses/,
     orders: RELEASES,
     spared: ['copy']
   },
   aboutNewVolumes: {
     web: { ...MOUNT, runtime: {} },
     next: { volumes: [...MOUNT.volumes, { name: 'queue', path: '/queue' }] },
-    line: /^note: these new volumes begin at this size and grow/,
+    line: /^note: these new volumes start at this size and grow/,
     orders: ['apply', 'apply --no-start'],
     spared: ['copy']
   },
   isolation: {
     web: MOUNT,
-    line: /^note: staging has no routes, no backups and no way out/,
+    line: /^note: staging has no routes, no backups and no outbound access/,
     orders: ['copy', 'verify'],
     spared: ['refresh']
   },
@@ -102,7 +102,7 @@ export const NOTICES: Cases = {
   untouchedParts: {
     web: TWO_MOUNTS,
     disturb: deployer => deployer.put('vm', 'volume.shop_logs', volumeDefinition(), OWN),
-    line: /^note: these volumes keep their present data: logs/,
+    line: /^note: these volumes keep their current data: logs/,
     orders: RESTORES
   },
   keptParts: {

@@ -57,14 +57,14 @@ export const RIGHTS: Cases = {
     disturb: closePreviewVolume,
     terms: OPERATOR,
     options: { apply: { expiresSeconds: 1 } },
-    line: /^refusal: only an admin may change shop: its end deletes these admin-only volumes/,
+    line: /^refusal: only an admin may change shop: removing it deletes these admin-only volumes/,
     orders: ['remove', 'apply'],
     spared: ['restart', 'stop']
   },
   hostsAndGrantsOfToken: {
     web: SITE,
     terms: token(),
-    line: /^refusal: service web: the host shop.test is not among those of this token/,
+    line: /^refusal: service web: the host shop.test is not allowed for this token/,
     orders: [...RELEASES, 'first start', 'apply --no-start', 'env before start', 'early start', 'run before start'],
     spared: [...SHRINKING, ...ENDINGS, 'start', 'promote', 'trigger']
   },
@@ -118,7 +118,7 @@ export const RIGHTS: Cases = {
     web: { ...MOUNT, ...OFFERS_NETWORK },
     disturb: joinNetwork,
     terms: token(),
-    line: /^refusal: an application outside those of this token is in the network backend/,
+    line: /^refusal: an application that this token does not cover is in the network backend/,
     orders: ['run', 'run job', 'cp'],
     spared: ['trigger']
   }

@@ -63,18 +63,18 @@ export const SERVICES: Cases = {
   invalidSchedules: {
     others: { report: JOB },
     disturb: deployer => dropCapability(deployer, JOBS),
-    line: /^refusal: release 0.1.2 knows no schedules/,
+    line: /^refusal: release 0.1.2 does not support schedules/,
     orders: [...RELEASES, 'apply --no-start', 'env before start'],
     spared: SHRINKING
   },
   impossibleShadow: {
     options: { apply: { shadow: {} } },
-    line: /^refusal: a shadow gets the requests of HTTP routes/,
+    line: /^refusal: a shadow mirrors HTTP routes/,
     orders: ['apply']
   },
   untestedVersions: {
     disturb: deployer => patchApp(deployer, { scale: { web: 0 } }),
-    line: /^warning: these are scaled to 0, so the release passes without a test/,
+    line: /^warning: these are scaled to 0, so the release passes without testing/,
     orders: [...RELEASES, 'apply --no-start', 'env before start']
   },
   ineffectiveSettings: {
@@ -116,13 +116,13 @@ export const SERVICES: Cases = {
     next: { networks: [{ name: 'shared', external: { name: 'backend' } }] },
     before: async deployer => await deployer.deploy({ db: OFFERS_NETWORK }, ADMIN, 'data'),
     disturb: deployer => addToken(deployer, 'data'),
-    line: /^interrupts: closes data to the deployer tokens that do not cover/,
+    line: /^interrupts: blocks access to data for deployer tokens that do not cover/,
     orders: [...APPLIES, 'rollback']
   },
   newNetworks: {
     web: MOUNT,
     disturb: placeGuests,
-    line: /^interrupts: makes the network \S+ without encryption for good/,
+    line: /^interrupts: creates the network \S+ permanently unencrypted/,
     orders: [...RELEASES, 'apply --no-start', 'copy', 'verify', 'env before start']
   },
   replicaLimits: {
