@@ -16,7 +16,9 @@ export const errors = defineErrors({
   },
   HIVE_BUSY: {
     about: 'Too many requests are waiting at the agent or the leader.',
-    hint: 'Try again in a moment, with fewer concurrent calls. If it lasts, look for a slow disk or a missing voter.',
+    hint:
+      'Try again in a moment, with fewer concurrent calls. If this persists, look for a slow disk or a missing ' +
+      'voter.',
     exit: EXIT.failure,
     status: 429,
     changed: 'no',
@@ -40,7 +42,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_TUNNEL_CUT: {
-    about: 'The connection of exec, run, cp or forward has ended before its work.',
+    about: 'The connection for exec, run, cp or forward closed before the command finished.',
     hint: 'Check the network, and that the token is still valid: hivemind auth whoami. Then run the command again.',
     exit: EXIT.unreachable,
     status: 502,
