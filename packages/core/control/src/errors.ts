@@ -15,14 +15,14 @@ const conflict = (about: string, hint: string) => ({ about, hint, exit: 6, statu
 const missing = (about: string, hint: string) => ({ about, hint, exit: 5, status: 404, ...FINAL }) as const
 
 export const errors = defineErrors({
-  HIVE_FACT_MALFORMED: invalid('A field of the entry is invalid.', 'Correct the field that the message names.'),
+  HIVE_FACT_MALFORMED: invalid('A field of the entry is invalid.', 'Correct the field named in the message.'),
   HIVE_FACT_RESERVED: policy('Only the leader itself writes entries of this type.', 'Use the command for this change.'),
   HIVE_WRITE_DENIED: policy(
-    'A member that does not vote may not write this by itself.',
+    'A non-voting member cannot make this change on its own.',
     'Run the command on a voter (hivemind cp peers), or sign in here: hivemind auth login.'
   ),
   HIVE_FACT_ORDER: conflict(
-    'The entry contradicts the log so far.',
+    'The entry conflicts with earlier log entries.',
     'None: this is a bug in the program that wrote the entry.'
   ),
   HIVE_TOKEN_UNKNOWN: policy(
@@ -41,15 +41,15 @@ export const errors = defineErrors({
     'The join token does not admit voters.',
     'Join without --voter, or make one with: hivemind join-token create --voter.'
   ),
-  HIVE_TOKEN_TAKEN: conflict('A join token of this id exists.', 'Choose another id.'),
+  HIVE_TOKEN_TAKEN: conflict('A join token with this id already exists.', 'Choose another id.'),
   HIVE_TOKEN_LIMIT: conflict(
     'The cluster has the maximum number of join tokens.',
     'Remove used and expired ones: hivemind epoch bump.'
   ),
   HIVE_JOIN_DENIED: policy('An operator denied the join request.', 'Ask the operators of the cluster.'),
-  HIVE_JOIN_EXPIRED: policy('Nobody approved a join request in time.', 'Join again: hivemind join.'),
+  HIVE_JOIN_EXPIRED: policy('The join request was not approved in time.', 'Join again: hivemind join.'),
   HIVE_JOIN_LIMIT: conflict(
-    'The cluster has the maximum number of waiting join requests.',
+    'The cluster has the maximum number of pending join requests.',
     'Approve or deny some: hivemind join-request list.'
   ),
   HIVE_REQUEST_UNKNOWN: missing('No join request has this id.', 'List them: hivemind join-request list.'),
@@ -62,8 +62,8 @@ export const errors = defineErrors({
     'Choose another --name. To take the place of a dead node, join with --replace NAME.'
   ),
   HIVE_REPLACE_NOBODY: missing(
-    'No member has the name of the node to replace.',
-    'List the members: hivemind member list. A free name needs no --replace.'
+    'The node to replace is not a member of the cluster.',
+    'List the members: hivemind member list. If the name is unused, omit --replace.'
   ),
   HIVE_REPLACE_ALIVE: conflict(
     'The member to replace is reachable.',
@@ -84,17 +84,17 @@ export const errors = defineErrors({
   HIVE_MEMBER_REACHABLE: conflict('The member is not unreachable.', 'See its state: hivemind node show NAME.'),
   HIVE_MEMBER_TAGS: conflict('The member would have too many tags.', 'Remove some: hivemind node tag NAME KEY-.'),
   HIVE_MEMBER_STALE: conflict(
-    'The report of the member is older than what the cluster knows.',
+    "The member's report is older than the one the cluster already has.",
     'None: the member sends a newer one automatically.'
   ),
   HIVE_MEMBER_KEPT: policy(
-    'The setting members.failed forbids the removal of unreachable members.',
+    'The members.failed setting does not allow removing unreachable members.',
     'Start the member again, or allow the removal: hivemind config set members.failed keep.'
   ),
-  HIVE_SETTING_UNKNOWN: missing('The cluster has no setting of this name.', 'List them: hivemind config get.'),
+  HIVE_SETTING_UNKNOWN: missing('There is no setting with this name.', 'List them: hivemind config get.'),
   HIVE_SETTING_VALUE: invalid('The value of the setting is invalid.', 'Use a value as described in the message.'),
   HIVE_MEMBER_REMOVED: policy(
-    'The node was removed from the cluster, and its identity cannot return.',
+    'The node was removed from the cluster, and cannot rejoin with the same identity.',
     'Run hivemind agent reset, and join again.'
   ),
   HIVE_MEMBER_LIMIT: conflict(
@@ -125,15 +125,16 @@ export const errors = defineErrors({
   ),
   HIVE_EPOCH_QUORUM: conflict(
     'Shutting out the absent voters could leave the cluster without a quorum.',
-    'Wait until hivemind cp peers shows no change in progress. Start the absent voters, or take their votes: hivemind cp remove NAME.'
+    'Wait until hivemind cp peers shows no change in progress. Start the absent voters, or remove them as voters: ' +
+      'hivemind cp remove NAME.'
   ),
   HIVE_MEMBER_SHUT_OUT: policy(
-    'The node was absent at hivemind epoch bump --require-approval, and stays out until an admin decides.',
-    'On a voter, let it return (hivemind join-request approve NAME), or remove it for good (hivemind node remove NAME).'
+    "The node was offline during hivemind epoch bump --require-approval, and needs an admin's approval to return.",
+    'On a voter, approve it (hivemind join-request approve NAME), or remove it permanently (hivemind node remove NAME).'
   ),
-  HIVE_ROLE_UNKNOWN: missing('No role of this name is enabled.', 'List them: hivemind role list.'),
+  HIVE_ROLE_UNKNOWN: missing('No role with this name is enabled.', 'List them: hivemind role list.'),
   HIVE_ROLE_CHANGED: conflict(
-    'The role has changed since the revision or the grant that the command is based on.',
+    "The role's revision or assignment has changed since the command read it.",
     'Check the role and repeat the command: hivemind role show NAME.'
   ),
   HIVE_ROLE_LIMIT: conflict('The cluster has the maximum number of roles.', 'Disable one: hivemind role disable NAME.'),
@@ -142,7 +143,7 @@ export const errors = defineErrors({
     'None: the leader assigns the role again automatically.'
   ),
   HIVE_ROLE_KIND: conflict(
-    'The role defines a kind that already has another schema.',
+    'The role defines a kind that already has a different schema.',
     'Compare them: hivemind kind show KIND. Then change the role, or change or remove the schema.'
   ),
   HIVE_ROLE_UPDATING: conflict(
@@ -150,29 +151,29 @@ export const errors = defineErrors({
     'See its progress: hivemind role show NAME. Abort it: hivemind role update NAME --abort.'
   ),
   HIVE_ROLE_UPDATE: conflict(
-    'No update is in progress, or the new version has another number of holders.',
+    'No update is in progress, or the new version has a different number of holders.',
     'See the role: hivemind role show NAME. To change the number of holders, use: hivemind role enable SOURCE.'
   ),
-  HIVE_ROLE_TURN: conflict('It is not the turn of this member in the rolling update.', 'None: the update continues.'),
+  HIVE_ROLE_TURN: conflict("It is not this member's turn in the rolling update.", 'None: the update continues.'),
   HIVE_ROLE_FENCED: conflict(
     'The fencing token of the role is no longer valid: another member holds the role, or it has changed.',
     'None: the current holder does the work.'
   ),
   HIVE_ROLE_UNDECLARED: policy(
-    'The manifest of the role does not declare this write.',
+    "The role's manifest does not declare this write.",
     'Add it to `proposes` in the manifest and enable the role again.'
   ),
-  HIVE_CONSUMER_UNKNOWN: missing('The role has no consumer of this name.', 'List them: hivemind role show NAME.'),
+  HIVE_CONSUMER_UNKNOWN: missing('The role has no consumer with this name.', 'List them: hivemind role show NAME.'),
   HIVE_CONSUMER_POSITION: conflict(
-    'The consumer cannot go to this place in the log.',
-    'See where it is: hivemind role show NAME. See the possible places: hivemind role seek --help.'
+    'The consumer cannot be moved to this log position.',
+    'See its position: hivemind role show NAME. See the valid positions: hivemind role seek --help.'
   ),
   HIVE_EVENT_INVALID: invalid(
     'The payload does not match the schema of its event type.',
-    'Correct the field that the message names. See the schema: hivemind event-type show TYPE.'
+    'Correct the field named in the message. See the schema: hivemind event-type show TYPE.'
   ),
   HIVE_EVENT_FORBIDDEN: {
-    about: 'The declaration of the event type does not allow this author.',
+    about: 'The author is not allowed to append events of this type.',
     hint: 'See who may append it: hivemind event-type show TYPE. To use a token: hivemind auth login.',
     exit: 4,
     status: 403,
@@ -183,7 +184,7 @@ export const errors = defineErrors({
     'Number the events without gaps, starting after context.lastSequence.'
   ),
   HIVE_EVENT_HOLDERS: policy(
-    'A role with several elected holders used sequence numbers, which its holders would take from each other.',
+    'A role with several elected holders used sequence numbers, which would conflict between the holders.',
     "Set holders to 'one' or 'every', or append without a sequence number."
   ),
   HIVE_EVENT_TYPE_UNKNOWN: missing('No role has declared this event type.', 'List them: hivemind event-type list.'),
@@ -193,7 +194,7 @@ export const errors = defineErrors({
       'when you rename a role, disable the other role first, and keep the schema and "needs".'
   ),
   HIVE_EVENT_TYPE_NARROWED: conflict(
-    'The new schema of an event type refuses payloads that the present one accepts.',
+    'The new schema of an event type rejects payloads that the current one accepts.',
     'Make new fields optional or give them a default. For any other change, declare a type with a new name.'
   ),
   HIVE_EVENT_TYPE_IN_USE: conflict(
@@ -210,7 +211,7 @@ export const errors = defineErrors({
   ),
   HIVE_PROCESS_UNKNOWN: missing('No process has this id.', 'List them: hivemind process list.'),
   HIVE_PROCESS_ROLE: conflict(
-    'The role of the process does not run on the member.',
+    "The process's role does not run on the member.",
     'Add the role: hivemind node add MEMBER --role ROLE.'
   ),
   HIVE_PROCESS_TEMPLATE: missing(
@@ -218,11 +219,11 @@ export const errors = defineErrors({
     'List its templates: hivemind role show NAME.'
   ),
   HIVE_PROCESS_SETTING: invalid(
-    'The template does not allow the setting, or not this value.',
+    'The template does not allow this setting or value.',
     'Omit it, or allow it in the manifest of the role and enable the role again.'
   ),
   HIVE_PROCESS_PORTS: conflict(
-    'No port in the range of the template is free on the member.',
+    "The member has no free port in the template's port range.",
     'Free a port, choose another member, or extend the range in the template.'
   ),
   HIVE_PROCESS_LIMIT: conflict(
@@ -246,13 +247,14 @@ export const errors = defineErrors({
     'Add --reason TEXT; it is stored in the log.'
   ),
   HIVE_PROCESS_RESERVED: conflict(
-    'Processes are resources with commands of their own.',
+    'Processes are managed with their own commands, not as generic resources.',
     'Use: hivemind process add, start, stop, update or remove.'
   ),
   HIVE_UPGRADE_PENDING: {
     ...conflict(
       'The command needs a newer release on every node, and the upgrade is not finished yet.',
-      'Upgrade the nodes that hivemind upgrade status names, or remove those that are gone. Then: hivemind upgrade finish.'
+      'Upgrade the nodes listed by hivemind upgrade status, or remove those that are gone. Then: hivemind upgrade ' +
+        'finish.'
     ),
     retry: 'yes'
   },
@@ -260,7 +262,7 @@ export const errors = defineErrors({
     'No task has this id. Finished tasks are dropped after a while.',
     'List them: hivemind task list --all.'
   ),
-  HIVE_TASK_TAKEN: conflict('A task of this id exists.', 'Choose another id, or omit it.'),
+  HIVE_TASK_TAKEN: conflict('A task with this id already exists.', 'Choose another id, or omit it.'),
   HIVE_TASK_ACTION: missing('The role has no such action.', 'List its actions: hivemind role show NAME.'),
   HIVE_TASK_TARGETS: conflict(
     'No eligible target, an unknown target, or too many targets.',
@@ -272,23 +274,26 @@ export const errors = defineErrors({
   ),
   HIVE_TASK_ENDED: conflict('The task is finished.', 'See its result: hivemind task show ID.'),
   HIVE_TASK_OPEN: conflict('The task is not finished yet.', 'Wait for it: hivemind task wait ID.'),
-  HIVE_TASK_ATTEMPT: conflict('The attempt is not the running one.', 'None: the state in the log is correct.'),
-  HIVE_TASK_ORDER: conflict('Another task of the queue must finish first.', 'None: the task starts when it is next.'),
+  HIVE_TASK_ATTEMPT: conflict(
+    "This attempt is not the task's current attempt.",
+    'None: the state in the log is correct.'
+  ),
+  HIVE_TASK_ORDER: conflict('Another task in the queue must finish first.', 'None: the task starts when it is next.'),
   HIVE_CRON_UNKNOWN: missing('No job has this name.', 'List them: hivemind cron list.'),
   HIVE_CRON_TAKEN: conflict(
-    'A job of this name exists.',
+    'A job with this name already exists.',
     'Choose another name, or remove it first: hivemind cron remove NAME.'
   ),
   HIVE_CRON_LIMIT: conflict('The cluster has the maximum number of jobs.', 'Remove one: hivemind cron remove NAME.'),
   HIVE_CRON_PAUSED: conflict('The job is paused.', 'Resume it: hivemind cron resume NAME.'),
-  HIVE_CRON_TICKED: conflict('The tick was already applied, or a later one was.', 'None: a tick counts once.'),
+  HIVE_CRON_TICKED: conflict('This scheduled run, or a later one, was already recorded.', 'None: a tick counts once.'),
   HIVE_KEY_TAKEN: conflict(
-    'The unique key has another holder.',
+    'The unique key is already in use.',
     'Choose another key, or see its holder: hivemind key show KEY.'
   ),
   HIVE_KEY_TWICE: invalid(
-    'A resource names one of its unique keys twice.',
-    'Name each key once. The key of the name is claimed automatically.'
+    'A resource lists the same unique key twice.',
+    "List each key once. The key for the resource's name is claimed automatically."
   ),
   HIVE_KEY_UNKNOWN: missing('The unique key has no holder.', 'List them: hivemind key list.'),
   HIVE_KEY_HOLDER: conflict(
@@ -307,7 +312,7 @@ export const errors = defineErrors({
   HIVE_KIND_SCHEMA: invalid('The schema is invalid.', 'List the supported keywords: hivemind kind define --help.'),
   HIVE_KIND_UNKNOWN: missing('The kind has no schema.', 'List those that have one: hivemind kind list.'),
   HIVE_KIND_CHANGED: conflict(
-    'The kind has changed since the revision that the command is based on.',
+    'The kind has changed since the command read it.',
     'Check the schema and repeat the command: hivemind kind show KIND.'
   ),
   HIVE_KIND_IN_USE: conflict(
@@ -323,9 +328,9 @@ export const errors = defineErrors({
     'Remove one: hivemind kind remove KIND.'
   ),
   HIVE_RESOURCE_UNKNOWN: missing('No resource has this id.', 'List them: hivemind resource list.'),
-  HIVE_RESOURCE_TAKEN: conflict('A resource of this id exists.', 'Choose another id, or omit it.'),
+  HIVE_RESOURCE_TAKEN: conflict('A resource with this id already exists.', 'Choose another id, or omit it.'),
   HIVE_RESOURCE_CHANGED: conflict(
-    'The resource has changed since the version that the command is based on.',
+    'The resource has changed since the command read it.',
     'Check the resource and repeat the command: hivemind resource show NAME.'
   ),
   HIVE_RESOURCE_PARENT: conflict(
@@ -337,7 +342,7 @@ export const errors = defineErrors({
     'Remove some: hivemind resource list.'
   ),
   HIVE_SESSION_FORGOTTEN: {
-    about: 'The command is older than the answers of its session, so it is unknown whether it was applied.',
+    about: 'The command is older than the results stored for its session, so it is unknown whether it was applied.',
     hint: 'Read the log before repeating the command.',
     exit: 1,
     status: 409,
