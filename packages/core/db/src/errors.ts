@@ -11,7 +11,7 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_DB_OPEN: {
-    about: 'The database cannot be opened, nor moved aside for a new one.',
+    about: 'The database cannot be opened, or moved aside to create a new one.',
     hint: 'Check owner, mode and free space of the data directory. You can delete the database: it is rebuilt.',
     exit: EXIT.failure,
     status: 500,
