@@ -4,7 +4,7 @@ import { defineErrors, EXIT, errorFactory } from '@hivemind/base'
 export const errors = defineErrors({
   HIVE_FEED_FACT: {
     about: 'A published fact has an invalid name, or its name or value is too long.',
-    hint: 'Publish less under that name; the message says how much was found and how much is allowed.',
+    hint: 'Publish a smaller value. The message shows the actual size and the limit.',
     exit: EXIT.failure,
     status: 400,
     changed: 'no',
