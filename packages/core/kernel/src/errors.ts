@@ -43,7 +43,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_JOIN_AMNESIA: {
-    about: "A node wants to join with the identity of a voter, but without that voter's log.",
+    about: "A node tried to join with the identity of a voter, but without that voter's log.",
     hint: 'Remove the old voter (hivemind cp remove NAME, hivemind node remove NAME), then run hivemind agent reset and join again.',
     exit: 79,
     status: 409,
@@ -51,7 +51,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_JOIN_UNTRUSTED: {
-    about: 'No voter that the token names vouches for the cluster.',
+    about: 'No voter listed in the token vouches for the cluster.',
     hint: 'Check the peer address, and get a new token from the cluster that you want to join.',
     exit: 9,
     status: 409,
@@ -59,7 +59,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_JOIN_VIA: {
-    about: 'The join must go through a voter that the token names, because another one leads now.',
+    about: 'The leader has changed, so the join must go through a voter listed in the token.',
     hint: 'Start that voter, or create a new token: hivemind join-token create.',
     exit: 9,
     status: 409,
@@ -100,7 +100,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_LOG_DIVERGED: {
-    about: 'The log of this node and that of the cluster have different entries where they must be equal.',
+    about: "This node's log conflicts with the cluster's log.",
     hint: 'Keep the data directory: its log is unchanged. Start the other voters, then this agent again. Without a majority of them, see: hivemind recover --help',
     exit: 79,
     status: 409,
@@ -108,7 +108,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_DISK_RESTORED: {
-    about: 'The disk of this voter was put back to an older copy, so it may have forgotten votes and entries.',
+    about: 'The disk of this voter was rolled back to an older copy, so it may have lost votes and entries.',
     hint: 'Keep the data directory: its log is unchanged. Start the other voters, then this agent again. Without a majority of them, see: hivemind recover --help',
     exit: 79,
     status: 409,
@@ -124,7 +124,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_RECOVER_SURVIVORS: {
-    about: 'The given nodes cannot be the survivors of one cluster.',
+    about: 'The given nodes are not a valid set of survivors of one cluster.',
     hint: 'Name each surviving node of this cluster once. Inspect one with: hivemind recover inspect DIR.',
     exit: 6,
     status: 409,
@@ -140,8 +140,8 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_RECOVER_DIVERGED: {
-    about: 'Survivors have different entries where they must be equal, so no choice between them is safe.',
-    hint: 'Keep all data directories and report this. Meanwhile, name only survivors that agree.',
+    about: "The survivors' logs conflict, so none of them can be chosen safely.",
+    hint: 'Keep all data directories and report this. Meanwhile, use only survivors whose logs agree.',
     exit: 6,
     status: 409,
     changed: 'no',
