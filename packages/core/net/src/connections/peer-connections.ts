@@ -203,7 +203,7 @@ export class PeerConnections {
     const connections = this.#connections.get(id) ?? new Set()
     this.#connections.set(id, connections.add(connection))
     if (connections.size > NET_LIMITS.connectionsPerPeerMax)
-      return connection.abort(new Error('too many connections of one peer'))
+      return connection.abort(new Error('too many connections from one peer'))
     const peer = this.#peers.get(id)
     if (peer?.options.admitted === true) this.#refresh(peer)
     else this.#strangerConnections.add(connection, hostOf(connection))

@@ -40,7 +40,7 @@ export class StrangerConnections {
     const evicted = this.#inbound.nextToEvict(this.#inbound.countOf(source))
     if (evicted === undefined) return false
     this.#inbound.delete(evicted)
-    evicted.abort(new Error('too many strangers from this address'))
+    evicted.abort(new Error('too many unknown peers from this address'))
     return true
   }
 }

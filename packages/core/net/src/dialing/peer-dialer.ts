@@ -210,7 +210,7 @@ export async function connectAddress(
     const connection = await node.dial(toMultiaddr(address), { signal: AbortSignal.timeout(NET_LIMITS.dialTimeoutMs) })
     const id = peerIdOf(connection)
     if (peers.isAdmitted(id)) return id
-    connection.abort(new Error('the node at this address is no peer'))
+    connection.abort(new Error('the node at this address is not a peer'))
     return undefined
   } catch (error) {
     throw error instanceof HivemindError ? error : dialError(error, address)
