@@ -48,7 +48,7 @@ export const errors = defineErrors({
   },
   HIVE_RAFT_ENTRY_TOO_LARGE: {
     about: 'An entry is larger than the limit.',
-    hint: 'Store large data elsewhere and put its name into the log.',
+    hint: 'Store large data elsewhere and write only a reference to the log.',
     exit: EXIT.usage,
     status: 413,
     changed: 'no',

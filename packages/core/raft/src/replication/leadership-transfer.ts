@@ -22,7 +22,7 @@ export function transferLeadership(raft: Raft, ready: Ready, to: NodeId | null, 
   const target = to ?? bestTransferTarget(raft, leaderState)
   const progress = target === null ? undefined : leaderState.progress.get(target)
   if (target === null || progress === undefined || !configurationOf(raft.log).voters.includes(target)) {
-    const message = to === null ? 'no other voter has replied lately' : `${to} is not a voter of this cluster`
+    const message = to === null ? 'no other voter has replied recently' : `${to} is not a voter of this cluster`
     return id === undefined ? undefined : reportError(ready, id, 'HIVE_RAFT_TRANSFER_TARGET', message)
   }
   leaderState.transfer = { to: target, number: ++leaderState.transfers, elapsedTicks: ticks(0) }

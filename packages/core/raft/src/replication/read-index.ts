@@ -20,7 +20,7 @@ export function readIndex(raft: Raft, ready: Ready, id: number): void {
   const { leaderState } = raft
   if (leaderState === null) return reportNotLeader(raft, ready, id)
   if (leaderState.reads.waiting.length >= LIMITS.requestsPendingMax)
-    return reportError(ready, id, 'HIVE_BUSY', `${LIMITS.requestsPendingMax} reads are waiting, the most allowed`)
+    return reportError(ready, id, 'HIVE_BUSY', `too many pending reads; the limit is ${LIMITS.requestsPendingMax}`)
   endIdle(raft, leaderState)
   if (holdsLease(raft, leaderState)) {
     ready.effects.push({ type: 'read-ready', lane: 'early', id, index: raft.commit })
