@@ -134,7 +134,7 @@ async function scanSegment(disk: Disk, sizes: Sizes, scan: Scan, name: string, b
   if (parsed === 'foreign')
     throw new HivemindError(errorOf('HIVE_WAL_FOREIGN', `${name} was written by another identity`))
   if (parsed === 'version')
-    throw new HivemindError(errorOf('HIVE_WAL_VERSION', `${name} has another format version than ${VERSION}`))
+    throw new HivemindError(errorOf('HIVE_WAL_VERSION', `${name} is not in format version ${VERSION}`))
   const segment = segmentOf(name, sequence, file, parsed, sizes)
   if (parsed === 'unreadable') {
     scan.hasGap = true
