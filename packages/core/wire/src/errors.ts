@@ -4,7 +4,7 @@ import { defineErrors, EXIT, errorFactory, HivemindError } from '@hivemind/base'
 export const errors = defineErrors({
   HIVE_WIRE_MALFORMED: {
     about: 'Data from a peer or from disk cannot be decoded.',
-    hint: 'Compare the versions of both agents with hivemind node list.',
+    hint: "Compare the two agents' versions with hivemind node list.",
     exit: EXIT.failure,
     status: 400,
     changed: 'no',
@@ -20,7 +20,7 @@ export const errors = defineErrors({
   },
   HIVE_WIRE_RANGE: {
     about: 'A field of a message has an invalid value.',
-    hint: 'Compare the versions of both agents with hivemind node list.',
+    hint: "Compare the two agents' versions with hivemind node list.",
     exit: EXIT.failure,
     status: 400,
     changed: 'no',
@@ -28,7 +28,7 @@ export const errors = defineErrors({
   },
   HIVE_WIRE_CONFIGURATION: {
     about: 'A log entry that changes the voters does not contain them.',
-    hint: 'Report it with the output of hivemind debug state; the log may be of another release.',
+    hint: 'Report it with the output of hivemind debug state; the log may come from a different release.',
     exit: EXIT.failure,
     status: 400,
     changed: 'no',
