@@ -168,12 +168,12 @@ t.test('settings that cannot work are refused, and name servers keep the last go
   for (const agent of ['d', 'f']) {
     const { code, stderr } = await enable(agent, { transfer: { allow: ['10.0.0.0/33'] } })
     t.equal(code, 2, 'exit code')
-    t.match(stderr, /HIVE_ROLE_CONFIG[\s\S]*transfer\.allow\.0: "10\.0\.0\.0\/33" is no address or range/)
+    t.match(stderr, /HIVE_ROLE_CONFIG[\s\S]*transfer\.allow\.0: "10\.0\.0\.0\/33" is not an address or range/)
   }
   const occupied = (web.address() as { readonly port: number }).port
   const attempts: ReadonlyArray<readonly [object, RegExp]> = [
     [{ transfer: { keyFile } }, /on f: cannot read the key file \S+missing\.key: it does not exist/],
-    [{ listen: { g: '127.0.0.1:1' } }, /"listen" has no address for f/],
+    [{ listen: { g: '127.0.0.1:1' } }, /"listen" setting has no address for f/],
     [{ listen: '192.0.2.1:5353' }, /cannot listen on 192\.0\.2\.1:5353: this node does not have the address/],
     [{ listen: `127.0.0.1:${occupied}` }, /another program uses the port/]
   ]

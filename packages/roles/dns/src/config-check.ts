@@ -24,12 +24,12 @@ export async function checkConfig(config: Config, { self, runsHere, present }: C
 
 export function checkDriver({ driver, zone, zones, reverse }: Config): void {
   if (driver.kind === 'update' && ![zone, ...zones, ...reverse].includes(driver.zone ?? zone))
-    throw new Error(`the setting "driver" has zone ${driver.zone}, expected one of "zone", "zones" and "reverse"`)
+    throw new Error(`the "driver" setting has zone ${driver.zone}, expected one of "zone", "zones" and "reverse"`)
 }
 
 export function requireListenAddress(config: Config, node: string): NonNullable<ReturnType<typeof listenAddressOf>> {
   const listen = listenAddressOf(config, node)
-  if (listen === null) throw new Error(`the setting "listen" has no address for ${node} or "*"`)
+  if (listen === null) throw new Error(`the "listen" setting has no address for ${node} or "*"`)
   return listen
 }
 

@@ -22,7 +22,7 @@ const address = z.string().superRefine((text, context) => {
 
 /** An address or a range such as `10.0.0.0/8`. */
 const range = z.string().refine(isRange, {
-  error: ({ input }) => `"${input}" is no address or range; expected one such as 10.0.0.5, 10.0.0.0/8 or fd00::/8`
+  error: ({ input }) => `"${input}" is not an address or range; expected for example 10.0.0.5, 10.0.0.0/8 or fd00::/8`
 })
 
 function isRange(text: string): boolean {

@@ -27,7 +27,7 @@ export class ServerHolder {
 
   problems(): readonly Problem[] {
     if (this.#server === null)
-      return this.#failure === '' ? [] : [notAnsweringProblem(`the name server does not run: ${this.#failure}`)]
+      return this.#failure === '' ? [] : [notAnsweringProblem(`the name server is not running: ${this.#failure}`)]
     const {
       config: { zone, clients },
       directory,
@@ -71,7 +71,7 @@ export class ServerHolder {
   /** @throws while it does not run */
   get server(): NameServer {
     const reason = this.#failure || 'it is starting; try again in a moment'
-    if (this.#server === null) throw new Error(`the name server of this node does not run: ${reason}`)
+    if (this.#server === null) throw new Error(`the name server of this node is not running: ${reason}`)
     return this.#server
   }
 

@@ -18,7 +18,7 @@ const FUDGE_SECONDS = 300
 /** @throws {Error} what is wrong with the name, the algorithm or the secret */
 export function keyFrom(nameText: string, algorithmText: string, secretText: string): Key {
   const name = parseName(nameText)
-  if (name === null) throw new Error(`"${nameText}" is not a valid name of a key`)
+  if (name === null) throw new Error(`"${nameText}" is not a valid key name`)
   const known = algorithmText.toLowerCase().replace(/\.$/, '')
   if (!Object.hasOwn(HASHES, known))
     throw new Error(`the algorithm is "${algorithmText}", expected ${Object.keys(HASHES).join(', ')}`)

@@ -50,7 +50,7 @@ t.test('a key file that is unclear or invalid is refused with the reason', async
     [BIND + BIND, 'expected one key in the format of tsig-keygen, found 2 name'],
     [BIND.replace('sha256', 'md5'), 'the algorithm is "hmac-md5", expected hmac-sha256, hmac-sha384, hmac-sha512'],
     [BIND.replace('c2V', 'c2V!'), 'the secret is not in Base64'],
-    [BIND.replace('hive', 'a..b'), '"a..b" is not a valid name of a key']
+    [BIND.replace('hive', 'a..b'), '"a..b" is not a valid key name']
   ] as const)
     t.throws(() => parseKey(text), { message }, text)
 })

@@ -52,7 +52,7 @@ t.test('the server answers over UDP, shows the versions of services, and works w
   await cluster.settled()
   t.match(
     await texts(cluster, '_age.hive.test'),
-    /quorum no, for \d s: names of nodes and static records are from that time/
+    /quorum no, for \d s: names of nodes and static records have not been updated since/
   )
   t.match(await cluster.ask('query', { name: 'web.service', type: 'SRV' }), {
     rcode: 'NOERROR',
@@ -75,7 +75,7 @@ t.test('a request to a server that cannot listen fails with the reason', async t
     .apply({ members })
     .grant()
   while (cluster.failures.length === 0) await new Promise(resolve => setImmediate(resolve))
-  await t.rejects(cluster.ask('zones'), { message: /does not run: .*EADDRINUSE/ })
+  await t.rejects(cluster.ask('zones'), { message: /is not running: .*EADDRINUSE/ })
   const [problem] = await cluster.problems()
   t.match(problem, { type: 'not-answering', severity: 'critical', cause: `(pid ${process.pid}) listens on that port` })
   await cluster.stop()

@@ -93,7 +93,7 @@ export class ChallengeRecords {
     if (zone === undefined) return `${text} is not in any of the zones`
     if (lookUp(zone, name, key, TYPE.TXT).type === 'referral') return `${text} is delegated to other name servers`
     if (zone.nodes.get(key)?.sets.some(({ type }) => type === TYPE.CNAME) === true)
-      return `${text} has a CNAME, and then has no other records; delete it first`
+      return `${text} has a CNAME, so it cannot have other records; delete it first`
     // RFC 4592 2.2.2: a record makes its parents exist, and a wildcard above them no longer applies to them.
     const host = text.slice(text.lastIndexOf(`${CHALLENGE_LABEL}.`) + CHALLENGE_LABEL.length + 1)
     const parent = parseName(host) as Name

@@ -26,7 +26,7 @@ function nameServerRows(roles: ReadonlyArray<Pick<Role, 'name' | 'config'>>): re
     [
       'name servers',
       'warning',
-      'they listen on all addresses, and answer everybody',
+      'they listen on all addresses, and answer any client',
       'Answer only private addresses and the networks of the nodes: ' +
         shellLine(hivemind`role update dns --config ${JSON.stringify({ ...config, clients: ['local'] })}`)
     ]

@@ -112,8 +112,8 @@ export const dnsImport = defineCommand({
   name: 'dns import',
   about: 'Import static records from a zone file, a hosts file or a CSV file.',
   details:
-    'The records of a name and type replace existing ones; records that are not in the file stay. A repeated ' +
-    'import changes nothing. SOA, name servers of the zone and signatures are ignored, since the name servers make ' +
+    'Imported records replace existing ones of the same name and type; other records are kept. Repeating an import ' +
+    "changes nothing. The zone's SOA, NS and signature records are ignored, because the name servers generate " +
     'their own. A CSV file has the columns name, type, value and, optionally, ttl. Exit code 10 means that some ' +
     'records were refused or have an unsupported type.',
   examples: [

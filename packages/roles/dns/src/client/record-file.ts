@@ -98,7 +98,7 @@ function fullName(name: string, zone: string | null, line: number): string {
   if (name === '@' && zone !== null) return zone
   if (name.replace(/\.$/, '').includes('.')) return name
   if (zone !== null) return `${name}.${zone}`
-  throw new SyntaxError(`line ${line}: "${name.slice(0, 80)}" has no domain; name it with --zone`)
+  throw new SyntaxError(`line ${line}: "${name.slice(0, 80)}" has no domain; specify one with --zone`)
 }
 
 const COLUMNS = {
@@ -146,7 +146,7 @@ function grouped(records: readonly FileRecord[]): readonly RecordSet[] {
   for (const { name } of sets.values()) types.set(name, (types.get(name) ?? 0) + 1)
   for (const { line, name, type } of sets.values()) {
     if (type === 'CNAME' && types.get(name) !== 1)
-      throw new SyntaxError(`line ${line}: ${name} has a CNAME, and then cannot have other records`)
+      throw new SyntaxError(`line ${line}: ${name} has a CNAME, so it cannot have other records`)
   }
   return [...sets.values()]
 }

@@ -73,7 +73,7 @@ export function unquotedText(value: string): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(Buffer.concat(bytes))
   } catch {
-    throw usageError(`${value}: its escapes are no UTF-8 text; expected \\DDD with the bytes of UTF-8 characters`)
+    throw usageError(`${value}: its escapes are not valid UTF-8; expected \\DDD with the bytes of UTF-8 characters`)
   }
 }
 /** A byte that no UTF-8 text has, for escapes above 255. */

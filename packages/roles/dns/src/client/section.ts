@@ -65,5 +65,5 @@ function aliasClashes(entries: readonly Entry[]): readonly Remark[] {
   const aliases = new Set(entries.map(({ key }) => key).filter(key => key.endsWith(' CNAME')))
   return entries
     .filter(({ key }) => !aliases.has(key) && aliases.has(key.replace(/\S+$/, 'CNAME')))
-    .map(({ place }) => ({ ...place, message: 'a name with a CNAME can have no other records' }))
+    .map(({ place }) => ({ ...place, message: 'a name with a CNAME cannot have other records' }))
 }

@@ -91,7 +91,7 @@ function absolute(name: string, origin: string | null, line: number): string {
   if (name.endsWith('.')) return name.slice(0, -1)
   if (name === '') throw problem(line, 'a name is missing')
   if (origin === null)
-    throw problem(line, `"${name.slice(0, 80)}" is relative, and the file does not name its zone; add --zone`)
+    throw problem(line, `"${name.slice(0, 80)}" is relative, and the file does not specify its zone; add --zone`)
   return name === '@' ? origin : origin === '.' ? name : `${name}.${origin}`
 }
 

@@ -85,7 +85,7 @@ function ageTexts(status: ServerStatus, serial: number, now: number): readonly s
   return [
     since === null
       ? CURRENT
-      : `${state}, for ${seconds(since)} s: names of nodes and static records are from that time`,
+      : `${state}, for ${seconds(since)} s: names of nodes and static records have not been updated since`,
     `serial ${serial}, changed ${seconds(changedAt)} s ago`
   ]
 }

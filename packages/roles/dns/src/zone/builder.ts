@@ -64,7 +64,7 @@ export class ZoneBuilder {
     const alias = others.find(ofType(TYPE.CNAME))
     const isSame = alias?.rdatas[0] === rdatas[0]
     if (alias !== undefined && !(type === TYPE.CNAME && isSame))
-      return `${nameText(name)} already has a CNAME, and then has no other records; delete it first`
+      return `${nameText(name)} already has a CNAME, so it cannot have other records; delete it first`
     if (type !== TYPE.CNAME || others.length === 0 || alias !== undefined) return null
     const types = others.map(set => typeText(set.type)).join(', ')
     return `${nameText(name)} already has records of type ${types}, so it cannot have a CNAME; delete them first`
@@ -193,7 +193,7 @@ export class ZoneBuilder {
     if (isVisible) this.#nameProblems.delete(key)
     else {
       const beside = [...others].map(typeText).join(', ') || 'another one'
-      this.#nameProblems.set(key, `${nameText(key)} has a CNAME beside ${beside}: the CNAME is left out`)
+      this.#nameProblems.set(key, `${nameText(key)} has a CNAME alongside ${beside}: the CNAME is omitted`)
     }
     diffSets(before, isVisible ? after : undefined, changes)
   }

@@ -15,7 +15,7 @@ export function lossesOf(
   }
   if (change.type !== 'settings') return []
   return [
-    'restarts the name servers of dns one at a time, and each answers no query for a moment',
+    'restarts the name servers of dns one at a time, and each is briefly unavailable',
     ...lostNames(before, change.config),
     ...lostAccess(before, change.config),
     ...lostClients(before, change.config, nodeAddresses)
@@ -31,21 +31,22 @@ function* lostNames(before: Config, after: Config): Generator<string> {
   const main = plain(before.zone)
   const kept = zonesOf(after)
   const copy = copyOf(after)
-  if (main !== plain(after.zone)) yield `ends the names of nodes and services under ${main} at once`
+  if (main !== plain(after.zone)) yield `immediately removes the node and service names under ${main}`
   for (const zone of zonesOf(before))
-    if (!kept.has(zone)) yield `stops serving the zone ${zone} and its records; the setting "zones" can keep it`
+    if (!kept.has(zone))
+      yield `stops serving the zone ${zone} and its records; add it to the "zones" setting to keep it`
   if (copy !== null && copy !== copyOf(before))
-    yield `deletes all records of ${copy} that hivemind does not have, except its SOA, name servers and signatures`
+    yield `deletes all records of ${copy} that hivemind does not manage, except its SOA, name servers and signatures`
 }
 
 function* lostAccess(before: Config, after: Config): Generator<string> {
   const isMoved = !isDeepStrictEqual(before.listen, after.listen)
   if (after.clients === undefined && (before.clients !== undefined || isMoved))
-    yield 'lets everybody who reaches the name servers query them; the setting "clients" limits that'
+    yield 'lets any client query the name servers; restrict this with the "clients" setting'
   if (before.transfer.keyFile !== '' && after.transfer.keyFile === '' && after.transfer.allow.length > 0)
     yield `lets ${after.transfer.allow.join(', ')} transfer the zones without a key`
   for (const range of before.transfer.allow)
-    if (!after.transfer.allow.includes(range)) yield `takes the secondary ${range} out of transfer.allow`
+    if (!after.transfer.allow.includes(range)) yield `removes the secondary ${range} from transfer.allow`
 }
 
 /** A list that admits not even one node often has a typo. */

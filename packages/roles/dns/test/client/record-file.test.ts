@@ -68,16 +68,16 @@ t.test('a table is read with and without a header', async t => {
 
 t.test('what is invalid or unclear is an error with its line', async t => {
   for (const [text, message] of [
-    ['www A 10.0.0.1', 'line 1: "www" is relative, and the file does not name its zone; add --zone'],
+    ['www A 10.0.0.1', 'line 1: "www" is relative, and the file does not specify its zone; add --zone'],
     ['\n\na.b. A 10.0.0.256', 'line 3: "10.0.0.256" is not a valid A value; expected an IPv4 address'],
     ['$INCLUDE other.db', 'line 1: $INCLUDE is not supported; write out its records, as named-compilezone does'],
-    ['a.b. A 10.0.0.1\na.b. CNAME c.d.', 'line 2: a.b has a CNAME, and then cannot have other records'],
+    ['a.b. A 10.0.0.1\na.b. CNAME c.d.', 'line 2: a.b has a CNAME, so it cannot have other records'],
     ['a.b. CH TXT x', 'line 1: the class is CH, expected IN'],
     ['a.b. TXT ( "x"', 'line 1: a "(" is not closed'],
     ['a.b. TXT "x', 'line 1: expected a closing quotation mark, found ""x"'],
     [' A 10.0.0.1', 'line 1: the first record has no name'],
     ['a.b,A\na.b,A,1.2.3.4', 'line 1: expected name, type and value, found "a.b,A"'],
-    ['10.0.0.5 web', 'line 1: "web" has no domain; name it with --zone']
+    ['10.0.0.5 web', 'line 1: "web" has no domain; specify one with --zone']
   ] as const)
     t.throws(() => read(text), { name: 'SyntaxError', message }, text)
 })

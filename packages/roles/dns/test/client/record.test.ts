@@ -17,7 +17,7 @@ t.test('text of a zone file loses its quotation marks and escapes; all other tex
   ] as const
   for (const [typed, stored] of texts) t.equal(unquotedText(typed), stored, typed)
   t.same(recordFrom('a.test', 'txt', ['"x"']).values, ['x'])
-  for (const invalid of ['"\\195"', '"\\999"']) t.throws(() => unquotedText(invalid), /no UTF-8 text/, invalid)
+  for (const invalid of ['"\\195"', '"\\999"']) t.throws(() => unquotedText(invalid), /not valid UTF-8/, invalid)
 })
 
 t.test('any text survives quoting', async () => {

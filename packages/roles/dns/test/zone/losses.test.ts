@@ -8,13 +8,13 @@ const allow = ['10.0.0.53']
 
 const CASES: ReadonlyArray<readonly [before: object, after: object, losses: readonly string[]]> = [
   [{ driver }, { driver, zone: 'Hive.Internal.', workers: 2 }, []],
-  [{}, { zone: 'b.test' }, ['ends the names of nodes and services under hive.internal', 'the zone hive.internal']],
-  [{}, { zone: 'b.test', zones: ['hive.internal'] }, ['ends the names of nodes']],
+  [{}, { zone: 'b.test' }, ['removes the node and service names under hive.internal', 'the zone hive.internal']],
+  [{}, { zone: 'b.test', zones: ['hive.internal'] }, ['removes the node and service names']],
   [{}, { driver }, ['deletes all records of hive.internal on 10.0.0.53:53']],
-  [{ clients: ['local'] }, {}, ['lets everybody']],
-  [{ listen: '127.0.0.1:53' }, { listen: '0.0.0.0:53' }, ['lets everybody']],
+  [{ clients: ['local'] }, {}, ['lets any client']],
+  [{ listen: '127.0.0.1:53' }, { listen: '0.0.0.0:53' }, ['lets any client']],
   [{ transfer: { allow, keyFile: '/key' } }, { transfer: { allow } }, ['without a key']],
-  [{ transfer: { allow } }, { transfer: { allow: ['10.0.0.54'] } }, ['takes the secondary 10.0.0.53']]
+  [{ transfer: { allow } }, { transfer: { allow: ['10.0.0.54'] } }, ['removes the secondary 10.0.0.53']]
 ]
 
 t.test('new settings announce the names and the protection that they end', async t => {
