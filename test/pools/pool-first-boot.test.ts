@@ -94,7 +94,7 @@ t.test('pool add demands the check of ports, and can be repeated', async t => {
   await using world = await CloudWorld.start()
   t.match(await world.addPool(), { portCheck: 'on' })
   t.match(await world.addPool(), { portCheck: 'on' })
-  await t.rejects(world.addPool({ portCheck: 'off' }), /exists, with other settings/)
+  await t.rejects(world.addPool({ portCheck: 'off' }), /already exists with different settings/)
 })
 
 t.test('machines are ordered without the new fields until the upgrade is finished', async t => {

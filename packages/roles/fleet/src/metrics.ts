@@ -26,22 +26,22 @@ export function fleetMetrics(
     ),
     gauge(
       'machines_minimum',
-      'Machines that a pool must have.',
+      'Machines that a pool needs.',
       pools.map(({ name: pool, minimum }) => [{ pool }, minimum])
     ),
     gauge(
       'spent',
-      'Costs of this month so far.',
+      'Cost so far this month.',
       costs.map(([labels, { spent }]) => [labels, spent / 100])
     ),
     gauge(
       'forecast',
-      'Costs of this month if the present machines stay.',
+      'Projected cost for this month with the current machines.',
       costs.map(([labels, { committed }]) => [labels, committed / 100])
     ),
     gauge(
       'budget',
-      'Limit for the costs of a month.',
+      'Monthly spending limit.',
       budgets.map(({ pool, budget }) => [{ pool: pool ?? ALL }, budget / 100])
     )
   ]

@@ -109,14 +109,14 @@ export function poolProblem(pool: Pool): string | null {
   if (minimum > maximum) return `minimum is ${minimum}, above the maximum of ${maximum}`
   const { spares = 0, scaleBy = 'connections' } = pool
   if (minimum + spares > maximum) return `minimum and spares are ${minimum + spares}, above the maximum of ${maximum}`
-  if (service !== '' && scaleBy !== 'connections') return `scaleBy is ${scaleBy}, but the pool follows its service`
-  if (scaleBy === 'cpu' && minimum === 0) return 'minimum is 0, and no machine would report its CPU load'
+  if (service !== '' && scaleBy !== 'connections') return `scaleBy is ${scaleBy}, but the pool scales with its service`
+  if (scaleBy === 'cpu' && minimum === 0) return 'minimum is 0, so no machine would report its CPU load'
   if (freeLow > freeHigh) return `freeLow is ${freeLow}, above freeHigh of ${freeHigh}`
-  if (service !== '' && minimum === 0) return 'minimum is 0, and nothing would answer requests to its service'
+  if (service !== '' && minimum === 0) return 'minimum is 0, so nothing would answer requests to its service'
   const weights = weightsOf(pool)
-  if (weights.size > 0 && service === '') return 'sizes: only a pool with a service chooses among sizes'
+  if (weights.size > 0 && service === '') return 'sizes: only a pool with a service can choose among sizes'
   if (weights.size > 0 && pool.price > 0) return 'sizes: they are chosen by their list prices, so the price must be 0'
-  if (weights.has(pool.size)) return `sizes: ${pool.size} is the size of the pool, which stands for one machine`
+  if (weights.has(pool.size)) return `sizes: ${pool.size} is the pool's own size, which counts as one machine`
   const port = ports.find(port => !isPortRange(port))
   if (port !== undefined) return `ports: expected numbers up to 65535, the lower one first, found ${port}`
   try {
@@ -143,7 +143,7 @@ export function poolRowProblem(
   if (data === undefined) return null
   const other =
     data.service === '' ? undefined : pools.find(other => other.name !== name && other.service === data.service)
-  return other === undefined ? poolProblem(data) : `pool ${other.name} is for service ${data.service} already`
+  return other === undefined ? poolProblem(data) : `pool ${other.name} is already assigned to service ${data.service}`
 }
 
 /** Why a pool must keep its name, or null. Its machines know it by that name, so it would count as removed. */
@@ -185,6 +185,7 @@ export function nextStart({ at, zone, minutes }: Announcement, now: number): num
   const before = now - minutes * MINUTE_MS
   if (!/^\d{4}-/.test(at)) return parseSchedule(at, zone).nextRun(before)
   const start = TIME.test(at) ? Date.parse(at) : Number.NaN
-  if (Number.isNaN(start)) throw new Error(`"${at}" is no time; expected one such as 2027-01-05T08:00Z, or a schedule`)
+  if (Number.isNaN(start))
+    throw new Error(`"${at}" is not a valid time; expected for example 2027-01-05T08:00Z, or a schedule`)
   return start > before ? start : null
 }

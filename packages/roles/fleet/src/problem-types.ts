@@ -30,7 +30,7 @@ const OVERLOAD_STATES = {
   grown: 'has just got more machines',
   limited: 'has reached its maximum or its budget',
   paused: 'is paused',
-  stopped: 'has stopped growing, because more machines brought no more answers'
+  stopped: 'has stopped growing, because more machines did not increase throughput'
 }
 export interface Overload {
   readonly pool: string
@@ -109,7 +109,7 @@ export const problemTypes = {
       rule: 'critical if almost nothing is answered, otherwise warning',
       of: ({ isUnanswered }) => (isUnanswered ? 'critical' : 'warning')
     },
-    meaning: "Most requests to a route of the pool's service wait until their clients give up.",
+    meaning: "Most clients of a route to the pool's service give up before they get a response.",
     advice: 'Wait while the pool grows. If more machines do not help, check the database.',
     cause: ({ pool, route, state }: Overload) =>
       `most clients of route ${route} give up waiting, and pool ${pool} ${OVERLOAD_STATES[state]}`,
@@ -137,8 +137,8 @@ export const problemTypes = {
     remedy: () => [
       step('Read /var/log/cloud-init-output.log on the machine.'),
       step(
-        'It must reach the voters and the package, its firewalls must let the voters reach its ports (or set ' +
-          '--port-check off), and it must run a role that reports its connections.'
+        'The machine must reach the voters and download the package, its firewalls must let the voters reach its ' +
+          'ports (or set --port-check off), and it must run a role that reports its connections.'
       )
     ]
   }),
@@ -146,11 +146,11 @@ export const problemTypes = {
   'machine-not-reached': defineProblem({
     about: ['pool'],
     severity: 'warning',
-    meaning: 'A machine gets clients, although no voter has reached its ports.',
+    meaning: 'A machine receives clients, although no voter could reach its ports.',
     advice: 'Open the ports, or run `pool change` with `--port-check off`.',
     cause: ({ machine, why }: OfPool & OfMachine) => `machine ${machine} gets clients, who may not get through: ${why}`,
     remedy: ({ pool }) => [
-      step('If your firewall admits clients and not the voters, give the pool --port-check off.'),
+      step('If your firewall allows clients but not the voters, set --port-check off for the pool.'),
       step('Otherwise remove the cause, set --port-check on,'),
       step('and replace the machines: ', hivemind`pool refresh ${pool}`)
     ]
@@ -169,12 +169,12 @@ export const problemTypes = {
   'machine-not-deleted': defineProblem({
     about: ['pool'],
     severity: 'warning',
-    meaning: 'A machine is still there five minutes after its deletion began.',
+    meaning: 'A machine still exists five minutes after its deletion started.',
     advice: 'See whether it is locked at the provider.',
     cause: ({ machine }: AtProvider) =>
       `machine ${machine} is still there ${LATE_MINUTES} minutes after its deletion began, and keeps its place`,
     remedy: ({ provider }) => [
-      step(`Unless its node has data of guests, look at ${provider} whether it is locked, and delete it there.`)
+      step(`Unless its node has guest data, check whether the machine is locked at ${provider}, and delete it there.`)
     ]
   }),
 
@@ -182,7 +182,8 @@ export const problemTypes = {
     about: ['provider'],
     severity: 'warning',
     afterMs: 60_000,
-    meaning: 'A machine has the label of this cluster, but is not in the log. It costs money, and no budget counts it.',
+    meaning:
+      "A machine has this cluster's label, but is not in the log. It costs money, but is not counted in any budget.",
     advice: 'Read `fleet orphans`, and delete it at the provider.',
     cause: ({ machine, provider, others }: AtProvider & { others: number }) =>
       `${provider} charges for machine ${machine}${others > 0 ? ` and ${others} more` : ''}, ` +
@@ -196,13 +197,13 @@ export const problemTypes = {
   'machine-not-listed': defineProblem({
     about: ['pool'],
     severity: 'warning',
-    meaning: 'A new token does not show a machine, so no pool at that provider grows or shrinks.',
-    advice: "Set a token of the machine's project.",
+    meaning: 'A machine is not visible with the new token, so scaling is paused for all pools at that provider.',
+    advice: "Set a token for the machine's project.",
     cause: ({ machine, provider }: AtProvider) =>
       `${provider} does not list machine ${machine} since the token has ` +
       'changed. The token may belong to another project, so no pool there grows or shrinks',
     remedy: ({ machine, provider }) => [
-      step("Set a token of the machine's project (", setTokenCommand(provider), ').'),
+      step("Set a token for the machine's project (", setTokenCommand(provider), ').'),
       step('If you have deleted the machine there: ', hivemind`fleet delete ${machine} --force`)
     ]
   }),
@@ -210,7 +211,7 @@ export const problemTypes = {
   'machine-untracked': defineProblem({
     about: ['machine'],
     severity: 'warning',
-    meaning: 'A machine has answered while its provider did not list it. The fleet keeps it, and cannot delete it.',
+    meaning: 'A machine is responding, but its provider does not list it. The fleet keeps it, but cannot delete it.',
     advice: 'Restore its labels at the provider, or delete it there and remove its node.',
     cause: ({ machine, provider }: AtProvider) =>
       `machine ${machine} has answered while ${provider} did not list it, so it may still cost money`,
@@ -224,7 +225,7 @@ export const problemTypes = {
     about: ['role'],
     severity: 'warning',
     adminOnly: true,
-    meaning: 'A restored or recovered cluster creates and deletes no machine.',
+    meaning: 'A restored or recovered cluster does not create or delete machines.',
     advice: 'Set `lineage` to the value in the remedy.',
     cause: (_: { lineage: string }) => 'this cluster was restored or recovered, so it creates and deletes no machine',
     remedy: ({ lineage }) => [
@@ -235,11 +236,11 @@ export const problemTypes = {
   'drain-stalled': defineProblem({
     about: ['machine'],
     severity: 'info',
-    meaning: "A deletion or a refresh has waited an hour for a machine's last connection.",
+    meaning: "A deletion or a refresh has waited an hour for a machine's last connection to close.",
     advice: 'Wait, or delete it with `--force`.',
     cause: ({ machine, why }: OfMachine) =>
       `machine ${machine} has waited for its last connection for over an hour (${why}), and still costs money`,
-    remedy: ({ machine }) => [step('Wait, or cut its connections: ', hivemind`fleet delete ${machine} --force`)]
+    remedy: ({ machine }) => [step('Wait, or close its connections: ', hivemind`fleet delete ${machine} --force`)]
   }),
 
   'spares-missing': defineProblem({
@@ -254,12 +255,12 @@ export const problemTypes = {
   'refresh-stopped': defineProblem({
     about: ['pool'],
     severity: 'warning',
-    meaning: 'A refresh waits until it may order a machine, or its new machine has failed.',
+    meaning: 'A refresh is waiting to order a machine, or its new machine has failed.',
     advice: 'Remove the cause, or cancel the refresh.',
     cause: ({ pool, why, hasFailed }: OfPool & { hasFailed: boolean }) =>
       `the refresh of pool ${pool} ${hasFailed ? 'has stopped' : 'waits'}: ${why}`,
     remedy: ({ pool, hasFailed }) => {
-      const correction = 'New machines will fail alike. Correct the image or package, and begin again ('
+      const correction = 'New machines will fail the same way. Correct the image or package, and start again ('
       return [
         hasFailed ? step(correction, hivemind`pool refresh ${pool}`, '),') : raiseLimits(pool),
         step('or end it: ', hivemind`pool refresh ${pool} --cancel`)
@@ -270,12 +271,12 @@ export const problemTypes = {
   'invalid-pool': defineProblem({
     about: ['pool'],
     severity: 'warning',
-    meaning: 'The pool cannot be used, so it is left alone.',
+    meaning: 'The pool is invalid, so it is not managed.',
     advice: "Correct the pool or the role's settings.",
     cause: ({ pool, why }: OfPool & { oldName: string | undefined }) => `pool ${pool} is left alone: ${why}`,
     remedy: ({ pool, oldName }) => {
       if (oldName !== undefined)
-        return [step('Give it its name back: ', hivemind`resource change pool/${pool} --name ${oldName}`)]
+        return [step('Restore its old name: ', hivemind`resource change pool/${pool} --name ${oldName}`)]
       return [
         step('Correct the pool (', hivemind`pool change ${pool} OPTIONS`, '),'),
         step('or the role: ', hivemind`role update fleet --set KEY=VALUE`)
@@ -286,7 +287,7 @@ export const problemTypes = {
   'machine-holds-data': defineProblem({
     about: ['machine'],
     severity: 'warning',
-    meaning: 'A machine is not deleted, because it has disks of guests.',
+    meaning: 'A machine is not deleted, because it has guest disks.',
     advice: 'Drain it, or delete the guests.',
     cause: ({ machine, why, contents }: OfMachine & { contents: string }) =>
       `machine ${machine} is not deleted (${why}), and still costs money: it holds ${contents}`,
@@ -303,7 +304,7 @@ export const problemTypes = {
   'budget-exhausted': defineProblem({
     about: ['budget'],
     severity: 'critical',
-    meaning: 'A machine is needed, and the budget cannot pay for it until the end of the month.',
+    meaning: 'A machine is needed, but the budget cannot pay for it until the end of the month.',
     advice: '[Raise the budget](../how-to/machine-pools.md#budgets).',
     cause: (use: OfBudget & { machines: number | undefined }) =>
       `a machine is needed, and ${budgetText(use)} allows ${allowanceText(use.machines)}`,

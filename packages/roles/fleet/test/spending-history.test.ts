@@ -54,7 +54,7 @@ t.test('the months of a ledger of release 0.1.4 and of its machines are kept for
     await cluster.apply({ resources: [...cluster.resources, deleted(`m${day}`, day)] }).settled()
   }
   t.same([names().length, await spent('2030-03')], [24 + 1, 'px 0.48, all 0.48'])
-  await t.rejects(spent('2030-02'), /known from 2030-03 to 2032-03/)
+  await t.rejects(spent('2030-02'), /recorded from 2030-03 to 2032-03/)
 })
 
 for (const wrong of ['2029-06-01', '2030-02-01', '2030-04-01', '2035-01-01']) {

@@ -280,7 +280,7 @@ t.test('a pool that an application names stays in the file, keeps its service, a
       outcomes.push(outcome)
     })
   t.match(requests, { length: 1, 0: { body: { definition: { maximum: 4, service: 'shop-web' } } } })
-  t.match(outcomes[1]?.error?.message, /follows the application shop/)
+  t.match(outcomes[1]?.error?.message, /scales with the application shop/)
 })
 
 t.test('passwords reach neither the file nor the plan, and a change keeps them', t => {

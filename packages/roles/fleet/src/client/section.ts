@@ -133,7 +133,9 @@ async function remove(change: Change, session: Session): Promise<Outcome> {
   const { key: name, present } = change
   const app = present?.row?.tags[APP_TAG]
   if (app !== undefined)
-    throw new HivemindError(errorOf('HIVE_CLI_IN_USE', `it follows the application ${app}; take it out of that first`))
+    throw new HivemindError(
+      errorOf('HIVE_CLI_IN_USE', `it scales with the application ${app}; remove it from the application first`)
+    )
   const { machines } = await ask<{ machines: number }>({ ...session, isDryRun: true }, ROLE, 'pool-remove', { name })
   if (machines === 0) return await removeResource(change, session)
   throw new HivemindError(

@@ -47,7 +47,8 @@ async function announce(
   { view, resources }: CommandContext
 ): Promise<object> {
   const pool = findPool(view, poolName)
-  if (nextStart(added, now) === null) throw new Error(`${added.at} is over, also with its ${added.minutes} minutes`)
+  if (nextStart(added, now) === null)
+    throw new Error(`${added.at} is in the past, even counting its ${added.minutes} minutes`)
   if (added.machines > pool.maximum)
     throw new Error(`pool ${pool.name} has a maximum of ${pool.maximum} machines, so ${added.machines} are too many`)
   await changeAnnouncements(
@@ -55,7 +56,9 @@ async function announce(
     present => {
       const others = present.filter(one => one.name !== added.name && nextStart(one, now) !== null)
       if (others.length < ANNOUNCEMENTS_MAX) return [...others, added]
-      throw new Error(`pool ${pool.name} has ${others.length} announcements, the most; see hivemind scale withdraw`)
+      throw new Error(
+        `pool ${pool.name} already has the maximum of ${others.length} announcements; see hivemind scale withdraw`
+      )
     },
     resources
   )
@@ -111,8 +114,8 @@ export const announceCommands: Readonly<Record<string, CommandInput>> = {
   'scale announce': {
     about: 'Schedule machines to be ready at a known time, once or by a cron schedule.',
     details:
-      'They are created in advance, by the time that a machine of the pool needs to start. The same name ' +
-      'replaces an announcement. The budget applies.',
+      "Machines are created early enough to cover the pool's startup time. Reusing a name replaces that " +
+      'announcement. The budget still applies.',
     examples: [
       'hivemind scale announce web "winter sale" --at 2027-01-05T08:00Z --for 4h --machines 8',
       'hivemind scale announce web reports --at "0 6 * * 1-5" --zone Europe/Amsterdam --machines 4'

@@ -31,8 +31,8 @@ export const budgetAsk = (holder: FleetHolder): FleetAsks[string] =>
 export const budgetCommand: CommandInput = {
   about: 'Show what each pool has spent in a month, and the budgets.',
   details:
-    'The forecast includes what the current machines cost until the end of the month. A budget allows only the ' +
-    'machines that it can pay for until then, however briefly they are needed.',
+    'The forecast includes what the current machines cost until the end of the month. A machine is created only if ' +
+    'the budget can pay for it until then, however briefly it is needed.',
   examples: ['hivemind scale budget', 'hivemind scale budget --month 2030-01 -o csv'],
   columns: ['pool', 'budget', 'spent', 'percent', 'forecast', 'allows']
 }
@@ -73,7 +73,7 @@ function pastRows(month: string, { view }: CommandContext, now: number): readonl
   const costs = history.get(month)
   if (costs === undefined) {
     const [first = monthOf(now)] = [...history.keys()].sort()
-    throw notFound(`spending is known from ${first} to ${monthOf(now)}, and not for ${month}`)
+    throw notFound(`spending is recorded from ${first} to ${monthOf(now)}, but not for ${month}`)
   }
   const rows = Object.entries(costs)
     .sort()

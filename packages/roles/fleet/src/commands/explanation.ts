@@ -63,7 +63,7 @@ export function explain(pool: Pool, measured: Measurements): readonly ExplainedN
     optional('budget', money(pool.budget), 'a month'),
     pool.price > 0
       ? number('set', 'price', money(price), 'a month')
-      : number('measured', 'price', price === 0 ? null : money(price), 'a month', 'from the list of the provider')
+      : number('measured', 'price', price === 0 ? null : money(price), 'a month', "from the provider's price list")
   ]
 }
 
@@ -106,8 +106,8 @@ function loadNumbers(pool: Pool, waits: Waits, { meter, inputs: { at } }: Measur
   const { route, medianMs, baselineMs, demand, abandoned } = waits
   const target = baselineMs === null ? '' : `; slow above ${Math.round(targetMsOf(baselineMs, pool))} ms`
   const unknown = isDoubted(meter.learned.capacity, at)
-    ? 'in doubt for a day: the service was slow, and load was not the cause'
-    : 'the service was not slow lately'
+    ? 'uncertain for a day: the service was slow, and load was not the cause'
+    : 'the service has not been slow recently'
   const source = demand?.origin === 'calibrated' ? 'from the capacity of its routes' : 'when the service was slow'
   const forecasts = meter
     .forecasts(at)
@@ -124,7 +124,7 @@ function loadNumbers(pool: Pool, waits: Waits, { meter, inputs: { at } }: Measur
   return [
     number('measured', 'load', meter.perSecond, RATE),
     ...(abandoned ? [number('measured', 'abandoned', abandoned.perSecond, RATE, 'part of the load')] : []),
-    ...(forecasts.length > 0 ? forecasts : [number('measured', 'forecast', null, '', 'too few minutes of load')]),
+    ...(forecasts.length > 0 ? forecasts : [number('measured', 'forecast', null, '', 'too few minutes of load data')]),
     number(
       demand?.origin === 'calibrated' ? 'set' : 'measured',
       'capacity',

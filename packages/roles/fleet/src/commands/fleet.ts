@@ -58,18 +58,18 @@ export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
 
 export const fleetCommands: Readonly<Record<string, CommandInput>> = {
   create: {
-    about: 'Create a machine in addition to those from autoscaling.',
-    details: 'The maximum and the budget of the pool apply. If nobody needs it, it is drained like the others.',
+    about: 'Create an extra machine, in addition to the autoscaled ones.',
+    details: "The pool's maximum and budget apply. If the machine is not needed, it is drained like any other.",
     examples: ['hivemind fleet create web'],
     arguments: ['pool'],
     columns: ['name', 'state', 'reason']
   },
   delete: {
-    about: 'Drain a machine, and delete it when nobody is connected.',
+    about: 'Drain a machine, and delete it once it has no connections.',
     details:
-      'It gets no new clients from now on. If its pool needs it, another one is created; to have that one ' +
-      'ready first, use hivemind pool refresh. --force also ends a drain that has begun. ' +
-      'A machine with disks or volumes of guests is never deleted.',
+      'The machine gets no new clients. If the pool still needs it, a replacement is created; to have the ' +
+      'replacement ready first, use hivemind pool refresh. --force also cuts short a drain in progress. A machine ' +
+      'with guest disks or volumes is never deleted.',
     examples: ['hivemind fleet delete web-1f2e3d4c'],
     arguments: ['machine'],
     columns: ['name', 'state', 'reason'],
@@ -82,19 +82,19 @@ export const fleetCommands: Readonly<Record<string, CommandInput>> = {
     columns: ['name', 'state', 'connections', 'capacity', 'since', 'reason', 'problem']
   },
   pool: {
-    about: 'List the pools, and what their policy decides now.',
+    about: 'List the pools and their current scaling decisions.',
     examples: ['hivemind fleet pool'],
     columns: ['name', 'provider', 'machines', 'limit', 'price', 'change', 'reason', 'problem']
   },
   orphans: {
-    about: 'List machines at the providers that have the label of this cluster, and that the log does not contain.',
-    details: 'They cost money, and may have users. The role leaves them alone; delete them at the provider.',
+    about: "List machines at the providers that have this cluster's label but are not in its log.",
+    details: 'They cost money and may have users. The fleet role does not manage them; delete them at the provider.',
     examples: ['hivemind fleet orphans'],
     columns: ['provider', 'id', 'machine']
   },
   simulate: {
-    about: 'Show how a pool would follow a number of connections. Nothing is changed.',
-    details: 'New connections go to the machine with the most free ones. It starts with no machines.',
+    about: 'Simulate how a pool would scale with the number of connections. Nothing is changed.',
+    details: 'New connections go to the machine with the most free capacity. The simulation starts with no machines.',
     examples: ['hivemind fleet simulate web 10,60,200,20'],
     arguments: ['pool', 'connections'],
     columns: ['connections', 'machines', 'free', 'reason']
@@ -176,7 +176,7 @@ async function createMachine(fleet: Fleet, name: string, context: CommandContext
   } = fleet.scaler.decide(pool, view)
   const living = machines.filter(machine => !isLost(machine, machine.statistic, at)).length
   if (roomOf(maximum, { all: machines.length, living }) < 1)
-    throw new Error(`pool ${name} has ${machines.length} machines, its maximum`)
+    throw new Error(`pool ${name} already has its maximum of ${machines.length} machines`)
   if (affordable < 1) throw new Error(`the budget allows no further machine in pool ${name}: hivemind scale budget`)
   const reason = 'an operator wants it'
   return {
@@ -217,7 +217,7 @@ async function retireMachine(
   const marks = force && isHidden ? { account: undefined } : {}
   await enterState(machine, { ...change, retired: true, marks }, holder.environment.now(), writerOf(context), null)
   const notes = isLast
-    ? [`pool ${machine.pool} has no other ready machine, so it takes no new clients until one has started`]
+    ? [`pool ${machine.pool} has no other ready machine, so it cannot accept new clients until one has started`]
     : []
   return { name, ...change, retired: true, notes }
 }

@@ -81,13 +81,13 @@ function budgetLosses(budget: number, machines: readonly MachineRow[]): readonly
     ? []
     : [
         `stops all pools from growing and from replacing machines: the budget of ${budget} cents is ` +
-          `${amountText(budget)} a month, and the present machines cost ${amountText(monthly)}`
+          `${amountText(budget)} a month, and the current machines cost ${amountText(monthly)}`
       ]
 }
 
 /** What `fleet delete --force` does beyond deleting a machine. */
 export function forcedLosses(name: string, statistic: Statistic, isHidden: boolean): readonly string[] {
-  if (isHidden) return [`forgets machine ${name} without deleting it, because the present token does not show it`]
+  if (isHidden) return [`forgets machine ${name} without deleting it, because it is not visible with the current token`]
   const active = typeof statistic === 'string' ? 0 : statistic.active
   return active === 0 ? [] : [`ends ${active} ${active === 1 ? 'connection' : 'connections'} on machine ${name}`]
 }

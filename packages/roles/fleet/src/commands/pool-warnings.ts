@@ -13,7 +13,7 @@ export function targetWarnings(
   baselineMs: number | null
 ): readonly string[] {
   if (service === '') return []
-  const low = 'times vary that much without any load, so the pool may buy machines that do not help'
+  const low = 'response times vary that much without any load, so the pool may buy machines that do not help'
   const slow = baselineMs === null ? '' : ` (${Math.round(baselineMs * waitMultiplier)} ms)`
   return [
     ...(waitMultiplier < MULTIPLIER_LOW ? [`--wait-multiplier is only ${waitMultiplier}: ${low}; 2 is usual`] : []),

@@ -111,7 +111,7 @@ export const poolCommands: Readonly<Record<string, CommandInput>> = {
     about: 'Add an autoscaling pool, which creates and deletes machines as the load changes.',
     details:
       'Its machines get the tag pool=NAME, and run the roles that are enabled for it. A cloud provider needs ' +
-      '--region, --size and --image, and is asked whether it has them. Amounts are in the currency of the provider.',
+      "--region, --size and --image, which are checked with the provider. Amounts are in the provider's currency.",
     examples: [
       'hivemind pool add px --provider local --minimum 1 --maximum 5',
       'hivemind pool add web --provider local --service shop --minimum 2 --maximum 10 --idle 10m --dry-run'
@@ -122,7 +122,7 @@ export const poolCommands: Readonly<Record<string, CommandInput>> = {
   },
   'pool change': {
     about: 'Change the given settings of a pool.',
-    details: 'It prints each value that it replaces. Existing machines keep their provider, region, size and image.',
+    details: 'Each replaced value is printed. Existing machines keep their provider, region, size and image.',
     examples: ['hivemind pool change px --maximum 8 --budget 200', 'hivemind pool change web --service ""'],
     arguments: ['name'],
     columns,
@@ -131,10 +131,10 @@ export const poolCommands: Readonly<Record<string, CommandInput>> = {
   'pool list': {
     about: 'List the pools, with their current autoscaling decisions and reasons.',
     details:
-      'With -o json, inputs has the policy, and each machine with its report and the age of that. Free ' +
-      'connections are counted on machines that are ready or on their way, unless they are drained or report ' +
-      '"accepting: false". Nodes outside the pool count only for growth, and only if they report "accepting: true" ' +
-      'and a single pool follows connections. The log records a spare as ready.',
+      'With -o json, "inputs" contains the policy, and each machine\'s report and its age. Free connections are ' +
+      'counted on machines that are ready or starting, unless they are drained or report "accepting: false". Nodes ' +
+      'outside the pool count only for growth, and only if they report "accepting: true" and a single pool follows ' +
+      'connections. The log records a spare as ready.',
     examples: ['hivemind pool list', 'hivemind pool list --explain'],
     columns: [...columns, 'change', 'reason', 'problem'],
     notes: 'notes'
@@ -147,8 +147,8 @@ export const poolCommands: Readonly<Record<string, CommandInput>> = {
   'pool remove': {
     about: 'Remove a pool, and drain and delete its machines.',
     details:
-      'A machine is deleted when nobody is connected to it, or at the --drain-limit of the pool. ' +
-      'hivemind fleet list shows it until then.',
+      "A machine is deleted once it has no connections, or when the pool's --drain-limit expires. hivemind fleet " +
+      'list shows it until then.',
     examples: ['hivemind pool remove px --dry-run', 'hivemind pool remove px'],
     arguments: ['name'],
     columns: ['name', 'machines', 'state'],
@@ -233,14 +233,14 @@ function orderDefaultsOf(
     if (cloud === undefined && provider !== 'local') throw new Error(unknownProvider(provider, context.config))
     const setting = cloud === undefined ? 'directory=/srv/machines' : `url=${publicUrl(cloud)}`
     throw new Error(
-      `the settings of the role have no provider ${provider}; ` +
-        `add it: hivemind role update fleet --set providers.${provider}.${setting}`
+      `the role's settings have no provider ${provider}; add it: hivemind role update fleet --set ` +
+        `providers.${provider}.${setting}`
     )
   }
   if (provider === 'local') return LOCAL_ORDER
   const missing = Object.keys(LOCAL_ORDER).filter(field => input[field] === undefined)
   if (missing.length === 0) return {}
-  throw new Error(`machines at ${provider} need ${missing.map(optionOf).join(', ')}, in the words of that provider`)
+  throw new Error(`machines at ${provider} need ${missing.map(optionOf).join(', ')}, using that provider's names`)
 }
 
 async function addPool(
@@ -251,7 +251,7 @@ async function addPool(
   const pool = checkPool(name, { ...orderDefaultsOf(input.provider, input, context), ...given(input) }, context)
   const present = context.view.pools.find(pool => pool.name === name)
   if (present !== undefined && differences(present, { ...(present.portCheck && NEW_POOL_FIELDS), ...pool }).length > 0)
-    throw new Error(`pool ${name} exists, with other settings; change it with hivemind pool change ${name}`)
+    throw new Error(`pool ${name} already exists with different settings; change it with hivemind pool change ${name}`)
   if (present !== undefined) return { ...describe(present, context), notes: [] }
   const notes = await review(pool, environment, context)
   const written = await withNewFields(NEW_POOL_FIELDS, async fields => {
@@ -287,7 +287,7 @@ async function changePool(
   )
   const consequences = [
     ...(changed.length === 0
-      ? ['the pool has these settings already']
+      ? ['the pool already has these settings']
       : effectsOf(pool, changed, machinesOf(name, context))),
     ...unchecked
   ]
@@ -357,7 +357,7 @@ async function removePool({ name }: z.output<typeof nameInput>, context: Command
         ? 'are kept while they hold data'
         : state === 'wanted'
           ? 'are not created'
-          : 'are drained, and deleted when nobody is connected'
+          : 'are drained, and deleted once they have no connections'
   )
   const notes = [...groups].map(([fate, some]) => `these machines ${fate}: ${some.map(({ name }) => name).join(', ')}`)
   return { name, machines: machines.length, state: 'removed', notes }
@@ -376,8 +376,9 @@ export const refreshCommands: Readonly<Record<string, CommandInput>> = {
   'pool refresh': {
     about: 'Replace the machines of a pool one by one, for a new image, size or package.',
     details:
-      'An old machine is drained when its new one is ready. For that, the pool may exceed its maximum by one, ' +
-      'but no budget. It stops if a new machine does not start. hivemind pool show prints the progress.',
+      'An old machine is drained once its replacement is ready. During a refresh, the pool may exceed its maximum ' +
+      'by one, but never a budget. The refresh stops if a new machine fails to start. hivemind pool show prints ' +
+      'the progress.',
     examples: ['hivemind pool refresh px', 'hivemind pool refresh px --cancel'],
     arguments: ['name'],
     columns: ['name', 'refresh'],
@@ -407,7 +408,7 @@ async function refreshPool({ name, cancel }: z.output<typeof refreshInput>, cont
   const holding = view.nodes.filter(({ name, contents }) => contents !== '' && machines.some(one => one.name === name))
   const notes = [
     ...holding.map(({ name, contents }) => `machine ${name} is not replaced while it holds ${contents}`),
-    ...(isPaused(pool) ? [`it begins when the pool is resumed: hivemind scale resume ${name}`] : [])
+    ...(isPaused(pool) ? [`the refresh starts when the pool is resumed: hivemind scale resume ${name}`] : [])
   ]
   return { name, refresh: refreshText({ refresh }, machines), notes: cancel ? [] : notes }
 }

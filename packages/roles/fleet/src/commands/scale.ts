@@ -113,14 +113,14 @@ export const scaleAsks = (holder: FleetHolder): FleetAsks => ({
 
 export const scaleCommands: Readonly<Record<string, CommandInput>> = {
   'scale status': {
-    about: 'Show what each pool decides now, why, and from what.',
+    about: "Show each pool's current scaling decision, with its reasons and inputs.",
     examples: ['hivemind scale status', 'hivemind scale status --explain'],
     notes: 'notes',
     columns: ['pool', 'machines', 'connections', 'capacity', 'reported', 'missing', 'change', 'reason', 'problem']
   },
   'scale history': {
     about: 'Show past autoscaling decisions, and whether this release would make the same ones.',
-    details: 'Each change of a pool is recorded, and a decision to change nothing when its reason is a new one.',
+    details: 'Every change to a pool is recorded. A decision to change nothing is recorded only if its reason is new.',
     examples: ['hivemind scale history', 'hivemind scale history web --count 100'],
     arguments: ['pool'],
     columns: ['at', 'index', 'pool', 'machines', 'connections', 'reported', 'change', 'reason', 'replay']
@@ -128,13 +128,13 @@ export const scaleCommands: Readonly<Record<string, CommandInput>> = {
   'scale simulate': {
     about: 'Simulate the autoscaling of a pool, optionally with other limits. Nothing is changed.',
     details:
-      'New connections go to the machine with the most free ones. It starts with no machines. For a pool with a ' +
-      'service, the numbers are requests a second. With --every, machines take time to start, the pool learns their ' +
-      'capacity and forecasts, and the notes have the time above the target and the cost. That replays up to 12,096 ' +
-      'numbers, which are six weeks with --every 5m, and computes for at most 20 seconds. With more than 1,000 ' +
-      'numbers, a row shows the busiest of several. ' +
-      'Each machine is a queue with four servers that answers at most ' +
-      '--capacity requests a second, and takes twice its baseline at 83 % of that. Clients give up after 30 seconds.',
+      'New connections go to the machine with the most free capacity. The simulation starts with no machines. For ' +
+      'a pool with a service, the numbers are requests a second. With --every, machines take time to start, the ' +
+      'pool learns their capacity and forecasts, and the notes have the time above the target and the cost. That ' +
+      'replays up to 12,096 numbers, which are six weeks with --every 5m, and computes for at most 20 seconds. ' +
+      'With more than 1,000 numbers, a row shows the busiest of several. Each machine is a queue with four servers ' +
+      'that answers at most --capacity requests a second, and takes twice its baseline at 83 % of that. Clients ' +
+      'give up after 30 seconds.',
     examples: [
       'hivemind scale simulate web 10,60,200,20',
       'hivemind scale simulate web --capacity 60',
@@ -146,7 +146,7 @@ export const scaleCommands: Readonly<Record<string, CommandInput>> = {
   },
   'scale pause': {
     about: 'Pause the autoscaling of a pool.',
-    details: 'Machines that are being created or deleted are finished.',
+    details: 'Machine creations and deletions in progress still complete.',
     examples: ['hivemind scale pause web --reason "load test"'],
     arguments: ['pool'],
     columns: ['pool', 'paused']
@@ -215,7 +215,7 @@ async function simulateChanged(
   if (given.length === 0) throw new Error(`no decision about pool ${name} is recorded yet; give numbers of connections`)
   const changed = { ...pool, paused: '', connections: capacity ?? pool.connections, ...defined(changes) }
   const problem = poolProblem(changed)
-  if (problem !== null) throw new Error(`there can be no such pool: ${problem}`)
+  if (problem !== null) throw new Error(`these pool settings are invalid: ${problem}`)
   if (!hasService(pool)) return simulate(changed, given)
   const service = simulatedService(pool, history, capacity)
   if (everySeconds === undefined) return simulate(changed, given, service)
@@ -285,7 +285,9 @@ function simulatedService(
   const growth = history.map(growthIn).findLast(one => one !== null) ?? null
   const perMachine = capacity ?? demand?.capacity ?? (growth === null ? 0 : growth.perSecond / growth.machines)
   if (perMachine === 0)
-    throw new Error(`pool ${name} was never slow, so give the requests that a machine answers a second: --capacity`)
+    throw new Error(
+      `pool ${name} has never been slow, so specify how many requests a second a machine can handle: --capacity`
+    )
   return { route, baselineMs: baselineMs ?? 100, perMachine }
 }
 
@@ -340,10 +342,10 @@ export const loadAsks = (holder: FleetHolder): FleetAsks => ({
 
 export const loadCommands: Readonly<Record<string, CommandInput>> = {
   'scale load': {
-    about: 'Show the load of a pool, its capacity, the forecast and its changes, for every five minutes.',
+    about: "Show a pool's load, capacity, forecast and scaling changes in five-minute intervals.",
     details:
       'The load is requests a second for a pool with a service, and connections otherwise. With -o json, ' +
-      'decisions has the time and the reason of each change.',
+      '"decisions" contains the time and reason for each change.',
     examples: ['hivemind scale load web', 'hivemind scale load web --last 2h'],
     arguments: ['pool'],
     columns: ['at', 'load', 'forecast', 'capacity', 'machines', 'change']

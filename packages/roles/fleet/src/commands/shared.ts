@@ -27,7 +27,7 @@ export function findPool(view: FleetView, name: string): PoolRow {
 export function simulatedPool(view: FleetView, name: string): PoolRow {
   const pool = findPool(view, name)
   if (!hasService(pool) && !followsConnections(pool))
-    throw new Error(`pool ${name} follows neither connections nor a service, so there is nothing to simulate`)
+    throw new Error(`pool ${name} does not scale by connections or by a service, so there is nothing to simulate`)
   return { ...pool, spares: 0 }
 }
 

@@ -49,7 +49,7 @@ t.test('a pool is written with its amounts in cents, and the same command can be
   t.match(await cluster.ask('pool-add', input), { name: 'px', price: '4.35', budget: '200.00', state: /^active$/ })
   t.match(cluster.written[0]?.fact.body, { kind: 'pool', definition: { price: 435, budget: 20_000, idleSeconds: 300 } })
   t.match(await cluster.ask('pool-add', input), { name: 'px' })
-  await t.rejects(cluster.ask('pool-add', { ...input, maximum: 6 }), /pool px exists, with other settings/)
+  await t.rejects(cluster.ask('pool-add', { ...input, maximum: 6 }), /pool px already exists with different settings/)
 })
 
 t.test('a pool that could not work is refused with the options to correct', async t => {
@@ -61,7 +61,7 @@ t.test('a pool that could not work is refused with the options to correct', asyn
     [{ provider: 'vultr' }, /hivemind role update fleet --set providers\.vultr\.url=https:/],
     [{ minimum: 9 }, /--minimum is 9, above the --maximum of 5/],
     [{ freeLow: 60 }, /--free-low is 60, above --free-high of 50/],
-    [{ service: 'shop', minimum: 1 }, /pool web is for service shop already/],
+    [{ service: 'shop', minimum: 1 }, /pool web is already assigned to service shop/],
     [{ ports: ['22; reboot'] }, /expected a port such as/],
     [{ ports: ['70000'] }, /up to 65535/],
     [{ ports: ['90-80'] }, /the lower one first/],
@@ -105,7 +105,7 @@ t.test('a removal names the machines that are drained', async t => {
   const cluster = await start(rowOf('pool', 'web', POOL), machine('web-1'), machine('web-2'))
   t.match(await cluster.ask('pool-remove', { name: 'web' }), {
     machines: 2,
-    notes: ['these machines are drained, and deleted when nobody is connected: web-1, web-2']
+    notes: ['these machines are drained, and deleted once they have no connections: web-1, web-2']
   })
 })
 

@@ -177,7 +177,7 @@ t.test('a pool that was renamed while the role was off keeps its machines', asyn
   t.same(await world.states(), ['ready'])
   t.same(
     (await world.cluster.problems()).map(({ remedy }) => remedy),
-    ['Give it its name back: hivemind resource change pool/edge --name px']
+    ['Restore its old name: hivemind resource change pool/edge --name px']
   )
 })
 

@@ -57,7 +57,7 @@ t.test('a slow database does not pass for the capacity of a machine', async t =>
   world.isDatabaseSlow = false
   t.equal(await follow(150, 10), 2)
   t.match(await cluster.ask('scale-status', { explain: true }), [
-    { notes: /capacity +- +measured +in doubt for a day/ }
+    { notes: /capacity +- +measured +uncertain for a day/ }
   ])
 })
 

@@ -64,7 +64,7 @@ t.test('a pool that makes no sense is refused, also if it leaves out fields with
     )
   t.equal(check({}), null)
   t.equal(check({ service: 'api' }), null)
-  t.match(check({ service: 'shop' }), /pool web is for service shop already/)
+  t.match(check({ service: 'shop' }), /pool web is already assigned to service shop/)
   t.match(check({ service: 'api', minimum: 0 }), /minimum is 0/)
   t.match(check({ minimum: 3 }), /above the maximum/)
   const announcement = { name: 'x', machines: 1, at: 'soon', zone: 'UTC', minutes: 1 }
@@ -115,7 +115,7 @@ t.test('announced machines are created in time, and their names identify them', 
   t.equal(await follow(0, 12), 2)
   t.match(await cluster.ask('scale-status'), [{ reason: /shop.test/ }])
   t.equal(await follow(0, 18), 1, 'the sale is over')
-  await t.rejects(cluster.ask('scale-announce', input), /is over/)
+  await t.rejects(cluster.ask('scale-announce', input), /is in the past/)
   await t.rejects(cluster.ask('scale-announce', { ...input, at: '0 8 * * *', machines: 10 }), /a maximum of 9 machines/)
   await cluster.ask('scale-withdraw', { pool: 'web', name: 'sale' })
   await t.rejects(cluster.ask('scale-withdraw', { pool: 'web', name: 'sale' }), /no announcement "sale"/)
