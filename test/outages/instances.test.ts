@@ -57,7 +57,7 @@ t.test('two instances on one node are both in DNS, and both get requests', { ski
     t.equal(await outputOf(site.b, `${registration(port)} --id ${id}`), `registered shop/${id}, port ${port}\n`)
   }
   await untilInDns(BOTH)
-  t.notMatch(await outputOf(site.a, 'route add shop.test --to service:shop'), /no node offers/)
+  t.notMatch(await outputOf(site.a, 'route add shop.test --to service:shop'), /no node currently offers/)
   t.strictSame(await answersOfMany(), ['200 8001', '200 8002'])
   t.strictSame((await outputOf(site.b, 'service list')).match(/shop\S*/g), ['shop/one', 'shop/two'])
   t.match(await site.b.client.call('metrics', {}), /service_passing\{.*service="shop",id="two".*\} 1/)
@@ -72,7 +72,10 @@ t.test('weights select an instance by its ID', { skip }, async t => {
 t.test('a replaced instance and an unknown service cause warnings', { skip }, async t => {
   await site.b.run('service register wiki --port 81')
   t.match(await outputOf(site.b, 'service register wiki --port 82'), /replaced the instance at port 81.*--id/)
-  t.match(await outputOf(site.a, 'route add typo.test --to service:shpo --dry-run'), /no node offers .*"shpo".*shop/)
+  t.match(
+    await outputOf(site.a, 'route add typo.test --to service:shpo --dry-run'),
+    /no node currently offers .*"shpo".*shop/
+  )
 })
 
 for (const [stopped, other] of [
@@ -160,7 +163,7 @@ t.test('after a power cut, no name server or balancer uses an instance before it
 })
 
 t.test('a file without "clients" opens nothing, and a typo in it is announced and reported', { skip }, async t => {
-  t.notMatch(await outputOf(site.a, 'role update dns --config {} --dry-run'), /everybody/)
+  t.notMatch(await outputOf(site.a, 'role update dns --config {} --dry-run'), /any client/)
   t.match(await outputOf(site.a, 'role update dns --set clients=198.81.0.0/24'), /refuses queries from every node/)
   const answers = await resultsDuring(
     [() => instancesAt(site, 'a', 'shop')],

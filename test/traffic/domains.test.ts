@@ -125,7 +125,7 @@ t.test('the redirect loop behind a proxy is a problem until that proxy is truste
   await site.run('certificate import', certificate, '--key', key)
   const forwarded = async () => (await visit('a.test', '/', { ...ANN, 'x-forwarded-proto': 'https' })).status
   const reportedProxy = async () =>
-    /visitors of a.test are redirected without end: (\S+)/.exec((await site.try('problems -o json')).stdout)?.[1]
+    /visitors of a.test are stuck in a redirect loop: (\S+)/.exec((await site.try('problems -o json')).stdout)?.[1]
   for (let redirects = 0; redirects < 20; redirects++) t.equal(await forwarded(), 308)
   const proxy = await until('the problem', reportedProxy)
   await site.run('role update nginx --set', `trustedProxies=${proxy}`)

@@ -92,7 +92,7 @@ t.test('a configuration file says what it would open', async t => {
   const routes = 'routes: { a.test/cgi-bin: { to: [service:shop-web] }, "tcp:5432": { to: [service:db] } }\n'
   const { stdout, stderr } = await site.try('plan -f', save('hivemind.yaml', `hivemind: 1\n${routes}`))
   t.match(stdout + stderr, /this removes the password and "deny 192.0.2.1" of a.test\/cgi-bin/)
-  t.match(stdout + stderr, /this opens service:db at tcp:5432 to everybody/)
+  t.match(stdout + stderr, /this opens service:db at tcp:5432 to anyone/)
 })
 
 t.test('a configuration file writes a restricted path before the open route above it', async t => {

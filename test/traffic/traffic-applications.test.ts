@@ -258,7 +258,7 @@ t.test('applications behind routes', { skip }, async t => {
     await site.a.run('route change store --weights canary=1,*=0')
     t.match((await shown('store')).instances, [{ node: 'b', group: 'canary' }])
     await until('the group', async () =>
-      /drawn by weight.*"group": ?"canary"/s.test(await site.a.run('route test store.test -o json'))
+      /chosen at random by weight.*"group": ?"canary"/s.test(await site.a.run('route test store.test -o json'))
     )
     await site.a.run('route change store --weights', '')
     t.equal((await shown('store')).groups, undefined)

@@ -101,9 +101,9 @@ await t.test('a session with PostgreSQL outlives changes of routes and of instan
 })
 
 await t.test('a TCP route cannot have the ports of the role, nor options of HTTP', async t => {
-  t.match(await refusal('route add tcp:8080 --to service:postgres'), /port 8080 is the role's own/)
+  t.match(await refusal('route add tcp:8080 --to service:postgres'), /port 8080 is used by the role itself/)
   t.match(await refusal('route add tcp:25 --to service:postgres'), /add tcp:25 to the setting "tcpPermitted"/)
-  t.match(await refusal('route change tcp:5432 --cache 1m'), /cache: this is for HTTP/)
+  t.match(await refusal('route change tcp:5432 --cache 1m'), /cache: this option is for HTTP/)
   t.match(await refusal('route purge tcp:5432'), /no route with a cache/)
 })
 
@@ -193,7 +193,7 @@ await t.test('the ports change together with the address, and the PROXY protocol
 await t.test('a mistyped address is noticed, nginx goes on, and the old one can be set again', async t => {
   const update = site.a.try('role update nginx --set address=203.0.113.99')
   await until('the cause', async () =>
-    /does not have the address 203.0.113.99, and it is no floating address/.test(await site.a.run('role show nginx'))
+    /does not have the address 203.0.113.99, and it is not a floating address/.test(await site.a.run('role show nginx'))
   )
   t.ok(await isShop(ONE))
   await site.a.run('role update nginx --abort')

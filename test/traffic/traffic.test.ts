@@ -273,7 +273,7 @@ t.test('web traffic', { skip }, async t => {
     await until('the route', both)
     const config = readFileSync(join(home(), 'nginx.conf'), 'utf8')
     t.match(await site.a.try('shadow start priced.test --to', `http://127.0.0.1:${old}`), {
-      stderr: /gets the requests of real clients/
+      stderr: /already serves real clients/
     })
     await site.a.run('shadow start priced.test --to service:priced --for 10m')
     await until('the verdict', async () => {

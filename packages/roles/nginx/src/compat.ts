@@ -41,7 +41,7 @@ const NEW_OPTIONS = {
 function newFeatureOf(route: Route): string | null {
   if (isStream(route)) return isUdp(route) ? 'a UDP route' : 'a TCP route'
   if (route.targets.some(({ type }) => type === 'socket' || type === 'redirect')) return `the target ${route.to[0]}`
-  if (/[^ -~]/.test(route.path)) return 'a path with letters beyond ASCII'
+  if (/[^ -~]/.test(route.path)) return 'a path with non-ASCII characters'
   const [, option] = Object.entries(NEW_OPTIONS).find(([field]) => field in route) ?? []
   return option === undefined ? null : `--${option}`
 }
@@ -58,7 +58,7 @@ export function formatProblem(
   const what = behind.length === 0 ? null : newFeatureOf(route)
   return what === null
     ? null
-    : `${what} needs release 0.1.2 on every node with the role nginx; upgrade ${behind.slice(0, 5).join(', ')} first`
+    : `${what} needs release 0.1.2 on every node with the nginx role; upgrade ${behind.slice(0, 5).join(', ')} first`
 }
 
 /** The IDs of the balancers that are known to run release 0.1.1, because they have published no format. */

@@ -27,7 +27,10 @@ export async function checkConfig(
   { self, runsHere, present }: ConfigCheck<Config>
 ): Promise<string | null> {
   if (config.proxyProtocol && config.trustedProxies.length === 0)
-    return '"proxyProtocol" needs "trustedProxies": the addresses of the proxies that may name a client'
+    return (
+      '"proxyProtocol" needs "trustedProxies": the addresses of the proxies that are trusted to report the ' +
+      "client's address"
+    )
   if (config.grpcPort === portOf(config) || config.grpcPort === httpsPortOf(config))
     return '"grpcPort" must differ from "port" and "httpsPort"'
   if (!runsHere) return null

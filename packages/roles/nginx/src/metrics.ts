@@ -23,12 +23,12 @@ export function proxyMetrics(
   const each = (field: 'requests' | 'errors' | 'limited') =>
     rows.map(([labels, counts]) => [labels, counts[field]] as const)
   return [
-    counter('requests', 'Requests of a route, without those over its rate limit.', each('requests')),
-    counter('errors', 'Requests of a route with a status of 500 or more.', each('errors')),
+    counter('requests', 'Requests to a route, excluding those over its rate limit.', each('requests')),
+    counter('errors', 'Requests to a route that got a status of 500 or higher.', each('errors')),
     counter('limited', 'Requests over the rate limit of a route.', each('limited')),
     gauge(
       'instances',
-      'Instances that get the requests of a route.',
+      "Instances that receive a route's requests.",
       rows.map(([labels]) => [labels, instances.get(labels.route) ?? 0])
     ),
     histogram(

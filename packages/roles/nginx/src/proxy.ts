@@ -283,7 +283,7 @@ export class WebProxy {
     await context.refresh()
     if (!this.#hasStarted) return 'nginx is starting'
     await this.send(context)
-    if (!this.#instances.isConfirmed) return 'nginx has not got its instances yet'
+    if (!this.#instances.isConfirmed) return 'nginx has not received its instances yet'
     const { view } = context
     return await readinessObstacle(
       this.#servedRoutes(view).filter(route => !isStream(route)),

@@ -63,7 +63,7 @@ async function* unpacked(source: AsyncIterable<string | Uint8Array>): Chunks {
   const { head, all } = await withHead(source)
   const magic = head.toString('hex', 0, HEAD_BYTES)
   const [, packer] = Object.entries(OTHER_PACKERS).find(([start]) => magic.startsWith(start)) ?? []
-  if (packer !== undefined) throw new Error(`it is packed with ${packer}; unpack it, for example into a pipe`)
+  if (packer !== undefined) throw new Error(`it is compressed with ${packer}; decompress it, for example into a pipe`)
   // Reading the result throws its errors.
   yield* magic.startsWith(GZIP) ? pipeline(Readable.from(all), createGunzip(), () => {}) : all
 }
@@ -117,7 +117,7 @@ function parseRecorded(line: string): LogEntry | string {
   try {
     value = JSON.parse(Buffer.from(line, 'latin1').toString())
   } catch {
-    return 'it is no complete JSON object'
+    return 'it is not a complete JSON object'
   }
   const request = checked(value)
   return typeof request === 'string' ? request : { request, isRounded: false }
@@ -132,11 +132,12 @@ function checked(value: unknown): RecordedRequest | string {
 function parseLogged(line: string): LogEntry | string {
   const [, before, time = '', asked = '', status, referer, agent, after = ''] =
     line.length > LOG_LINE_MAX ? [] : (LINE.exec(line) ?? [])
-  if (before === undefined) return 'expected ADDRESS - - [TIME] "REQUEST" STATUS BYTES, or a line of route record'
+  if (before === undefined)
+    return 'expected ADDRESS - - [TIME] "REQUEST" STATUS BYTES, or a line written by route record'
   const loggedAt = parseTime(time)
   if (Number.isNaN(loggedAt)) return `expected a time such as 05/Jan/2027:08:00:00 +0100, found ${time}`
   const [, method, path] = REQUEST_LINE.exec(unescaped(asked)) ?? []
-  if (method === undefined) return 'the client has sent no request for a path'
+  if (method === undefined) return 'the client did not request a path'
   const [, route, seconds = 0] = OWN_FIELDS.exec(after) ?? []
   const host = VIRTUAL_HOST.exec(before)?.[1]?.toLowerCase()
   const request = checked({

@@ -17,13 +17,13 @@ export const routeCalibrate = defineCommand({
   permission: shippedPermission('nginx', REQUEST.ask),
   about: 'Load-test one instance until it is slow, and save its throughput as the capacity of the route.',
   details:
-    'It measures the median without load, which counts as at least 5 ms. It then doubles the load until the ' +
-    'median exceeds --multiplier times that, requests pile up, or more than 1 % fail or get status 429. Further ' +
-    'steps narrow the result down to a tenth. The balancers first send users to the other instances, and wait up to ' +
-    '30 seconds for open requests. The instance gets users again at the end, or ten seconds after a crash or Ctrl-C. ' +
-    'It stops if users reach the instance or get slower answers, or if a balancer is silent for seven seconds. ' +
-    'If the limit is --max-rate or the sender (it is 80 % busy, sends late, or runs out of connections), nothing is ' +
-    'kept, and the exit code is 1.',
+    'The command measures the idle median latency (at least 5 ms). It then doubles the load until the median ' +
+    'exceeds --multiplier times that, requests pile up, or more than 1 % fail or get status 429. Further steps ' +
+    'narrow the result down to a tenth. The balancers first send users to the other instances, and wait up to 30 ' +
+    'seconds for open requests. The instance gets users again at the end, or ten seconds after a crash or Ctrl-C. ' +
+    'The test stops if users reach the instance or get slower answers, or if a balancer is silent for seven ' +
+    'seconds. If the limit is --max-rate or the sender (it is 80 % busy, sends late, or runs out of connections), ' +
+    'nothing is saved, and the exit code is 1.',
   examples: [
     'hivemind route calibrate shop.example.com',
     'hivemind route calibrate shop.example.com monday.ndjson --instance px-3 --multiplier 3'
@@ -33,14 +33,14 @@ export const routeCalibrate = defineCommand({
     {
       name: 'FILE',
       optional: true,
-      about: 'Recording or access log on this machine, or - for stdin; by default the test of the route is sent.'
+      about: "Recording or access log on this machine, or - for stdin; by default the route's test request is used."
     }
   ],
   options: {
     instance: {
       kind: 'text',
       value: 'INSTANCE',
-      about: 'Its node, or ADDRESS:PORT; by default one on another node.'
+      about: "The instance's node, or ADDRESS:PORT; by default an instance on another node."
     },
     multiplier: {
       kind: 'text',
@@ -48,19 +48,23 @@ export const routeCalibrate = defineCommand({
       default: '2',
       about: 'The instance counts as slow above this multiple of its idle median latency.'
     },
-    step: { kind: 'duration', minimum: 200, default: '10s', about: 'How long each load lasts.' },
+    step: { kind: 'duration', minimum: 200, default: '10s', about: 'Duration of each load step.' },
     'max-rate': { kind: 'count', minimum: 1, default: '10000', about: 'Maximum requests per second.' },
     ...fileOptions,
-    on: { kind: 'text', value: 'NODE', about: 'The balancer that sends them; by default the one that answers.' },
-    'dry-run': { kind: 'flag', about: 'Name the instance, and send nothing to it.' },
+    on: {
+      kind: 'text',
+      value: 'NODE',
+      about: 'The balancer that sends the requests; by default the one that handles this command.'
+    },
+    'dry-run': { kind: 'flag', about: 'Show which instance would be tested, without sending requests.' },
     reason: reasonOption
   },
   async run({ operands: [route = '', path], options }, context) {
     const { on, reason, instance, step: stepMs, 'max-rate': maxRate, 'dry-run': dryRun } = options
     const multiplier = numberOption('multiplier', options.multiplier, 1.1, 1_000)
-    if (on === 'all') throw usageError('one balancer sends the load', 'Name the node, or remove --on.')
+    if (on === 'all') throw usageError('one balancer sends the load', 'Specify one node, or remove --on.')
     if (path === undefined && (options.from ?? options.header) !== undefined)
-      throw usageError('--from and --header are for the requests of a file', 'Name a file.')
+      throw usageError('--from and --header apply only to requests from a file', 'Name a file.')
     const files = await filesFor(route, options, context)
     const requests = path === undefined ? [] : await sampleOf(files.read(path))
     const input = { route, instance, requests, multiplier, stepMs: Math.round(stepMs), maxRate }
@@ -90,7 +94,10 @@ async function sampleOf(requests: AsyncIterable<RecordedRequest>): Promise<reado
     if (count <= CALIBRATION_REQUESTS_MAX) sample.push(sample[place] ?? request)
     if (place < CALIBRATION_REQUESTS_MAX) sample[place] = request
   }
-  if (count === 0) throw usageError('the file has no GET, HEAD or OPTIONS, and a calibration changes no data')
+  if (count === 0)
+    throw usageError(
+      'the file has no GET, HEAD or OPTIONS requests, and calibration never sends requests that change data'
+    )
   let characters = 0
   return sample.filter(request => {
     characters += JSON.stringify(request).length

@@ -28,9 +28,9 @@ export const routeRecord = defineCommand({
   permission: shippedPermission(ROLE, ASK),
   about: 'Write the requests of a route, from all balancers, to a local file.',
   details:
-    'Without --credentials, the file has no cookies, no bodies, only headers that are known to be harmless, ' +
-    'and no values of queries. --keep-query keeps those that you name, except for names such as "token". Paths are ' +
-    'recorded as they are. Ctrl-C ends the recording early, and keeps it.',
+    'Without --credentials, cookies, bodies, query values and all but known harmless headers are omitted. ' +
+    '--keep-query keeps the query values that you list, except for names such as "token". Paths are recorded as ' +
+    'they are. Ctrl-C ends the recording early, and keeps the file.',
   examples: [
     'hivemind route record shop.example.com monday.ndjson --for 1h --keep-query page',
     'hivemind route record shop.example.com/api api.ndjson --requests 1000 --credentials'
@@ -40,9 +40,9 @@ export const routeRecord = defineCommand({
     { name: 'FILE', about: 'File to write, which must not exist; or - for stdout.' }
   ],
   options: {
-    for: { kind: 'duration', value: 'TIME', default: '10m', minimum: 1_000, about: 'Time after which it ends.' },
+    for: { kind: 'duration', value: 'TIME', default: '10m', minimum: 1_000, about: 'How long to record.' },
     requests: { kind: 'count', minimum: 1, about: 'Stop after this many requests.' },
-    percent: { kind: 'count', minimum: 1, default: '100', about: 'Share of the requests that is recorded.' },
+    percent: { kind: 'count', minimum: 1, default: '100', about: 'Percentage of requests to record.' },
     'keep-query': { kind: 'text', value: 'NAME', repeats: true, about: 'Keep the value of this parameter; * for all.' },
     credentials: { kind: 'flag', about: 'Keep cookies, passwords, queries, all headers and bodies.' }
   },

@@ -26,14 +26,14 @@ export const routeReplay = defineCommand({
   permission: shippedPermission('nginx', ASK),
   about: 'Send the requests of recordings or access logs to a route, and summarize statuses and latency.',
   details:
-    'Each request is sent at its time, whether or not earlier ones are answered. Several files are replayed ' +
-    'concurrently; to send them in sequence, pipe them to -. Times are those to the first byte, and a request times ' +
-    'out after 60 seconds. "changed" counts answers with another status than in the file. It skips and counts lines ' +
-    'that it cannot read or that are more than a minute out of order, requests of other sites or routes, those that ' +
-    'got 401 or 403, and those whose body was not recorded. Method overrides need --all-methods. The exit code is 1 ' +
-    'if a request failed or got a status of 500 or more, if one that succeeded in the file was refused or ' +
-    'redirected, or if there was none to send. It is 10 if requests were dropped, if --all-methods met requests ' +
-    'without their body, or if the sender fell more than 5 % behind.',
+    'Each request is sent at its recorded time, whether or not earlier ones are answered. Several files are ' +
+    'replayed concurrently; to send them in sequence, pipe them to -. Latency is measured to the first byte, and a ' +
+    'request times out after 60 seconds. "changed" counts responses whose status differs from the file. The ' +
+    'command skips and counts lines that it cannot read or that are more than a minute out of order, requests of ' +
+    'other sites or routes, those that got 401 or 403, and those whose body was not recorded. Method overrides ' +
+    'need --all-methods. The exit code is 1 if a request failed or got a status of 500 or more, if one that ' +
+    'succeeded in the file was refused or redirected, or if there was none to send. It is 10 if requests were ' +
+    'dropped, if --all-methods found requests without their body, or if the sender fell more than 5 % behind.',
   examples: [
     'hivemind route replay staging.example.com monday.ndjson --speed 10',
     'hivemind route replay shop.example.com access.log.2.gz nightly-job.ndjson@10m --for 30m',
@@ -44,20 +44,24 @@ export const routeReplay = defineCommand({
     { name: 'FILE', many: true, about: 'File on this machine, or - for stdin. FILE@10m begins ten minutes later.' }
   ],
   options: {
-    speed: { kind: 'text', value: 'FACTOR', default: '1', about: 'How many times faster than in the files.' },
-    for: { kind: 'duration', minimum: 1, about: 'End after this time; by default with the files.' },
+    speed: { kind: 'text', value: 'FACTOR', default: '1', about: 'Speed relative to the recorded rate.' },
+    for: { kind: 'duration', minimum: 1, about: 'Stop after this time; by default at the end of the files.' },
     'all-methods': { kind: 'flag', about: 'Also send POST, DELETE and the like, which change data.' },
     'max-open': { kind: 'count', minimum: 1, default: '1000', about: 'Drop requests while this many are in flight.' },
     ...fileOptions,
-    on: { kind: 'text', value: 'NODE', about: 'The balancer that sends them; by default the one that answers.' },
-    'dry-run': { kind: 'flag', about: 'Read the files and count, and send nothing to the route.' }
+    on: {
+      kind: 'text',
+      value: 'NODE',
+      about: 'The balancer that sends the requests; by default the one that handles this command.'
+    },
+    'dry-run': { kind: 'flag', about: 'Count the requests in the files without sending them.' }
   },
   async run({ operands: [route = '', ...operands], options }, context) {
     const { on, 'dry-run': dryRun } = options
     const speed = numberOption('speed', options.speed, 0.001, 1_000_000)
     const named = operands.map(parseOperand)
     if (named.filter(({ path }) => path === '-').length > 1) throw usageError('stdin can be read only once')
-    if (on === 'all') throw usageError('one balancer sends a replay', 'Name the node, or remove --on.')
+    if (on === 'all') throw usageError('one balancer sends a replay', 'Specify one node, or remove --on.')
     const files = await filesFor(route, options, context)
     const requests = overlay(
       named.map(({ path, startMs }) => ({ requests: files.read(path), startMs })),
@@ -85,7 +89,7 @@ function parseOperand(text: string): { readonly path: string; readonly startMs: 
   try {
     return { path, startMs: parseDuration(start) }
   } catch (error) {
-    throw usageError(`there is no file ${text}, and no time after its @: ${(error as Error).message}`)
+    throw usageError(`file ${text} does not exist, and the text after @ is not a duration: ${(error as Error).message}`)
   }
 }
 
@@ -161,7 +165,7 @@ async function sendParts(
   throw (
     failed.signal.reason ??
     new HivemindError(
-      errorOf('HIVE_CLI_ROLE', 'the replay has broken off', {
+      errorOf('HIVE_CLI_ROLE', 'the replay was interrupted', {
         changed: 'unknown'
       })
     )
@@ -177,14 +181,14 @@ function notesOn(summary: ReplaySummary, dryRun: boolean): readonly string[] {
   const { dropped, refused, behindSeconds, statuses, skipped } = summary
   return [
     isBehind(summary) &&
-      `The sender fell ${behindSeconds} s behind, so the route got less load than the files have. ` +
-        'Lower --speed, or send with --on from a node that has more time.',
-    dropped > 0 && `${dropped} requests were dropped, since --max-open others, or 32 MiB, waited for answers.`,
+      `The sender fell ${behindSeconds} s behind, so the route got less load than was recorded. Lower --speed, or ` +
+        'send with --on from a node with more spare CPU.',
+    dropped > 0 && `${dropped} requests were dropped, because --max-open requests, or 32 MiB, were already in flight.`,
     refused > 0 &&
-      `${refused} requests that succeeded in the file were refused or redirected. They may lack a session, ` +
-        'a token, or values of their queries.',
+      `${refused} requests that succeeded in the file were refused or redirected. They may lack a session, a ` +
+        'token, or query values.',
     NO_BODY in skipped && 'Bodies are recorded only with: hivemind route record --credentials',
-    '429' in statuses && 'Status 429 may be the rate limit of the route: see hivemind route lift-limits.',
+    '429' in statuses && "Status 429 may come from the route's rate limit: see hivemind route lift-limits.",
     'changes data' in skipped && 'Only GET, HEAD and OPTIONS are sent without --all-methods.',
     dryRun && 'Dry run: nothing was sent.'
   ].filter(note => note !== false)

@@ -11,13 +11,13 @@ export const fileOptions = {
   from: {
     kind: 'text',
     value: 'SITE',
-    about: 'In a log that names routes or hosts, take the lines of this one; by default those of ROUTE.'
+    about: 'In a log that includes routes or hosts, use only the lines for this one; by default ROUTE.'
   },
   header: {
     kind: 'text',
     value: '"NAME: VALUE"',
     repeats: true,
-    about: 'Header for all requests of the files, such as credentials; without a value it is removed.'
+    about: 'Header to set on every request, such as credentials. An empty value removes the header.'
   }
 } as const
 
@@ -94,10 +94,10 @@ export class RequestFiles {
 
 function withoutRequests(name: string, [problem]: readonly string[], others: readonly string[]): Error {
   if (others.length > 0)
-    return usageError(`${name} has only requests of other sites: ${others.join(', ')}`, 'Choose one with --from.')
+    return usageError(`${name} has only requests for other sites: ${others.join(', ')}`, 'Choose one with --from.')
   return usageError(
     `${name} has no request${problem === undefined ? '' : `; ${problem}`}`,
-    'Name a file of hivemind route record, or an access log in the common or the combined format.'
+    'Use a file written by hivemind route record, or an access log in the common or the combined format.'
   )
 }
 

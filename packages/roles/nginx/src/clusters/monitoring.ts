@@ -44,11 +44,11 @@ export function clusterMetrics(
   return own.length === 0
     ? []
     : [
-        counter('sent_away', 'Requests of a route that another cluster has answered.', each('away')),
-        counter('received', 'Requests of a route that another cluster has sent here.', each('received')),
+        counter('sent_away', 'Requests to a route that another cluster answered.', each('away')),
+        counter('received', 'Requests to a route that another cluster forwarded here.', each('received')),
         gauge(
           'cluster_usable',
-          'Whether another cluster takes requests of a route.',
+          'Whether another cluster accepts requests for a route.',
           own.flatMap(({ name, clusters }) =>
             clusters
               .filter(({ state }) => state !== 'this cluster')

@@ -27,7 +27,7 @@ export type Probe =
 const REFUSALS: ReadonlyMap<unknown, string> = new Map([
   ['secret', `it does not accept the secret ${CLUSTERS_SECRET} of this cluster`],
   ['clock', 'its clock differs by more than five minutes'],
-  ['proxy', 'a proxy that it trusts hides the client; name its balancers, or add ours to its trustedProxies']
+  ['proxy', "a proxy that it trusts hides the client; use its balancers' addresses, or add ours to its trustedProxies"]
 ])
 
 export class Prober {
@@ -64,7 +64,7 @@ export class Prober {
 
 const refusalOf = ({ headers, statusCode }: IncomingMessage): string =>
   REFUSALS.get(headers['x-hivemind-refused']) ??
-  `it answers with status ${statusCode}: it has no such route with --clusters, or that is in maintenance`
+  `it answers with status ${statusCode}: it has no such route with --clusters, or the route is in maintenance`
 
 /** @returns null if the body is not a report, as when an application has answered in place of nginx */
 function parseReport(body: Buffer | null): z.output<typeof report> | null {

@@ -35,7 +35,7 @@ export function loadTestAsks(proxy: WebProxy, reservations: Reservations): Route
   let isBusy = false
   /** Run one load test at a time, because two would distort each other's measurements. */
   async function* alone<Value>({ self }: Context, run: () => AsyncIterable<Value>): AsyncGenerator<Value> {
-    if (isBusy) throw new Error(`${self.name} is sending another load test; wait for it, or choose a node with --on`)
+    if (isBusy) throw new Error(`${self.name} is already running a load test; wait for it, or choose a node with --on`)
     isBusy = true
     try {
       yield* run()
@@ -139,7 +139,8 @@ async function* calibrateRoute(
   const capacity = Math.max(CAPACITY_MIN, measured.carried ?? 0)
   if (doubt === null) {
     await resources.change({ id: route.id }, ({ definition }) => {
-      if (String(definition['to']) !== String(route.to)) throw new Error('the route has got another target meanwhile')
+      if (String(definition['to']) !== String(route.to))
+        throw new Error("the route's target has changed in the meantime")
       return { definition: { ...definition, capacity } }
     })
   }
@@ -147,7 +148,7 @@ async function* calibrateRoute(
   const notes = [
     doubt,
     measured.limit === 'errors' && 'Above that, requests fail.',
-    node === self.name && 'The instance shares its node with the sender, so it may carry more than it shows.',
+    node === self.name && 'The instance shares its node with the sender, so its real capacity may be higher.',
     dryRun && 'Dry run: nothing was sent.'
   ].filter(note => typeof note === 'string')
   const isSaved = !dryRun && doubt === null
@@ -168,7 +169,7 @@ export const recordingAsks = (queue: TapQueue): RouteAsks => ({
       const { id, name } = await findRow(text, context)
       const route = context.view.routes.find(route => route.id === id)
       if (route === undefined || !canBeTapped(route))
-        throw new Error(`route ${name} passes no requests of HTTP to instances, so it cannot be recorded`)
+        throw new Error(`route ${name} does not forward HTTP requests to instances, so it cannot be recorded`)
       yield* recordRequests(queue, route, options, context.signal)
     },
     {

@@ -39,7 +39,7 @@ export function explainConnection(host: string, { view, self: { name: node } }: 
   const instances = tcp.instancesOf(route).map(({ id, node }) => ({ id, node }))
   const rule =
     route.sticky === 'address'
-      ? 'the address of the client chooses the instance'
+      ? 'the instance is chosen by client address'
       : tcpWeights(route, tcp.instancesOf(route)) !== undefined
         ? 'instances take turns by the weights of their groups'
         : 'the instance with the fewest connections gets it'
@@ -55,7 +55,7 @@ export function explainConnection(host: string, { view, self: { name: node } }: 
 /** @throws when the text is no address */
 export async function explainRequest(text: string, { view, self }: ProxyContext) {
   const address = /^https?:\/\//i.test(text) ? text : `http://${text}`
-  if (!URL.canParse(address)) throw new Error(`"${text.slice(0, 80)}" is no address; expected http://HOST/PATH`)
+  if (!URL.canParse(address)) throw new Error(`"${text.slice(0, 80)}" is not a valid URL; expected http://HOST/PATH`)
   const { hostname, pathname } = new URL(address)
   const path = decodeURIComponent(pathname).replace(/\/+/g, '/')
   const route = findRoute(view.routes, hostname, path)
@@ -85,7 +85,7 @@ export async function explainRequest(text: string, { view, self }: ProxyContext)
       ? SIDES[side]
       : route.groups === undefined
         ? costs.length
-        : 'its group, which was drawn by weight'
+        : 'its group, chosen at random by weight'
   const reason = chosen === null ? 'there is no instance' : `${chosen} has the lowest cost of ${among}`
   return { ...found, reason: `${found.reason}; ${reason}`, instance: chosen, sticky: route.sticky, instances: costs }
 }

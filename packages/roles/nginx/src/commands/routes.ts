@@ -380,7 +380,7 @@ const purgeAsks = (proxy: WebProxy): RouteAsks => ({
     async ({ match: text }, context) => {
       const { host, path } = readInput(() => parseMatch(text.replace(/(?<=\/)\*$/, '')))
       const routes = context.view.routes.filter(route => hasPath(route, host, path))
-      if (routes.length === 0) throw notFound(`no route with a cache has ${host}${path}; nothing was purged`)
+      if (routes.length === 0) throw notFound(`no route with a cache matches ${host}${path}; nothing was purged`)
       for (const { id } of routes)
         await context.resources.change({ id }, ({ definition }) => ({
           definition: { ...definition, purges: addPurge((definition['purges'] ?? []) as Purge[], path) }
@@ -392,7 +392,7 @@ const purgeAsks = (proxy: WebProxy): RouteAsks => ({
       return {
         ...purged,
         balancers: [...answered].sort(),
-        missing: missing.map(node => ({ node, state: 'did not answer; it purges when it is back' }))
+        missing: missing.map(node => ({ node, state: 'did not answer; it will purge when it is back' }))
       }
     },
     { needs: 'operator', dryRun: true, audit: ({ match }) => match }
@@ -416,7 +416,7 @@ const SPELLING = {
 export const commands: Readonly<Record<string, CommandInput>> = {
   ...liftCommands,
   'route purge': {
-    about: 'Purge a path and all below it from the caches of all balancers.',
+    about: 'Purge a path and everything below it from the caches of all balancers.',
     arguments: ['match'],
     columns: ['purged', 'routes', 'balancers'],
     problems: 'missing',
@@ -425,10 +425,11 @@ export const commands: Readonly<Record<string, CommandInput>> = {
   'route add': {
     about: 'Send requests for a host and path to a service, to servers, to a bucket, to files, or elsewhere.',
     details:
-      'A path matches itself and all below it; * in it is any one segment. Of several routes, the most ' +
-      'specific one is used. The host can be *.example.com, or * for all others. With tcp:PORT, the route passes on the ' +
-      'connections to that port, and with udp:PORT the datagrams. Unless options name them, it inherits the ' +
-      'password and the networks of the route that has served its path, or of the other routes to its target.',
+      'A path matches itself and everything below it; * matches any single segment. If several routes match, the ' +
+      'most specific one wins. The host can be *.example.com, or * for all others. With tcp:PORT, the route ' +
+      'forwards TCP connections on that port, and with udp:PORT datagrams. Unless you set them, a new route ' +
+      'inherits the password and allowed networks of the route that served its path before, or of the other routes ' +
+      'to its target.',
     arguments: ['match'],
     columns: row,
     options: SPELLING,
@@ -451,8 +452,8 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     options: SPELLING,
     notes: 'notes',
     details:
-      'Settings that you omit are unchanged. An option for a list replaces the whole list; what it removes is ' +
-      'printed, also with --dry-run.',
+      'Settings that you omit are unchanged. A list option replaces the whole list; the removed entries are ' +
+      'printed, even with --dry-run.',
     examples: [
       `hivemind route change ${EXAMPLE} --to service:api-next`,
       `hivemind route change ${EXAMPLE} --weights "canary=10,*=90"`,
@@ -501,14 +502,13 @@ export const commands: Readonly<Record<string, CommandInput>> = {
       'kept-apart'
     ],
     details:
-      'limited-by names the other nodes whose reports have counted against the last client that was limited. ' +
-      'sent-away and received count requests to and from other clusters. ' +
-      'kept-apart says how many instances get the slow paths, or why all do. ' +
-      'Times last until the end of the response, and percentiles are estimates. The history for --last is on the ' +
-      'disk of each balancer, and the ask route-history returns it in five-minute slots. A restart loses up to 30 ' +
-      'seconds of it, and requests are not counted while the role is down. The problem server-errors means that at ' +
-      'least three, and a tenth, of the recent requests have a 5xx status; from half of them it is critical. A route ' +
-      'in maintenance reports no problems.',
+      'limited-by lists the other nodes whose reports counted against the last client that was limited. sent-away ' +
+      'and received count requests to and from other clusters. kept-apart says how many instances get the slow ' +
+      'paths, or why all do. Latency is measured to the end of the response, and percentiles are estimates. The ' +
+      'history for --last is on the disk of each balancer, and the route-history ask returns it in five-minute ' +
+      'slots. A restart loses up to 30 seconds of it, and requests are not counted while the role is down. The ' +
+      'server-errors problem means that at least three, and a tenth, of the recent requests have a 5xx status; it ' +
+      'is critical at half or more. A route in maintenance reports no problems.',
     examples: ['hivemind route stats --on all']
   }
 }

@@ -57,15 +57,15 @@ function startProblem({ name, definition, targets }: Shadow, { routes, shadows, 
   const route = routes.find(route => route.name === definition.route)
   if (route === undefined) return `route ${definition.route} is not served; hivemind route list says why`
   if (shadows.some(other => other.name === name))
-    return `route ${name} has a shadow already; end it with: hivemind shadow stop ${name}`
+    return `route ${name} already has a shadow; stop it with: hivemind shadow stop ${name}`
   if (shadows.filter(({ definition }) => definition.report === undefined).length >= SHADOWS_MAX)
-    return `there are ${SHADOWS_MAX} shadows, the maximum; end one with: hivemind shadow stop NAME`
+    return `the limit of ${SHADOWS_MAX} shadows is reached; stop one with: hivemind shadow stop NAME`
   const real = (definition.isolated ? routes : [route]).find(
     one => one.groups === undefined && poolKeyOf(one) === poolKeyOf({ targets })
   )
   return (
     copyProblem(route) ??
-    (real === undefined ? null : `to: the target gets the requests of real clients, by route ${real.name}`)
+    (real === undefined ? null : `to: the target already serves real clients through route ${real.name}`)
   )
 }
 
@@ -79,7 +79,7 @@ export function shadowLosses(
     .filter(({ definition }) => definition.route === before.name && !hasEnded(definition, Date.now()))
     .map(({ name }) =>
       after === null
-        ? `ends the copies for the shadow ${name}`
+        ? `stops mirroring for the shadow ${name}`
         : `mixes the answers of two targets in the verdict of the shadow ${name}; stop it, and start it again`
     )
 }
@@ -157,11 +157,12 @@ export const shadowCommands: Readonly<Record<string, CommandInput>> = {
   'shadow start': {
     about: 'Mirror the traffic of a route to a candidate, and compare its responses.',
     details:
-      'Clients get only the old answers, and never wait for a copy. GET and HEAD go to the candidate and once ' +
-      'more to an old instance. Other methods go only to a target that is isolated, and never again to an old ' +
-      'instance. Reads lose conditions such as If-None-Match. Copies wait in a queue; those that do not fit are ' +
-      'dropped and counted. A copy that comes back to a balancer is not copied again, and is refused if it writes. ' +
-      'On a terminal, --isolated asks first, because hivemind cannot check that the target is isolated.',
+      "Clients get only the old instances' responses, and never wait for a mirrored request. GET and HEAD go to " +
+      'the candidate and once more to an old instance. Other methods go only to a target that is isolated, and ' +
+      'never again to an old instance. Conditional headers such as If-None-Match are removed from reads. Copies ' +
+      'wait in a queue; those that do not fit are dropped and counted. A copy that comes back to a balancer is not ' +
+      'copied again, and is refused if it writes. On a terminal, --isolated asks first, because hivemind cannot ' +
+      'check that the target is isolated.',
     arguments: ['route'],
     columns: ['name', 'to', 'copies', 'until'],
     notes: 'next',
@@ -177,7 +178,7 @@ export const shadowCommands: Readonly<Record<string, CommandInput>> = {
     ]
   },
   'shadow stop': {
-    about: 'End a shadow, print its verdict, and delete its report.',
+    about: 'Stop a shadow, print its verdict, and delete its report.',
     arguments: ['shadow'],
     columns: ['name', 'state', 'verdict', 'reason'],
     examples: ['hivemind shadow stop shop.example.com']

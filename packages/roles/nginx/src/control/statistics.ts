@@ -93,10 +93,10 @@ export function sumOfCounts(all: readonly RequestCounts[]): RequestCounts {
 }
 
 const OBSTACLES = {
-  sticky: 'clients stay at their instances',
-  'side-by-side': 'instances answer requests side by side',
-  'given-up': 'answers got slower while they were apart',
-  'no-waits': 'they hold up no other requests',
+  sticky: 'clients are bound to their instances',
+  'side-by-side': 'instances answer requests concurrently',
+  'given-up': 'responses got slower while they were separated',
+  'no-waits': 'they do not delay other requests',
   'too-few': 'too few instances'
 }
 

@@ -136,7 +136,7 @@ export class TargetGuard {
       .flatMap(({ host: name, port }) => {
         const hosts = this.#sources.addressesOf(name)
         return hosts.length === 0
-          ? `${name} may be a closed address, and this node has not resolved it`
+          ? `${name} may be a closed address, but this node has not resolved it`
           : hosts.flatMap(host => closedProblem({ host, port }, rule) ?? [])
       })
     return why

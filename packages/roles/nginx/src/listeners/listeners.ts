@@ -92,7 +92,7 @@ export class Listeners {
   async #require(ports: Ports, port: number, isChecked = false): Promise<Listener> {
     const opened = await ports.open(port, isChecked)
     if (!('reason' in opened)) return opened
-    const advice = opened.isAbsent ? ', and it is no floating address; correct the setting "address"' : ''
+    const advice = opened.isAbsent ? ', and it is not a floating address; correct the "address" setting' : ''
     this.failure = withOwner(opened, port) + advice
     throw new Error(`${opened.reason}${advice}`)
   }
@@ -184,7 +184,7 @@ export class FloatingAddress {
     this.#known = isListed || isRemoved ? host : null
     this.problem =
       isRemoved && !ownAddresses().includes(host)
-        ? `the setting "address" is ${host}, which is no floating address any more`
+        ? `the "address" setting is ${host}, which is no longer a floating address`
         : ''
     return isListed || isRemoved
   }

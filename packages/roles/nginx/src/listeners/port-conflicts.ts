@@ -44,7 +44,7 @@ export const portFacts = (config: Config): { own: number[]; permitted: string[] 
 export function ownPortProblem(match: Pick<Match, 'host'>, config: Config): string | null {
   const port = isUdp(match) ? null : streamPortOf(match)
   const [setting] = Object.entries(ownPorts(config)).find(([, one]) => one === port) ?? []
-  return setting === undefined ? null : `port ${port} is the role's own, by its setting "${setting}"`
+  return setting === undefined ? null : `port ${port} is used by the role itself, in its "${setting}" setting`
 }
 
 /**

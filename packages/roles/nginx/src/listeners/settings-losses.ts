@@ -22,7 +22,7 @@ export function* lostBySettings(
   ] as const
   for (const [protocol, old, next] of ports)
     if (old !== undefined && old !== next) yield `stops ${protocol} on port ${old} of nginx`
-  if (before.service !== after.service) yield `ends the name of the service ${before.service} in DNS`
+  if (before.service !== after.service) yield `removes the service name ${before.service} from DNS`
   if (before.proxyProtocol !== after.proxyProtocol)
     yield `stops nginx from serving clients ${after.proxyProtocol ? 'without' : 'with'} the PROXY protocol`
   if (!isDeepStrictEqual(before.address, after.address) && routes.some(isStream))

@@ -35,7 +35,7 @@ export interface Share {
 }
 
 const BY_SHARE = {
-  rule: 'critical from half of the requests, or while all fail; otherwise warning',
+  rule: 'critical if at least half of the requests fail, or while all fail; otherwise warning',
   of: ({ extent }: Share) => criticalIf(extent !== 'some')
 }
 
@@ -43,8 +43,8 @@ const shareText = ({ extent }: Share): string => `${extent === 'some' ? 'more th
 
 const LOOP_DETECTED = 508
 const NO_TUNNEL_ADVICE = step(
-  'The balancers that report this are behind another router, and have no tunnel to that ' +
-    'node. Repair the tunnel, or run the role nginx only on the nodes that visitors reach.'
+  'The balancers that report this are behind another router, and have no tunnel to that node. Repair the tunnel, ' +
+    'or run the nginx role only on the nodes that visitors reach.'
 )
 
 const logAdvice = (application: string | undefined, after: string): Step =>
@@ -62,7 +62,7 @@ export const problemTypes = {
       of: ({ isRelieved, substitutes, isHeld, doMostFail }) =>
         criticalIf(!isRelieved && substitutes === '' && (!isHeld || doMostFail))
     },
-    meaning: 'No instance can take the requests.',
+    meaning: 'No instance is available to serve requests.',
     advice: 'Start the application, or repair its check.',
     cause: (vacancy: Vacancy & Relief) => noInstanceCause(vacancy),
     remedy: noInstanceRemedy
@@ -75,10 +75,10 @@ export const problemTypes = {
       // The instances that can be reached may be cut off from their database by the same fault.
       of: ({ isRelieved, isAll, doMostFail }) => criticalIf(!isRelieved && (isAll || doMostFail))
     },
-    meaning: 'The balancer cannot connect to an instance that passes its check, or to a server that a route names.',
+    meaning: 'The balancer cannot connect to an instance that passes its check, or to a server listed in a route.',
     advice:
-      "If it refuses, let it listen on the node's address, and open the port. Otherwise the problem names " +
-      'what the balancer lacks, or the part of the network to check.',
+      "If the connection is refused, make the application listen on the node's address, and open the port. " +
+      'Otherwise the problem shows which resource the balancer lacks, or which part of the network to check.',
     cause: (connection: FailedConnection & Relief) => connectionCause(connection),
     remedy: connectionRemedy
   }),
@@ -109,10 +109,10 @@ export const problemTypes = {
     about: ['route'],
     severity: BY_SHARE,
     meaning:
-      'At least three requests fail, and at least a tenth of all, unless a single burst of failures is over. ' +
-      'Or nine of ten clients give up: at least three after four seconds, or at least 15 after about one ' +
-      'second, since a few also leave a page that is only slow. Those who give up also count towards the ' +
-      'half.',
+      'At least three requests fail, and at least a tenth of all, unless a single burst of failures is over. Or ' +
+      'nine of ten clients give up: at least three after four seconds, or at least 15 after about one second, ' +
+      'since a few also leave a page that is only slow. Abandoned requests also count towards the critical ' +
+      'threshold.',
     advice: 'Read the logs of the application and of nginx.',
     cause: ({ extent, status }: Failures & Share) =>
       extent === 'unanswered'
@@ -129,7 +129,7 @@ export const problemTypes = {
       if (status !== LOOP_DETECTED)
         return [logAdvice(application, ','), step('and that of nginx: ', hivemind`role logs nginx`)]
       return [
-        step('The route leads back into a balancer that the request has passed. Give it the application as its target.')
+        step('The route loops back to a balancer that already handled the request. Set its target to the application.')
       ]
     }
   }),
@@ -137,9 +137,10 @@ export const problemTypes = {
   'balancer-errors': defineProblem({
     about: ['route'],
     severity: BY_SHARE,
-    meaning: 'As many requests fail as for `server-errors`, but nginx itself fails most of them.',
-    advice: 'Repair the problem of the role nginx, if there is one. Otherwise read `role logs nginx`.',
-    cause: (share: Share) => `nginx itself fails ${shareText(share)} with status 500, without an answer of an instance`,
+    meaning: 'Requests fail at the `server-errors` threshold, but most failures come from nginx itself.',
+    advice: 'Fix any problem reported for the nginx role. Otherwise read `role logs nginx`.',
+    cause: (share: Share) =>
+      `nginx itself fails ${shareText(share)} with status 500, without a response from an instance`,
     remedy: () => [step('The application is not at fault.'), NGINX_OUTPUT]
   }),
 
@@ -153,8 +154,8 @@ export const problemTypes = {
     remedy: ({ instance, name }) => [
       step(
         name === null
-          ? 'Let it speak TLS 1.2 or 1.3 on that port, or correct the route.'
-          : `Let it speak TLS there, with a valid certificate for ${name} from a CA that the balancers trust.`
+          ? 'Enable TLS 1.2 or 1.3 on that port, or correct the route.'
+          : `Enable TLS on that port, with a valid certificate for ${name} from a CA that the balancers trust.`
       ),
       step('To see what it offers: ', [
         'openssl',
@@ -178,19 +179,22 @@ export const problemTypes = {
       `limit of ${Math.round(limitBytes / 1_024)} KiB, so ${shareText({ extent })} fail with status 502`,
     remedy: large => [
       ...raisingSteps(large),
-      step('A long answer with an invalid header looks the same. If the errors go on, see ', hivemind`role logs nginx`)
+      step(
+        'A long response with an invalid header looks the same. If the errors continue, see ',
+        hivemind`role logs nginx`
+      )
     ]
   }),
 
   'headers-invalid': defineProblem({
     about: ['route'],
     severity: BY_SHARE,
-    meaning: 'Requests fail because the response headers are invalid, or break off.',
-    advice: 'Correct the header that `role logs nginx` names. If it names none, read the log of the application.',
+    meaning: 'Requests fail because the response headers are invalid, or truncated.',
+    advice: "Correct the header shown in `role logs nginx`. If none is shown, read the application's log.",
     cause: (share: Pick<Failures, 'application'> & Share) =>
-      `the response headers are invalid or break off, so ${shareText(share)} fail with status 502`,
+      `the response headers are invalid or truncated, so ${shareText(share)} fail with status 502`,
     remedy: ({ application }) => [
-      step('Correct the header that nginx names (', hivemind`role logs nginx`, ').'),
+      step('Correct the header that nginx reports (', hivemind`role logs nginx`, ').'),
       logAdvice(application, ' if the connection was closed early.')
     ]
   }),
@@ -198,7 +202,7 @@ export const problemTypes = {
   'instance-ejected': defineProblem({
     about: ['route'],
     severity: 'warning',
-    meaning: 'An instance fails far more than the others.',
+    meaning: 'An instance fails far more often than the others.',
     advice: 'Read its log.',
     cause: ({ id, node, status, more }: Failures & { id: string; node: string; more: number }) =>
       `instance ${id} on ${node} is ejected: it fails far more than the others, last with status ` +
@@ -221,12 +225,12 @@ export const problemTypes = {
     about: ['route'],
     severity: 'critical',
     followsSettings: true,
-    meaning: 'The route is invalid, or cannot have its port.',
+    meaning: 'The route is invalid, or its port is unavailable.',
     advice: 'Correct or remove it.',
     cause: ({ reason }: { name: string; match: string; reason: string }) => `the route is left out: ${reason}`,
     remedy: ({ name, match }) =>
       isStream({ host: match })
-        ? [step('Remove the cause, or the route, and add one on another port: ', hivemind`route remove ${name}`)]
+        ? [step('Fix the cause, or remove the route and add one on another port: ', hivemind`route remove ${name}`)]
         : [step('Remove it, or correct it: ', hivemind`route change ${name} OPTIONS`)]
   }),
 
@@ -235,7 +239,7 @@ export const problemTypes = {
     adminOnly: true,
     severity: { rule: 'critical for a route, otherwise warning', of: closed => criticalIf('route' in closed) },
     meaning: 'A target is at a closed address, such as loopback.',
-    advice: 'An admin names the target again, or adds it to `tcpPermitted`.',
+    advice: 'An admin must set the target again, or add it to `tcpPermitted`.',
     cause: (closed: ClosedTarget | { offer: Offer; isUpgrading: boolean }) =>
       'route' in closed
         ? `${closed.target} is closed, since ${closed.why}`
@@ -252,9 +256,9 @@ export const problemTypes = {
     severity: 'info',
     adminOnly: true,
     meaning:
-      'A route leads to a closed address or to a service of an admin-only application, and no admin has ' +
-      'confirmed it.',
-    advice: 'An admin names the target again, or adds its address to `tcpPermitted`.',
+      'A route points to a closed address or to a service of an admin-only application, and no admin has confirmed ' +
+      'it.',
+    advice: 'An admin must set the target again, or add its address to `tcpPermitted`.',
     cause: ({ target, why }: ClosedTarget | Pick<ClosedTarget, 'route' | 'target' | 'why'>) =>
       `no admin has confirmed ${target}, and ${why}`,
     remedy: closed => ('permit' in closed ? closedTargetRemedy(closed) : closedServiceRemedy(closed))
@@ -263,7 +267,7 @@ export const problemTypes = {
   'cluster-unusable': defineProblem({
     about: ['route'],
     severity: 'warning',
-    meaning: "Another cluster cannot take the route's requests.",
+    meaning: "Another cluster cannot accept the route's requests.",
     advice: 'See the problems of that cluster.',
     cause: (clusters: ReadonlyArray<{ url: string; failure: string }>) =>
       clusters
@@ -279,9 +283,9 @@ export const problemTypes = {
     about: ['route'],
     severity: 'info',
     meaning: 'Other clusters answer some requests.',
-    advice: 'Add instances if that lasts.',
+    advice: 'Add instances if this persists.',
     cause: () => 'its instances are overloaded or cannot be reached, so other clusters answer some of its requests',
-    remedy: () => [step('Add instances if that lasts. For the numbers: ', hivemind`route stats --on all`)]
+    remedy: () => [step('Add instances if this persists. For the numbers: ', hivemind`route stats --on all`)]
   }),
 
   ...PROGRAM_TYPES,
@@ -290,7 +294,7 @@ export const problemTypes = {
     about: ['role'],
     severity: 'critical',
     meaning: 'nginx cannot serve HTTPS.',
-    advice: 'Free the port or change `httpsPort`, if the problem names it. Otherwise check the certificates.',
+    advice: 'Free the port or change `httpsPort`, if the problem mentions the port. Otherwise check the certificates.',
     cause: (why: string) => why,
     remedy: why =>
       why.includes('cannot listen')
@@ -301,10 +305,13 @@ export const problemTypes = {
   'handshake-fails': defineProblem({
     about: ['certificate'],
     severity: 'critical',
-    meaning: 'A balancer does not show the certificate in a TLS handshake.',
-    advice: 'Read the output of nginx. Replace a certificate that it refuses, as it does if the key is too weak.',
+    meaning: 'A balancer does not present the certificate in a TLS handshake.',
+    advice: 'Check the nginx output. Replace any certificate that nginx rejects, for example because of a weak key.',
     cause: ({ host, why }: { host: string; why: string }) => `a TLS handshake for ${host} fails: ${why}`,
-    remedy: () => [step('Replace the certificate if nginx refuses it, as it does for a weak key.'), NGINX_OUTPUT]
+    remedy: () => [
+      step('Replace the certificate if nginx rejects it, for example because of a weak key.'),
+      NGINX_OUTPUT
+    ]
   }),
 
   'certificate-rejected': defineProblem({
@@ -312,11 +319,11 @@ export const problemTypes = {
     severity: 'warning',
     impact: 'aside',
     meaning: 'An imported certificate has no chain or an expired one, or is not meant for servers.',
-    advice: 'Import it together with the certificates of its CA.',
+    advice: 'Import it together with its CA chain.',
     cause: ({ name, why }: { name: string; why: string }) => `clients may reject the certificate ${name}: ${why}`,
     remedy: () => [
       step(
-        'Import a server certificate together with those of its CA, as in fullchain.pem: ',
+        'Import a server certificate together with its CA chain, as in fullchain.pem: ',
         hivemind`certificate import FILE`
       )
     ]
@@ -325,21 +332,23 @@ export const problemTypes = {
   'address-removed': defineProblem({
     about: ['role'],
     severity: 'critical',
-    meaning: 'The setting `address` names a floating address that was removed.',
-    advice: 'Add it again, or set another.',
+    meaning: 'The `address` setting refers to a floating address that was removed.',
+    advice: 'Add the address again, or set a different one.',
     cause: (why: string) => why,
-    remedy: () => [step('Add it again, or set another: ', hivemind`role update nginx --set address=IP`)]
+    remedy: () => [
+      step('Add the address again, or set a different one: ', hivemind`role update nginx --set address=IP`)
+    ]
   }),
 
   // Any client can claim to be a proxy, so this is no more than a warning, and its command names no address.
   'redirect-loop': defineProblem({
     about: ['role'],
     severity: 'warning',
-    meaning: 'Visitors behind a CDN or another proxy are redirected to HTTPS without end.',
+    meaning: 'Visitors behind a CDN or another proxy are stuck in an HTTPS redirect loop.',
     advice: 'If the proxy is yours, add its networks to `trustedProxies`.',
     cause: ({ host, proxy }: { host: string; proxy: string }) =>
-      `visitors of ${host} are redirected without end: ` +
-      `${proxy} says that they use HTTPS already, but it is not among the trusted proxies`,
+      `visitors of ${host} are stuck in a redirect loop: ${proxy} reports that they already use HTTPS, but it is ` +
+      'not among the trusted proxies',
     remedy: () => [
       step(
         'If that address belongs to your CDN or proxy, list the networks of all your proxies: ',
@@ -366,7 +375,7 @@ export const problemTypes = {
     remedy: ({ name }) => [
       name.startsWith(APPLICATION_USERS_PREFIX)
         ? step(
-            'Apply the Compose file with these users again, or name others: ',
+            'Apply the Compose file with these users again, or set other users: ',
             hivemind`route change ROUTE --auth SECRET`
           )
         : step('Set the users: ', hivemind`secret set ${name} --roles nginx --file FILE`)
@@ -379,7 +388,7 @@ export const problemTypes = {
       rule: 'critical if a user cannot log in; otherwise warning',
       of: ({ locked }) => criticalIf(locked > 0)
     },
-    meaning: 'Users of a route have password hashes so costly that their logins are slow, or always fail.',
+    meaning: "Some of a route's users have password hashes so expensive that logins are slow or always fail.",
     advice: 'Replace them with [cheaper hashes](../how-to/route-access.md#the-cost-of-password-hashes).',
     cause({ costly, locked }: { secret: string; costly: number; locked: number }) {
       const effects = [
@@ -402,10 +411,10 @@ export const problemTypes = {
     about: ['secret'],
     severity: 'warning',
     meaning: 'The secret that clusters share cannot be read.',
-    advice: 'Give it the same value in all clusters.',
+    advice: 'Set the secret to the same value in all clusters.',
     cause: (why: string) => why,
     remedy: () => [
-      step('Give it the same value in all clusters: ', hivemind`secret set ${CLUSTERS_SECRET} --roles nginx`)
+      step('Set the secret to the same value in all clusters: ', hivemind`secret set ${CLUSTERS_SECRET} --roles nginx`)
     ]
   }),
 
@@ -413,10 +422,10 @@ export const problemTypes = {
     about: ['node'],
     severity: 'warning',
     adminOnly: true,
-    meaning: 'A balancer reports more requests than any rate limit admits.',
-    advice: 'Examine the node, which may have been broken into.',
-    cause: (node: string) => `node ${node} reports more requests of a client than any rate limit admits`,
-    remedy: node => [step('It may have been broken into. Examine it, or remove it: ', hivemind`node remove ${node}`)]
+    meaning: 'A balancer reports more requests than any rate limit allows.',
+    advice: 'Examine the node; it may be compromised.',
+    cause: (node: string) => `node ${node} reports more requests from a client than any rate limit allows`,
+    remedy: node => [step('It may be compromised. Examine it, or remove it: ', hivemind`node remove ${node}`)]
   }),
 
   'shadow-idle': defineProblem({
@@ -425,7 +434,7 @@ export const problemTypes = {
     meaning: 'A shadow sends no copies.',
     advice: 'Remove the cause, or stop the shadow.',
     cause: ({ why }: { name: string; why: string }) => `no copies are sent: ${why}`,
-    remedy: ({ name }) => [step('Repair that, or end the shadow: ', hivemind`shadow stop ${name}`)]
+    remedy: ({ name }) => [step('Fix the cause, or stop the shadow: ', hivemind`shadow stop ${name}`)]
   })
 }
 

@@ -44,12 +44,12 @@ const UNLESS_RELIEVED = {
 export const NGINX_OUTPUT = step('For the output of nginx: ', hivemind`role logs nginx`)
 
 export const PORT_ADVICE: readonly Step[] = [
-  step('Stop the program that has the port (', ['ss', '-ltnp'], ' shows it),'),
+  step('Stop the program that is using the port (', ['ss', '-ltnp'], ' shows it),'),
   step('or correct the settings: ', hivemind`role show nginx`)
 ]
 
 const FILTER_ADVICE: readonly Step[] = [
-  step('On that node, see who has the port (', ['ss', '-ltnp'], ')'),
+  step('On that node, see what is using the port (', ['ss', '-ltnp'], ')'),
   step('and what filters it (', ['nft', 'list', 'ruleset'], ').')
 ]
 
@@ -67,7 +67,7 @@ const KILLED = /\bsignal 9$/
 /** Installing the same version again would bring the same crash. */
 const DOWNGRADE_ADVICE: readonly Step[] = [
   step(
-    'On that node, find the update and the version before it (',
+    'On that node, find the update and the previous version (',
     ['tail', '-n', '30', '/var/log/apt/history.log'],
     '),'
   ),
@@ -78,16 +78,16 @@ function crashAdvice({ how, changed }: Crashes): readonly Step[] {
   if (KILLED.test(how)) return [step('The kernel does that when memory runs out. On that node, see ', ['dmesg'], '.')]
   return changed === null
     ? [step('On that node, see in which library they crash (', ['dmesg'], '), and install another version of it.')]
-    : [...DOWNGRADE_ADVICE, step('The balancer then changes to it by itself.')]
+    : [...DOWNGRADE_ADVICE, step('The balancer then switches to it automatically.')]
 }
 
 /** @param owner - the account of the workers; null if it is that of the agent */
 function writeAdvice({ path, error }: WriteFailure, node: string, owner: string | null): Step {
   if (/^(No space|Disk quota)/.test(error))
-    return step(`On ${node}, make room on that disk (`, ['df', '-h', path], ').')
+    return step(`On ${node}, free space on that disk (`, ['df', '-h', path], ').')
   if (!/^(Permission denied|No such file)/.test(error))
     return step(`On ${node}, repair that file system (`, ['findmnt', '--target', path], ').')
-  return step(`On ${node}, give the folder back to the workers: `, [
+  return step(`On ${node}, restore the workers' ownership of the folder: `, [
     'install',
     '-d',
     '-m',
@@ -103,7 +103,7 @@ const FILES_ADVISED = 16_384
 const fileAdvice = (node: string, master: number): readonly Step[] => [
   step(`On ${node}, raise the limit (`, ['prlimit', `--nofile=${FILES_ADVISED}`, '--pid', String(master)], '),'),
   step('and start new workers (', ['kill', '-HUP', String(master)], ').'),
-  step("To keep it, raise LimitNOFILE of the agent's service.")
+  step("To make this permanent, raise LimitNOFILE of the agent's service.")
 ]
 
 export const PROGRAM_TYPES = {
@@ -111,8 +111,8 @@ export const PROGRAM_TYPES = {
     about: ['role'],
     severity: UNLESS_RELIEVED,
     impact: 'outage',
-    meaning: 'There are routes, and nginx cannot start because it cannot have its port or address.',
-    advice: 'Stop the program that has the port, or correct the settings.',
+    meaning: 'Routes are configured, but nginx cannot start because its port or address is unavailable.',
+    advice: 'Stop the program that is using the port, or correct the settings.',
     cause: ({ why }: Relief & { why: string }) => `the balancer serves no route, because nginx does not run: ${why}`,
     remedy: () => PORT_ADVICE
   }),
@@ -121,7 +121,8 @@ export const PROGRAM_TYPES = {
     about: ['role'],
     severity: UNLESS_RELIEVED,
     meaning:
-      'There are routes, and nginx [does not answer](routes.md#how-a-balancer-checks-itself) on one of its ' + 'ports.',
+      'Routes are configured, but nginx [does not answer](routes.md#how-a-balancer-checks-itself) on one of its ' +
+      'ports.',
     advice: "Check the node's firewall and addresses, and read `role logs`.",
     cause: ({ why }: Relief & { why: string }) => why,
     remedy: ({ why }) => [...(BROKEN_PACKAGE.test(why) ? [REPAIR_ADVICE] : FILTER_ADVICE), NGINX_OUTPUT]
@@ -132,7 +133,9 @@ export const PROGRAM_TYPES = {
     severity: 'warning',
     impact: 'aside',
     meaning: 'The installed nginx does not work, so [the old one](routes.md#updates-of-nginx) still serves.',
-    advice: 'Before the node reboots, repair its packages, or go back to the previous version of one that crashes.',
+    advice:
+      'Before the node reboots, repair its packages, or go back to the previous version of the package that ' +
+      'crashes.',
     cause: (why: string) => `the old nginx still serves: ${why}`,
     remedy: why => [
       ...(CRASH.test(why) ? DOWNGRADE_ADVICE : [REPAIR_ADVICE]),
@@ -145,7 +148,7 @@ export const PROGRAM_TYPES = {
     about: ['role'],
     severity: UNLESS_RELIEVED,
     impact: 'outage',
-    meaning: 'Workers of nginx have crashed three times within a minute, or cannot start.',
+    meaning: 'nginx workers have crashed three times within a minute, or cannot start.',
     advice: 'If a package was updated, go back to its previous version.',
     afterMs: 0, // It must be listed before the failures that follow from it.
     cause: ({ how, changed }: Crashes & Relief) =>
@@ -158,8 +161,8 @@ export const PROGRAM_TYPES = {
     about: ['role'],
     severity: UNLESS_RELIEVED,
     impact: 'outage',
-    meaning: 'Requests fail while a worker of nginx is at its limit of open files or of connections.',
-    advice: 'Raise the limit of open files. For more connections, add balancers or cores.',
+    meaning: 'Requests fail while an nginx worker is at its open file or connection limit.',
+    advice: 'Raise the open file limit. For more connections, add balancers or cores.',
     afterMs: 0, // It must be listed before the failures that follow from it.
     cause: ({ what, limit }: Exhaustion & Place & Relief & { master: number }) =>
       `nginx fails requests, because a worker has reached its limit of ${limit} ${what}`,
@@ -167,7 +170,7 @@ export const PROGRAM_TYPES = {
       what === 'open files'
         ? fileAdvice(node, master)
         : [
-            step(`On ${node}, see who holds the connections (`, ['ss', '-tn'], ').'),
+            step(`On ${node}, see what holds the connections (`, ['ss', '-tn'], ').'),
             step('Each core has a worker, so add cores, or another balancer: ', hivemind`node add NODE --role nginx`)
           ]
   }),
@@ -175,8 +178,8 @@ export const PROGRAM_TYPES = {
   'cannot-write': defineProblem({
     about: ['role'],
     severity: UNLESS_RELIEVED,
-    meaning: 'The workers of nginx cannot write uploads, large answers or the cache to the disk.',
-    advice: 'Make room on the disk, or restore the folder that the problem names.',
+    meaning: 'nginx workers cannot write uploads, large responses or the cache to the disk.',
+    advice: 'Free disk space, or restore the folder shown in the problem.',
     cause: ({ folder, path, error }: WriteFailure & Place & Relief & { owner: string | null }) =>
       `nginx cannot write ${CONTENTS[folder]}: ${error}, in ${path}`,
     remedy: failure => [writeAdvice(failure, failure.node, failure.owner)]

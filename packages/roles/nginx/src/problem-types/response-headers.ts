@@ -21,7 +21,7 @@ export function raisingSteps({ route: { name, directives }, limitBytes }: LargeH
   const size = `${Math.max(RAISED_KIB_MIN, 2 * Math.ceil(limitBytes / 1_024))}k`
   const raised = [`proxy_buffer_size ${size}`, `proxy_buffers 4 ${size}`]
   const others = directives.filter(one => !isBufferSize(one) && !isAccessRule(one.join(' ')))
-  const advice = 'Let the application send smaller headers, such as fewer cookies, or raise the limit'
+  const advice = 'Make the application send smaller headers, such as fewer cookies, or raise the limit'
   if (others.every(isHarmless)) {
     const all = [...others.map(one => one.join(' ')), ...raised].join('; ')
     return [step(`${advice}: `, hivemind`route change ${name} --directives ${all}`)]
@@ -29,7 +29,7 @@ export function raisingSteps({ route: { name, directives }, limitBytes }: LargeH
   return [
     step(`${advice}. Look up the route's other directives (`, hivemind`route show ${name}`, '),'),
     step(
-      'and repeat those that set no size of a buffer: ',
+      'and repeat those that do not set a buffer size: ',
       hivemind`route change ${name} --directives DIRECTIVES --directives ${raised.join('; ')}`
     )
   ]

@@ -25,13 +25,13 @@ const isUnanswered = ({ error }: FailedLookup): boolean => error === 'EAI_AGAIN'
 
 const lookupText = (lookup: FailedLookup): string =>
   isUnanswered(lookup)
-    ? `the name servers in /etc/resolv.conf do not resolve ${lookup.name}: they are silent or fail (${lookup.error})`
+    ? `the name servers in /etc/resolv.conf do not resolve ${lookup.name}: they time out or fail (${lookup.error})`
     : `the name ${lookup.name} has no address (${lookup.error})`
 
 const lookupRemedy = (lookup: FailedLookup): readonly Step[] => [
   isUnanswered(lookup)
     ? step('On the balancers that report this, repair or replace the name servers (', ['cat', '/etc/resolv.conf'], ').')
-    : step('Correct the target of the route, or give that name an address.'),
+    : step('Correct the target of the route, or add a DNS record for that name.'),
   step('To try it there: ', ['getent', 'hosts', lookup.name])
 ]
 
@@ -78,7 +78,7 @@ export function noInstanceCause({ route, untested, substitutes, isHeld, lookup }
 export function noInstanceRemedy({ route, untested, application, lookup }: Vacancy): readonly Step[] {
   if (lookup !== undefined && untested === '') return lookupRemedy(lookup)
   const show = hivemind`route show ${route.name}`
-  const reach = step('A balancer reaches guests only if it has the role hypervisor too. See: ', show)
+  const reach = step('A balancer reaches guests only if it also has the hypervisor role. See: ', show)
   if (application !== undefined)
     return [step('See whether its replicas run (', hivemind`app show ${application}`, ').'), reach]
   if (admitsByName(route)) return [reach]
@@ -132,8 +132,8 @@ export function connectionRemedy({ instance, isLocal, isReplica, isServer }: Fai
   if (isServer) return [step(`Start the server that should listen on port ${port} of ${node}, or correct the route.`)]
   return [
     step(
-      `Make the application listen on ${address} or on all addresses, and open port ${port} for the nodes with ` +
-        'the role nginx.'
+      `Make the application listen on ${address} or on all addresses, and open port ${port} for the nodes with the ` +
+        'nginx role.'
     )
   ]
 }
@@ -153,15 +153,15 @@ export const closedServiceRemedy = ({
   target
 }: Pick<ClosedTarget, 'route' | 'target'>): readonly Step[] => [
   step('Check who can use the route (', hivemind`route show ${name}`, ').'),
-  step('If that is intended, an admin names the target again: ', hivemind`route change ${name} --to ${target}`, '.'),
+  step('If that is intended, an admin must set the target again: ', hivemind`route change ${name} --to ${target}`, '.'),
   step('Otherwise remove it: ', hivemind`route remove ${name}`)
 ]
 
 export function closedTargetRemedy({ route, target, permit, isUpgrading }: ClosedTarget): readonly Step[] {
   const { name, to, clusters = [], adminTargets = [] } = route
   const permitting =
-    `If that is intended, an admin ${isUpgrading ? 'finishes the upgrade, and ' : ''}` +
-    `adds ${permit} to the setting "tcpPermitted" of the role nginx`
+    `If that is intended, an admin ${isUpgrading ? 'finishes the upgrade, and ' : ''}adds ${permit} to the nginx ` +
+    'role\'s "tcpPermitted" setting'
   if (isStream(route)) return [step(`${permitting}.`)]
   // The command replaces a whole list, and approves every server in it. A name that is harmless now may resolve to a
   // closed address later.
@@ -170,9 +170,9 @@ export function closedTargetRemedy({ route, target, permit, isUpgrading }: Close
     .map(({ text }) => text)
     .filter(text => !adminTargets.includes(text))
   if (named.some(text => text !== target && unapproved.includes(text)))
-    return [step(`${permitting}. Naming the targets again would approve the route's other targets too.`)]
+    return [step(`${permitting}. Setting the targets again would approve the route's other targets too.`)]
   const change = to.includes(target)
     ? hivemind`route change ${name} --to ${to.join()}`
     : hivemind`route change ${name} --clusters ${clusters.join()}`
-  return [step(`${permitting}, or names the target again: `, change)]
+  return [step(`${permitting}, or sets the target again: `, change)]
 }

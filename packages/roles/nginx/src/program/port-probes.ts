@@ -61,5 +61,5 @@ export async function probePorts(
 /** The same workers serve the control socket, which no firewall filters. */
 const guessCause = async (): Promise<string> =>
   (await askGeneration()) === null
-    ? 'its workers hang, are overloaded or have ended'
+    ? 'its workers hang, are overloaded or have exited'
     : 'its workers run, so a firewall rule of the node may block the port'

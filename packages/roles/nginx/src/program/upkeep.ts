@@ -55,7 +55,7 @@ export class Upkeep {
     }
     if (master === null) return
     for (const pid of [master, ...childrenOf(master)].filter(isStopped)) {
-      context.log('warn', `process ${pid} of nginx was stopped by a signal, and is continued`)
+      context.log('warn', `process ${pid} of nginx was stopped by a signal, and has been resumed`)
       sendSignal(pid, 'SIGCONT')
     }
     this.#noteUpdate(master)
@@ -95,7 +95,7 @@ export class Upkeep {
   async repair(program: ProcessControl, settings: Settings, context: Context): Promise<boolean> {
     const master = missingFiles().length === 0 ? null : masterOf(await program.status())
     if (master === null || missingFiles().length === 0) return false
-    context.log('warn', `nginx is started anew, because it has lost ${missingFiles().join(', ')}`)
+    context.log('warn', `nginx is being restarted, because it has lost ${missingFiles().join(', ')}`)
     await tryInstalledProgram(settings)
     if (canHandOver()) await this.#handOver(master, context)
     else await program.stop()
@@ -115,7 +115,7 @@ export class Upkeep {
       await announceReload(context.signal)
       if (stampOf(master) !== update.stamp) return false
       await this.#handOver(master, context)
-      context.log('info', `nginx has changed to the installed program, because ${files} replaced`)
+      context.log('info', `nginx has switched to the installed program, because ${files} replaced`)
       this.#update = null
       this.problem = ''
     } catch (error) {

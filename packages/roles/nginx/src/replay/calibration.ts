@@ -43,19 +43,19 @@ export function planCalibration(
   { view, self }: Pick<ProxyContext, 'view' | 'self'>
 ): CalibrationPlan {
   if (!route.targets.every(({ type }) => type === 'service' || type === 'server'))
-    throw new Error(`route ${route.name} leads neither to a service nor to servers`)
+    throw new Error(`route ${route.name} does not point to a service or to servers`)
   const instance = chooseInstance(route, input.instance, pools, self.name)
   const stream = routesUsing(instance.id, view.routes, pools).find(isStream)
   if (stream !== undefined) throw new Error(`users of route ${stream.name} cannot be kept away from ${instance.id}`)
   if (input.requests.length === 0) {
-    if (route.test === '') throw new Error(`route ${route.name} has no --test; name a file with requests`)
+    if (route.test === '') throw new Error(`route ${route.name} has no --test; specify a file of requests`)
     const { method, path, status } = parseTestRequest(route.test)
     const requests = [{ method, path, headers: testHeaders(route, instance)[0] }]
     return { route, instance, requests, isExpected: one => one === status }
   }
   const own = new RouteRequests(route, view.routes, false)
   const requests = input.requests.map(one => own.toInstance(one, instance)).filter(one => typeof one !== 'string')
-  if (requests.length === 0) throw new Error(`none of the requests of the file is for route ${route.name}`)
+  if (requests.length === 0) throw new Error(`the file has no requests for route ${route.name}`)
   return { route, instance, requests, isExpected: status => status < 400 }
 }
 
@@ -132,12 +132,12 @@ export function whyInconclusive(
   const atLeast = carried === null ? '' : `, which carries at least ${carried} requests a second`
   if (limit === 'sender') {
     return (
-      `The limit was the sender on ${sender}, and not the instance${atLeast}. Send with --on from a node that ` +
-      'has more time, or send a file with costlier requests.'
+      `The limit was the sender on ${sender}, not the instance${atLeast}. Send with --on from a node with more ` +
+      'spare CPU, or send a file with costlier requests.'
     )
   }
-  if (limit === 'max-rate') return `The limit was --max-rate, and not the instance${atLeast}.`
+  if (limit === 'max-rate') return `The limit was --max-rate, not the instance${atLeast}.`
   return carried === null
-    ? `The instance has carried none of the loads: it ${limit === 'slow' ? 'is slow' : 'fails'}.`
+    ? `The instance could not handle any load step: it ${limit === 'slow' ? 'is slow' : 'fails'}.`
     : null
 }

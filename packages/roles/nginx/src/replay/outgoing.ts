@@ -26,7 +26,7 @@ const ANY_HOST = 'replay.invalid'
 /** Why a route takes no load test; null when it does. */
 export const loadTestProblem = (route: Route): string | null =>
   isStream(route) || route.protocol === 'grpc'
-    ? `route ${route.name} is not one for plain HTTP requests`
+    ? `route ${route.name} is not a plain HTTP route`
     : route.maintenance !== ''
       ? `route ${route.name} is in maintenance`
       : null

@@ -78,7 +78,8 @@ export class Reservations {
     const nowMs = performance.now()
     if (this.#followed?.id !== id) {
       if (isOver) return null
-      if (nowMs < (this.#followed?.untilMs ?? 0)) return { open: 0, harm: 'another calibration runs, or just did' }
+      if (nowMs < (this.#followed?.untilMs ?? 0))
+        return { open: 0, harm: 'another calibration is running, or has just finished' }
       this.#followed = { id, watch: new UserWatch(), untilMs: Infinity }
     }
     const followed = this.#followed
@@ -115,7 +116,7 @@ export class Reservations {
     const drain = async (): Promise<void> => {
       while (busy().length > 0) {
         if (performance.now() - startMs > DRAIN_MS)
-          throw new Error(`the instance still has requests or websockets of users, from ${busy().join(', ')}`)
+          throw new Error(`the instance still has user requests or websockets, from ${busy().join(', ')}`)
         await delay(20)
         signal.throwIfAborted()
       }

@@ -31,7 +31,8 @@ export class UserWatch {
   /** @returns what has happened to users; empty for nothing */
   harmIn({ started, routes }: Reading): string {
     if (++this.#readings === 2) this.#started = started
-    if (started > this.#started) return 'users reach the instance, since no other can take them or a route is sticky'
+    if (started > this.#started)
+      return 'users reach the instance, because no other instance is available or a route is sticky'
     return (
       Object.entries(routes)
         .map(([route, counts]) => this.#harmTo(route, counts))

@@ -17,7 +17,8 @@ function networkLines({ allow = [], directives }: Access): readonly Directive[] 
   expectNetworks(allow)
   // nginx obeys `return` before it looks at the client.
   const [other] = directives.find(([name]) => ['allow', 'deny', 'return'].includes(name)) ?? []
-  if (other !== undefined) throw new SyntaxError(`allow: the directive "${other}" would override it; remove that`)
+  if (other !== undefined)
+    throw new SyntaxError(`allow: the "${other}" directive would override it; remove the directive`)
   return [...allow.map((one): Directive => ['allow', one]), ['deny', 'all']]
 }
 
@@ -28,7 +29,7 @@ function authLines({ auth = '', directives }: Access): readonly Directive[] {
       `auth "${auth}": expected the name of a secret that begins with "nginx.", such as nginx.staff`
     )
   if (directives.some(([name]) => name === 'return'))
-    throw new SyntaxError('auth: the directive "return" would override it; remove that')
+    throw new SyntaxError('auth: the "return" directive would override it; remove the directive')
   // Lua turns the realm off for a login that it remembers. Each location resets it, as a request may pass several.
   return [
     ['set', '$hive_realm', 'Restricted'],

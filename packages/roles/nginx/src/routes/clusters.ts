@@ -44,7 +44,7 @@ function parseCluster(url: string, route: Clusters): Cluster {
   const target = /^https?:\/\/[^/?#@\\]+\/?$/.test(url) && URL.canParse(url) ? parseTargetOf(url, route) : null
   if (target?.type !== 'server') return fail(`expected https://HOST, http://ADDRESS:PORT, or only ${RECEIVE_ONLY}`)
   const { secure, host, port } = target
-  if (ipFamily(host) !== 0 && secure) fail('expected a name, for which the other cluster has a certificate')
+  if (ipFamily(host) !== 0 && secure) fail('expected a name for which the other cluster has a certificate')
   if (ipFamily(host) !== 0 && !isPrivate(host)) fail('this address is not private; expected https://HOST')
   return { ...target, base: null, url, id: shortHash(`${secure} ${host} ${port}`) }
 }
@@ -69,7 +69,7 @@ export function clustersProblem(route: Route): string | null {
   clustersOf(route)
   if (!targets.every(({ type }) => type === 'service' || type === 'server' || type === 'socket'))
     return 'clusters: expected a route to a service, to servers or to a socket'
-  if (protocol === 'grpc') return 'clusters: calls of gRPC cannot be sent to another cluster'
+  if (protocol === 'grpc') return 'clusters: gRPC calls cannot be sent to another cluster'
   const [other] = directives.find(([name]) => name === 'satisfy' || name === 'return') ?? []
-  return other === undefined ? null : `clusters: the directive "${other}" would skip their checks; remove that`
+  return other === undefined ? null : `clusters: the "${other}" directive would skip their checks; remove the directive`
 }

@@ -101,11 +101,11 @@ export function parseDirective(text: string): Directive {
   if (text.length > LENGTH_MAX) fail(`it has more than ${LENGTH_MAX} characters`)
   if (/[\p{Cc}\p{Cs}]/u.test(text)) fail('it has control characters')
   const words = splitWords(text.trim().replace(/;$/, ''))
-  if (/^\s*if\b/.test(text)) fail('"if" is not allowed; docs/reference/routes.md lists the directives that are')
+  if (/^\s*if\b/.test(text)) fail('"if" is not allowed; docs/reference/routes.md lists the allowed directives')
   if (typeof words === 'string') return fail(words)
   const [name = '', ...values] = words
   if (!ALLOWED_DIRECTIVES.has(name))
-    fail(`"${name.slice(0, 40)}" is not allowed; docs/reference/routes.md lists those that are`)
+    fail(`"${name.slice(0, 40)}" is not allowed; docs/reference/routes.md lists the allowed directives`)
   const [, group] = RESERVED_GROUP.exec(values.join(' ')) ?? []
   if (group !== undefined) fail(`the group "${group}" would replace a variable of the balancer; choose another name`)
   return [name, ...values]
@@ -121,7 +121,8 @@ function splitWords(text: string): readonly string[] | string {
   while (WORD.lastIndex < text.trimEnd().length) {
     const from = WORD.lastIndex
     const found = WORD.exec(text)
-    if (found === null) return `unexpected ${text.slice(from).trim().slice(0, 20)}; put text with signs in quotes`
+    if (found === null)
+      return `unexpected ${text.slice(from).trim().slice(0, 20)}; quote text that contains special characters`
     // nginx drops a backslash before a quote or another one, and keeps it elsewhere, as in \. of a pattern.
     words.push((found[1] ?? found[2] ?? found[3] ?? '').replace(/\\(["'\\])/g, '$1'))
   }

@@ -52,7 +52,7 @@ function hstsPolicy(text: string): string {
     const seconds = time === '0' ? 0 : Math.round(parseDuration(time) / 1_000)
     if (flags.length === words.length) return [`max-age=${seconds}`, ...flags].join('; ')
   } catch {} // Its message would not name the flags.
-  throw new SyntaxError(`hsts "${text}": expected a time such as 365d, and perhaps ${HSTS_FLAGS.join(' and ')}`)
+  throw new SyntaxError(`hsts "${text}": expected a time such as 365d, and optionally ${HSTS_FLAGS.join(' and ')}`)
 }
 
 type Headers = Pick<RouteDefinition, 'requestHeaders' | 'responseHeaders' | 'hsts'>

@@ -17,7 +17,7 @@ const isIn = (path: string, allowed: readonly string[]): boolean =>
 /** Why a route must not use its directory or socket, by the settings of the role; null when it may. */
 export function pathProblem({ targets: [target] }: Pick<Route, 'targets'>, paths: LocalPaths): string | null {
   const setting = (name: keyof LocalPaths): string =>
-    `the setting "${name}" of the role has ${paths[name].join(', ') || 'none'}`
+    `the role's "${name}" setting lists ${paths[name].join(', ') || 'none'}`
   if (target?.type === 'files' && !isIn(target.directory, paths.directories))
     return `files of ${target.directory} are not served: ${setting('directories')}`
   if (target?.type === 'socket' && !isIn(target.path, paths.sockets))

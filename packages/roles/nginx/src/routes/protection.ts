@@ -65,7 +65,8 @@ export function withInheritedAccess(
     : {
         fields: { ...fields, ...accessFields({ ...access, directives: all }) },
         notes: [
-          `inherits ${gained} of ${matchText(from)}; route change with --auth "" --allow "" --directives "" opens it`
+          `inherits ${gained} of ${matchText(from)}; route change with --auth "" --allow "" --directives "" ` +
+            'removes that protection'
         ]
       }
 }
@@ -135,7 +136,8 @@ export function shields(route: Route, general: Route): boolean {
 export const filedUsersProblem = ({ tags, definition }: Pick<ResourceRow, 'tags' | 'definition'>): string | null =>
   tags[FILED_USERS_TAG] === undefined || accessIn(definition).auth !== ''
     ? null
-    : `its password comes from the Compose file of ${tags[APPLICATION_TAG]}; to end it, apply that file without "auth"`
+    : `its password comes from the Compose file of ${tags[APPLICATION_TAG]}; to remove it, apply that file without ` +
+      '"auth"'
 
 /**
  * The fields of `route change`, with the rules of the Compose file in place of those that they empty. The deployer
@@ -216,13 +218,15 @@ export function routeLosses(
 
 function forgottenRules(entry: RouteEntry): readonly string[] {
   const lost = lostRules(entry.access, OPEN_ACCESS).join(' and ')
-  return lost === '' ? [] : [`forgets ${lost} of ${matchText(entry)}, also for a route that is added there later`]
+  return lost === '' ? [] : [`discards ${lost} of ${matchText(entry)}, even for a route that is added there later`]
 }
 
 function newRouteLosses(entry: RouteEntry, others: readonly RouteEntry[]): readonly string[] {
   const { from, unlike = from } = inheritanceOf(entry, others)
   if (isRestricted(entry.access)) return from === undefined ? [] : widerListLines(entry, from)
   if (isStream(entry))
-    return [`opens ${entry.target} at ${entry.host} to everybody who reaches a balancer; "allow" limits the clients`]
+    return [
+      `opens ${entry.target} at ${entry.host} to anyone who can reach a balancer; use "allow" to restrict clients`
+    ]
   return unlike === undefined ? [] : [openSiblingLine(entry, unlike)]
 }

@@ -81,8 +81,9 @@ export function readRoute({
 function protocolProblem({ protocol, targets, spread, sticky, requestHeaders }: Route): string | null {
   const hasInstances = targets.every(target => isProxied(target) && target.type !== 'bucket')
   if (spread === true && !hasInstances) return 'spread: expected a route to a service or to servers'
-  if (spread === true && sticky !== 'none') return 'spread: clients cannot move while "sticky" binds them'
-  if ((requestHeaders ?? []).length > 0 && !targets.every(isProxied)) return 'request-header: no instance would get it'
+  if (spread === true && sticky !== 'none') return 'spread: clients cannot be moved while "sticky" is set'
+  if ((requestHeaders ?? []).length > 0 && !targets.every(isProxied))
+    return 'request-header: this route has no instance to receive it'
   return protocol === 'grpc' && !hasInstances ? 'protocol: expected a route to a service or to servers' : null
 }
 
@@ -90,7 +91,7 @@ function protocolProblem({ protocol, targets, spread, sticky, requestHeaders }: 
 function settingsProblem({ sticky, targets, test, cache, tls }: Route): string | null {
   if (targets[0]?.type === 'redirect' && (cache !== '' || sticky !== 'none'))
     return 'a redirect has no instances, so it takes neither "cache" nor "sticky"'
-  if (cacheSeconds(cache) > 0 && !targets.every(isProxied)) return 'cache: files are on every node already'
+  if (cacheSeconds(cache) > 0 && !targets.every(isProxied)) return 'cache: files are already on every node'
   if (sticky !== 'none' && !targets.every(isProxied)) return 'sticky: files are the same on every node'
   const problem = tlsProblem({ tls, targets })
   if (problem !== null || test === '') return problem
@@ -135,18 +136,19 @@ const isService = (target: Target): boolean => target.type === 'service' && targ
 
 /** Why targets or options do not fit to what the route matches; null when they do. */
 function tcpProblem(route: Route): string | null {
-  if (!isStream(route)) return route.targets.some(isTcpServer) ? 'a target tcp:// needs a route such as tcp:5432' : null
+  if (!isStream(route)) return route.targets.some(isTcpServer) ? 'a tcp:// target needs a route such as tcp:5432' : null
   if (isUdp(route) && !route.targets.every(isService)) return 'a UDP route needs the target service:NAME without a path'
   if (!route.targets.every(target => isTcpServer(target) || isService(target)))
     return 'a TCP route needs the target service:NAME without a path, or tcp://HOST:PORT'
-  if (route.sticky === 'cookie') return 'sticky: this route sees no cookies; use "address"'
+  if (route.sticky === 'cookie') return 'sticky: this route cannot read cookies; use "address"'
   const [field] =
     Object.entries(route).find(
       ([name, value]) => !FOR_TCP.includes(name) && !isDeepStrictEqual(value, DEFAULTS[name])
     ) ?? []
   return field === undefined
     ? null
-    : `${field}: this is for HTTP, and this route only passes bytes; it takes --allow, --sticky, --weights and --response-timeout`
+    : `${field}: this option is for HTTP, but this route only forwards raw traffic; it supports --allow, --sticky, ` +
+        '--weights and --response-timeout'
 }
 
 const PLACEHOLDER_TEXT = 'This address is not available at the moment.'

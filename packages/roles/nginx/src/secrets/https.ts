@@ -162,7 +162,7 @@ export class CertificateSender {
     again(nextChoiceTime(certificates, now))
     const fallback = defaultCertificate === undefined ? undefined : fingerprintFor(defaultCertificate, named)
     if (defaultCertificate !== undefined && fallback === undefined)
-      this.problem ||= `there is no certificate for ${defaultCertificate}, which the setting "defaultCertificate" names`
+      this.problem ||= `there is no certificate for ${defaultCertificate}, which is set as "defaultCertificate"`
     const text = JSON.stringify({ ...named, default: fallback, keys: [...this.#keys] })
     const isStored = text === this.#sent || (await this.#store(text))
     this.expected = isStored ? expectedOf(certificates, named, now) : []

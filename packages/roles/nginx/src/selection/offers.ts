@@ -152,4 +152,4 @@ export const unknownServiceNotes = (to: readonly string[], offered: readonly str
   to
     .flatMap(target => /^service:([^/]+)/.exec(target)?.[1] ?? [])
     .filter(service => !offered.includes(service))
-    .map(service => `no node offers a service "${service}" at present${didYouMean(service, offered)}`)
+    .map(service => `no node currently offers a service "${service}"${didYouMean(service, offered)}`)

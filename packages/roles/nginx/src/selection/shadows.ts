@@ -60,11 +60,12 @@ function candidateProblem(
 ): string | null {
   if (target?.type !== 'service' && (target?.type !== 'server' || target.tcp === true))
     return 'to: expected service:NAME, http://HOST:PORT or https://HOST'
-  if (target.base !== null) return 'to: expected no path, since a copy has the path that the old instance has got'
+  if (target.base !== null)
+    return 'to: expected no path, because mirrored requests keep the path sent to the old instance'
   if (target.type === 'service') return null
   if (instances !== undefined) return 'instances: expected the target service:NAME'
   return isolated && credentials !== true
-    ? 'isolated: writes have the cookies and passwords of users, so a URL gets them only with --credentials'
+    ? "isolated: writes contain users' cookies and passwords, so a URL gets them only with --credentials"
     : null
 }
 
@@ -77,10 +78,12 @@ const ALTERING = ['proxy_method', 'proxy_pass_request_body', 'proxy_pass_request
 export function copyProblem(route: Route): string | null {
   if (!canBeTapped(route)) {
     const kind = isStream(route) ? 'connections' : route.protocol === 'grpc' ? 'calls of gRPC' : 'requests'
-    return `the ${kind} of route ${route.name} cannot be copied; expected a route of HTTP to a service or to servers`
+    return `the ${kind} of route ${route.name} cannot be copied; expected an HTTP route to a service or to servers`
   }
   const [name] = route.directives.find(([name]) => ALTERING.includes(name)) ?? []
-  return name === undefined ? null : `route ${route.name} has the directive ${name}, which copies would not follow`
+  return name === undefined
+    ? null
+    : `route ${route.name} has the directive ${name}, which would not apply to mirrored requests`
 }
 
 function candidatesOf({ targets, definition: { instances } }: Shadow, offers: readonly Offer[]): readonly Place[] {

@@ -70,7 +70,7 @@ export class Candidates {
     const result = first === undefined ? null : (this.#results.get(first.id) ?? 'it is being tested')
     return typeof result === 'string'
       ? `the candidate ${first?.id} is not ready: ${result}`
-      : 'the instances of the target get the requests of real clients'
+      : "the target's instances already serve real clients"
   }
 
   /** Test an instance. Its name is resolved only here, so that it cannot later lead to a real instance unnoticed. */

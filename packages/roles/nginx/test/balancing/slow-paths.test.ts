@@ -126,7 +126,7 @@ t.test('slow paths are found and kept apart', { skip }, async t => {
     loadUntil(routes.queue, /^on 3 of 4 instances, for \d+ % of the work$/),
     loadUntil(routes.canary, /^on 2 of 4/),
     loadUntil(routes.sticky, /^no: clients stay/),
-    loadUntil(routes.parallel, /^no: instances answer requests side/),
+    loadUntil(routes.parallel, /^no: instances answer requests concurrently/),
     ...Array.from({ length: 8 }, async (_, id) => await ask(routes.off, `/reports/${id}`))
   ])
 

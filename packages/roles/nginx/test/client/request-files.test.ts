@@ -53,12 +53,12 @@ t.test('a line of each known format is parsed into its request', async t => {
 
 t.test('a line that cannot be parsed is refused with the reason', async t => {
   const rows: ReadonlyArray<readonly [string, RegExp]> = [
-    [String.raw`192.0.2.1 - - [${timeText(0)}] "\x16\x03\x01" 400 0`, /no request/],
+    [String.raw`192.0.2.1 - - [${timeText(0)}] "\x16\x03\x01" 400 0`, /did not request/],
     [line(0, '/').replace('Jan', 'Jnu'), /expected a time/],
     [line(0, '/').slice(0, 50), /expected ADDRESS/],
     [line(0, String.raw`/a\r\nHost:b`), /^path: expected a path/],
     [line(0, '/', String.raw` "-" "a\x0D\x0Ab: c"`), /^headers.user-agent/],
-    ['{"at":1,"method":"GET"', /no complete JSON/],
+    ['{"at":1,"method":"GET"', /not a complete JSON/],
     ['{"at":1,"method":"GET","path":"a"}', /^path: /]
   ]
   for (const [text, reason] of rows) t.match(parseEntry(text), reason, text)
@@ -129,14 +129,14 @@ t.test('lines of other routes and hosts are left out', async t => {
   t.same(files.skipped, { 'other site': 2 })
   await t.rejects(
     timeline(filesOf(lines.slice(1).join('\n')).read('-')),
-    /only requests of other sites: blog, blog.test/
+    /only requests for other sites: blog, blog.test/
   )
 })
 
 t.test('a file without requests is refused, and one that breaks off is used', async t => {
   await t.rejects(timeline(filesOf('').read('-')), /stdin has no request$/)
   await t.rejects(timeline(filesOf('x'.repeat(2_000_000)).read('-')), /has no request; line 1: expected/)
-  await t.rejects(timeline(filesOf(zstdCompressSync('a')).read('-')), /packed with zstd/)
+  await t.rejects(timeline(filesOf(zstdCompressSync('a')).read('-')), /compressed with zstd/)
   await t.rejects(timeline(filesOf('').read(`${t.testdir()}/none`)), /cannot read .*ENOENT/)
   const packed = gzipSync(Array.from({ length: 3_000 }, (_, second) => line(second, '/')).join('\n'))
   const files = filesOf(packed.subarray(0, -200), 1_000)

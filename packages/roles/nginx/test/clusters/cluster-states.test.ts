@@ -27,7 +27,7 @@ t.test('a cluster has a certificate or a private address', async t => {
     [() => shop([US], { protocol: 'grpc' }), /gRPC/],
     [() => shop([US], {}, 'files:/srv'), /route to a service/],
     [() => shop([US], { directives: ['satisfy any'] }), /would skip/],
-    [() => route('tcp:5432', '/', 'service:db', { clusters: [US] }), /this is for HTTP/]
+    [() => route('tcp:5432', '/', 'service:db', { clusters: [US] }), /this option is for HTTP/]
   ]
   for (const [read, message] of refusals) t.throws(read, { message })
 })

@@ -29,7 +29,7 @@ t.test('only the permit is offered if the command would approve more', async t =
     { to: ['service:shop'], clusters: [FIRST, SECOND] }
   ]) {
     t.strictSame(namedBy(settings), [], JSON.stringify(settings))
-    t.match(problemOf(settings)?.remedy, 'adds tcp://127.0.0.1:3000 to the setting "tcpPermitted"')
+    t.match(problemOf(settings)?.remedy, `adds tcp://127.0.0.1:3000 to the nginx role's "tcpPermitted"`)
   }
 })
 

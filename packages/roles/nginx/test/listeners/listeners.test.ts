@@ -126,10 +126,10 @@ t.test('a floating address does not take the port of a local service', { skip },
 
 t.test('listeners stay when their floating address is removed, also for a later process', async t => {
   const listeners = new Listeners()
-  await t.rejects(plan(new Listeners(), {}, FLOATING), /no floating address/)
+  await t.rejects(plan(new Listeners(), {}, FLOATING), /not a floating address/)
   const before = await plan(listeners, { floating: [FLOATING] }, FLOATING)
   t.same(await plan(listeners, {}, FLOATING), before)
-  t.match(listeners.problem, /no floating address any more/)
+  t.match(listeners.problem, /no longer a floating address/)
   const others = { user: null, lua: 'lua', cacheMiB: 1, trustedProxies: [], proxyProtocol: false, loopName: 'a' }
   writeFileSync(FILES.config, renderConfig([], { ...others, ...before }).text)
   t.same(await plan(new Listeners(), {}, FLOATING), before)

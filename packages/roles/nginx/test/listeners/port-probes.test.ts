@@ -19,7 +19,7 @@ for (const proxyProtocol of [false, true]) {
     const { id, port } = await nginx.serve('other')
     t.equal(await probePorts({ ...settings, listen: [id] }, []), `another program answers on port ${port}`)
     await nginx.stop()
-    t.match(await probePorts(settings, []), /\(ECONNREFUSED\): its workers .* have ended$/)
+    t.match(await probePorts(settings, []), /\(ECONNREFUSED\): its workers .* have exited$/)
     t.equal(nginx.output, '')
   })
 }

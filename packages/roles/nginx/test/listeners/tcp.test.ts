@@ -27,8 +27,8 @@ t.test('options and targets for HTTP are refused on a TCP route, with the reason
     [{ host: 'x.test', to: ['tcp://db.test:1'] }, /needs a route such as tcp:5432/],
     [{ host: 'udp:5353' }, /^$/],
     [{ host: 'udp:5353', to: ['tcp://db.test:1'] }, /a UDP route needs/],
-    [{ sticky: 'cookie' }, /sees no cookies/],
-    [{ auth: 'nginx.staff' }, /^auth: this is for HTTP/],
+    [{ sticky: 'cookie' }, /cannot read cookies/],
+    [{ auth: 'nginx.staff' }, /^auth: this option is for HTTP/],
     [{ directives: ['deny all'] }, /^directives: this/],
     [{ rate: '1/s' }, /^rate: this/],
     [{ test: 'GET /' }, /^test: this/]

@@ -115,7 +115,7 @@ t.test('clients without SNI and names without a certificate get the default one'
   t.same(statuses, [308, 503], 'only a host with its own certificate is sent to HTTPS')
   await sender.send(contextWith('y.test', { defaultCertificate: 'www.x.test' }))
   t.same([await served(), await served('y.test')], ['no certificate for this name', 'y.test'])
-  t.match(sender.problem, /no certificate for www\.x\.test, which the setting "defaultCertificate" names/)
+  t.match(sender.problem, /no certificate for www\.x\.test, which is set as "defaultCertificate"/)
 })
 
 t.test('a request that a trusted proxy has got by HTTPS is not redirected', { skip }, async t => {

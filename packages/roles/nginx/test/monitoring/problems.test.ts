@@ -207,7 +207,7 @@ t.test('a new process does not take address=0.0.0.0 for a floating address that 
     return floating.problem
   }
   t.equal(problemWith('0.0.0.0'), '')
-  t.match(problemWith('203.0.113.9'), /no floating address any more/)
+  t.match(problemWith('203.0.113.9'), /no longer a floating address/)
 })
 
 t.test('a burst of errors ends with the first good requests, but errors that return do not', async t => {

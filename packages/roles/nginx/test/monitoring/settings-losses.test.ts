@@ -12,6 +12,6 @@ t.test('new settings name the ports and routes that they stop', async t => {
   t.same(lost({ httpsPort: 444, grpcPort: 81, cacheMiB: 1, directories: ['/srv'] }), [])
   t.same(lost({ port: 81 }), ['stops HTTP on port 80 of nginx'])
   t.same(lost({ directories: ['/data'] }), [
-    'stops the route a.test: files of /srv/a are not served: the setting "directories" of the role has /data'
+    `stops the route a.test: files of /srv/a are not served: the role's "directories" setting lists /data`
   ])
 })

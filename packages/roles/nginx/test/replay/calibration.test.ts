@@ -61,21 +61,21 @@ t.test('a result is kept only if the instance was the limit', async t => {
       search(rate => (rate > 80 ? 'sender' : 'carried')),
       'a'
     ),
-    /sender on a, and not the instance.* least 80 /
+    /sender on a, not the instance.* least 80 /
   )
   t.match(
     whyInconclusive(
       search(() => 'carried', 50),
       'a'
     ),
-    /--max-rate, and not the instance.* least 50 /
+    /--max-rate, not the instance.* least 50 /
   )
   t.match(
     whyInconclusive(
       search(() => 'errors'),
       'a'
     ),
-    /carried none of the loads: it fails/
+    /could not handle any load step: it fails/
   )
 })
 

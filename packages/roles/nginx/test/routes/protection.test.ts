@@ -111,7 +111,7 @@ t.test('a write names what it opens', async t => {
     [{ 'a.test': {}, 'a.test/admin': { auth } }, 'a.test/admin', null, /^removes the password of a.test\/admin,/],
     [{ 'a.test/*/admin': { auth } }, 'a.test/x', {}, /^removes the password of a.test\/x\/admin,/],
     [{ '*.a.test/admin': { auth } }, 'x.a.test', {}, /^removes the password of x.a.test\/admin,/],
-    [{ 'a.test': { auth } }, 'a.test', null, /^forgets the password of a.test/],
+    [{ 'a.test': { auth } }, 'a.test', null, /^discards the password of a.test/],
     [{ 'a.test': { auth } }, 'b.test', {}, /^opens b.test\/ to everybody, while a.test\/ of the same service/],
     [
       { 'a.test': { allow } },
@@ -122,7 +122,7 @@ t.test('a write names what it opens', async t => {
     [{ 'a.test': { allow } }, 'b.test', { directives: ['allow ::1', 'deny all'] }, /^opens b.test\/ to ::1,/],
     [{ 'a.test': { allow: [...allow, 'fd00::/8'] } }, 'a.test/x', { allow: ['10.0.0.1', 'fd12::/16'] }, /^$/],
     [{ 'a.test': { auth } }, 'a.test/x', { auth, allow }, /^$/],
-    [{}, 'tcp:5432', {}, /^opens service:web at tcp:5432 to everybody/],
+    [{}, 'tcp:5432', {}, /^opens service:web at tcp:5432 to anyone/],
     [{}, 'tcp:5432', { allow }, /^$/],
     [{}, 'a.test', {}, /^$/]
   ]

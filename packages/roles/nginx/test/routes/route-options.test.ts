@@ -143,10 +143,10 @@ t.test('options that cannot work are refused with the cause', async t => {
   const cases: ReadonlyArray<readonly [to: string, settings: object, cause: RegExp]> = [
     ['service:a', { allow: ['10.0.0.0/33'] }, /^allow "10.0.0.0\/33"/],
     ['service:a', { allow: ['all; x'] }, /^allow/],
-    ['service:a', { allow: ['::1'], directives: ['deny 10.0.0.1'] }, /"deny" would override/],
+    ['service:a', { allow: ['::1'], directives: ['deny 10.0.0.1'] }, /"deny" directive would override/],
     ['service:a', { auth: 'staff' }, /begins with "nginx."/],
     ['service:a', { auth: 'nginx./../x' }, /^auth/],
-    ['service:a', { auth: 'nginx.a', directives: ['return 200'] }, /"return" would override/],
+    ['service:a', { auth: 'nginx.a', directives: ['return 200'] }, /"return" directive would override/],
     ['service:a', { hsts: 'on' }, /such as 365d/],
     ['service:a', { hsts: '1d always' }, /includeSubDomains/],
     ['service:a', { requestHeaders: ['X-A=b'] }, /NAME: VALUE/],

@@ -381,7 +381,7 @@ t.test('an instance that serves clients of any route gets no writes, whatever it
   const alias = { ...serving, id: `localhost:${serving.port}`, address: 'localhost' }
   for (const candidate of [serving, alias]) {
     await rig.shadow(ROUTES.real, [candidate], { isolated: true })
-    t.match(rig.report(ROUTES.real).problems, [/get the requests of real clients/])
+    t.match(rig.report(ROUTES.real).problems, [/already serve real clients/])
   }
 })
 
