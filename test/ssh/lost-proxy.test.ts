@@ -145,14 +145,14 @@ t.test('two proxies and one voter', { skip }, async t => {
     await site.a.kill()
     await site.b.run('agent stop --processes')
     await site.a.start()
-    await until('the report of c', async () => /counts of b are missing/.test(await hivemind('user', 'usage')))
+    await until('the report of c', async () => /counts from b are missing/.test(await hivemind('user', 'usage')))
     const left = await usageOf('ada')
     t.ok(left > 10_000_000 && left < 35_000_000, `${left} bytes are left`)
     const warning = `this loses the ssh traffic that b has counted but not delivered, so the usage of ${MONTH} stays`
     t.match(await hivemind('node', 'remove', 'b', '--dry-run'), warning)
     t.notMatch(await hivemind('node', 'remove', 'c', '--dry-run'), /loses the ssh traffic/)
     t.match(await hivemind('node', 'remove', 'b', '--yes'), warning)
-    const note = 'incomplete: the last counts of b did not arrive before removal'
+    const note = 'incomplete: the last counts from b did not arrive before removal'
     t.match(await hivemind('user', 'usage'), note)
     await site.a.restart()
     await until('the role', async () => (await usageOf('ada')) === left)

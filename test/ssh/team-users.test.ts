@@ -81,7 +81,7 @@ t.test('every invalid user is refused for good, and changes nothing', async t =>
     ['a'.repeat(300), {}, /is invalid; expected 1 to 63 lower-case/],
     ['a'.repeat(5_000), {}, /is invalid; expected 1 to 63 lower-case/],
     ['Ada Lovelace', {}, /is invalid; expected 1 to 63 lower-case/],
-    ['ada', { keys: ['hello'] }, /is no public key/],
+    ['ada', { keys: ['hello'] }, /is not a public key/],
     ['ada', { keys: [`command="sh" ${newKey()}`] }, /options other than from=/],
     ['ada', { keys: 7 }, /keys of user\/ada/],
     ['ada', { quota: 'much' }, /expected one such as 50GB/],

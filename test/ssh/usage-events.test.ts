@@ -289,7 +289,7 @@ await t.test('unsaved counts of a removed user are lost with their proxy, and th
   for (const node of ['a', 'c']) await site.node(node).kill()
   await switchOff('b')
   await Promise.all(['a', 'c'].map(async node => await site.node(node).start()))
-  await until('the role', async () => (await site.run('user usage')).includes('counts of b are missing'))
+  await until('the role', async () => (await site.run('user usage')).includes('counts from b are missing'))
   await site.run('user remove eve --yes')
   // The next process has never seen eve as a user, and waits in vain for a report of b.
   await site.run('role restart accounts')

@@ -46,7 +46,7 @@ t.test('commands for users', { skip }, async t => {
   await t.test('an import says what it skips, and how to import a file that is too large', async t => {
     const file = site.path('users.csv')
     writeFileSync(file, 'name,Contract ends\neve,2020-01-31\n')
-    t.match((await site.a.try('user import', file)).stderr, /"Contract ends" may be about access/)
+    t.match((await site.a.try('user import', file)).stderr, /"Contract ends" may affect access/)
     t.match(await site.a.run('user import', file, '--ignore', 'Contract ends', '--dry-run'), /ignores the column/)
     writeFileSync(file, 'name,Paid through\neve,2020-01-31\n')
     t.match((await site.a.try('user import', file)).stderr, /"Paid through"/, 'any column with dates')
@@ -90,9 +90,9 @@ t.test('commands for users', { skip }, async t => {
     await site.b.run('agent stop --processes')
     t.match(await users(), [{ name: 'bob', access: 'allowed', groups: ['dba', 'ops'] }])
     t.match(await site.a.run('user show bob'), /targets +127.0.0.1:1/)
-    await until('the note', async () => /connection +-\nNo proxy runs/.test(await site.a.run('user show bob')))
+    await until('the note', async () => /connection +-\nNo proxy is running/.test(await site.a.run('user show bob')))
     await until('the warning about the proxy', async () =>
-      (await site.a.try('user usage -o csv')).stderr.includes('counts of b are missing')
+      (await site.a.try('user usage -o csv')).stderr.includes('counts from b are missing')
     )
   })
 })

@@ -180,5 +180,5 @@ export async function compactUsage(context: AccountsContext): Promise<void> {
 async function writeAll(facts: readonly RoleFact[], { proposeAll }: AccountsContext, reason?: string): Promise<void> {
   if (facts.length === 0) return
   const failed = (await proposeAll(facts, { reason })).find(({ error }) => error !== undefined)
-  if (failed !== undefined) throw new Error(`cannot save what users have moved: ${failed.error?.message}`)
+  if (failed !== undefined) throw new Error(`cannot save user traffic counts: ${failed.error?.message}`)
 }

@@ -34,5 +34,5 @@ export function* lostByUser(name: string, present: unknown, wanted: unknown, now
   if (before.quota !== '' && after.quota === '') yield `removes the quota of the user ${name}`
   const groups = before.groups.filter(group => !after.groups.includes(group))
   if (groups.length > 0)
-    yield `takes the user ${name} out of ${groups.join(', ')}, and ends sessions that lose a target`
+    yield `removes the user ${name} from ${groups.join(', ')}, and ends sessions that lose a target`
 }

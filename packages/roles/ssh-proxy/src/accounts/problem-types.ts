@@ -8,7 +8,7 @@ export const problemTypes = {
     severity: 'warning',
     meaning: 'A proxy reports no usage, so users can exceed their quotas there.',
     advice: 'Start it, or read `role logs`.',
-    cause: (node: string) => `node ${node} does not report what users move, so they can exceed their quotas there`,
+    cause: (node: string) => `node ${node} does not report traffic, so users can exceed their quotas there`,
     remedy: node => [step('Start it, or see ', hivemind`role logs ssh-proxy --on ${node}`)]
   }),
 
@@ -21,24 +21,24 @@ export const problemTypes = {
     cause: ({ node, megabits }: { node: string; megabits: number }) =>
       `node ${node} reports more traffic than ${megabits} megabits a second can carry; its report does not count yet`,
     remedy: ({ node }) => [
-      step('If it is that fast, raise the setting "megabitsMax" of the role accounts.'),
-      step('Otherwise it may have been broken into. Examine it, or remove it: ', hivemind`node remove ${node}`)
+      step('If the node really is that fast, raise the accounts role\'s "megabitsMax" setting.'),
+      step('Otherwise it may be compromised. Examine it, or remove it: ', hivemind`node remove ${node}`)
     ]
   }),
 
   'usage-events-failing': defineProblem({
     about: ['role'],
     severity: 'warning',
-    meaning: 'The usage events cannot be appended, so their consumers have old totals.',
-    advice: 'Remove the cause; the role retries by itself.',
-    cause: (failure: string) => `usage events cannot be appended, so their consumers have old totals: ${failure}`,
+    meaning: 'The usage events cannot be appended, so their consumers have outdated totals.',
+    advice: 'Fix the cause; the role retries automatically.',
+    cause: (failure: string) => `usage events cannot be appended, so their consumers have outdated totals: ${failure}`,
     remedy: () => [step('The role retries every few seconds. Look for the cause with: ', hivemind`doctor`)]
   }),
 
   'key-shared': defineProblem({
     about: ['role'],
     severity: 'warning',
-    meaning: 'Two users have the same public key. It logs in as the older user.',
+    meaning: 'Two users have the same public key. The key logs in as the older user.',
     advice: 'Remove the key from the user who does not own it.',
     cause: ({ user, owner, fingerprint, others }: SharedKey & { others: number }) =>
       `user ${user} has the key ${fingerprint} of the older user ${owner}, so it logs in as ${owner}` +

@@ -42,7 +42,7 @@ export const section: RoleSection = {
   keyOf: nameOf({ pattern: /^[a-z0-9][a-z0-9._-]{0,62}$/, expected: 'up to 63 lower-case letters, digits and ._-' }),
   specOf(fields) {
     if (keysOf(fields).every(key => KEY.test(key))) return pickFields(fields, FIELDS, DEFAULTS)
-    throw new SyntaxError('keys: expected public keys, each as the line of its .pub file')
+    throw new SyntaxError('keys: expected public keys, each as it appears in its .pub file')
   },
   list: cluster =>
     shippedRows(cluster, USER.name).map(row => presentOf(row, row.name, pickFields(row.definition, FIELDS, DEFAULTS))),

@@ -168,7 +168,9 @@ function refusalOf(
   if (!admission.admitted) return admission.reason
   if (isSuspended(user, now)) return user.suspended
   if (keys.length === 0) return problems[0] ?? 'has no key'
-  return targets.length > 0 ? null : 'has no target: set "targets" of the role, or "groups" for a group of the user'
+  return targets.length > 0
+    ? null
+    : 'has no target: set the role\'s "targets", or "groups" for one of the user\'s groups'
 }
 
 /** @returns what is wrong with the name of a user; null for nothing */
@@ -267,7 +269,7 @@ export const onlyDisables = (user: User, present: User | undefined): boolean =>
 /** @returns what is wrong with the groups, the expiry or the quota of a user; null for nothing */
 export function fieldProblem(user: User): string | null {
   const group = user.groups.find(group => !GROUP.test(group))
-  if (group !== undefined) return `"${group}" is no group; expected a name such as dba`
+  if (group !== undefined) return `"${group}" is not a valid group name; expected a name such as dba`
   // At time 0 and without usage, no valid limit has been reached. So a refusal means that a field is malformed.
   const admission = decideAdmission({ ...user, enabled: true }, {}, 0)
   return admission.admitted ? null : admission.reason

@@ -72,7 +72,7 @@ function unambiguousDate(text: string, first: number, second: number, year: numb
   if (asDay === undefined || asMonth === undefined || first === second || !isDay(...asMonth)) return asDay ?? [0, 0, 0]
   if (!isDay(...asDay)) return asMonth
   const [one, other] = [asDay, asMonth].map(parts => parts.map(part => String(part).padStart(2, '0')).join('-'))
-  throw new SyntaxError(`a date with one meaning: "${text}" may be ${one} or ${other}`)
+  throw new SyntaxError(`an unambiguous date: "${text}" may be ${one} or ${other}`)
 }
 
 function timeOf(text: string): string {

@@ -53,14 +53,14 @@ const curveProblem = ([, curve, point]: readonly Buffer[], name: string, length:
 const OTHERS: ReadonlyArray<readonly [RegExp, string]> = [
   [
     /PRIVATE KEY-----|PuTTY-User-Key-File/,
-    'this is a private key, which nobody else may see: replace it, and give the public one, from the file that ends in .pub'
+    'this is a private key, which must stay secret: replace it, and use the public key from the .pub file'
   ],
   [
     /BEGIN SSH2 PUBLIC KEY/,
-    'this key of RFC 4716 is incomplete; copy all its lines, or convert it: ssh-keygen -i -f FILE'
+    'this RFC 4716 key is incomplete; copy all its lines, or convert it: ssh-keygen -i -f FILE'
   ],
   [/BEGIN (RSA )?PUBLIC KEY/, 'this is a key in PEM format; convert it: ssh-keygen -i -m PKCS8 -f FILE'],
-  [/(^|\s)ssh-dss\s/, 'OpenSSH accepts no DSA keys any more; make another one: ssh-keygen -t ed25519'],
+  [/(^|\s)ssh-dss\s/, 'OpenSSH no longer accepts DSA keys; generate a new key: ssh-keygen -t ed25519'],
   [/-cert-v01@openssh\.com/, 'this is a certificate, expected the public key alone']
 ]
 
@@ -120,14 +120,14 @@ function takeKey(lines: string[]): PublicKey {
   }
   const at = words.findIndex(word => word.startsWith('AAAA'))
   const shown = line.length > 40 ? `${line.slice(0, 40)}...` : line
-  if (at === -1) throw new Error(`"${shown}" is no public key; expected a line such as "ssh-ed25519 AAAA... name"`)
+  if (at === -1) throw new Error(`"${shown}" is not a public key; expected a line such as "ssh-ed25519 AAAA... name"`)
   const [type, ...more] = words.splice(0, at)
   if (more.length > 0 || (type !== undefined && !Object.hasOwn(TYPES, type)))
     throw new Error(`"${shown}" begins with options other than from=; targets are set for groups of users`)
   const bytes = takeBlob(words, lines)
   const fields = fieldsOf(bytes)
   const found = fields[0]?.toString('latin1') ?? ''
-  if (type !== undefined && type !== found) throw new Error(`the key says that it is ${type}, but contains ${found}`)
+  if (type !== undefined && type !== found) throw new Error(`the key is labelled as ${type}, but contains ${found}`)
   const problem = TYPES[found]?.[1](fields) ?? null
   if (problem !== null) throw new Error(`the key ${shown} cannot be used: ${problem}`)
   const comment = words
@@ -153,8 +153,8 @@ function takeOptions(whole: string): { readonly line: string; readonly from?: st
   const invalid = invalidOrigin(from)
   if (invalid === undefined) return { line, from }
   throw new Error(
-    `from= has ${JSON.stringify(invalid.slice(0, 60))}; expected an address, a range such as ` +
-      '192.0.2.0/24, or 192.0.2.*, since proxies do not look up the names of clients'
+    `from= has ${JSON.stringify(invalid.slice(0, 60))}; expected an address, a range such as 192.0.2.0/24, or ` +
+      '192.0.2.*, since proxies do not look up client host names'
   )
 }
 

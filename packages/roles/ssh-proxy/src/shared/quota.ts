@@ -34,10 +34,12 @@ export function parseQuota(text: string): Quota | null {
   if (period === undefined)
     throw new SyntaxError(`a size for a day, week or month, such as 50GB/month; found "${given.slice(0, 80)}"`)
   const bytes = parseSize(size)
-  if (bytes === 0) throw new SyntaxError('a size above 0, or "none" for no limit; to refuse a user, disable him')
+  if (bytes === 0) throw new SyntaxError('a size above 0, or "none" for no limit; to block access, disable the user')
   const day = firstDayOf(given)
   if (FIRST_DAY.test(given) && (period !== 'month' || day < 1 || day > 31))
-    throw new SyntaxError(`a month from a day up to 31, such as "50GB/month from 15"; found "${given.slice(0, 80)}"`)
+    throw new SyntaxError(
+      `a monthly quota with a start day up to 31, such as "50GB/month from 15"; found "${given.slice(0, 80)}"`
+    )
   return { bytes, period: day === 1 ? (period as CalendarPeriod) : `month from ${day}` }
 }
 

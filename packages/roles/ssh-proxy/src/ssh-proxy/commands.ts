@@ -97,7 +97,7 @@ export const reportCommands: Readonly<Record<string, CommandInput>> = {
     examples: ['hivemind user sessions --on all']
   },
   'user sync': {
-    about: 'Show which nodes have applied all users.',
+    about: 'Show which nodes have the current user list.',
     examples: ['hivemind user sync'],
     columns: ['node', 'state', 'index', 'users', 'allowed', 'problem']
   }

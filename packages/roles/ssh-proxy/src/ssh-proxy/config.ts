@@ -7,7 +7,8 @@ import { DEFAULT_LIMITS, PENDING_MAX } from './limits.ts'
 
 const target = z.string().refine(isTarget, {
   error: ({ input }) =>
-    `"${String(input)}" is no target; expected HOST:PORT, such as db.internal:5432, [fd00::5]:* or 10.0.0.0/8:22`
+    `"${String(input)}" is not a valid target; expected HOST:PORT, such as db.internal:5432, [fd00::5]:* or ` +
+    '10.0.0.0/8:22'
 })
 const denied = z.string().refine(isDeniable, {
   error: ({ input }) =>

@@ -47,7 +47,7 @@ export function decideConnection<One extends Client>(
 ): ConnectionDecision<One> {
   const pending = clients.filter(client => !isLoggedIn(client))
   const own = pending.filter(client => client.source === source).length
-  if (own >= limits.pendingPerSource) return { refusal: `it has ${own} connections without a login` }
+  if (own >= limits.pendingPerSource) return { refusal: `it has ${own} connections that have not logged in` }
   if (clients.length < limits.connectionsMax && pending.length < PENDING_MAX) return { displaces: null }
   const bySite = Map.groupBy(pending, client => siteOf(client.source))
   const most = [...bySite.values()].reduce((one, other) => (other.length > one.length ? other : one), [])

@@ -41,5 +41,5 @@ export function* lostBySettings(
   for (const target of before.deny ?? []) if (!after.deny?.includes(target)) yield `takes ${target} out of "deny"`
   if (after.port !== before.port) yield `stops new logins to ssh-proxy on port ${before.port}`
   if (after.accounts !== before.accounts || (after.accounts === 'shared' && after.login !== before.login))
-    yield 'changes the account with which the users of ssh-proxy must log in'
+    yield 'changes the account that ssh-proxy users must log in with'
 }

@@ -7,10 +7,8 @@ export const proxyMetrics = (load: Load | null, bytes: number | null): readonly 
   ...(load === null
     ? []
     : [
-        gauge('sessions', 'Sessions of users on this node.', load.used),
-        gauge('sessions_capacity', 'Sessions with which this node is full.', load.capacity)
+        gauge('sessions', 'User sessions on this node.', load.used),
+        gauge('sessions_capacity', 'Session capacity of this node.', load.capacity)
       ]),
-  ...(bytes === null
-    ? []
-    : [counter('bytes', 'Bytes that users have moved through this node, in both directions.', bytes)])
+  ...(bytes === null ? [] : [counter('bytes', 'Bytes of user traffic through this node, in both directions.', bytes)])
 ]

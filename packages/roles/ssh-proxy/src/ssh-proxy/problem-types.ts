@@ -20,10 +20,10 @@ export const problemTypes = {
   'users-not-applied': defineProblem({
     about: ['node'],
     severity: 'critical',
-    meaning: 'A proxy does not have the present users.',
+    meaning: 'A proxy does not have the current user list.',
     advice: 'Read `role logs`.',
     cause: ({ node, why }: Failure) =>
-      `the proxy on ${node} does not have the present users: ${why || 'it waits for a quorum to confirm them'}`,
+      `the proxy on ${node} does not have the current users: ${why || 'it waits for a quorum to confirm them'}`,
     remedy: ({ node }) => [step('See ', hivemind`role logs ssh-proxy --on ${node}`)]
   }),
 
@@ -32,11 +32,11 @@ export const problemTypes = {
     severity: 'critical',
     meaning: "A proxy's listener does not answer, or its sshd cannot start.",
     advice: 'Kill the listener, or repair sshd and run `role restart`.',
-    cause: ({ node, why }: Failure) => `the proxy on ${node} cannot take logins: ${why}`,
+    cause: ({ node, why }: Failure) => `the proxy on ${node} cannot accept logins: ${why}`,
     remedy: ({ node }) => [
-      step('End a listener that hangs with kill -KILL, which keeps its sessions.'),
+      step('Stop a hung listener with kill -KILL; existing sessions stay open.'),
       step(
-        'If sshd cannot start, repair its package, and have its files written again: ',
+        'If sshd cannot start, repair its package, and regenerate its files: ',
         hivemind`role restart ssh-proxy --on ${node}`
       )
     ]
@@ -61,13 +61,13 @@ export const problemTypes = {
     about: ['node'],
     severity: 'critical',
     adminOnly: true,
-    meaning: 'The proxy cannot check targets with patterns, so it keeps them closed.',
-    advice: 'Name single targets, or use Linux 5.6 or later.',
+    meaning: 'The proxy cannot check wildcard or range targets, so it blocks them.',
+    advice: 'List individual targets, or use Linux 5.6 or later.',
     cause: ({ node, why }: Failure) =>
       `the proxy on ${node} keeps targets closed that have * as their host or a range, and all targets if ` +
       `deny or forwardLogDays is set: ${why}`,
     remedy: () => [
-      step('Name single hosts and ports.'),
+      step('List individual hosts and ports.'),
       step('Or use Linux 5.6 or later on x64 or arm64, and in a container add CAP_SYS_PTRACE.')
     ]
   }),
@@ -75,7 +75,7 @@ export const problemTypes = {
   'proxy-behind-nat': defineProblem({
     about: ['node'],
     severity: {
-      rule: 'warning if no other proxy works and `address` does not name its address; otherwise info',
+      rule: "warning if no other proxy works and `address` is not set to this proxy's address; otherwise info",
       of: ({ isOffered, isChosen }) => (isOffered && !isChosen ? 'warning' : 'info')
     },
     meaning: 'A proxy is behind NAT, so only clients in its network reach it.',
@@ -93,7 +93,7 @@ export const problemTypes = {
       ...(isOffered && !isChosen
         ? [
             step(
-              'If all clients are in its network, say so: ',
+              'If all clients are in its network, set its address explicitly: ',
               hivemind`role update ssh-proxy --set ${`address.${node}=${address}`}`
             )
           ]
@@ -107,7 +107,7 @@ export const problemTypes = {
     followsSettings: true,
     meaning: 'There are users, but no targets.',
     advice: 'Set `targets`.',
-    cause: () => 'the proxies have users and no targets, so nobody can connect to anything',
+    cause: () => 'the proxies have users but no targets, so nobody can connect to anything',
     remedy: () => [
       step('Name some (', hivemind`role update ssh-proxy --set targets=HOST:PORT`, '),'),
       step('or if role enable has reset them: ', hivemind`role update ssh-proxy --rollback`)
@@ -118,17 +118,17 @@ export const problemTypes = {
     about: ['role'],
     severity: 'info',
     meaning: 'A range of targets includes closed addresses.',
-    advice: 'If users need one, name it as a target of its own.',
+    advice: 'If users need one, add it as a separate target.',
     cause: (targets: readonly string[]) =>
       'users reach no loopback, link-local or metadata address, and no admin-only application, through ' +
       targets.slice(0, 5).join(', '),
-    remedy: () => [step('If they need such an address, name it in a target of its own, such as 127.0.0.1:5432.')]
+    remedy: () => [step('If they need such an address, add it as a separate target, such as 127.0.0.1:5432.')]
   }),
 
   'no-room': defineProblem({
     about: ['role'],
     severity: 'warning',
-    meaning: 'Every proxy that DNS may offer is full or drained.',
+    meaning: 'Every proxy that DNS can return is full or drained.',
     advice: 'Add a proxy or let their pool grow, end the drain, or raise `capacity` or `bandwidth`.',
     cause: (_: { node: string; isDraining: boolean; pool: string | undefined }) =>
       'no proxy has room for new clients: each is full or drained',
@@ -141,7 +141,7 @@ export const problemTypes = {
           ]),
       isDraining
         ? step('or end the drain: ', hivemind`node drain ${node} --undo`)
-        : step('or raise the setting "capacity" or "bandwidth".')
+        : step('or raise the "capacity" or "bandwidth" setting.')
     ]
   })
 }

@@ -270,7 +270,9 @@ export class SshProxy {
     const { config, self, view } = context
     const address = addressOf(config, self.name, view.address ?? null)
     if (address === null)
-      throw new Error('address is "node", but this node advertises no IP address; set one with "address" of the role')
+      throw new Error(
+        'address is "node", but this node advertises no IP address; set one with the role\'s "address" setting'
+      )
     const { port, connectionsMax, pendingPerSource, sessionsPerSource, sessionsPerUser, deny, forwardLogDays } = config
     const sshd = await this.#sshd.write(refusedKeys(access), context)
     const settings: ListenerSettings = {

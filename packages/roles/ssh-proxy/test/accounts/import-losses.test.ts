@@ -21,11 +21,11 @@ t.test('headings may have a zone, a unit, a period, or the opposite sense', t =>
   t.end()
 })
 
-t.test('an unknown column is named, and stops the import if it may be about access', t => {
+t.test('an unknown column is named, and stops the import if it may affect access', t => {
   t.same(plan('name,Mail,Empty,\nada,a@example.org,,x').notes, ['ignores the column "Mail"', 'ignores the column 4'])
   for (const heading of ['Contract ends', 'Expires (CET)', 'Key 2', 'key']) {
     const text = `name,key,${heading}\nada,${ADA},x`
-    t.throws(() => plan(text), { message: `the column "${heading}" may be about access` })
+    t.throws(() => plan(text), { message: `the column "${heading}" may affect access` })
     t.equal(readUserFile(text, undefined, [heading]).users.length, 1)
   }
   t.throws(() => plan(`Customer,Key,Expires\nada,${ADA},2020-01-31`), { message: /header without a column "name"/ })
@@ -92,7 +92,7 @@ t.test('the key of a bad row goes to nobody else', async t => {
 
 t.test('an unknown column of ticks stops the import, in any language', async t => {
   for (const column of ['Gone\nada;yes', 'Gesperrt\nada;WAHR\nbob;'])
-    t.throws(() => plan(`name;${column}`), { message: 'may be about access' })
+    t.throws(() => plan(`name;${column}`), { message: 'may affect access' })
 })
 
 t.test('an unknown column of dates or amounts stops the import until it is ignored', async t => {
@@ -107,10 +107,10 @@ t.test('an unknown column of dates or amounts stops the import until it is ignor
     ['Plan', '50GB/month']
   ] as const) {
     const text = `name;${heading}\nada;n/a\nbob;${cell}`
-    t.throws(() => plan(text), { message: `the column "${heading}" may be about access` }, cell)
+    t.throws(() => plan(text), { message: `the column "${heading}" may affect access` }, cell)
     t.equal(readUserFile(text, undefined, [heading]).users.length, 2)
   }
-  t.throws(() => plan('name,\nada,50'), { message: 'the column 2 may be about access' })
+  t.throws(() => plan('name,\nada,50'), { message: 'the column 2 may affect access' })
   t.equal(readUserFile('name,\nada,50', undefined, ['2']).users.length, 1)
   t.equal(plan('name;Phone;Office\nada;+49 30 1234567;second floor').notes.length, 2)
 })

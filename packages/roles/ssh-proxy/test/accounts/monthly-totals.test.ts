@@ -115,7 +115,7 @@ t.test('the traffic of a proxy that is removed on 31 January is kept for 24 mont
   await site.on('2032-01-31')
   t.has(await site.report('2030-01'), { bytes: 100, complete: true })
   await site.on('2032-02-01')
-  await t.rejects(site.bytes('2030-01'), /known from 2030-02 to 2032-02/)
+  await t.rejects(site.bytes('2030-01'), /recorded from 2030-02 to 2032-02/)
   await site.on('04-01')
   t.equal(await site.bytes('2030-01'), 100, 'a clock that was ahead has not deleted it')
 })
@@ -188,7 +188,12 @@ for (const day of ['02-02', '03-02', '11-20']) {
     await site.on('01-31T23:30Z', { b: 3 })
     await site.holder.restart().settled()
     await site.on(day, { a: 1 })
-    t.match(await site.report('2030-01'), { bytes: 120, complete: false, missing: ['b'], notes: [/of b are missing/] })
+    t.match(await site.report('2030-01'), {
+      bytes: 120,
+      complete: false,
+      missing: ['b'],
+      notes: [/from b are missing/]
+    })
     site.away.clear()
     await site.on(day)
     site.away.add('a').add('b')
@@ -209,7 +214,7 @@ for (const day of ['02-02', '03-02']) {
     for (const later of [day, '06-01']) {
       await site.on(later)
       await site.holder.restart().settled()
-      t.match(await site.report('2030-01'), { bytes: 120, complete: false, missing: ['b'], notes: [/of b did not/] })
+      t.match(await site.report('2030-01'), { bytes: 120, complete: false, missing: ['b'], notes: [/from b did not/] })
     }
     t.has(await site.report('2030-04'), { complete: true })
   })
@@ -233,7 +238,7 @@ t.test('a proxy that dies and is removed within a month leaves it incomplete, un
   t.has(await site.report('2030-02'), { complete: true })
 })
 
-const LOST = /the last counts of b did not arrive/
+const LOST = /the last counts from b did not arrive/
 const removalOf = (name: string) => ({ type: 'node', id: `N${name}`, name, tags: null }) as const
 
 t.test('the removal of a proxy says first that counts are lost, also if it was never saved', async t => {
@@ -363,7 +368,7 @@ t.test('the saved usage of release 0.1.4 enters the history, which marks the mon
   await site.on('06-01')
   t.match(await site.report('2029-12'), { bytes: 10, complete: false, notes: [/history began after 2029-12/] })
   t.has(await site.report('2030-01'), { bytes: 20, complete: true })
-  await t.rejects(site.report('2029-11'), /known from 2029-12/)
+  await t.rejects(site.report('2029-11'), /recorded from 2029-12/)
   await t.rejects(site.report('2030-13'), /expected a month/)
 })
 

@@ -43,7 +43,7 @@ t.test('authorized_keys name their users in comments', t => {
     users: { length: 0 },
     problems: [
       { line: 1, problem: /no comment/ },
-      { line: 2, name: 'root', problem: /several people/ },
+      { line: 2, name: 'root', problem: /shared account/ },
       { line: 3, name: 'rsa', problem: /begins with options/ }
     ]
   })
@@ -68,7 +68,7 @@ GUS,,2030-01-02,,,`),
         {
           line: 2,
           name: 'ada',
-          problem: 'expected a date with one meaning: "01/02/2030" may be 2030-02-01 or 2030-01-02'
+          problem: 'expected an unambiguous date: "01/02/2030" may be 2030-02-01 or 2030-01-02'
         },
         { line: 3, problem: /expected a size for a day, week or month, such as 50GB\/month; found "50"/ },
         { line: 4, problem: /50GB .* or 50GiB/ },
@@ -76,13 +76,13 @@ GUS,,2030-01-02,,,`),
         { line: 6, problem: /incomplete/ },
         { line: 7, problem: /name is missing/ },
         { line: 8, problem: /expected a date/ },
-        { line: 10, name: 'gus', problem: 'line 9 has other expires for this user' },
-        { line: 9, name: 'gus', problem: /left as it is/ }
+        { line: 10, name: 'gus', problem: 'line 9 has different expires for this user' },
+        { line: 9, name: 'gus', problem: /left unchanged/ }
       ]
     }
   )
   t.throws(() => readUserFile('\ufeff\n'), { message: 'the file is empty' })
-  t.throws(() => readUserFile('name,key\n,,'), { message: 'the file has a header, and no users' })
+  t.throws(() => readUserFile('name,key\n,,'), { message: 'the file has a header but no users' })
   t.throws(() => readUserFile('hello\nworld'), { message: /expected lines of authorized_keys, or a table/ })
   t.throws(() => readUserFile('name,key\nada,x', 'ada'), { message: /--name is for files with keys only/ })
   t.end()
@@ -130,7 +130,7 @@ t.test('no import gives a key to two users', t => {
       steps: { length: 0 },
       refused: [
         { name: 'bob', problem: /belongs to zoe/ },
-        { name: 'zoe', problem: /is no group/ }
+        { name: 'zoe', problem: /is not a valid group name/ }
       ]
     },
     'a user whose line is refused keeps his keys'

@@ -98,7 +98,7 @@ t.test('a reset and its dry run name the proxies whose counts are missing', asyn
   const holder = await start(t, CUT_OFF)
   for (const dryRun of [true, false]) {
     t.same(warningsIn(await holder.ask('user-reset', { name: 'ada' }, { dryRun })), [
-      'warning: counts of b are missing, so traffic from before this reset will count against ada when they arrive'
+      'warning: counts from b are missing, so traffic from before this reset will count against ada when they arrive'
     ])
   }
   await holder.apply({ members: [proxy('a')] }).settled()

@@ -32,16 +32,16 @@ t.test('a key is read in every form that people paste', t => {
 t.test('text that is not a public key is refused with the reason', t => {
   const cases: ReadonlyArray<readonly [string, RegExp]> = [
     ['', /there is no public key/],
-    ['-----BEGIN OPENSSH PRIVATE KEY-----\nb3Bl', /private key, which nobody else may see/],
+    ['-----BEGIN OPENSSH PRIVATE KEY-----\nb3Bl', /private key, which must stay secret/],
     ['---- BEGIN SSH2 PUBLIC KEY ----\nAAAA', /ssh-keygen -i -f/],
-    ['ssh-dss AAAAB3NzaC1kc3M= old', /no DSA keys/],
+    ['ssh-dss AAAAB3NzaC1kc3M= old', /no longer accepts DSA keys/],
     [ADA.slice(0, 50), /incomplete/],
     [`from="10.0.0.0/8",restrict ${ADA}`, /begins with options/],
-    [`from="*.example.org" ${ADA}`, /do not look up the names/],
-    [`ssh-rsa ${blob}`, /says that it is ssh-rsa, but contains ssh-ed25519/],
+    [`from="*.example.org" ${ADA}`, /do not look up client host names/],
+    [`ssh-rsa ${blob}`, /is labelled as ssh-rsa, but contains ssh-ed25519/],
     [`${type} ${blob}AAAA`, /followed by other text/],
     [`ssh-rsa ${paddedRsa}`, /padded with zeros/],
-    ['ada', /"ada" is no public key/]
+    ['ada', /"ada" is not a public key/]
   ]
   for (const [text, reason] of cases) t.throws(() => parsePublicKeys(text), { message: reason }, text)
   t.end()

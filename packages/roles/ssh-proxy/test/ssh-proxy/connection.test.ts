@@ -84,7 +84,7 @@ t.test('the name is given only if it leads to a proxy, and all keys behind it ar
 })
 
 t.test('no proxy, or one that publishes more than an address, a key and an account, gives no command', async t => {
-  t.match(told([]), { connection: null, notes: [/^No proxy runs/] })
+  t.match(told([]), { connection: null, notes: [/^No proxy is running/] })
   for (const over of [{ host: '*' }, { hostKey: `${KEY}\n* ${KEY}` }, { account: '-oProxyCommand=x' }, { host: null }])
     t.match(told([proxy('a', over)]), { connection: null, notes: [/^No proxy has reported/] }, JSON.stringify(over))
 })

@@ -30,7 +30,7 @@ t.test('a file that is no host key never replaces one', { skip }, async t => {
     [publicKey, /public key/],
     [locked, /passphrase/],
     [good.slice(0, 200), /damaged/],
-    ['', /no private key/],
+    ['', /not a private key/],
     ['PuTTY-User-Key-File-3: ssh-ed25519\nAAAA', /PuTTY/],
     [good, /^$/]
   ] as const) {

@@ -23,7 +23,7 @@ t.test('an office logs in at once, and its sessions do not count against further
   t.same(decideConnection('office', [...many(200, 'office', 'ada'), ...many(49, 'office')], LIMITS), {
     displaces: null
   })
-  t.match(decideConnection('office', many(50, 'office'), LIMITS), { refusal: /50 connections without a login/ })
+  t.match(decideConnection('office', many(50, 'office'), LIMITS), { refusal: /50 connections that have not logged in/ })
   t.end()
 })
 

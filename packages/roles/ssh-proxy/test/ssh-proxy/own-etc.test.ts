@@ -57,7 +57,7 @@ if (directory === undefined) {
     const { ino, mtimeMs } = statSync('/etc/passwd')
     t.match(await syncAccounts(['7up', 'a'.repeat(33)]), {
       names: new Set(),
-      problem: /^there is no account for 7up and 1 others: the name .* is none of an account$/
+      problem: /^there is no account for 7up and 1 others: the name .* is not a valid account name$/
     })
     t.match(statSync('/etc/passwd'), { ino, mtimeMs })
   })

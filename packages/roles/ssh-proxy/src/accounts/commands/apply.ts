@@ -72,7 +72,7 @@ export function problemsOf(steps: readonly Step[], users: readonly User[]): User
   for (const user of users) if (!named.has(user.name)) claimKeys(user, owners)
   const problemOf = ({ name, version, settings, user, row }: Step): string | null => {
     if (!named.delete(name)) return 'it is named twice'
-    if ((row?.version ?? 0) !== version) return 'somebody has changed it since the plan'
+    if ((row?.version ?? 0) !== version) return 'it has changed since the plan was made'
     if (settings === null) return user === undefined ? 'there is no such user' : null
     const next = { ...NEW_USER, id: '', name, ...user, ...settings }
     const [keyProblem = null] = claimKeys(next, owners).problems

@@ -47,10 +47,10 @@ function usageRow(user: User, { usage }: AccountsView, now: number) {
 const missingNotes = (proxies: readonly string[]): readonly string[] =>
   proxies.length === 0
     ? []
-    : [`incomplete: counts of ${proxies.join(', ')} are missing, and are added when they arrive`]
+    : [`incomplete: counts from ${proxies.join(', ')} are missing, and are added when they arrive`]
 
 const lostNotes = (proxies: readonly string[]): readonly string[] =>
-  proxies.length === 0 ? [] : [`incomplete: the last counts of ${proxies.join(', ')} did not arrive before removal`]
+  proxies.length === 0 ? [] : [`incomplete: the last counts from ${proxies.join(', ')} did not arrive before removal`]
 
 /** A reset subtracts only the counts that have arrived. Those of a day cannot be split at its time later. */
 export function resetWarnings(user: string, { usage }: AccountsView): readonly string[] {
@@ -58,9 +58,9 @@ export function resetWarnings(user: string, { usage }: AccountsView): readonly s
   return proxies.length === 0
     ? []
     : [
-        `warning: counts of ${proxies.join(', ')} are missing, ` +
-          `so traffic from before this reset will count against ${user} when they arrive`,
-        `When "hivemind user usage" no longer misses them, run again: hivemind user reset ${user}`
+        `warning: counts from ${proxies.join(', ')} are missing, so traffic from before this reset will count ` +
+          `against ${user} when they arrive`,
+        `When "hivemind user usage" no longer reports them as missing, run again: hivemind user reset ${user}`
       ]
 }
 
@@ -91,7 +91,7 @@ function periodReport(name: string | undefined, view: AccountsView, now: number)
 function monthReport(month: string, wanted: string | undefined, view: AccountsView, now: number): Report {
   const { users, usage } = view
   const kept = keptMonths(usage, now)
-  if (!kept.includes(month)) throw notFound(`usage is known from ${kept[0]} to ${kept.at(-1)}, and not for ${month}`)
+  if (!kept.includes(month)) throw notFound(`usage is recorded from ${kept[0]} to ${kept.at(-1)}, but not for ${month}`)
   const present = new Set(users.map(({ name }) => name))
   const { names, totalOf } = totalsIn(month, usage, now)
   const totals = [...new Set([...present, ...names])]
@@ -104,7 +104,9 @@ function monthReport(month: string, wanted: string | undefined, view: AccountsVi
   const lost = usage.history.lost(month)
   const notes = [...missingNotes(missing), ...lostNotes(lost)]
   if (hasEnded && usage.history.isEarlier(month))
-    notes.push(`incomplete: the history began after ${month}, so it has only what the proxies still knew then`)
+    notes.push(
+      `incomplete: the history began after ${month}, so it includes only the counts that the proxies still had then`
+    )
   const shared = {
     month,
     until: `${addMonths(month, 1)}-01`,

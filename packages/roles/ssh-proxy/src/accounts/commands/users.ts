@@ -235,14 +235,14 @@ export const userCommands: Readonly<Record<string, CommandInput>> = {
     examples: ['hivemind user enable ada', 'hivemind user enable ada --expires 2031-01-31']
   },
   'user disable': {
-    about: 'Disable a user, and end the sessions.',
+    about: 'Disable a user, and end their sessions.',
     arguments: ['name'],
     columns: USER_COLUMNS,
     notes: 'notes',
     examples: ['hivemind user disable ada --reason "left the team"']
   },
   'user key': {
-    about: 'Add or remove a key of a user.',
+    about: "Add or remove a user's key.",
     arguments: ['name', 'key'],
     columns: USER_COLUMNS,
     notes: 'notes',
@@ -263,14 +263,14 @@ export const userCommands: Readonly<Record<string, CommandInput>> = {
     examples: ['hivemind user quota ada 50GB/month', 'hivemind user quota ada none']
   },
   'user reset': {
-    about: 'Set the usage of a user to zero, so that the whole quota is left.',
+    about: "Reset a user's usage to zero, restoring the full quota.",
     arguments: ['name'],
     columns: USER_COLUMNS,
     notes: 'notes',
     examples: ['hivemind user reset ada']
   },
   'user remove': {
-    about: 'Remove a user, and end the sessions.',
+    about: 'Remove a user, and end their sessions.',
     arguments: ['name'],
     columns: ['name', 'access'],
     notes: 'notes',

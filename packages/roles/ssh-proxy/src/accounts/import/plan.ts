@@ -89,7 +89,10 @@ const personsOf = (user: User): readonly string[] => [
 function mergeProblem(next: User, present: User | null): string | null {
   const persons = personsOf(next)
   if (persons.length <= Math.max(1, present === null ? 0 : personsOf(present).length)) return null
-  return `"${persons[0]}" and "${persons.at(-1)}" may be different people; name them in a table, or import each with --name`
+  return (
+    `"${persons[0]}" and "${persons.at(-1)}" may be different people; list them in a table, or import each with ` +
+    '--name'
+  )
 }
 
 function keyNotes({ name, user, fields }: ImportStep, isByComment: boolean): readonly string[] {

@@ -52,7 +52,7 @@ export function readUserFile(text: string, name?: string, ignored: readonly stri
   const first = text.split(/[\r\n]+/).find(line => !/^\s*(?:#.*)?$/.test(line)) ?? ''
   if (first === '') throw new Error('the file is empty')
   if (KEY_LINE.test(first.trim())) return readAuthorizedKeys(text, name)
-  if (name !== undefined) throw new Error('--name is for files with keys only; this one is a table with names')
+  if (name !== undefined) throw new Error('--name is for files with keys only; this file is a table with names')
   const table = readUserTable(text, ignored)
   const read = collect(
     table.rows,
@@ -99,7 +99,7 @@ function withoutInvalidUsers({ users, problems }: Collected): Collected {
     .map(({ line, name }) => ({
       line,
       name,
-      problem: `left as it is, because line ${bad.get(name)} of this user cannot be used`
+      problem: `left unchanged, because line ${bad.get(name)} for this user cannot be used`
     }))
   return { users: users.filter(({ name }) => !bad.has(name)), problems: [...problems, ...held] }
 }
@@ -114,9 +114,9 @@ const readAuthorizedKeys = (text: string, name?: string): UserFile => {
     ({ text }) => name ?? nameIn(text),
     ({ text }) => {
       if (name === undefined && SHARED.test(nameIn(text)))
-        throw new Error(`${nameIn(text)} is an account of several people; name the user of the file with --name`)
+        throw new Error(`${nameIn(text)} is a shared account; specify the user with --name`)
       if (name === undefined && UNNAMED.test(nameIn(text)))
-        throw new Error('the key has no comment that names its user; name the user of the file with --name')
+        throw new Error('the key has no comment that identifies its user; specify the user with --name')
       return { keys: storedKeyLines(text) }
     }
   )
@@ -157,7 +157,7 @@ function mergeRows({ line, fields: before }: FileUser, { keys = [], ...others }:
   const differing = Object.entries(others).find(
     ([field, value]) => JSON.stringify(before[field as keyof ImportedFields] ?? value) !== JSON.stringify(value)
   )
-  if (differing !== undefined) throw new Error(`line ${line} has other ${differing[0]} for this user`)
+  if (differing !== undefined) throw new Error(`line ${line} has different ${differing[0]} for this user`)
   const all = [...new Set([...(before.keys ?? []), ...keys])]
   return { ...before, ...others, ...(all.length === 0 ? {} : { keys: all }) }
 }
@@ -165,7 +165,7 @@ function mergeRows({ line, fields: before }: FileUser, { keys = [], ...others }:
 /** Columns that the table does not have and empty cells change nothing. */
 function fieldsOf({ fields, cells }: UserRow, { width, quotaHeading }: UserTable): ImportedFields {
   if (cells.slice(width).some(cell => cell !== ''))
-    throw new Error(`the row has more than ${width} values; put one that contains the separator in quotes`)
+    throw new Error(`the row has more than ${width} values; quote values that contain the separator`)
   const { key, groups, expires, quota } = fields
   const states = (['enabled', 'disabled'] as const)
     .filter(column => fields[column] !== '')

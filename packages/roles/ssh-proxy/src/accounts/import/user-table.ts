@@ -65,7 +65,7 @@ export interface UserTable {
 export function readUserTable(text: string, ignored: readonly string[]): UserTable {
   const table = parseTable(text, COLUMNS, ['name'])
   const { header, headings, rows } = table
-  if (rows.length === 0) throw new Error('the file has a header, and no users')
+  if (rows.length === 0) throw new Error('the file has a header but no users')
   if (header === null) expectHeaderlessTable(table)
   const read = new Set(Object.values(COLUMNS).map(form => headings.findIndex(heading => form.test(heading))))
   const skipped = [...headings.entries()].filter(
@@ -80,8 +80,8 @@ export function readUserTable(text: string, ignored: readonly string[]): UserTab
   )
   if (important !== undefined) {
     throw new Error(
-      `the column ${shown(...important)} may be about access, and is unknown or repeats another one. ` +
-        `Name it as one of ${Object.keys(COLUMNS).join(', ')}, or skip it with --ignore; nothing was changed`
+      `the column ${shown(...important)} may affect access, but is unknown or a duplicate. Rename it to one of ` +
+        `${Object.keys(COLUMNS).join(', ')}, or skip it with --ignore; nothing was changed`
     )
   }
   return {
@@ -109,7 +109,9 @@ function expectHeaderlessTable({ rows }: Table<Column>): void {
 /** Complete `50` or `50GB` with what a heading such as `Monthly quota (GB)` says. Decimal commas work. */
 export function withHeading(quota: string, heading: string): string {
   if (/^[1-9]\d{0,2}(?:\.\d{3}$|,\d{3}(?!\d))/.test(quota))
-    throw new SyntaxError(`a quota whose separator is clear; "${quota.slice(0, 40)}" may have thousands or decimals`)
+    throw new SyntaxError(
+      `a quota with an unambiguous separator; "${quota.slice(0, 40)}" may have thousands or decimals`
+    )
   const [unit] = new RegExp(`(?<![a-z])${UNIT}(?![a-z])`, 'i').exec(heading) ?? []
   const [period] = /daily|day|week|month/i.exec(heading) ?? []
   const size = unit !== undefined && /^[\d.,]+$/.test(quota) ? `${quota}${unit}` : quota

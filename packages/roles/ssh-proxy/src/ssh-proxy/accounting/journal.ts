@@ -95,7 +95,8 @@ function readLedger(node: string): NodeLedger {
     return { users: owner === node ? users : unreported, counted, node, day, unreported }
   } catch {
     throw new Error(
-      `${join(process.cwd(), LEDGER)} is damaged, so no bytes are counted; delete it to go on from the counts that the cluster has`
+      `${join(process.cwd(), LEDGER)} is damaged, so no bytes are counted; delete it to continue from the ` +
+        "cluster's counts"
     )
   }
 }

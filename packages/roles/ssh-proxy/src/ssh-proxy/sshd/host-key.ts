@@ -41,7 +41,7 @@ export class HostKey {
       const { code = '', message } = error as { readonly code?: string; readonly message: string }
       if (code === 'HIVE_SECRET_UNKNOWN' || LASTING.has(code)) this.isShared = false
       if (code === 'HIVE_SECRET_UNKNOWN') this.problem = ''
-      else if (LASTING.has(code)) this.problem = code === 'HIVE_SECRET_BINARY' ? 'it is no text in UTF-8' : message
+      else if (LASTING.has(code)) this.problem = code === 'HIVE_SECRET_BINARY' ? 'it is not UTF-8 text' : message
       else if (present === null) throw error // With a generated key, clients would see the host key change.
     }
     if (this.#working !== null && readIfAny(FILES.hostKey) === this.#working) return
@@ -60,9 +60,9 @@ export class HostKey {
       .split(/\s*[\r\n]\s*/)
       .join('\n')}\n`
     if (text === this.#working && text === readIfAny(FILES.hostKey)) return ''
-    if (/^PuTTY-User-Key-File/.test(text)) return 'it is a key of PuTTY; export it in the format of OpenSSH'
+    if (/^PuTTY-User-Key-File/.test(text)) return 'it is a PuTTY key; export it in OpenSSH format'
     if (!text.includes('PRIVATE KEY-----'))
-      return /AAAA/.test(text) ? 'it is a public key; expected the file without .pub' : 'it is no private key'
+      return /AAAA/.test(text) ? 'it is a public key; expected the file without .pub' : 'it is not a private key'
     replaceFileSync(NEXT_FILE, text)
     const problem = await problemOfFile(resolve(NEXT_FILE))
     if (problem === '') {

@@ -35,7 +35,7 @@ export async function syncAccounts(names: readonly string[]): Promise<SyncedAcco
   if (missing.length === 0) return { names: present, problem }
   const [first = ''] = missing
   const who = missing.length === 1 ? first : `${first} and ${missing.length - 1} others`
-  const reason = problem === '' ? 'the name belongs to another account, or is none of an account' : problem
+  const reason = problem === '' ? 'the name belongs to another account, or is not a valid account name' : problem
   return { names: present, problem: `there is no account for ${who}: ${reason}` }
 }
 
