@@ -34,7 +34,9 @@ t.test('a restored cluster takes a floating address only when it is moved there'
   await onCopy(`backup restore ${file} --name copy --listen ${network.address('copy')}`)
   await onCopy('agent start')
   try {
-    await until('the problem', async () => (await onCopy('address list -o json')).stdout.includes('its original may'))
+    await until('the problem', async () =>
+      (await onCopy('address list -o json')).stdout.includes('the original cluster may')
+    )
     await site.a.run('agent stop')
     t.equal(hasAddress('copy'), false)
     await onCopy(`address move ${ADDRESS} --to copy`)

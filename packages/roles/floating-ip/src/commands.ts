@@ -97,7 +97,7 @@ export const addressAsks: Readonly<Record<string, Ask<Config, View>>> = {
       const target = candidates.find(node => node.name === to || node.id === to)
       if (target === undefined) {
         const known = candidates.map(({ name }) => name).join(', ') || 'none'
-        throw new Error(`${to} cannot have ${address.ip}; these nodes can: ${known}. Nothing was changed`)
+        throw new Error(`${to} cannot hold ${address.ip}; these nodes can: ${known}. Nothing was changed`)
       }
       if (!target.ready) throw new Error(`${target.name} is not ready: ${target.problem}. Nothing was changed`)
       const { id: moveTo } = target
@@ -155,11 +155,11 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     ]
   },
   'address list': {
-    about: 'List addresses: which node has each of them, and why.',
+    about: 'List floating addresses, which node holds each one, and why.',
     columns: ['name', 'address', 'node', 'state', 'expires-ms', 'reason']
   },
   'address show': {
-    about: 'Show which nodes can have an address, in their order of preference.',
+    about: 'Show which nodes can hold an address, in order of preference.',
     arguments: ['name'],
     columns: ['node', 'holds', 'ready', 'problem'],
     examples: [`hivemind address show ${EXAMPLE}`]

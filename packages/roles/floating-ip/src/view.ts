@@ -184,9 +184,9 @@ export function writeProblem(row: Parameters<typeof readAddress>[0], { addresses
   if (typeof address === 'string') return address
   const present = addresses.find(({ row: { id } }) => id === row.id)?.address ?? { ...NEW, ip: address.ip }
   // A node may still have the new IP from a removed resource, and only a new resource waits for that lease to end.
-  if (address.ip !== present.ip) return 'ip cannot be changed; remove this address, and add the other one'
+  if (address.ip !== present.ip) return 'ip cannot be changed; remove this address, and add the new one'
   if (addresses.length >= ADDRESSES_MAX && !addresses.some(({ row: { id } }) => id === row.id))
-    return `there are ${ADDRESSES_MAX} addresses already, the most that there can be`
+    return `the limit of ${ADDRESSES_MAX} addresses is reached`
   return HELD.every(field => address[field] === present[field])
     ? null
     : `${HELD.join(', ')} are written by the role; use hivemind address move`

@@ -57,7 +57,7 @@ t.test('errors say what can be done, and nothing is written', async t => {
   const cluster = await start()
   const { length } = cluster.written
   const move = async (to: string) => await cluster.ask('address-move', { name: IP, to })
-  await t.rejects(move('x'), /x cannot have .*: node-c, node-b\. Nothing was changed/)
+  await t.rejects(move('x'), /x cannot hold .*: node-c, node-b\. Nothing was changed/)
   await t.rejects(move('node-c'), /node-c is not ready: no nginx/)
   await t.rejects(cluster.ask('address-move', { name: 'y', to: 'node-b' }), /there is no address "y"/)
   await t.rejects(cluster.ask('address-add', { address: '203.0.113.11/40' }), /such as 203\.0\.113\.10\/24/)

@@ -16,8 +16,8 @@ function whyNotReady({ address: { nodes }, candidates: [first] }: AddressView): 
 function whyUnheld(one: Unheld): string {
   if (one.next === undefined) return whyNotReady(one)
   return one.isInherited
-    ? 'this cluster was restored or recovered, and its original may still use the address'
-    : 'none has taken it yet, which needs a quorum'
+    ? 'this cluster was restored or recovered, and the original cluster may still use the address'
+    : 'no node has claimed it yet, which needs a quorum'
 }
 
 const readinessRemedy = ({ address: { name }, candidates }: AddressView): readonly Step[] =>
@@ -29,7 +29,7 @@ export const problemTypes = {
   'no-node': defineProblem({
     about: ['address'],
     severity: 'critical',
-    meaning: 'No node has the address.',
+    meaning: 'No node holds the address.',
     advice: 'Start or add a node with the role. After a restore, run `address move`.',
     cause: (one: Unheld) => `${one.address.ip} is on no node: ${whyUnheld(one)}`,
     remedy: one =>
@@ -41,7 +41,7 @@ export const problemTypes = {
   'not-ready': defineProblem({
     about: ['address'],
     severity: 'critical',
-    meaning: 'The address stays on a node that is not ready, because no other is.',
+    meaning: 'The address stays on a node that is not ready, because no other node is ready.',
     advice: 'Read `address show`.',
     cause: (one: AddressView) => `${one.address.ip} stays on ${one.holderName}: ${whyNotReady(one)}`,
     remedy: readinessRemedy
@@ -51,7 +51,7 @@ export const problemTypes = {
     about: ['address'],
     severity: 'critical',
     meaning: 'The provider does not route the address to its node.',
-    advice: 'Check the address there, and the token.',
+    advice: 'Check the address at the provider, and the token.',
     cause: ({ address: { provider, ip }, holderName, why }: AddressView & { why: string }) =>
       `${provider} does not send ${ip} to ${holderName}: ${why}`,
     remedy: ({ address: { provider } }) => [
@@ -65,7 +65,7 @@ export const problemTypes = {
   'invalid-address': defineProblem({
     about: ['address'],
     severity: 'warning',
-    meaning: 'Its resource cannot be read.',
+    meaning: "The address's resource cannot be read.",
     advice: 'Remove it.',
     cause: ({ name, why }: { name: string; why: string }) => `address ${name} cannot be used: ${why}`,
     remedy: ({ name }) => [step('Remove it: ', hivemind`address remove ${name}`)]
