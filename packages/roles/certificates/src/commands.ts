@@ -123,7 +123,7 @@ const writes: Asks = {
       const found = find(text, context)
       const host = context.view.hosts.find(host => found.names.some(name => covers(name, host)))
       if (found.automatic && host !== undefined && context.config.automatic)
-        throw new Error(`a route for ${host} needs it, so it would be ordered again; change that with --https off`)
+        throw new Error(`a route for ${host} needs it, so it would be ordered again; to prevent that, use --https off`)
       await remove(found, context)
       return { name: found.name, state: 'removed' }
     },
@@ -155,7 +155,9 @@ async function importFile(text: string, context: CertificatesContext): Promise<o
   const name = certificateNameFor(first)
   const before = context.view.certificates.find(one => one.name === name)
   if (before !== undefined && isEarly(facts) && !isEarly(before) && Date.parse(before.expiresAt) > Date.now())
-    throw new Error(`it is not valid before ${facts.issuedAt}, and would replace a valid certificate; import it then`)
+    throw new Error(
+      `it is not valid before ${facts.issuedAt}, and would replace a valid certificate; import it once it is valid`
+    )
   const replaced = before?.names ?? []
   const secret = keySecret(name)
   await context.writeSecret(secret, pem, context.config.readers) // The key must exist before its certificate.
@@ -184,7 +186,7 @@ const EXAMPLE = 'shop.example.com'
 
 export const commands: Readonly<Record<string, CommandInput>> = {
   'certificate list': {
-    about: 'List certificates, when they expire, and what is wrong with them.',
+    about: 'List certificates with their expiry dates and problems.',
     columns: row,
     examples: ['hivemind certificate list']
   },
@@ -194,12 +196,12 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     examples: [`hivemind certificate show ${EXAMPLE}`]
   },
   'certificate add': {
-    about: 'Order a certificate for names without a route, or for several names.',
+    about: 'Order a certificate for names that have no route, or for several names.',
     arguments: ['names'],
     columns: row,
     details:
-      'A wildcard needs the role dns: its name is in one of the zones, or has the CNAME that certificate show ' +
-      'names.',
+      'A wildcard needs the dns role. The name must be in one of its zones, or have the CNAME shown by certificate ' +
+      'show.',
     examples: [
       'hivemind certificate add example.com,www.example.com',
       "hivemind certificate add '*.example.com,example.com'"
@@ -218,12 +220,12 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     examples: [`hivemind certificate renew ${EXAMPLE}`]
   },
   'certificate import': {
-    about: 'Store a certificate of your own, or replace it.',
+    about: 'Import or replace your own certificate.',
     arguments: ['file'],
     files: ['file', 'key'],
     columns: row,
     notes: 'removed',
-    details: 'The files are in PEM. Key, certificate and chain can be in any order, in one file or two.',
+    details: 'The files must be in PEM format. Key, certificate and chain can be in any order, in one file or two.',
     examples: ['hivemind certificate import shop.pem', 'hivemind certificate import fullchain.pem --key privkey.pem']
   },
   'certificate remove': {

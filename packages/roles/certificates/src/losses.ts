@@ -16,7 +16,7 @@ export function lossesOf(
   if (change.type === 'settings' && isStaging(change.config.directory) && !isStaging(directory)) {
     return valid
       .filter(({ source }) => source === 'acme')
-      .map(({ name }) => `sends the next renewal of ${name} to a staging CA, whose certificates no browser trusts`)
+      .map(({ name }) => `renews ${name} next time with a staging CA, whose certificates no browser trusts`)
   }
   if (change.type !== 'resource') return []
   const lost = valid.find(({ id }) => id === change.before?.id)

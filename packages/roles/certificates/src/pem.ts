@@ -37,11 +37,13 @@ export function readCertificateFile(text: string, now: number): CertificateFile 
   const found = blocks.filter(({ label }) => /^(X509 |TRUSTED )?CERTIFICATE$/.test(label)).map(readOne)
   if (found.length === 0) {
     const isRequest = blocks.some(({ label }) => label.endsWith('CERTIFICATE REQUEST'))
-    throw new Error(isRequest ? 'this is a request for a certificate; import what the CA has sent' : NO_CERTIFICATE)
+    throw new Error(
+      isRequest ? 'this is a certificate signing request; import the certificate that the CA issued' : NO_CERTIFICATE
+    )
   }
   const leaf = found.find(one => one.checkPrivateKey(key))
   if (leaf === undefined)
-    throw new Error(`the key belongs to none of the certificates: ${found.map(titleOf).join('; ')}`)
+    throw new Error(`the key does not match any of the certificates: ${found.map(titleOf).join('; ')}`)
   const names = [...(leaf.subjectAltName ?? '').matchAll(/DNS:([^,\s]+)/g)].map(([, name = '']) => name.toLowerCase())
   if (names.length === 0) throw new Error(`the certificate of ${titleOf(leaf)} has no DNS names, so clients refuse it`)
   if (leaf.validToDate.getTime() <= now)
@@ -56,8 +58,8 @@ export function readCertificateFile(text: string, now: number): CertificateFile 
 }
 
 const NO_CERTIFICATE =
-  'there is no certificate in PEM form ("-----BEGIN CERTIFICATE-----"); ' +
-  'convert a .pfx or .p12 file with: openssl pkcs12 -in FILE -nodes -out shop.pem'
+  'there is no PEM certificate ("-----BEGIN CERTIFICATE-----"); convert a .pfx or .p12 file with: openssl pkcs12 ' +
+  '-in FILE -nodes -out shop.pem'
 
 function readKey(blocks: readonly Block[]): KeyObject {
   const keys = blocks.filter(({ label }) => label.endsWith('PRIVATE KEY'))
@@ -66,7 +68,7 @@ function readKey(blocks: readonly Block[]): KeyObject {
     if (blocks.length === 0) throw new Error(NO_CERTIFICATE)
     throw new Error('there is no private key; add it with --key FILE')
   }
-  if (keys.length > 1) throw new Error(`there are ${keys.length} private keys; expected the one of the certificate`)
+  if (keys.length > 1) throw new Error(`there are ${keys.length} private keys; expected only the certificate's key`)
   if (first.label === 'ENCRYPTED PRIVATE KEY')
     throw new Error('the private key is encrypted; decrypt it with: openssl pkey -in FILE -out shop.key')
   try {

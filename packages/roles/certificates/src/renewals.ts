@@ -55,7 +55,7 @@ export class Renewals {
         const at = Date.now() + failedPollDelayMs(failures + 1, isTemporary, waitMs)
         this.#polls.set(certificate.fingerprint, { at, failures: failures + 1 })
         const { message } = error as Error
-        if (failures === 0) context.log('warn', `the CA does not say when to renew ${certificate.name}: ${message}`)
+        if (failures === 0) context.log('warn', `the CA gave no renewal time for ${certificate.name}: ${message}`)
         if (isTemporary) return // The others would fare no better now.
       }
     }
@@ -107,5 +107,5 @@ async function moveRenewal(
     present => (present.fingerprint === fingerprint && isWaiting(present, Date.now()) ? { nextAt } : {}),
     { reason: `the CA suggests to renew it at ${nextAt}` }
   )
-  context.log('info', `certificate ${name} is renewed at ${nextAt}, as the CA suggests`, { explanation })
+  context.log('info', `certificate ${name} will be renewed at ${nextAt}, as the CA suggests`, { explanation })
 }

@@ -34,6 +34,6 @@ t.test('the hosts that lose their only certificate are named', async t => {
 t.test('only a change to a staging CA warns about renewals', async t => {
   const changeTo = async (directory: string) =>
     await cluster.losses({ type: 'settings', config: config.parse({ directory }) })
-  t.match(await changeTo('https://staging.ca.test/'), [/renewal of both to a staging CA/, /renewal of spare/])
+  t.match(await changeTo('https://staging.ca.test/'), [/renews both next time with a staging CA/, /renews spare/])
   t.strictSame(await changeTo('https://ca.test/'), [])
 })

@@ -71,9 +71,9 @@ t.test('files of certificates', { skip }, async t => {
     }
     refused('', /openssl pkcs12/)
     refused(leaf, /no private key; add it with --key/)
-    refused(key, /no certificate in PEM form/)
-    refused(key + file('shop.csr'), /a request for a certificate/)
-    refused(key + other, /the key belongs to none of the certificates: DNS:other\.test/)
+    refused(key, /no PEM certificate/)
+    refused(key + file('shop.csr'), /a certificate signing request/)
+    refused(key + other, /the key does not match any of the certificates: DNS:other\.test/)
     refused(file('other.key') + key + leaf, /2 private keys/)
     refused(file('nameless.key') + file('nameless.crt'), /nameless has no DNS names/)
     refused(key + leaf, /expired on 20/, now + 31 * 86_400_000)

@@ -72,9 +72,9 @@ t.test('the remedy points at the names only if the CA has refused them', async t
     const one = { ...NEW, ...failed, id: 'R1', name: 'a', names: ['a.test'], version: 1, index: 1, tags: { refusals } }
     return certificateProblems({ certificates: [one], invalid: [], hosts: [] }, true, NOW)[0]?.remedy
   }
-  t.match(remedyAfter('0'), /^(?!.*port 80).*tried again/)
-  t.match(remedyAfter('1'), /tried again.*port 80/)
-  t.match(remedyAfter('2'), /^(?!.*tried again).*port 80/)
+  t.match(remedyAfter('0'), /^(?!.*port 80).*retried/)
+  t.match(remedyAfter('1'), /retried.*port 80/)
+  t.match(remedyAfter('2'), /^(?!.*retried).*port 80/)
 })
 
 t.test('the cause names a dead proxy, without its password', async t => {

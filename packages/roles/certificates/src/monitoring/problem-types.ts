@@ -11,13 +11,16 @@ interface CertificateStatus {
   readonly isMissed: boolean
 }
 
-export const AGREE = step('agree to the terms of the CA first: ', hivemind`role update certificates --set agreed=true`)
+export const AGREE = step(
+  "accept the CA's terms of service first: ",
+  hivemind`role update certificates --set agreed=true`
+)
 const IMPORT = hivemind`certificate import FILE`
 
 const ORDER_ADVICE =
-  'If the CA has refused a name, let it reach port 80 of the balancers, or the role `dns` for a ' +
-  'wildcard. If the CA fails or cannot be reached, the order is retried; if that lasts, check the setting ' +
-  '`directory` and any proxy. Then run `certificate renew`.'
+  'If the CA rejected a name, make sure that it can reach port 80 on the balancers, or the `dns` role for a ' +
+  'wildcard. If the CA fails or is unreachable, the order is retried; if this persists, check the `directory` ' +
+  'setting and any proxy. Then run `certificate renew`.'
 
 const BY_NEED = {
   rule: 'critical if a route needs the certificate, otherwise warning',
@@ -35,7 +38,7 @@ function renewalRemedy({ certificate, agreed }: CertificateStatus): readonly Ste
   const { name, names } = certificate
   const hasDeadName = names.length > 1 && refusedNames(certificate).length > 0
   const removal = step(
-    'If you have given up a name, remove the certificate once its other names have their own: ',
+    'If you no longer use a name, remove the certificate once the other names have their own certificates: ',
     hivemind`certificate remove ${name}`
   )
   return [
@@ -49,13 +52,14 @@ function renewalRemedy({ certificate, agreed }: CertificateStatus): readonly Ste
 function adviceFor(one: Certificate): string {
   const needed =
     wildcardBases(one.names).length > 0
-      ? 'the CA must reach the role dns (see its setting "clients"), by the CNAME that certificate show names, if any'
-      : 'its names must lead to port 80 of the nodes with the role nginx'
+      ? 'the CA must reach the dns role (see its "clients" setting), through the CNAME shown by certificate show, ' +
+        'if any'
+      : 'its names must point to nodes that run the nginx role on port 80'
   const refusals = refusalsOf(one)
-  if (refusals === one.failures) return `Unless the cause names another step: ${needed}`
+  if (refusals === one.failures) return `Unless the cause suggests another step: ${needed}`
   const waiting =
-    'The order is tried again by itself. If the failure lasts, check what the cause names, such as the ' +
-    'CA (the setting "directory") or the way to it'
+    'The order is retried automatically. If the failure persists, check the cause shown, such as the CA (the ' +
+    '"directory" setting) or the connection to it'
   return refusals === 0 ? waiting : `${waiting}. The CA has also refused an attempt: ${needed}`
 }
 
@@ -66,21 +70,21 @@ export const problemTypes = {
     about: ['role'],
     severity: 'info',
     impact: 'aside',
-    meaning: 'Names that never had a certificate wait for their DNS records.',
-    advice: 'Create the records. The certificates then follow by themselves.',
+    meaning: 'New names have no certificate yet, because their DNS records are missing.',
+    advice: 'Create the records. The certificates are then issued automatically.',
     cause: (names: readonly string[]) =>
       `HTTPS waits for the DNS records of ${names.slice(0, NAMES_SHOWN).join(', ')}` +
       (names.length > NAMES_SHOWN ? `, and ${names.length - NAMES_SHOWN} more` : ''),
     remedy: () => [
-      step('A name must lead to port 80 of the balancers, and a wildcard to the role dns.'),
-      step('For what each one lacks: ', hivemind`certificate list`)
+      step('A name must point to port 80 on the balancers, and a wildcard to the dns role.'),
+      step('To see what is missing for each name: ', hivemind`certificate list`)
     ]
   }),
 
   'order-failed': defineProblem({
     about: ['certificate'],
     severity: BY_NEED,
-    meaning: "The first order has failed, or nobody has agreed to the CA's terms.",
+    meaning: "The first order has failed, or the CA's terms have not been accepted.",
     advice: ORDER_ADVICE,
     cause: ({ certificate: { name, problem }, hasFailed }: CertificateStatus) =>
       hasFailed ? `the order for ${name} has failed: ${problem}` : `${name} is not ordered: ${AGREE.text}`,
@@ -91,7 +95,7 @@ export const problemTypes = {
     about: ['certificate'],
     severity: BY_NEED,
     meaning: 'The certificate has expired.',
-    advice: 'Renew it, or import a new one.',
+    advice: 'Renew the certificate, or import a new one.',
     cause: expiryCause('expired'),
     remedy: renewalRemedy
   }),
@@ -100,8 +104,8 @@ export const problemTypes = {
     about: ['certificate'],
     severity: 'warning',
     impact: 'aside',
-    meaning: 'It expires within 14 days, and is imported or overdue for renewal.',
-    advice: 'Renew it, or import a new one.',
+    meaning: 'The certificate expires within 14 days, and is imported or overdue for renewal.',
+    advice: 'Renew the certificate, or import a new one.',
     cause: expiryCause('expires'),
     remedy: renewalRemedy
   }),
@@ -110,7 +114,7 @@ export const problemTypes = {
     about: ['certificate'],
     severity: 'warning',
     impact: 'aside',
-    meaning: 'It is still valid, but its renewal fails.',
+    meaning: 'The certificate is still valid, but cannot be renewed.',
     advice: ORDER_ADVICE,
     cause: expiryCause('expires'),
     remedy: renewalRemedy
@@ -119,7 +123,7 @@ export const problemTypes = {
   'invalid-certificate': defineProblem({
     about: ['certificate'],
     severity: 'warning',
-    meaning: 'Its resource cannot be read.',
+    meaning: "The certificate's resource cannot be read.",
     advice: 'Remove it.',
     cause: ({ name, why }: { name: string; why: string }) => `certificate ${name} cannot be used: ${why}`,
     remedy: ({ name }) => [step('Remove it: ', hivemind`resource remove certificate/${name}`)]

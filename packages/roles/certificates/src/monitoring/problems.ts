@@ -101,7 +101,7 @@ export const certificateMetrics = (certificates: readonly Certificate[]): readon
   ),
   gauge(
     'failures',
-    'Orders of a certificate that have failed in a row.',
+    'Consecutive failed orders for a certificate.',
     certificates.map(({ name, failures }) => [{ certificate: name }, failures])
   )
 ]
