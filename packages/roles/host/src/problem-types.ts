@@ -15,7 +15,7 @@ export const problemTypes = {
     about: ['service'],
     severity: 'warning',
     meaning: 'A registered service fails its check.',
-    advice: 'Start it, or deregister it.',
+    advice: 'Start the service, or deregister it.',
     cause: ({ service, node, why }: OfService & { why: string; needsHeader: boolean }) =>
       `service ${fullName(service)} on ${node} fails its check: ${why}`,
     remedy: ({ service, needsHeader }) =>
@@ -43,10 +43,10 @@ export const problemTypes = {
     about: ['service'],
     severity: 'warning',
     meaning: 'The service listens on 127.0.0.1 only.',
-    advice: "Let it listen on the node's address.",
+    advice: "Make it listen on the node's address.",
     cause: ({ service, node, address, port }: OfService & { address: string; port: number }) =>
-      `service ${fullName(service)} on ${node} listens on 127.0.0.1 only, ` +
-      `and others look for it at ${address}, port ${port}`,
+      `service ${fullName(service)} on ${node} listens on 127.0.0.1 only, but clients connect to ${address}, port ` +
+      `${port}`,
     remedy: ({ address }) => [step(`Make the application listen on ${address} or on all addresses.`)]
   }),
 

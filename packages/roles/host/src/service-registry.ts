@@ -92,7 +92,7 @@ class ServiceRegistry {
     await this.#write(all => {
       const others = all.filter(one => fullName(one) !== key)
       if (others.length === all.length && all.length >= SERVICES_MAX)
-        throw new Error(`this node has ${SERVICES_MAX} services already, which is the limit`)
+        throw new Error(`this node already has the maximum of ${SERVICES_MAX} services`)
       requireOwnEndpoint(service, others)
       if (!arePublishable([...others, service], this.#context.view)) throw new Error(LARGE_TOPIC_PENDING)
       return [...others, service]
@@ -182,7 +182,7 @@ function requireOwnEndpoint({ name, address, port, protocol }: Service, others: 
     one => one.name === name && one.address === address && one.port === port && one.protocol === protocol
   )
   if (same !== undefined)
-    throw new Error(`${fullName(same)} already has port ${port} on this node; deregister it, or choose another port`)
+    throw new Error(`${fullName(same)} already uses port ${port} on this node; deregister it, or choose another port`)
 }
 
 /** Keeps the registry for as long as this node holds the role. */

@@ -59,8 +59,8 @@ async function writeList(file: string, list: readonly object[]): Promise<void> {
   } catch (cause) {
     if (!isOutOfSpace(cause)) throw cause
     throw new Error(
-      `the disk of ${process.cwd()} is full, so the services of this node stay as they were; ` +
-        'free some space, and try again',
+      `the disk of ${process.cwd()} is full, so the services of this node were not changed; free some space, and ` +
+        'try again',
       { cause }
     )
   }

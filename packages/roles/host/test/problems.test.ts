@@ -14,7 +14,7 @@ const { port } = server.address() as AddressInfo
 const script = { check: { type: 'script', argv: ['x'] } }
 const CASES: ReadonlyArray<readonly [string, node: string, more: object, Partial<Health>, RegExp]> = [
   ['a server at the address of its node', '127.0.0.1', {}, {}, /^$/],
-  ['a server on 127.0.0.1 only', '127.0.0.2', {}, {}, /^loopback-only: .*look for it at 127.0.0.2/],
+  ['a server on 127.0.0.1 only', '127.0.0.2', {}, {}, /^loopback-only: .*clients connect to 127.0.0.2/],
   ['one that is registered so', '127.0.0.2', { address: '127.0.0.1' }, {}, /^$/],
   ['one that was not checked yet', '127.0.0.2', {}, { state: 'unknown' }, /^$/],
   ['a failing check', '127.0.0.2', {}, { state: 'failing', reason: 'HTTP 503' }, /^check-fails: .*HTTP 503$/],

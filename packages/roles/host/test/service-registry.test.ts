@@ -111,7 +111,7 @@ t.test('instances with IDs have their own facts and headers, also after a restar
     ['two', 82]
   ] as const)
     await cluster.ask('register', { name: 'api', id, port, check: { ...check, headers: [`Host: ${id}`] } })
-  await t.rejects(cluster.ask('register', { name: 'api', id: 'three', port: 81 }), /api\/one already has port 81/)
+  await t.rejects(cluster.ask('register', { name: 'api', id: 'three', port: 81 }), /api\/one already uses port 81/)
   cluster.restart()
   await cluster.settled()
   t.same(
@@ -179,7 +179,7 @@ t.test('registrations at the same time do not exceed the limit, and a refused on
   const results = await Promise.allSettled(
     [99, 100].map(async number => await cluster.ask('register', largest(number)))
   )
-  t.match(results, [{ status: 'fulfilled' }, { reason: { message: /has 100 services already/ } }])
+  t.match(results, [{ status: 'fulfilled' }, { reason: { message: /already has the maximum of 100 services/ } }])
   t.equal(storedCount(), 100)
   t.match(await cluster.ask('register', largest(0)), { replaced: true })
 })

@@ -29,7 +29,7 @@ const PAINTS: Readonly<Record<string, Paint>> = { passing: 'green', failing: 're
 export const serviceList = defineCommand({
   name: 'service list',
   about: 'List the services of this node and of all applications and guests, with their health.',
-  details: 'A node without the role host has no services of its own, and lists those of all nodes.',
+  details: 'A node without the host role has no services of its own, so it lists the services of all nodes.',
   examples: [
     'hivemind service list',
     'hivemind service list --on all -w',
@@ -41,7 +41,7 @@ export const serviceList = defineCommand({
       ...selectorOption,
       about: 'Filter by tags, name, id, protocol or health, as in primary,health!=passing.'
     },
-    on: { kind: 'text', value: 'NODE', about: 'List only those of this node, or those of all.' }
+    on: { kind: 'text', value: 'NODE', about: "List only this node's services, or those of all nodes." }
   },
   watches: true,
   async run({ options: { selector, on: chosen } }, context) {
@@ -273,8 +273,8 @@ export const serviceRegister = defineCommand({
     if (hidden !== null) context.progress.print(hidden)
     if (isShared) {
       context.progress.print(
-        `warning: the balancers also have the name ${name} in DNS, so it leads to them too. ` +
-          'Choose another name, or rename them: hivemind role update nginx --set service=NAME'
+        `warning: the balancers also use the DNS name ${name}, so it resolves to them too. Choose another name, or ` +
+          'rename them: hivemind role update nginx --set service=NAME'
       )
     }
     return EXIT.ok
