@@ -12,14 +12,14 @@ type PackageContext = AskContext<Config, PackageView>
 
 async function addPackage(file: string, holder: PackageHolder, context: PackageContext): Promise<object> {
   const { config, resources, dryRun, self, view } = context
-  if (!isAbsolute(file)) throw new Error(`"${file}" is no absolute path; try "$PWD/${file}"`)
+  if (!isAbsolute(file)) throw new Error(`"${file}" is not an absolute path; try "$PWD/${file}"`)
   if (config.file !== undefined)
-    throw new Error(`the settings of the role name the package ${config.file}; remove "file" from them first`)
+    throw new Error(`the role's settings specify the package ${config.file}; remove "file" from them first`)
   const { sha256, bytes } = dryRun ? await readPackage(file) : await holder.store.add(file)
   if (view.isBehindNat) {
     context.announce(
-      `leaves new machines outside the network of ${self.name} without a package, because ` +
-        `${self.name} is behind NAT; add it on a voter that is not`
+      `leaves new machines outside the network of ${self.name} without a package, because ${self.name} is behind ` +
+        'NAT; add it on a voter that is not behind NAT'
     )
   }
   const definition = { sha256, bytes }
@@ -49,8 +49,8 @@ export const commands: Readonly<Record<string, CommandInput>> = {
   'package add': {
     about: 'Add the package that new machines install.',
     details:
-      'Run it as root on a voter that holds the role. The file is copied from there to all nodes with the role ' +
-      'package-server, and replaces the one before.',
+      'Run it as root on a voter that holds the role. The file is copied from there to all nodes with the ' +
+      'package-server role, and replaces the previous package.',
     examples: ['hivemind package add /srv/hivemind_0.1.2_amd64.deb'],
     arguments: ['file'],
     paths: ['file'],

@@ -6,7 +6,7 @@ export const problemTypes = {
     about: ['package'],
     severity: 'warning',
     meaning: 'No reachable node serves the package for new machines.',
-    advice: 'Start the node that has it, or add it again.',
+    advice: 'Start the node that has the package, or add the package again.',
     cause: ({ isBehindNat }: { isBehindNat: boolean }) =>
       isBehindNat
         ? 'only nodes behind NAT serve the package that was added, so other nodes and new machines cannot fetch it'
@@ -14,7 +14,7 @@ export const problemTypes = {
     remedy: ({ isBehindNat }) =>
       isBehindNat
         ? [step('Add it again on a voter that is not behind NAT: ', hivemind`package add FILE`)]
-        : [step('Start the node that has it, or add it again: ', hivemind`package add FILE`)]
+        : [step('Start the node that has the package, or add the package again: ', hivemind`package add FILE`)]
   })
 }
 

@@ -87,7 +87,7 @@ export class PackageStore {
       async fetchFrom(url) {
         if (part.receivedBytes < wanted.bytes) await download(url, part, wanted.bytes, signal, progress)
         const { isIntact, sha256 } = await part.verify(wanted.sha256)
-        if (!isIntact) throw new Error(`it sent something else, with the SHA-256 ${sha256}`)
+        if (!isIntact) throw new Error(`it sent different data, with the SHA-256 ${sha256}`)
         await commitDurably(part)
       },
       describeFailure(url, error) {

@@ -48,7 +48,10 @@ async function enable(name: string) {
 t.test('the node where a package is added serves a copy', async t => {
   writeFileSync(file, BYTES)
   const { node, load } = await enable('a')
-  await t.rejects(node.ask('package-add', { file: 'hivemind.deb' }), /"hivemind.deb" is no absolute path; try "\$PWD/)
+  await t.rejects(
+    node.ask('package-add', { file: 'hivemind.deb' }),
+    /"hivemind.deb" is not an absolute path; try "\$PWD/
+  )
   t.match(await node.ask('package-add', { file }), { sha256: SHA256, bytes: BYTES.length })
   rmSync(file)
   await node.settled()
