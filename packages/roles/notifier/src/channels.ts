@@ -36,8 +36,8 @@ export async function openChannel(channel: Channel, context: Context<Config>): P
         }
   }
   if (url === null && mail === undefined) return null
-  if (url === null) throw new Error(`the setting mail needs the secret ${SECRETS.mail}, which is not set`)
-  if (mail === undefined) throw new Error(`the secret ${SECRETS.mail} needs the setting mail, with from and to`)
+  if (url === null) throw new Error(`the mail setting needs the secret ${SECRETS.mail}, which is not set`)
+  if (mail === undefined) throw new Error(`the secret ${SECRETS.mail} needs the mail setting, with from and to`)
   return {
     send: async ({ id, subject, text }) => await sendMail(url, { ...mail, id, subject, text }, true),
     check: async () => await checkMailServer(url)
@@ -72,7 +72,7 @@ const trustStore = new TrustStore()
 
 function certificatesIn(file: string): readonly string[] {
   const found = readFileSync(file, 'utf8').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
-  if (found === null) throw new Error(`${file} contains no certificate in PEM`)
+  if (found === null) throw new Error(`${file} contains no PEM certificate`)
   return found
 }
 

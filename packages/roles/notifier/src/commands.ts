@@ -14,7 +14,7 @@ async function tryChannel(channel: Channel | 'heartbeat', context: NotifierConte
     return ping === null ? null : await ping(context.signal).then(() => [])
   }
   const { name: cluster } = context.cluster
-  const text = `${cluster}: this is a test of the notices of hivemind`
+  const text = `${cluster}: this is a test notice from hivemind`
   const sender = await openChannel(channel, context)
   return sender === null ? null : await sender.send({ id: randomUUID(), cluster, subject: text, text, notices: [] })
 }
@@ -34,7 +34,7 @@ async function sendTest(context: NotifierContext): Promise<object[]> {
     )
   ).flat()
   if (results.length === 0)
-    throw new Error(`no channel is set up; set the secret ${SECRETS.webhook}, or ${SECRETS.mail} and the setting mail`)
+    throw new Error(`no channel is set up; set the secret ${SECRETS.webhook}, or ${SECRETS.mail} and the mail setting`)
   if (results.every(({ result }) => result === 'sent')) return results
   throw incomplete(results.map(({ channel, result }) => `${channel}: ${result}`).join('; '))
 }

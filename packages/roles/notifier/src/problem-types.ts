@@ -9,9 +9,7 @@ export const problemTypes = {
     meaning: 'Neither a webhook nor mail is set up.',
     advice: '[Set the secret of one](../how-to/monitoring.md#alerts-by-webhook-or-mail).',
     cause: () => 'no notices are sent, since neither a web hook nor mail is set up',
-    remedy: () => [
-      step('Set the URL of a web hook: ', hivemind`secret set ${SECRETS.webhook} --roles hivemind-notifier`)
-    ]
+    remedy: () => [step('Set a webhook URL: ', hivemind`secret set ${SECRETS.webhook} --roles hivemind-notifier`)]
   }),
 
   'not-sent': defineProblem({
@@ -21,7 +19,7 @@ export const problemTypes = {
     advice: 'Correct the secret, then run `notice test`.',
     cause: ({ channel, why }: { channel: Channel; why: string }) => `notices cannot be sent by ${channel}: ${why}`,
     remedy: ({ channel }) => [
-      step(`Correct the secret ${SECRETS[channel]} or the settings, and try it: `, hivemind`notice test`)
+      step(`Correct the secret ${SECRETS[channel]} or the settings, and test it: `, hivemind`notice test`)
     ]
   }),
 
@@ -32,7 +30,7 @@ export const problemTypes = {
     meaning: 'The monitor does not accept the [heartbeat](../how-to/monitoring.md#an-alarm-for-a-dead-cluster).',
     advice: 'Check the monitor and the secret, then run `notice test`.',
     cause: (why: string) => `the heartbeat cannot be sent: ${why}`,
-    remedy: () => [step(`Check the monitor and the secret ${HEARTBEAT_SECRET}, and try it: `, hivemind`notice test`)]
+    remedy: () => [step(`Check the monitor and the secret ${HEARTBEAT_SECRET}, and test it: `, hivemind`notice test`)]
   }),
 
   'recipient-refused': defineProblem({

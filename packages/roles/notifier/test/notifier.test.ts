@@ -305,7 +305,7 @@ t.test('a password goes only to a mail server that is trusted, and errors name t
   t.match(await tried(`smtps://ann:pa#ss@127.0.0.1:${secure.port}`), /write # . . in a password as %23/)
   t.match(await tried(`smtps://ann:pass@127.0.0.1:${secure.port}`), /mail: self-signed certificate$/)
   t.notMatch([...plain.commands, ...secure.commands].join(), /AUTH/)
-  t.match(await tried(`smtps://ann:pass@127.0.0.1:${secure.port}`, { caFile: key }), /contains no certificate/)
+  t.match(await tried(`smtps://ann:pass@127.0.0.1:${secure.port}`, { caFile: key }), /contains no PEM certificate/)
   t.equal(await tried(`smtps://ann:pa%23ss@127.0.0.1:${secure.port}`, { caFile: cert }), 'sent')
   t.match(await tried(`smtps://ann:pass@127.0.0.1:${secure.port}`), /self-signed/, 'the trust ends with the setting')
   t.equal(await tried(`smtp://ann:pass@127.0.0.1:${plain.port}?requireTLS=false`), 'sent')

@@ -19,8 +19,8 @@ export const doctor: DoctorExtension = {
         ? [
             'notices',
             'warning',
-            'nobody is told of problems, unless Prometheus watches the cluster',
-            `Send mails or webhooks: hivemind role enable ${ROLE}`
+            'no alerts are sent for problems, unless Prometheus monitors the cluster',
+            `Send email or webhooks: hivemind role enable ${ROLE}`
           ]
         : noticesRow(role.config, (await client.call('secret-list')).items)
     ]
