@@ -180,7 +180,7 @@ const REFUSALS = {
   misadvised: /\broot\b|sudo/,
   ungranted: /created with --grant (exec|run)/,
   admin: /only an admin may/,
-  foreign: /only for the applications blog, vpn|in the applications of this token/
+  foreign: /only for the applications blog, vpn|in this token's applications/
 }
 const refusalIn = (text: string): string => Object.entries(REFUSALS).find(([, form]) => form.test(text))?.[0] ?? text
 

@@ -181,7 +181,7 @@ t.test("an import from outside the role's folder is explained", async t => {
   site.write('lib.ts', '')
   for (const imported of ['../lib.ts', 'pg']) {
     const { stderr } = await site.a.try(`role enable ${roleWith('shared', '', `import '${imported}'`)}`)
-    t.match(stderr, /Only the role's own folder is packed/)
+    t.match(stderr, /Only the role's own folder is packaged/)
   }
 })
 

@@ -115,7 +115,7 @@ t.test('a login link signs a person in once, until signing out or a revocation',
       await button(page, 'Sign in').click()
     }
     await signIn(link)
-    await text(page, /was used, has expired/).waitFor()
+    await text(page, /was already used, has expired/).waitFor()
     await signIn(await linkOf('vera'))
     await heading(page, 'Overview').waitFor()
     await site.run('access-token revoke --person vera')

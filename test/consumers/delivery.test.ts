@@ -71,11 +71,11 @@ t.test('a consumer with a store replays events only after that is reset', async 
 
 t.test('a move that makes no sense is refused', async t => {
   for (const [words, code, stderr] of [
-    ['orders --to next', 6, 'no single entry holds it up'],
+    ['orders --to next', 6, 'not blocked by a specific entry'],
     ['orders --to 99999', 6, 'beyond the end'],
     ['nobody --to end', 5, 'role show ledger'],
     ['orders --to next', 6, 'role show ledger'],
-    ['copies --to stored', 6, 'no function resume'],
+    ['copies --to stored', 6, 'no resume function'],
     ['orders --to 1.5', 2, '--to needs'],
     ['orders --to end --node b', 2, 'b does not hold']
   ] as const)

@@ -50,7 +50,7 @@ t.test('the faults of hosts are listed with their causes, and end with their rep
     /^warning b is running out of space for \/run /,
     /^critical the data directory of b cannot be used: .*identity\.key is gone$/,
     /^warning the clock of b is \d{7} s behind a$/,
-    /^info b still runs replaced files \(node\) in the agent$/,
+    /^info b still runs outdated versions of updated files \(node\) in the agent$/,
     /^warning the certificate of the HTTPS port of a expires at /,
     /^info the access token ci expires at /,
     /^warning the join token \S+ expires at /

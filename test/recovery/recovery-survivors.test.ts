@@ -92,7 +92,7 @@ t.test('a member that the recovered log does not know asks to join', async t => 
 
 t.test('entries that a member gave up are in a file, which the status names until it is removed', async t => {
   for (const name of ['ahead', 'away']) {
-    const status = await statusWith(name, new RegExp(`${name} gave up \\d+ entries`))
+    const status = await statusWith(name, new RegExp(`${name} discarded \\d+ entries`))
     const file = new RegExp(`${site.node(name).dataDir}/archive/\\w+/dropped.ndjson`).exec(status)?.[0] ?? ''
     const rows = readFileSync(file, 'utf8')
       .trim()

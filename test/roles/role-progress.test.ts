@@ -115,10 +115,7 @@ t.test('a role that hangs is restarted after its limit', async t => {
 })
 
 t.test('a hang without a limit and a loop are only reported, and long work is left alone', async t => {
-  for (const cause of [
-    'role older hangs: its reconcile has made no progress',
-    'role echo writes to the log without end'
-  ])
+  for (const cause of ['role older hangs: its reconcile has made no progress', 'role echo writes to the log in a loop'])
     await until(cause, async () => JSON.stringify(await site.a.client.call('problem-list')).includes(cause))
   t.hasStrict((await shown('older', 'b')).here, { state: 'failing', stalled: true, lastEnd: '' })
   t.hasStrict((await shown('slow')).here, { state: 'working', stalled: false, lastEnd: '' })

@@ -81,7 +81,7 @@ t.test('a request reaches the holder from any node, with the rights of its calle
   await t.rejects(client.askRole({ role: 'gate', ask: 'open', reads: true }), { code: 'HIVE_ROLE_ASK' })
   await t.rejects(client.askRole({ role: 'gate', ask: 'own' }), { code: 'HIVE_ROLE_ELSEWHERE', message: /--on NODE/ })
   t.equal(JSON.parse(await site.b.run('role ask gate own --on c')), 'c')
-  t.match((await site.b.try('role ask gate own --on a')).stderr, /gate does not work on a/)
+  t.match((await site.b.try('role ask gate own --on a')).stderr, /gate is not running on a/)
   t.match((await site.b.try('role ask gate broken')).stderr, /reading 'x'\) \(.*gate\.ts:\d+\)/)
 })
 

@@ -155,7 +155,7 @@ t.test('the token gains no more in a call that another member passes on', async 
   await t.rejects(
     connect({ dataDirectory: site.b.dataDir, token: web }).call('epoch-bump', ARGS['epoch-bump'] as never),
     {
-      message: /^token:web has the permission producer/
+      message: /^token:web has the producer permission/
     }
   )
 })

@@ -152,7 +152,7 @@ t.test('a login link signs a person in once, and the certificate is pinned', asy
     code: 0,
     stdout: /as ann, admin; commands use it now/
   })
-  t.match(await as('eve', ['context', 'add', 'prod', item.link]), { code: 4, stderr: /was used, has expired/ })
+  t.match(await as('eve', ['context', 'add', 'prod', item.link]), { code: 4, stderr: /was already used, has expired/ })
   expectOk(await as('ann', ['node', 'tag', 'b', 'zone=ams']))
   t.match((await site.a.json('log tail')).items.at(-1), {
     type: 'member-tagged',
@@ -301,7 +301,7 @@ t.test('a restore ends all tokens and login links, and says how an admin gets in
   await site.node('new').start()
   expectOk(await as('thief', ['context', 'add', 'new', await openPort('new')]))
   t.match(await withToken('thief', token, 'status'), { code: 4, stderr: /HIVE_API_UNAUTHENTICATED/ })
-  t.match(await as('thief', ['auth', 'login', login]), { code: 4, stderr: /was used, has expired/ })
+  t.match(await as('thief', ['auth', 'login', login]), { code: 4, stderr: /was already used, has expired/ })
   const left = expectOk(await site.node('new').try('resource list access-token -o json'))
   t.match(
     JSON.parse(left.stdout)
@@ -348,7 +348,7 @@ t.test('a node that is cut off lets a token only read, and a recovery from its o
       await withToken('late', token, ...words),
       {
         code: 7,
-        stderr: /a token only reads what a viewer may.*\n.*nothing was changed/
+        stderr: /tokens are limited to viewer access.*\n.*nothing was changed/
       },
       words.join(' ')
     )

@@ -332,7 +332,7 @@ t.test('audit records name the object, and refusals say what would help', async 
   await audited('b', 'certificates certificate-import shop.test')
   await t.rejects(as('admin at b').askRole({ role: 'package-server', ask: 'package-add', on: 'a', input: {} }), {
     message: /must be a voter; a answered/,
-    details: { hint: /^No token permits this/ }
+    details: { hint: /^This cannot be done with a token/ }
   })
 })
 

@@ -3,8 +3,8 @@ import { defineErrors, errorFactory } from '@hivemind/base'
 
 export const errors = defineErrors({
   HIVE_AGENT_SETTINGS: {
-    about: 'The settings of the agent cannot be used.',
-    hint: 'Correct agent.json in the data directory, or create it anew with hivemind init or hivemind join.',
+    about: "The agent's settings are invalid.",
+    hint: 'Correct agent.json in the data directory, or recreate it with hivemind init or hivemind join.',
     exit: 78,
     status: 500,
     changed: 'no',
@@ -27,7 +27,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_SECRET_LOCKED: {
-    about: 'A secret cannot be decrypted, because no voter that can be reached has its key.',
+    about: 'A secret cannot be decrypted, because no reachable voter has its key.',
     hint: 'Start the other voters, or use the recovery key: hivemind secret unlock. Without it, set the secret again.',
     exit: 6,
     status: 409,
@@ -36,7 +36,7 @@ export const errors = defineErrors({
   },
   HIVE_SECRET_DENIED: {
     about: 'The role or node may not read the secret.',
-    hint: 'See who may: hivemind secret list.',
+    hint: 'See who can read it: hivemind secret list.',
     exit: 9,
     status: 403,
     changed: 'no',
@@ -52,14 +52,14 @@ export const errors = defineErrors({
   },
   HIVE_SECRET_RECOVERY_KEY: {
     about: 'The recovery key is invalid, or does not belong to these secrets.',
-    hint: 'Use the one that was shown last, by hivemind init, secret set or secret rotate.',
+    hint: 'Use the most recent key printed by hivemind init, secret set or secret rotate.',
     exit: 2,
     status: 400,
     changed: 'no',
     retry: 'no'
   },
   HIVE_PROCESS_ELSEWHERE: {
-    about: 'The node of the process has not started it yet, or must be upgraded to tell other nodes its output.',
+    about: "The process's node has not started it yet, or needs an upgrade to send its output to other nodes.",
     hint: 'Ask the agent of that node with --addr or --data-dir; hivemind process list shows the node.',
     exit: 5,
     status: 404,
@@ -68,7 +68,7 @@ export const errors = defineErrors({
   },
   HIVE_MEMBER_DATA: {
     about: 'The node to be removed has data that no other node has, such as the disks of guests.',
-    hint: 'Move it first: hivemind node drain NAME. If the node is gone for good, add --force --reason TEXT.',
+    hint: 'Move it first: hivemind node drain NAME. If the node is permanently gone, add --force --reason TEXT.',
     exit: 6,
     status: 409,
     changed: 'no',
@@ -91,7 +91,7 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_LOOK_CONNECT: {
-    about: 'The address of a peer accepts no connection.',
+    about: "The peer's address does not accept connections.",
     hint: 'Start the agent on that node (hivemind agent start), correct the port, or open it in the firewall.',
     exit: 3,
     status: 503,
@@ -99,7 +99,7 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_LOOK_ANSWER: {
-    about: 'The program at the address of a peer is not a hivemind agent, or one of an incompatible version.',
+    about: "The program at the peer's address is not a hivemind agent, or runs an incompatible version.",
     hint: 'Run hivemind status on that node, and compare the output of hivemind version.',
     exit: 3,
     status: 503,
@@ -131,7 +131,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_RECOVER_UNUSABLE: {
-    about: 'The directory does not contain a readable log and state of a member.',
+    about: "The directory does not contain a member's readable log and state.",
     hint: 'Use the data directory of a stopped agent that was a member, or leave this node out.',
     exit: 6,
     status: 409,
@@ -139,7 +139,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_RECOVER_REPORT: {
-    about: 'The file is not a report of hivemind recover inspect.',
+    about: 'The file is not a report from hivemind recover inspect.',
     hint: 'On the node with the data directory, run hivemind recover inspect DIR -o json > FILE.',
     exit: 2,
     status: 400,
@@ -155,7 +155,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_RECOVER_ELSEWHERE: {
-    about: 'The plan uses the data of a survivor that is on another node and only known from its report.',
+    about: 'The plan needs the data of a survivor on another node, but only its report is available here.',
     hint: 'Run the same command on that node, with its data directory in place of the report.',
     exit: 6,
     status: 409,
@@ -180,14 +180,16 @@ export const errors = defineErrors({
   },
   HIVE_BACKUP_TARGET: {
     about: 'The directory to restore into is not empty, or cannot be used.',
-    hint: 'Choose a new --data-dir, or free that of an old node with hivemind agent reset, which keeps the disks of guests. A restore never overwrites files.',
+    hint:
+      "Choose a new --data-dir, or clear an old node's directory with hivemind agent reset, which keeps guest " +
+      'disks. A restore never overwrites files.',
     exit: 6,
     status: 409,
     changed: 'no',
     retry: 'no'
   },
   HIVE_NODE_BEHIND: {
-    about: 'This node is behind the leader, and could not have the leader confirm the access token.',
+    about: 'This node is behind the leader, and could not verify the access token with the leader.',
     hint: 'Try again, or use another node.',
     exit: 8,
     status: 503,
@@ -195,7 +197,7 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_READ_TIMEOUT: {
-    about: 'This node did not apply the entries that the read needs before the deadline.',
+    about: 'This node did not catch up in time to serve the read.',
     hint: 'Read from another node, or allow stale reads.',
     exit: 8,
     status: 504,
@@ -211,15 +213,17 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_PULL_FORGED: {
-    about: 'A member that relays the log sent something that no voter signed. Nothing of it was used.',
-    hint: 'Upgrade that member if it runs an older release. Otherwise it, or a relay behind it, runs a changed program.',
+    about: 'A member that relays the log sent data that no voter signed. The data was ignored.',
+    hint:
+      'Upgrade that member if it runs an older release. Otherwise it, or a relay behind it, runs a modified ' +
+      'program.',
     exit: 1,
     status: 500,
     changed: 'no',
     retry: 'yes'
   },
   HIVE_PULL_NO_VOTER: {
-    about: 'A member that relays the log reaches none of the voters that this node knows, or only with a long delay.',
+    about: 'A member that relays the log cannot reach any voter known to this node, or reaches them too slowly.',
     hint: 'None. The agent tries another peer.',
     exit: 1,
     status: 500,

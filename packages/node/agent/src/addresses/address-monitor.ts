@@ -152,7 +152,7 @@ export class AddressMonitor {
       directory.writeFile(DEVICE_FILE, `${device}\n`)
     } catch (error) {
       // A full disk must not keep the node from listening.
-      log.warn({ device, reason: (error as Error).message }, 'the device of the address was not saved')
+      log.warn({ device, reason: (error as Error).message }, 'the network interface of the address was not saved')
     }
   }
 
@@ -224,7 +224,7 @@ export async function listenWhenPossible(
       await listen()
       if (waitsFor === '') return
       rmSync(directory.file('last-error.json'), { force: true })
-      return log.info('the address can be used now')
+      return log.info('the address is now available')
     } catch (error) {
       if (stop.aborted) rmSync(directory.file('last-error.json'), { force: true })
       if (!(error instanceof HivemindError) || !TRANSIENT.test(error.message) || stop.aborted) throw error

@@ -75,7 +75,7 @@ export const dialBack =
     const remote = splitAddress(remoteAddress).host
     const isMember = net.peers().some(({ id, admitted }) => admitted && id === from)
     if (!isMember && !(await areOfHost(addresses, remote)))
-      return { result: 'unchecked', reason: `the request came from ${remote}, and only that host is dialled` }
+      return { result: 'unchecked', reason: `the request came from ${remote}, and only that host can be dialled` }
     const reason = await net.findAddressError(from, addresses)
     return reason === undefined ? { result: 'reached', reason: '' } : { result: 'unreached', reason }
   }

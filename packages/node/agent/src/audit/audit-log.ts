@@ -99,7 +99,9 @@ export class AuditLog {
   admit(caller: Pick<AuditRecord, 'actor' | 'from'>): void {
     if (isRootActor(caller.actor) || this.#acts.allows(budgetOf(caller), performance.now())) return
     const { burst, perSecond } = RATES.acts
-    const message = `${caller.actor} has used up its ${burst} records in the audit log, and gets ${perSecond} more a second`
+    const message =
+      `${caller.actor} has exceeded its audit log rate limit of ${perSecond} records a second, with bursts of ` +
+      `${burst}`
     throw new HivemindError({ ...errorFromCode('HIVE_BUSY', message), hint: 'Try again in a moment, at a lower rate.' })
   }
 
@@ -149,7 +151,8 @@ export class AuditLog {
         const kept = lines.filter(({ isRefused }) => !(isShort && isRefused))
         await this.#rotate()
         await appendFile(this.#path, kept.map(({ text }) => text).join(''), { mode: 0o600 })
-        if (kept.length < lines.length) throw new Error('the disk is nearly full, so refusals go only to syslog')
+        if (kept.length < lines.length)
+          throw new Error('the disk is nearly full, so denied requests are logged only to syslog')
         this.#isBroken = false
       } catch (error) {
         if (!this.#isBroken) this.#log.warn({ error: String(error) }, `records are missing in ${this.#path}`)
@@ -232,7 +235,7 @@ export class Syslog {
   #failed(logger: ChildProcess, problem: string): void {
     if (this.#logger === logger) this.#logger = null
     this.#notBefore = performance.now() + RETRY_MS
-    if (!this.#isBroken) this.#log.warn({ problem }, 'audit records do not reach syslog; they are in audit.log')
+    if (!this.#isBroken) this.#log.warn({ problem }, 'audit records cannot be sent to syslog; they are in audit.log')
     this.#isBroken = true
   }
 }

@@ -129,7 +129,7 @@ class BackupVerifier {
   async #addEntries(payload: Buffer): Promise<void> {
     const rows: StoredEntry[] = []
     for (const entry of decodeEntries(payload, this.#at)) {
-      if (entry.term < this.#term) throw damaged(`the term falls at entry ${entry.index}`)
+      if (entry.term < this.#term) throw damaged(`the term decreases at entry ${entry.index}`)
       checkEntry(entry)
       this.#chain = chainAfter(this.#chain, entry)
       this.#term = entry.term
@@ -156,11 +156,11 @@ class BackupVerifier {
     const bytes = Buffer.concat(this.#state)
     if (hash('sha256', bytes, 'hex') !== done.stateSha256) throw damaged('the SHA-256 of its state is wrong')
     for (const [sha256, found] of this.#code)
-      if (found.digest('hex') !== sha256) throw damaged(`the code ${sha256} of a role has another SHA-256`)
+      if (found.digest('hex') !== sha256) throw damaged(`role code ${sha256} does not match its SHA-256`)
     const { snapshot, control } = decodeAndCheckState(bytes, meta)
     const rebuilt = this.#replay === null ? meta.stateHash : hashOf(this.#replay)
     if (rebuilt !== meta.stateHash)
-      throw damaged(`its history leads to the state ${rebuilt}, expected ${meta.stateHash}`)
+      throw damaged(`replaying its history gives the state ${rebuilt}, expected ${meta.stateHash}`)
     await this.#reader.state(bytes, snapshot, control)
     this.#reader.outcomes(this.#outcomes)
     return { meta, done, bytes: this.#bytes, replayed: this.#replay !== null }
@@ -230,6 +230,6 @@ function parseJson(payload: Buffer): object {
   try {
     return Object(JSON.parse(payload.toString('utf8'))) as object
   } catch {
-    throw damaged('a section that must be JSON is not')
+    throw damaged('a JSON section contains invalid JSON')
   }
 }

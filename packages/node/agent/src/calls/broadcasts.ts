@@ -53,7 +53,7 @@ export class Broadcasts {
     const text = JSON.stringify(value) ?? 'null'
     const bytes = Buffer.byteLength(text)
     if (bytes > broadcastBytesMax) {
-      const message = `the value has ${bytes} bytes as JSON, a broadcast has at most ${broadcastBytesMax}`
+      const message = `the value is ${bytes} bytes as JSON; a broadcast allows at most ${broadcastBytesMax}`
       throw new HivemindError(
         errorOf('HIVE_API_TOO_LARGE', message, {
           hint: 'Write large data to the log, a feed or a store, and broadcast its name.'
@@ -61,11 +61,11 @@ export class Broadcasts {
       )
     }
     if (isTokenActor(actor) && !this.#tokenRate.take(actor, performance.now())) {
-      const message = `a token sends at most ${TOKEN_RATE.perSecond} broadcasts a second, ${TOKEN_RATE.burst} after a pause`
+      const message = `a token may send ${TOKEN_RATE.perSecond} broadcasts a second, or ${TOKEN_RATE.burst} in a burst`
       throw new HivemindError(errorOf('HIVE_BUSY', message))
     }
     if (!this.#rate.take(null, performance.now())) {
-      const message = `this node sends at most ${broadcastsPerSecond} broadcasts a second, ${broadcastsAtOnce} after a pause`
+      const message = `this node may send ${broadcastsPerSecond} broadcasts a second, or ${broadcastsAtOnce} in a burst`
       throw new HivemindError(errorOf('HIVE_BUSY', message))
     }
     const message = encodeBroadcast({ stamp: stamp(this.#kernel), topic, value: text })

@@ -11,7 +11,7 @@ export type Rule = (control: Control, node: NodeId) => ErrorDetails | null
 
 /** Every node that the network admits, even if this node has not applied its join yet. All other rules add to this. */
 export const anyMember: Rule = (control, node) =>
-  isShutOut(control, node) ? apiErrorOf('HIVE_API_FORBIDDEN', 'a member that is shut out may not call') : null
+  isShutOut(control, node) ? apiErrorOf('HIVE_API_FORBIDDEN', 'a member that is shut out cannot make calls') : null
 
 export const admittedMember =
   (request: string): Rule =>
@@ -30,7 +30,7 @@ export const writer =
     checkVoterOnly(control, node, request)
 
 export const keyHolder: Rule = (control, node) =>
-  mayHoldKeys(control, node) ? null : errorOf('HIVE_SECRET_DENIED', `${node} is no voter, and gets no key`)
+  mayHoldKeys(control, node) ? null : errorOf('HIVE_SECRET_DENIED', `${node} is not a voter, and cannot receive keys`)
 
 /** Whether a node can answer a call about secrets. */
 export const secretVoter: Rule = ({ voters }, node) =>

@@ -102,4 +102,4 @@ function jsonIn(text: string): unknown {
 }
 
 export const unknownCall = (name: string): HivemindError =>
-  new HivemindError(netErrorOf('HIVE_NET_UNSUPPORTED', `this agent knows no call "${name.slice(0, 40)}"`))
+  new HivemindError(netErrorOf('HIVE_NET_UNSUPPORTED', `this agent does not support the call "${name.slice(0, 40)}"`))

@@ -186,13 +186,15 @@ export class PeerCalls {
 
   #expectForwarding(to: NodeId): void {
     if (this.#membership !== undefined && forwardsTo(this.#membership, to)) return
-    throw new HivemindError(netErrorOf('HIVE_NET_NOT_CONNECTED', 'this node is no voter with a connection to that one'))
+    throw new HivemindError(
+      netErrorOf('HIVE_NET_NOT_CONNECTED', 'this node is not a voter with a connection to the target node')
+    )
   }
 
   /** The dispatcher sees the origin as the caller, and so checks the rights of that node. */
   async *#answerForwarded({ node: origin, name, input }: Input<'forwarded'>, _: NodeId, signal: AbortSignal): Frames {
     if (this.#membership === undefined || !acceptsOrigin(this.#membership, origin)) {
-      const message = 'only a voter may forward a call, and only that of another admitted member'
+      const message = 'only a voter may forward a call, and only for another admitted member'
       throw new HivemindError(netErrorOf('HIVE_NET_REFUSED', message, { changed: 'no' }))
     }
     yield* this.#dispatcherFor(name).frames(name, input, origin, signal)

@@ -153,7 +153,7 @@ const consumerWait = record({ error: string, offer: optional(count), unreadFrom:
 export const CALLS = {
   // Members and their network
   forward: { from: anyMember, ...WRAPPED },
-  forwarded: { from: voter('forward a call, and only that of another admitted member'), ...WRAPPED },
+  forwarded: { from: voter('forward a call, and only for another admitted member'), ...WRAPPED },
   'roll-call': { from: anyMember, input: ignored, output: flag, forwardable: true },
   'last-words': { from: admittedMember('say why it ends'), otherwise: true, input: string, output: flag },
   'has-address': { from: voter('ask for addresses'), otherwise: null, input: string, output: nullable(flag) },

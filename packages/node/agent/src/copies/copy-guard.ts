@@ -199,6 +199,6 @@ export class CopyGuard {
 
   #noteRefused({ member, addresses: copy }: AdvertisedAddresses, original: readonly string[]): void {
     this.#refused.set(member, { member, copy, original, atMs: performance.now() })
-    this.#options.log.warn({ member, copy, original }, 'refused the copy of a node that still runs')
+    this.#options.log.warn({ member, copy, original }, 'refused a copy of a node that is still running')
   }
 }

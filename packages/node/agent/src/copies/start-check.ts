@@ -119,7 +119,7 @@ export class StartCheck {
 
 function copyError(why: string, mark: string): HivemindError {
   const hint =
-    'To make this machine a new node, run hivemind agent reset, and join it. If the original is gone for ' +
-    `good and this copy is to replace it with its older data, delete ${mark}, and start the agent again.`
+    'To make this machine a new node, run hivemind agent reset, and join it. If the original is permanently gone ' +
+    `and you want this copy, with its older data, to replace it, delete ${mark}, and start the agent again.`
   return new HivemindError(errorFactory(errors)('HIVE_AGENT_CLONED', why, { hint }))
 }

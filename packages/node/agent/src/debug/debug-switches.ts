@@ -118,7 +118,7 @@ export class DebugSwitches {
       return this.#open(FREE_BYTES_MIN)
     } catch (cause) {
       if (!(cause instanceof HivemindError)) throw cause
-      const hint = 'Free some space on that node, or correct the rights of the file.'
+      const hint = "Free some space on that node, or correct the file's permissions."
       throw new HivemindError({ ...cause.details, hint }, { cause })
     }
   }

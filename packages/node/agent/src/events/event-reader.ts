@@ -126,7 +126,7 @@ export class EventReader {
       if (reply !== 'lacks' && reply.index < earliest.index) earliest = reply
     }
     if (hasVoterAnswered) return earliest
-    throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', 'no voter says where its log begins'))
+    throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', 'no voter reported where its log begins'))
   }
 }
 

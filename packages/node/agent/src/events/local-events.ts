@@ -75,7 +75,7 @@ export class LocalEvents {
     this.#expectEntriesAfter(index)
     const position = index > this.end() ? null : positionIn(this.#wal, index)
     if (position !== null) return { index, position }
-    throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', `this node cannot read entry ${index} at present`))
+    throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', `this node cannot read entry ${index} right now`))
   }
 
   /**
@@ -193,7 +193,7 @@ const positionOfEntry = ({ index, chain }: StoredEntry): string =>
   positionOf(index, (Buffer.isBuffer(chain) ? chain : Buffer.from(chain)).toString('hex', 0, POSITION_HASH_BYTES))
 
 function unknownOutcome(index: Index): HivemindError {
-  const message = `no record says whether the event in entry ${index} took effect`
+  const message = `there is no record of whether the event in entry ${index} took effect`
   const hint = 'Releases before 0.1.6 kept no such record. Continue from a later position.'
   return new HivemindError(errorOf('HIVE_LOG_COMPACTED', message, { hint }))
 }

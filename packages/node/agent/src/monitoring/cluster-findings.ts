@@ -122,7 +122,7 @@ function missingHolder(
   const matching = [...control.members.keys()].filter(id => runsOn(control, role, id))
   const isOrphan = matching.length === 0 && role.selector === undefined
   if (matching.length === 0 && !isOrphan) return []
-  const obstacleOf = (id: NodeId): string => obstacleToHolding(control, role, id, cutOff) ?? 'has not got it yet'
+  const obstacleOf = (id: NodeId): string => obstacleToHolding(control, role, id, cutOff) ?? 'has not received it yet'
   const obstacles = matching.slice(0, NAMES_SHOWN).map(id => `${nameOf(control, id)} ${obstacleOf(id)}`)
   const others = matching.length - obstacles.length
   const away = matching

@@ -13,7 +13,7 @@ export function validEntries<Entry>(
   sent: unknown,
   parse: (list: unknown) => readonly Entry[]
 ): { readonly valid: readonly Entry[]; readonly invalid: readonly unknown[] } {
-  if (!Array.isArray(sent)) throw new Error('its report is no list')
+  if (!Array.isArray(sent)) throw new Error('its report is not a list')
   const valid: Entry[] = []
   const invalid: unknown[] = []
   for (const entry of sent.slice(0, PROBLEMS_MAX)) {

@@ -130,7 +130,7 @@ export class VoterRecords {
         hasEnded(one) ? one : { ...one, isUnseen: true }
       )
     } catch (error) {
-      this.#agent.log.warn({ error: String(error) }, 'cannot read the history of problems; beginning a new one')
+      this.#agent.log.warn({ error: String(error) }, 'cannot read the problem history; starting a new one')
       return []
     }
   }

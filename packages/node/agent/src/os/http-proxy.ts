@@ -8,7 +8,7 @@ export function checkProxy(env: NodeJS.ProcessEnv): void {
   try {
     proxyVariables(env)
   } catch (error) {
-    const hint = 'Correct HIVEMIND_PROXY, for the service in /etc/hivemind/environment. Then: hivemind agent start'
+    const hint = 'Correct HIVEMIND_PROXY (for the service, in /etc/hivemind/environment). Then: hivemind agent start'
     throw new HivemindError(errorOf('HIVE_AGENT_SETTINGS', (error as Error).message, { hint }))
   }
 }

@@ -14,7 +14,7 @@ export function networksOf(networks: readonly string[]): BlockList {
     const family = ipFamily(address)
     const widest = family === 4 ? 32 : 128
     if (family === 0 || Number(bits ?? 0) > widest)
-      throw new SyntaxError(`"${network}" is no network, expected one such as 10.0.0.0/8 or 192.0.2.7`)
+      throw new SyntaxError(`"${network}" is not a network; expected for example 10.0.0.0/8 or 192.0.2.7`)
     list.addSubnet(address, Number(bits ?? widest), family === 4 ? 'ipv4' : 'ipv6')
   }
   return list

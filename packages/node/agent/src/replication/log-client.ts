@@ -145,7 +145,7 @@ export class LogClient {
       case 'entries':
         return this.#onEntries(frame.entries, frame.chain)
       case 'signed':
-        throw this.#protocolError('a signed frame that was not asked for')
+        throw this.#protocolError('a signed frame that was not requested')
       case 'beat':
         return this.#options.feed({
           type: 'upstream-status',

@@ -50,7 +50,7 @@ export async function serveLog(options: LogServerOptions, message: PullMessage, 
     return send({
       type: 'refused',
       code: 'HIVE_PULL_ORDER',
-      message: 'too many snapshots are on their way to this peer'
+      message: 'too many snapshots are being sent to this peer'
     })
   let at = await sendStart(options, message, release !== undefined, send).finally(release)
   const through = message.through === 0 ? toIndex(Number.MAX_SAFE_INTEGER) : message.through
@@ -72,7 +72,7 @@ export async function refuseRelay(options: LogServerOptions, message: PullMessag
     encodePullFrame(
       own?.type === 'refused' && own.code === 'HIVE_PULL_DIVERGED'
         ? own
-        : { type: 'refused', code: 'HIVE_PULL_NO_VOTER', message: 'it reaches none of the voters that were asked for' }
+        : { type: 'refused', code: 'HIVE_PULL_NO_VOTER', message: 'it cannot reach any of the requested voters' }
     )
   )
 }

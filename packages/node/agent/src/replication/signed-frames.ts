@@ -54,9 +54,9 @@ export class FrameVerifier {
     if (outer.type === 'refused') return outer
     if (outer.type !== 'signed') throw forged(`a frame "${outer.type}" without a signature`)
     const { signer, signature, elapsedMs } = outer
-    if (!this.#signers.includes(signer)) throw forged(`a frame signed by ${signer}, which is not known as a voter`)
+    if (!this.#signers.includes(signer)) throw forged(`a frame signed by ${signer}, which is not a known voter`)
     if (!verifySignature(signer, signedFrameBytes(this.#before, elapsedMs, outer.frame), signature))
-      throw forged(`a frame with a wrong signature of ${signer}`)
+      throw forged(`a frame with an invalid signature from ${signer}`)
     this.#before = Uint8Array.from(signature)
     const frame = decodePullFrame(outer.frame)
     // Only status messages: the frames of a snapshot may rightly wait in the buffers of a slow link.

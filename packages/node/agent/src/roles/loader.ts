@@ -55,7 +55,7 @@ function publishTopic(
   if (leftOut.length > 0)
     log.warn(
       { count: leftOut.length, first: leftOut[0] },
-      'some instances of services do not fit, and are not published'
+      'some service instances exceed the size limit, and are not published'
     )
   const present = feed?.own.facts.filter(({ value }) => value !== null).map(({ key }) => key) ?? []
   runtime.feed({ type: 'publish', topic, facts: replacements(present, facts) })

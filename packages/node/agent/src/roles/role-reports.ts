@@ -124,7 +124,7 @@ export class RoleReports {
       if (code !== 'HIVE_ROLE_DECLINED' || !isOfTeam) return [unknown(message, code !== 'HIVE_ROLE_DECLINED')]
       if (this.#thrown.get(role) !== message) this.#options.warn(name, `problems failed: ${message}`)
       this.#thrown.set(role, message)
-      return [unknown('its function problems threw an error, which role logs shows')]
+      return [unknown('its problems function threw an error; see role logs')]
     }
   }
 

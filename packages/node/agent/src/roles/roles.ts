@@ -277,7 +277,7 @@ export class Roles {
     const supervisor = this.#supervisors.get(name)
     if (supervisor !== undefined) return supervisor
     const { self } = this.#node
-    throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `role ${name} does not work on ${self.name}`))
+    throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `role ${name} is not running on ${self.name}`))
   }
 
   /** Send a query to a role's code on this node, which need not hold it. @throws {HivemindError} as `ask` */

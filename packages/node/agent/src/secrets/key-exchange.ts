@@ -53,7 +53,10 @@ export class KeyExchange {
     this.#syncing = true
     void this.#sync()
       .catch((error: unknown) => {
-        this.#options.log.warn({ reason: String((error as Error).message) }, 'the keys of secrets were not exchanged')
+        this.#options.log.warn(
+          { reason: String((error as Error).message) },
+          'the encryption keys for secrets were not exchanged'
+        )
         return RETRY_MS
       })
       .then(pauseMs => {
@@ -138,14 +141,14 @@ export class KeyExchange {
     if (!(await this.share(keys))) return false
     if (mayHoldKeys(control(), this.#options.self)) return true
     keyring.clear()
-    log.info({}, 'this node does not vote any more, and deleted the keys of secrets')
+    log.info({}, 'this node is no longer a voter, and has deleted its encryption keys for secrets')
     return true
   }
 
   /** Make sure that the others can do without this voter. @throws {HivemindError} HIVE_SECRET_LOCKED */
   async leave(): Promise<void> {
     if (await this.handOver()) return
-    const problem = 'the other voters could not take the keys of secrets, and without this node nobody would have them'
+    const problem = 'the encryption keys for secrets could not be sent to the other voters, and only this node has them'
     throw new HivemindError(errorOf('HIVE_SECRET_LOCKED', problem))
   }
 
@@ -203,7 +206,7 @@ export class KeyExchange {
     const keys = keysFrom(input.keys) ?? []
     const isGenuine = state.voters.includes(from) || keys.every(key => state.secretKeys.has(keyId(key)))
     if (!mayHoldKeys(state, self) || !isGenuine || keys.length === 0 || keys.length > KEYS_MAX)
-      throw new HivemindError(errorOf('HIVE_SECRET_DENIED', `${self} does not take these keys from ${from}`))
+      throw new HivemindError(errorOf('HIVE_SECRET_DENIED', `${self} does not accept these keys from ${from}`))
     keyring.add(keys)
     return {}
   }

@@ -130,7 +130,7 @@ export function restoreSecrets(
   // Before the first secret the state names no key, and the one of `init` stays the cluster's.
   const keys = secretKeys.size === 0 ? [...given.values()] : [...secretKeys.keys()].flatMap(id => given.get(id) ?? [])
   if (given.size > 0 && keys.length === 0)
-    throw new HivemindError(errorOf('HIVE_SECRET_RECOVERY_KEY', 'the recovery key belongs to none of these secrets'))
+    throw new HivemindError(errorOf('HIVE_SECRET_RECOVERY_KEY', 'the recovery key does not match any of these secrets'))
   if (keys.length > 0) directory.writeFile(KEY_FILE, keyFileText(keys))
   const unreadable = [...secrets.values()]
     .filter(({ id: name, version, key: id, sealed }) => {

@@ -140,7 +140,7 @@ export class Secrets {
     const key = decodeRecoveryKey(recoveryKey)
     const { secretKeys, secrets } = this.#options.control()
     if (!secretKeys.has(keyId(key)))
-      throw new HivemindError(errorOf('HIVE_SECRET_RECOVERY_KEY', 'the recovery key belongs to none of the secrets'))
+      throw new HivemindError(errorOf('HIVE_SECRET_RECOVERY_KEY', 'the recovery key does not match any of the secrets'))
     this.#options.keyring.add([key])
     await this.keys.share([keyId(key)])
     return { secrets: [...secrets.values()].filter(one => one.key === keyId(key)).length }
@@ -152,7 +152,8 @@ export class Secrets {
     const present = presentSecretKey(control()) || keyring.oldest
     if (keyring.get(present) === undefined)
       throw locked(
-        'this voter has no recovery key: hivemind secret unlock takes it, and hivemind secret rotate makes one'
+        'this voter has no recovery key: enter it with hivemind secret unlock, or create one with hivemind secret ' +
+          'rotate'
       )
     const ids = new Set([...control().secretKeys.keys(), present])
     return [...ids].flatMap(id => keyring.get(id) ?? []).map(encodeRecoveryKey)
@@ -177,13 +178,13 @@ export class Secrets {
     if (secret === undefined) throw unknown(name)
     if (!readableBy(state, { role, node: from })(name)) {
       if (isForVoters(name) && !state.voters.includes(from))
-        throw denied(`${name} is only for voters, and role ${role} runs on ${from}, which does not vote`)
+        throw denied(`${name} is only for voters, but role ${role} runs on ${from}, which does not vote`)
       const [owner = ''] = name.split('.')
       if (!state.roles.has(owner) && SHIPPED_ROLES.some(one => one.name === owner && one.protects.secrets?.length))
-        throw denied(`nobody gets ${name} while role ${owner} is disabled: hivemind role enable ${owner}`)
+        throw denied(`${name} is unavailable while role ${owner} is disabled: hivemind role enable ${owner}`)
       throw denied(
         placingFields(state, name).length > 0
-          ? `${name} is only for the nodes of the resources that name it, and ${from} has none`
+          ? `${name} is only for the nodes of the resources that refer to it, and ${from} has none`
           : `role ${role} may not read ${name}: hivemind secret set ${name} --keep-value --add-roles ${role}`
       )
     }
@@ -308,7 +309,9 @@ export class Secrets {
     const key = keyring.get(id)
     const value = key === undefined ? null : unseal(key, sealed, { name, version })
     if (value !== null) return value
-    throw locked(key === undefined ? `no voter has the key of ${name}` : `${name} was encrypted for something else`)
+    throw locked(
+      key === undefined ? `no voter has the key of ${name}` : `${name} was encrypted for a different purpose`
+    )
   }
 
   /** Write an entry, and wait until it is applied here. */

@@ -36,12 +36,12 @@ function ofNode({ node, tickMs }: StatusSource): readonly Family[] {
     gauge('degraded', 'Whether the control plane lacks a quorum.', Number(view.degraded)),
     gauge(
       'leader_age_seconds',
-      'Time since this agent last had all entries of a working leader.',
+      'Time since this agent was last up to date with a working leader.',
       metaOf({ node, tickMs }).ageMs / 1_000,
       'seconds'
     ),
     gauge('voters', 'Voters of the cluster.', voters),
-    gauge('voters_reachable', 'Voters that this agent reaches, with itself.', reachable),
+    gauge('voters_reachable', 'Voters that this agent can reach, including itself.', reachable),
     gauge('voters_stalled', 'Reachable voters that store no entries.', stalled.length),
     gauge('joins_waiting', 'Join requests that wait for approval.', waiting),
     {
@@ -53,7 +53,7 @@ function ofNode({ node, tickMs }: StatusSource): readonly Family[] {
     {
       name: 'refused_frames',
       type: 'counter',
-      about: 'Frames of peers that were rejected.',
+      about: 'Rejected frames from peers.',
       samples: Object.entries(view.refusedFrames).map(([reason, count]) => [{ reason }, count])
     }
   ]
@@ -62,7 +62,7 @@ function ofNode({ node, tickMs }: StatusSource): readonly Family[] {
 function ofProcess({ node }: StatusSource): readonly Family[] {
   const { version, nodeVersion, logBytes, rssBytes, eventLoopDelayMs, factsHeld, followers, diskFull } =
     node.agentStatus()
-  const delay = 'p99 of the delay of the event loop since the start.'
+  const delay = 'p99 event loop delay since the agent started.'
   return [
     {
       name: 'build',
@@ -72,7 +72,7 @@ function ofProcess({ node }: StatusSource): readonly Family[] {
     },
     gauge('feed_origins', 'Nodes whose facts are held here.', factsHeld),
     gauge('followers', 'Members that follow the log of this node.', followers),
-    gauge('disk_full', 'Whether the log waits for space on the disk.', Number(diskFull !== null)),
+    gauge('disk_full', 'Whether the log is waiting for disk space.', Number(diskFull !== null)),
     gauge('log_bytes', 'Bytes of the log on disk.', logBytes, 'bytes'),
     gauge('eventloop_delay_seconds', delay, eventLoopDelayMs / 1_000, 'seconds'),
     gauge('resident_memory_bytes', 'Resident memory of the agent.', rssBytes, 'bytes')
@@ -88,7 +88,7 @@ const gauge = (name: string, about: string, value: number, unit?: 'seconds' | 'b
 })
 
 function ofProblems(problems: readonly ClusterProblem[]): readonly Family[] {
-  const about = 'on a voter those of the cluster, on another node its own'
+  const about = "cluster-wide on a voter, otherwise only the node's own"
   return [
     {
       name: 'problems',
@@ -128,9 +128,9 @@ function ofConsumers({ node }: StatusSource, roles: readonly string[]): readonly
     samples: consumers.flatMap(({ labels, [field]: value }) => (value === null ? [] : [[labels, value] as const]))
   })
   return [
-    family('up', 'Whether a consumer on this node is running, and neither fails nor waits.'),
-    family('index', 'The last entry of the log that a consumer has applied or passed.'),
-    family('lag', 'Entries of any type that this node has after that entry.')
+    family('up', 'Whether a consumer on this node is running, and is neither failing nor waiting.'),
+    family('index', 'The last log entry that a consumer has applied or skipped.'),
+    family('lag', "Entries of any type on this node after the consumer's last entry.")
   ]
 }
 
@@ -140,13 +140,13 @@ function ofRoles(roles: ReadonlyMap<string, RoleMetrics | null>): readonly Famil
     {
       name: 'role_up',
       type: 'gauge',
-      about: 'Whether a role that this node holds works, and has told its metrics.',
+      about: 'Whether a role on this node is working and has reported its metrics.',
       samples: all.map(([role, reported]) => [{ role }, Number(reported !== null)])
     },
     {
       name: 'role_dropped_samples',
       type: 'gauge',
-      about: 'Samples of a role that exceed the limit, and are left out.',
+      about: 'Samples dropped because a role exceeded the limit.',
       samples: all.map(([role, reported]) => [{ role }, reported?.dropped ?? 0])
     },
     ...all.flatMap(([role, reported]) =>

@@ -60,7 +60,7 @@ function nodeClause(entry: Entry, who: string, node: string): string | null {
     case 'member-returned':
       return `${node} answered again`
     case 'member-readmitted':
-      return `${who} let ${node} return, which was shut out`
+      return `${who} readmitted ${node}, which had been shut out`
     case 'member-drained':
       return `${who} ${entry.body.draining ? 'drained' : 'ended the drain of'} ${node}`
     case 'member-renamed':

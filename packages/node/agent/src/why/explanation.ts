@@ -39,7 +39,7 @@ export async function explain(subject: Subject, sources: Sources): Promise<Expla
     leads: await storiesFrom(leads, history, clock),
     stories,
     ended: ended.filter(({ object }) => objects.has(subjectOf(object))).slice(0, SHOWN_MAX.ended),
-    notes: [...(more > 0 ? [`This leaves out ${more} of its problems. For all: hivemind problems.`] : []), ...notes]
+    notes: [...(more > 0 ? [`${more} more problems are not shown. To list all: hivemind problems.`] : []), ...notes]
   }
 }
 

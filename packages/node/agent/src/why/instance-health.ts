@@ -20,5 +20,5 @@ export function healthNotes({ kind, name }: Pick<Subject, 'kind' | 'name'>, all:
     .slice(0, SHOWN_MAX)
     .map(one => `Instance ${nameOf(one)} on ${one.node} (${withPort(one.address, one.port)}) ${STATES[one.health]}.`)
   const more = instances.length - notes.length
-  return more === 0 ? notes : [...notes, `This leaves out ${more} of its instances. For all: hivemind-lite services.`]
+  return more === 0 ? notes : [...notes, `${more} more instances are not shown. To list all: hivemind-lite services.`]
 }

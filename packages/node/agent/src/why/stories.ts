@@ -40,7 +40,7 @@ export async function storiesOf(
   const notes = chains.flatMap((chain, at) => (stories[at]?.origin.type === 'unknown' ? gapIn(chain) : []))
   const first = history.node.firstIndex()
   const isCut = first > 1 && (lasting.at(-1) ?? first) < first
-  if (isCut && createdAt !== undefined) notes.push(`It has been there since ${clock(createdAt)}.`)
+  if (isCut && createdAt !== undefined) notes.push(`It has existed since ${clock(createdAt)}.`)
   if (isCut || chains.some(({ end }) => end === 'lost'))
     notes.push(
       `The log of this node no longer reaches back that far: it begins with entry ${first}. Another node may have more.`
@@ -118,7 +118,7 @@ async function storyOf({ entries, end }: Chain, history: History, clock: Clock):
 
 function gapIn({ entries, end }: Chain): readonly string[] {
   const last = entries.at(-1) as Entry
-  if (end === 'far') return [`The causes go on before entry ${last.index}: hivemind log show ${last.index}.`]
+  if (end === 'far') return [`There are earlier causes before entry ${last.index}: hivemind log show ${last.index}.`]
   const { name, text } = authorOf(last)
-  return end === 'origin' && name.startsWith('role:') ? [`The log does not tell why ${text} did that.`] : []
+  return end === 'origin' && name.startsWith('role:') ? [`The log does not show why ${text} did that.`] : []
 }

@@ -139,7 +139,7 @@ t.test('for a day after an update, the problem of a role names it and advises th
   t.equal(
     found?.remedy,
     'See hivemind role doctor job and hivemind role logs job --on a. ' +
-      'If the update is the cause, go back: hivemind role update job --rollback'
+      'If the update is the cause, roll back: hivemind role update job --rollback'
   )
   for (const other of [{ previous: undefined }, { update: {} }, { changedAt: -86_400_000 }])
     t.equal(recentUpdate({ ...role, ...other } as never, 1_000), null)

@@ -48,8 +48,8 @@ t.test('an invalid entry in the answer of a role erases no other', async t => {
     }
     const log = { retainEntries: 2_000, movedIndex: () => 1, warn() {} }
     const found = await new RoleReports('b', new Map([['pumps', role]]), start, () => null, log).findings()
-    t.match(found[0]?.remedy, /^Correct that in the code .* role update pumps$/)
-    t.strictSame(linesOf(found), [`warning: role pumps does not tell its problems: ${why}`, 'critical: it leaks'])
+    t.match(found[0]?.remedy, /^Fix the role's code, .* role update pumps$/)
+    t.strictSame(linesOf(found), [`warning: role pumps does not report its problems: ${why}`, 'critical: it leaks'])
   }
 })
 
@@ -88,6 +88,6 @@ t.test('a check that hangs holds up no other, runs only once, and is unknown aft
   t.strictSame(findingsOf('b', readings.latest()), [LEAK])
   t.strictSame(linesOf(findingsOf('b', readings.latest(performance.now() + 60_000))), [
     'critical: it leaks',
-    `${UNKNOWN} the check of the disk has not ended for a minute`
+    `${UNKNOWN} the check of the disk has not finished after a minute`
   ])
 })

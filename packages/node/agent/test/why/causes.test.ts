@@ -487,7 +487,7 @@ t.test('a deployer cannot tell what exists outside its applications', async t =>
     ...ids
   ]) {
     const message = await cluster.explain(name).catch((error: Error) => error.message)
-    t.equal(message, `there is no "${name}" in the applications of this token: shop`)
+    t.equal(message, `there is no "${name}" in this token's applications: shop`)
   }
 })
 

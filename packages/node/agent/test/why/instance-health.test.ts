@@ -25,7 +25,7 @@ t.test('an ID selects the instances of that service with that ID', async t => {
 t.test('a failing instance is not lost among many that pass', async t => {
   const notes = healthNotes({ kind: 'service', name: 'wiki' }, [...Array.from({ length: 11 }, () => blue), green])
   t.equal(notes[0], 'Instance wiki/green on a (10.0.0.1:80) is failing.')
-  t.match(notes[10], 'leaves out 2 of its instances')
+  t.match(notes[10], '2 more instances are not shown')
 })
 
 t.test('service-down does not claim that the instance of an unreachable node has stopped', async t => {

@@ -70,7 +70,7 @@ t.test('a change without a reason is described by its fields, without private va
     '= unknown role:shop',
     'At 12:05:00, bob created till/t1.',
     '= person person:bob',
-    'The log does not tell why the role shop did that.'
+    'The log does not show why the role shop did that.'
   ])
 })
 
@@ -113,7 +113,7 @@ t.test('a reason is no measurement if its cause is not found, or its writer is u
   const cluster = await LoggedCluster.found(t)
   const grounds = { ...ROLE, cause: 'removed mall/west', reason: 'its mall is gone' }
   cluster.create('till/t1', {}, grounds)
-  t.match((await cluster.why('t1')).slice(2), ['= unknown role:shop', /does not tell why/])
+  t.match((await cluster.why('t1')).slice(2), ['= unknown role:shop', /does not show why/])
   cluster.create('till/t2', {}, { actor: '', reason: 'I want it' })
   t.equal((await cluster.why('t2')).at(-1), '= unknown ')
   cluster.create('mall/west')
@@ -131,7 +131,7 @@ t.test('many long chains to one origin are not all followed', async t => {
     for (let count = 0; count < 150; count++) cause = cluster.record('passed', {}, { cause })
     cluster.change('till/t1', {}, { ...ROLE, cause })
   }
-  t.match((await cluster.why('t1')).at(-1), /^The causes go on before entry \d+: hivemind log show \d+\.$/)
+  t.match((await cluster.why('t1')).at(-1), /^There are earlier causes before entry \d+: hivemind log show \d+\.$/)
 })
 
 t.test('a long history is told in a few sentences, and always with the creation', async t => {
@@ -142,7 +142,7 @@ t.test('a long history is told in a few sentences, and always with the creation'
     '= unknown role:shop',
     'At 12:04:00, ann created till/t1.',
     '= person person:ann',
-    /^The causes go on before entry 105/
+    /^There are earlier causes before entry 105/
   ])
   for (let size = 0; size < 60; size++) cluster.change('till/t1', { definition: { size } })
   t.match(
@@ -187,7 +187,7 @@ t.test('a note says when the log no longer reaches back far enough', async t => 
   cluster.create('till/new', {}, { ...ROLE, cause, reason: 'the mall needs it' })
   cluster.remove('till/old')
   const cut = /^The log of this node no longer reaches back that far: it begins with entry \d\d+\./
-  t.match(await cluster.why('west'), ['mall/west', 'It has been there since 12:04:00.', cut])
+  t.match(await cluster.why('west'), ['mall/west', 'It has existed since 12:04:00.', cut])
   t.match(await cluster.why('new'), ['till/new', /created till\/new: the mall needs it/, '= unknown role:shop', cut])
   t.match(await cluster.why('old'), ['till/old (gone)', /ann removed till\/old/, '= person person:ann', cut])
 })

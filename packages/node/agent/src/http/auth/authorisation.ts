@@ -23,7 +23,7 @@ declare module 'fastify' {
 
 /** The values of `Sec-Fetch-Site` for a request from another origin (Fetch Metadata Request Headers, 2.3). */
 const OTHER_SITES: ReadonlySet<string> = new Set(['cross-site', 'same-site'])
-export const CUT_OFF = 'without a quorum, a token only reads what a viewer may'
+export const CUT_OFF = 'without a quorum, tokens are limited to viewer access'
 const DEPLOYER_HINT =
   'A deployer can use plan, apply, why, problems and most app commands. Its scope: hivemind auth whoami.'
 const OTHER_SITE_HINT = 'Open the console at the address of the agent.'
@@ -33,7 +33,7 @@ export function authorise(app: FastifyInstance): void {
     checkAccess(caller, routeOptions.config.route)
     // Another site has no token, but it could make its visitors' browsers call the sign-in routes, which need none.
     if (method !== 'GET' && OTHER_SITES.has(String(headers['sec-fetch-site']))) {
-      const message = 'a page of another site sent this call'
+      const message = 'this request came from a page on another site'
       throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', message, { hint: OTHER_SITE_HINT }))
     }
   })
@@ -49,7 +49,7 @@ export function checkAccess(caller: Caller, route: RouteName | undefined): void 
   if (needed === 'none') return
   if (caller.permission === 'producer') return checkProducerRoute(caller, route)
   if (caller.scope !== undefined && (route === undefined || !isOpenToDeployers(route))) {
-    const message = `${caller.actor} has the permission deployer, and ${route ?? 'this path'} needs ${needed}`
+    const message = `${caller.actor} has the deployer permission, but ${route ?? 'this path'} needs ${needed}`
     throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', message, { hint: DEPLOYER_HINT }))
   }
   if (caller.permission === 'deployer') return
@@ -117,7 +117,7 @@ export function requirePermission(
     errorOf(
       'HIVE_API_UNAUTHENTICATED',
       (rejected ?? shown) === undefined
-        ? 'the call bears no valid token; expected the header authorization: Bearer TOKEN'
+        ? 'the call has no valid token; expected the header authorization: Bearer TOKEN'
         : 'the token is unknown, revoked or expired, or is not valid from this address'
     )
   )

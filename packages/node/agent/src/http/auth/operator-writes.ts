@@ -29,7 +29,7 @@ export function closedPartOf(control: Registry, entry: Pick<Draft, 'type' | 'bod
   if (before === undefined) return closedOperation(control, kind, 'create') ?? closedContent(control, kind, after)
   if (after.from < before.version) return null // The leader refuses it as a conflict, which the caller may repeat.
   if (after.from > before.version) {
-    const message = `${kind}/${before.name} is at version ${before.version}, and the command is based on ${after.from}`
+    const message = `${kind}/${before.name} is at version ${before.version}, but the command expected ${after.from}`
     throw new HivemindError(errorFromCode('HIVE_RESOURCE_CHANGED', message))
   }
   if (entry.type === 'resource-removed') return closedOperation(control, kind, 'remove')

@@ -19,7 +19,7 @@ export const foreignType = ({ events = [] }: Caller, given: ReadonlyArray<{ type
   given.find(({ type }) => !events.includes(type))?.type
 
 export function forbidden({ actor, events = [] }: Caller, why: string): HivemindError {
-  const message = `${actor} has the permission producer, and ${why}`
+  const message = `${actor} has the producer permission, and ${why}`
   const hint = `It can only append events of these types: ${events.join(', ')}.`
   return new HivemindError(errorOf('HIVE_API_FORBIDDEN', message, { hint }))
 }
@@ -42,7 +42,8 @@ const OWN_ERRORS = /^HIVE_(API|EVENT|SESSION)_/
 /** An error as a producer may see it. The code, `changed` and `retry` stay, because a client acts on them. */
 export function producerError(error: ErrorDetails): ErrorDetails {
   if (OWN_ERRORS.test(error.code)) return error
-  const hint = 'Repeat the request with the same session and sequence. An admin sees the cause with: hivemind status.'
+  const hint =
+    'Repeat the request with the same session and sequence. An admin can see the cause with: hivemind status.'
   return { ...error, message: 'the cluster cannot confirm the append now', hint }
 }
 

@@ -51,7 +51,7 @@ function withProducer(call: Append): Append {
 /** A client that took the next numbers of an agent would make the later writes of that agent pass for repetitions. */
 function checkSession(session: string): void {
   if (!isAgentSession(session)) return
-  const message = `body.session: ${session} has the form that is reserved for the agent of a node`
+  const message = `body.session: ${session} uses a format that is reserved for agents`
   throw new HivemindError(apiErrorOf('HIVE_API_BAD_REQUEST', message, { hint: 'Choose a random session.' }))
 }
 

@@ -72,7 +72,7 @@ export class ForwardedReads {
       if (cause instanceof HivemindError && !cause.code.startsWith('HIVE_NET_')) throw cause
       const name = control.members.get(id)?.name ?? id
       const message = `${name} gave no answer: ${(cause as Error).message.slice(0, 200)}`
-      const hint = `Only that node has the answer. See: hivemind member why ${name}`
+      const hint = `Only that node can answer. See: hivemind member why ${name}`
       throw new HivemindError(errorOf('HIVE_TIMEOUT', message, { changed: 'no', hint }), { cause })
     }
   }

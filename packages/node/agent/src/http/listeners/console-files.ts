@@ -84,7 +84,7 @@ function sendFile(name: string, { headers }: IncomingMessage, response: ServerRe
     files ??= readFiles()
   } catch (error) {
     log.error({ error: String(error) }, 'the files of the console cannot be read; install hivemind again')
-    return sendText(response, 500, 'The agent cannot read the files of the console. Its log says why.')
+    return sendText(response, 500, "The agent cannot read the console's files. See its log for the reason.")
   }
   const file = files.get(name)
   if (file === undefined) return sendText(response, 404, 'The console has no such file.')

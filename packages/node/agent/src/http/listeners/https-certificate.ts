@@ -56,12 +56,12 @@ function checked(pair: KeyPair, { certificateFile, keyFile }: CertificateFiles):
   try {
     certificate = new X509Certificate(pair.certificate)
   } catch (cause) {
-    throw certificateError(`${certificateFile} contains no certificate in PEM`, cause)
+    throw certificateError(`${certificateFile} contains no PEM certificate`, cause)
   }
   try {
     if (certificate.checkPrivateKey(createPrivateKey(pair.key))) return pair
   } catch (cause) {
-    throw certificateError(`${keyFile} contains no private key in PEM that can be used without a password`, cause)
+    throw certificateError(`${keyFile} contains no PEM private key that can be used without a password`, cause)
   }
   throw certificateError(`the key in ${keyFile} does not belong to the certificate in ${certificateFile}`)
 }

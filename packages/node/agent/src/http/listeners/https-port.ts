@@ -175,7 +175,7 @@ export class HttpsPort {
       const context = createSecureContext({ cert: pair.certificate, key: pair.key })
       return { pem: certificatesIn(pair.certificate), protocol: pinProtocol(pinOf(pair)), context }
     } catch (error) {
-      this.#options.log.warn({ error: String(error) }, "the HTTPS port cannot show the agent's own certificate")
+      this.#options.log.warn({ error: String(error) }, "the HTTPS port cannot serve the agent's own certificate")
       return null
     }
   }
@@ -216,7 +216,10 @@ export class HttpsPort {
     try {
       await this.#open(settings)
     } catch (error) {
-      this.#options.log.warn({ error: String(error) }, 'the HTTPS port keeps its certificate: the files cannot be used')
+      this.#options.log.warn(
+        { error: String(error) },
+        'the HTTPS port keeps its current certificate: the new files cannot be used'
+      )
       this.#timer = setTimeout(() => void this.#renew(), RENEWAL_MS).unref()
     }
   }

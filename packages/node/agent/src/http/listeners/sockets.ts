@@ -19,7 +19,7 @@ const PATH_BYTES_MAX = 107
 export async function listenUnix(server: Server, path: string): Promise<void> {
   if (Buffer.byteLength(path) > PATH_BYTES_MAX) {
     throw listenError(
-      `the socket path has ${Buffer.byteLength(path)} bytes, at most ${PATH_BYTES_MAX} are possible: ${path}`,
+      `the socket path has ${Buffer.byteLength(path)} bytes, at most ${PATH_BYTES_MAX} are allowed: ${path}`,
       'Choose a data directory with a shorter path.'
     )
   }
@@ -51,7 +51,7 @@ export async function listenTcp(server: Server, host: string, port: number): Pro
   if (!/^(127\.\d+\.\d+\.\d+|::1|localhost)$/.test(host)) {
     throw listenError(
       `the API would listen on ${host} without encryption; only loopback addresses are allowed`,
-      'Use 127.0.0.1, and a proxy with TLS in front of it.'
+      'Use 127.0.0.1, with a TLS proxy in front of it.'
     )
   }
   await startListening(server, () => server.listen({ host, port }), `${host}:${port}`)

@@ -34,5 +34,5 @@ export function checkValueCount(count: number, route: RouteName | undefined): vo
   const most = route === 'log-append' ? API_LIMITS.appendValuesMax : API_LIMITS.bodyValuesMax
   if (count <= most) return
   const message = `the request has ${count} JSON values, and at most ${most} are allowed`
-  throw new HivemindError(errorOf('HIVE_API_TOO_LARGE', message, { hint: 'Divide it into several requests.' }))
+  throw new HivemindError(errorOf('HIVE_API_TOO_LARGE', message, { hint: 'Split it into several requests.' }))
 }

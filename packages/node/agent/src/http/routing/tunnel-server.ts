@@ -77,7 +77,7 @@ export class TunnelConnection {
     checkAccess(this.#caller, ROUTE)
     // Browsers let every site open a WebSocket, and always name that site. Not even the console needs a tunnel.
     if (headers.origin !== undefined) {
-      const hint = 'Use the command line, or a client that sends no header Origin.'
+      const hint = 'Use the command line, or a client that sends no Origin header.'
       throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', 'a web page may not open a tunnel', { hint }))
     }
     if (stopping.aborted) throw new HivemindError(errorOf('HIVE_AGENT_STOPPING', 'the agent is shutting down'))

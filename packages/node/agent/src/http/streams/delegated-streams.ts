@@ -29,5 +29,7 @@ async function* untilLost<Piece>(
     clearInterval(recheck)
   }
   if (lost.signal.aborted)
-    throw new HivemindError(errorOf('HIVE_API_UNAUTHENTICATED', 'the token of this stream has ended or lost rights'))
+    throw new HivemindError(
+      errorOf('HIVE_API_UNAUTHENTICATED', 'the token for this stream is no longer valid, or has lost permissions')
+    )
 }

@@ -294,10 +294,10 @@ export class DependencyGraph {
       ? null
       : {
           type: 'silent',
-          cause: `node ${name} does not answer; without a quorum, the log cannot record that`,
+          cause: `node ${name} does not answer, but cannot be marked unreachable without a quorum`,
           ...advice(
-            step(`On ${name}, find out what keeps its agent from running: `, hivemind`doctor`, '.'),
-            step('If it runs, repair the network.'),
+            step(`On ${name}, find out why the agent is not running: `, hivemind`doctor`, '.'),
+            step('If the agent is running, repair the network.'),
             step('For the evidence: ', hivemind`member why ${name}`)
           )
         }

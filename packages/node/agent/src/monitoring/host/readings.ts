@@ -55,7 +55,7 @@ export class Readings {
   latest(nowMs = performance.now()): readonly Reading[] {
     return Object.keys(this.#checks).flatMap(name => {
       const hangs = nowMs - (this.#running.get(name) ?? nowMs) >= HANGS_MS
-      const fault = hangs ? 'has not ended for a minute' : this.#failures.get(name)
+      const fault = hangs ? 'has not finished after a minute' : this.#failures.get(name)
       const last = { found: this.#found.get(name) ?? [] }
       return fault === undefined ? [last] : [last, { unknown: `the check of ${name} ${fault}` }]
     })
@@ -68,7 +68,7 @@ export class Readings {
       this.#failures.delete(name)
     } catch (error) {
       this.#failures.set(name, `fails (${error instanceof Error ? error.message : String(error)})`)
-      this.#log.warn({ check: name, error: String(error) }, 'a check of this node fails; trying again later')
+      this.#log.warn({ check: name, error: String(error) }, 'a check of this node failed; trying again later')
     }
     this.#running.delete(name)
   }

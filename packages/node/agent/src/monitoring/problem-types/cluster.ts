@@ -44,18 +44,18 @@ export const CLUSTER_TYPES = {
     severity: 'warning',
     hidesOthers: true,
     meaning:
-      'A role does not tell its problems, a check of the node fails or hangs, or a report cannot be read. ' +
-      'Problems may be [missing from the list](evidence.md#unknown-results).',
-    advice: "Correct the role, or read `role logs` or the log of the node's agent.",
+      'A role does not report its problems, a node check fails or hangs, or a report cannot be read. Problems may ' +
+      'be [missing from the list](evidence.md#unknown-results).',
+    advice: "Fix the role, or check `role logs` or the agent's log on the node.",
     cause: ({ node, role, why }: UnknownProblems) =>
       role === undefined
         ? `not all problems of ${node} are known: ${why}`
-        : `role ${role} does not tell its problems: ${why}`,
+        : `role ${role} does not report its problems: ${why}`,
     remedy: ({ node, role, isMistake }) =>
       role === undefined
-        ? [step(`Read the log of the agent on ${node}, and run there: `, hivemind`doctor`)]
+        ? [step(`Read the agent's log on ${node}, and run there: `, hivemind`doctor`)]
         : isMistake
-          ? [step('Correct that in the code of the role, and run: ', hivemind`role update ${role}`)]
+          ? [step("Fix the role's code, and run: ", hivemind`role update ${role}`)]
           : [step('See ', hivemind`role logs ${role} --on ${node}`)]
   }),
 
@@ -65,14 +65,14 @@ export const CLUSTER_TYPES = {
     severity: 'warning',
     hidesOthers: true,
     meaning:
-      "[Evidence is missing](evidence.md#missing-evidence): not everything works yet after an agent's start, " +
-      'no holder has the present resources, or nodes have not reported.',
-    advice: 'After a start, wait. Otherwise repair the named role or node.',
+      '[Evidence is missing](evidence.md#missing-evidence): an agent is still starting, no holder has the current ' +
+      'resources, or nodes have not reported.',
+    advice: 'Wait if an agent has just started. Otherwise fix the role or node shown.',
     cause: (what: Unconfirmed) => {
-      if ('node' in what) return `the agent of ${what.node} has started, and not everything works yet: ${what.waitsFor}`
+      if ('node' in what) return `the agent of ${what.node} is still starting up: ${what.waitsFor}`
       if ('silent' in what) return `no report has arrived about the roles on ${someNames(what.silent)}`
       return (
-        `no node with role ${what.role} has confirmed the present version of ` +
+        `no node with role ${what.role} has confirmed the current version of ` +
         `${countText(what.names.length, what.noun)}: ${someNames(what.names)}`
       )
     },
@@ -80,10 +80,10 @@ export const CLUSTER_TYPES = {
       if ('role' in what) return [step('Repair the role on one of its nodes: ', hivemind`role show ${what.role}`)]
       if ('silent' in what) {
         const [first = 'NODE'] = what.silent
-        return [step('Check their agents, and their network to the voters: ', hivemind`member why ${first}`)]
+        return [step('Check their agents, and their connection to the voters: ', hivemind`member why ${first}`)]
       }
       return [
-        step('This normally ends by itself within seconds.'),
+        step('This normally resolves itself within seconds.'),
         step('If it lasts, see ', hivemind`node show ${what.node}`)
       ]
     }
@@ -94,11 +94,13 @@ export const CLUSTER_TYPES = {
     reporter: 'voter',
     severity: 'warning',
     afterMs: 4_500,
-    meaning: 'A voter and another node both run, but [have no connection](../internals/membership.md#broken-links).',
-    advice: 'Repair the network between them. If a voter is behind NAT, give its vote to another node.',
+    meaning:
+      'A voter and another node are both running, but [have no ' +
+      'connection](../internals/membership.md#broken-links).',
+    advice: 'Repair the network between them. If a voter is behind NAT, make another node a voter instead.',
     cause: ({ voter, others }: BrokenLinks) =>
-      `voter ${voter} has no connection to ${someNames(others)}: ` +
-      'while one end of a broken link leads, the other cannot write',
+      `voter ${voter} has no connection to ${someNames(others)}: while one of them is the leader, the other cannot ` +
+      'write',
     remedy: ({ voter, addresses, others }) => [
       step(
         `Let ${someNames(others)} reach ${voter} at ${addresses[0] ?? 'its address'}: check the firewalls and ` +
@@ -137,17 +139,20 @@ export const CLUSTER_TYPES = {
     severity: 'critical',
     afterMs: 0,
     meaning:
-      'No majority of the voters has enough disk space, so the log [keeps the rest for admins]' +
-      '(../how-to/disk-space.md#the-voters-are-nearly-full).',
+      'No majority of the voters has enough disk space, so the log [reserves the remaining space for ' +
+      'admins](../how-to/disk-space.md#the-voters-are-nearly-full).',
     advice: 'Free some space on the named voters, or enlarge their disks.',
     cause: ({ voters }: { voters: readonly string[] }) =>
       `${shortageText(voters)}, so the cluster refuses events, and keeps the remaining space for admins`,
     remedy: ({ voters }) => [
       step(
-        `Free some space on the disk of the data directory of ${someNames(voters)}, or enlarge that disk, until ` +
-          '128 MiB are free.'
+        `Free space on the data directory's disk on ${someNames(voters)}, or enlarge the disk, until 128 MiB are ` +
+          'free.'
       ),
-      step('If a producer has filled the log, stop it first. It is the actor in: ', hivemind`log tail -o ndjson`)
+      step(
+        'If a producer has filled the log, stop it first. It appears as the actor in: ',
+        hivemind`log tail -o ndjson`
+      )
     ]
   }),
 
@@ -161,10 +166,10 @@ export const CLUSTER_TYPES = {
     cause: ({ size }: { size: number }) =>
       `the cluster has ${size} members, and is tested with up to ${LIMITS.membersSupported}`,
     remedy: () => [
-      step('Remove members that are gone for good (', hivemind`node remove NODE`, '), or split the cluster.'),
+      step('Remove members that are permanently gone (', hivemind`node remove NODE`, '), or split the cluster.'),
       step(
-        `It works until a voter has ${LIMITS.connectionsMax} connections, up to ${LIMITS.connectionsPerMember} ` +
-          'for each member: watch the memory and the processor time of the voters'
+        `The cluster works until a voter has ${LIMITS.connectionsMax} connections, up to ` +
+          `${LIMITS.connectionsPerMember} for each member: monitor the voters' memory and CPU usage`
       )
     ]
   }),
@@ -174,8 +179,8 @@ export const CLUSTER_TYPES = {
     reporter: 'voter',
     severity: 'warning',
     afterMs: 0,
-    meaning: 'The cluster is near its limit of join tokens, at which pools can add no machines.',
-    advice: 'Remove the spent ones with `epoch bump`.',
+    meaning: 'The cluster is near its join token limit. At the limit, pools cannot add machines.',
+    advice: 'Remove spent tokens with `epoch bump`.',
     cause: ({ size }: { size: number }) =>
       `the cluster has ${size} join tokens, and can create no more than ${LIMITS.tokensMax}`,
     remedy: () => [step('Remove those that are used, revoked or expired: ', hivemind`epoch bump`)]
@@ -189,7 +194,7 @@ export const CLUSTER_TYPES = {
     meaning: 'Some secrets still need an older key.',
     advice: 'Run `secret rotate`.',
     cause: ({ old, size }: { old: number; size: number }) =>
-      `a rotation is unfinished: ${old} of ${size} secrets need an older key, and so does a backup`,
+      `a rotation is unfinished: ${old} of ${size} secrets still need an older key, as do backups`,
     remedy: () => [
       step('Run ', hivemind`secret rotate`, '.'),
       step('If a key is lost (', hivemind`secret list`, '),'),
@@ -203,10 +208,11 @@ export const CLUSTER_TYPES = {
     severity: 'warning',
     adminOnly: true,
     afterMs: 0,
-    meaning: 'The secrets have a key that you may never have seen.',
-    advice: 'Run `secret rotate`, and keep the key.',
+    meaning: 'The secrets are encrypted with a key that you may never have seen.',
+    advice: 'Run `secret rotate`, and save the recovery key.',
     cause: () =>
-      'the key of the secrets is not the one that hivemind init showed, so you may have no recovery key for a backup',
+      'the secrets are not encrypted with the key that hivemind init showed, so you may have no recovery key for ' +
+      'your backups',
     remedy: () => [
       step('Run ', hivemind`secret rotate`, ', keep the recovery key that it shows, and save a new backup')
     ]

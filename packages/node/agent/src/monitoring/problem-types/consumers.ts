@@ -35,8 +35,11 @@ function failureSteps(fault: ConsumerFault & { readonly hangs: boolean }): reado
   const { role, node, hangs, canSkip } = fault
   const logs = hivemind`role logs ${role} --on ${node}`
   const repair = hangs
-    ? [step('Find what it waits for (', logs, ').'), step('Then: ', hivemind`role restart ${role} --on ${node}`, '.')]
-    : [step('Repair the cause (', logs, '), and it continues by itself.')]
+    ? [
+        step('Find out what it is waiting for (', logs, ').'),
+        step('Then: ', hivemind`role restart ${role} --on ${node}`, '.')
+      ]
+    : [step('Repair the cause (', logs, '), and it continues automatically.')]
   return canSkip ? [...repair, seekStep('Only if this event must never be applied, skip it: ', fault, 'next')] : repair
 }
 
@@ -51,27 +54,27 @@ function stopSteps(stop: Stop): readonly Step[] {
               seekStep('Skip the event, and append it again if it is genuine: ', stop, 'next')
             ]
           : [
-              step('If it is right, correct the schema (', hivemind`role update ${stop.role} SOURCE`, ').'),
+              step('If the event is valid, correct the schema (', hivemind`role update ${stop.role} SOURCE`, ').'),
               seekStep('Otherwise skip it: ', stop, 'next')
             ])
       ]
     case 'compacted':
       return [
-        step('The missing events cannot be delivered, so bring its data up to date in another way.'),
+        step("The missing events cannot be delivered, so update the consumer's data in another way."),
         seekStep('Then continue after the gap: ', stop, 'oldest')
       ]
     case 'lost':
       return [
-        step('Its store has work for events that this log does not have. Check that it is the right store.'),
+        step('Its store contains results of events that are not in this log. Check that it is the right store.'),
         stop.canSkip
-          ? seekStep('To keep that work, and continue with the events since the restore: ', stop, 'next')
-          : seekStep('To keep that work, and add all events of this log: ', stop, 'oldest')
+          ? seekStep('To keep those results, and continue with the events since the restore: ', stop, 'next')
+          : seekStep('To keep those results, and add all events of this log: ', stop, 'oldest')
       ]
     case 'misplaced':
       return [
         step(
           "Give the role's database account access to that schema, and put the schema first in its search_path. " +
-            'The consumer then continues by itself.'
+            'The consumer then continues automatically.'
         ),
         seekStep('Only if its tables are meant to start empty, apply its events again: ', stop, stop.offer ?? 'oldest')
       ]
@@ -80,10 +83,10 @@ function stopSteps(stop: Stop): readonly Step[] {
 
 function returnSteps(fault: ConsumerFault): readonly Step[] {
   const { offer, unreadFrom } = fault
-  if (offer === undefined) return [seekStep('Continue where it had stopped: ', fault, 'next')]
-  const continuation = seekStep('Continue after the work of its replacement: ', fault, offer)
+  if (offer === undefined) return [seekStep('Continue where it stopped: ', fault, 'next')]
+  const continuation = seekStep('Continue where its replacement stopped: ', fault, offer)
   if (unreadFrom === undefined) return [continuation]
-  const text = 'Unless you have made up for the events that it had left, apply them first. It then waits again: '
+  const text = 'Unless you have already handled the events that it left unread, apply them first. It then waits again: '
   return [seekStep(text, fault, unreadFrom), continuation]
 }
 
@@ -92,8 +95,8 @@ export const CONSUMER_TYPES = {
     about: ['role'],
     reporter: 'own-node',
     severity: 'warning',
-    meaning: 'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) fails or hangs, and later events wait.',
-    advice: 'Repair the cause, or skip the event with `role seek`.',
+    meaning: 'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) fails or hangs, and blocks later events.',
+    advice: 'Fix the cause, or skip the event with `role seek`.',
     cause: (fault: ConsumerFault & { readonly hangs: boolean }) => faultText(fault, fault.hangs ? 'hangs' : 'fails'),
     remedy: failureSteps
   }),
@@ -104,9 +107,9 @@ export const CONSUMER_TYPES = {
     severity: 'critical',
     afterMs: 0,
     meaning:
-      'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) cannot go on, because a payload fails its ' +
-      'schema, an event is older than the restriction of its type, its next events were compacted, its position is from ' +
-      'a lost history, or its database account no longer sees that position.',
+      'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) cannot continue, because a payload fails its ' +
+      'schema, an event is older than the restriction of its type, its next events were compacted, its position is ' +
+      'from a lost history, or its database account no longer sees that position.',
     advice: 'Correct the schema or the database, or move the consumer with `role seek`.',
     cause: (stop: Stop) => faultText(stop, 'has stopped'),
     remedy: stopSteps
@@ -117,13 +120,13 @@ export const CONSUMER_TYPES = {
     reporter: 'own-node',
     severity: 'critical',
     afterMs: 0,
-    meaning: 'A consumer with a store of its own [waits after a restore](../how-to/events.md#after-a-restore).',
-    advice: 'Unless the cluster is a drill, run `role seek --to stored`.',
+    meaning: 'A consumer with its own store [waits after a restore](../how-to/events.md#after-a-restore).',
+    advice: 'Unless this is a restore drill, run `role seek --to stored`.',
     cause: (fault: ConsumerFault) =>
       `${subject(fault)} waits for an admin, because the cluster was restored or recovered`,
     remedy: ({ role, consumer }) => [
-      step('If the original cluster still uses the same store, as in a drill, let it wait.'),
-      step('Otherwise let it take over the store: ', hivemind`role seek ${role} ${consumer} --to stored`)
+      step('If the original cluster still uses the same store, as in a drill, leave the consumer waiting.'),
+      step('Otherwise let the consumer take over the store: ', hivemind`role seek ${role} ${consumer} --to stored`)
     ]
   }),
 
@@ -133,8 +136,8 @@ export const CONSUMER_TYPES = {
     severity: 'critical',
     afterMs: 0,
     meaning:
-      'A consumer [has come back](../how-to/events.md#rename-or-roll-back-a-consumer) after another one has ' +
-      'applied its events, for example in the rollback of a rename. It waits, because it would apply them again.',
+      'A consumer [has come back](../how-to/events.md#rename-or-roll-back-a-consumer) after another consumer has ' +
+      'applied its events, for example in the rollback of a rename. It is paused to avoid applying them twice.',
     advice: 'Run the `role seek` command that the problem shows.',
     cause: (fault: ConsumerFault) => faultText(fault, 'waits for an admin'),
     remedy: returnSteps
@@ -146,16 +149,15 @@ export const CONSUMER_TYPES = {
     severity: 'warning',
     afterMs: 0,
     meaning:
-      'A consumer has not reached the entries that its node had a minute ago, or lags by three quarters of ' +
-      'the entries that its node keeps.',
-    advice: 'Watch its lag in `role show`. If that grows, make `apply` or its store faster.',
+      "A consumer is more than a minute behind its node's log, or lags by three quarters of the retained entries.",
+    advice: 'Watch its lag in `role show`. If the lag grows, make `apply` or its store faster.',
     cause: (fault: ConsumerFault & { readonly retained: number | null }) =>
       fault.retained === null
         ? `${subject(fault)} is more than a minute behind the log`
         : `${subject(fault)} is so far behind that it may miss events: its node keeps only ${fault.retained} entries`,
     remedy: ({ role, node, retained }) => [
       step('See whether its lag shrinks (', hivemind`role show ${role}`, ').'),
-      step('If not, repair it or make it faster, before the log drops the events that it needs.'),
+      step('If not, fix the consumer or speed it up before the log drops the events that it needs.'),
       ...(retained === null
         ? []
         : [step(`To gain time, raise retainEntries in agent.json on ${node}, and restart that agent.`)])
@@ -168,14 +170,20 @@ export const CONSUMER_TYPES = {
     severity: 'warning',
     afterMs: 0,
     meaning:
-      'The position in the store of a consumer went back, because of a replay or a database failover, so the ' +
-      'consumer applies those events again. The warning ends after 15 minutes.',
-    advice: 'Make sure that the rows of the repeated entries were gone, and delete duplicates otherwise.',
+      "A consumer's stored position moved back, because of a replay or a database failover, so the consumer " +
+      'applies those events again. The warning clears after 15 minutes.',
+    advice: 'Check that the rows from the repeated entries were removed beforehand. Otherwise delete the duplicates.',
     cause: (fault: ConsumerFault) => faultText(fault, 'applies events again'),
     remedy: () => [
-      step('This is harmless only if the rows that it had written for those entries were gone. Check for duplicates.'),
-      step('The replay includes entries that an admin has skipped, and appends no follow-ups.'),
-      step('Unless you have moved the position yourself, find out why the database went back, and what else it lost.')
+      step(
+        'This is harmless only if the rows that it had written for those entries were removed beforehand. Check ' +
+          'for duplicates.'
+      ),
+      step('The replay includes entries that an admin has skipped, and appends no follow-up events.'),
+      step(
+        'Unless you have moved the position yourself, find out why the database was rolled back, and what else it ' +
+          'lost.'
+      )
     ]
   }),
 
@@ -185,8 +193,8 @@ export const CONSUMER_TYPES = {
     severity: 'warning',
     afterMs: 0,
     meaning:
-      'The checkpoint of a consumer could not be written for a minute. After a crash, a consumer without ' +
-      '`resume` would get all events since its last checkpoint again.',
+      "A consumer's checkpoint could not be written for a minute. After a crash, a consumer without `resume` would " +
+      'receive all events since its last checkpoint again.',
     advice: 'Restore the quorum, or repair the disk of the node.',
     cause: (fault: ConsumerFault) => faultText(fault, 'cannot write its checkpoint'),
     remedy: ({ node }) => [

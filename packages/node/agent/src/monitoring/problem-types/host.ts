@@ -46,12 +46,12 @@ function restartSteps(node: string, outdated: readonly Owner[]): readonly Step[]
   ]
   if (commands.includes(undefined) || commands.length > NAMES_SHOWN) {
     return [
-      step('When it suits you, drain the node (', hivemind`node drain ${node}`, '),'),
+      step('When convenient, drain the node (', hivemind`node drain ${node}`, '),'),
       step('reboot it, and end the drain (', hivemind`node drain ${node} --undo`, ')')
     ]
   }
   return commands.map((command, at) =>
-    step(at === 0 ? `When it suits you, run on ${node}: ` : '', command, at < commands.length - 1 ? ';' : '')
+    step(at === 0 ? `When convenient, run on ${node}: ` : '', command, at < commands.length - 1 ? ';' : '')
   )
 }
 
@@ -76,7 +76,7 @@ export interface Expiry {
 function renewalSteps({ kind, name, owner, isOfSetup }: Expiry): readonly Step[] {
   if (kind === 'certificate') {
     return [
-      step(`Renew its files on ${name}, which the agent reads within a minute.`),
+      step(`Renew the certificate files on ${name}. The agent reloads them within a minute.`),
       step('To see them: ', hivemind`agent https`)
     ]
   }
@@ -88,10 +88,13 @@ function renewalSteps({ kind, name, owner, isOfSetup }: Expiry): readonly Step[]
   }
   const revoke = (when: string): Step => step(`${when}: `, hivemind`access-token revoke ${name}`)
   if (owner)
-    return [step(`Let ${owner} sign in with a new link (`, hivemind`person link ${owner}`, ').'), revoke('Then')]
+    return [step(`Have ${owner} sign in with a new link (`, hivemind`person link ${owner}`, ').'), revoke('Then')]
   return isOfSetup
     ? [step('Renew it on the computer that has it (', hivemind`setup MACHINE`, ').'), revoke('If nobody needs it')]
-    : [step('Give its program a new one (', hivemind`access-token create NAME OPTIONS`, ').'), revoke('Then')]
+    : [
+        step('Give the program that uses it a new token (', hivemind`access-token create NAME OPTIONS`, ').'),
+        revoke('Then')
+      ]
 }
 
 export const HOST_TYPES = {
@@ -100,12 +103,12 @@ export const HOST_TYPES = {
     reporter: 'own-node',
     severity: 'critical',
     meaning: "The data directory is gone, replaced or read-only, or has lost the node's settings, key or log.",
-    advice: 'Put it back before the agent restarts, or replace the node.',
+    advice: 'Restore it before the agent restarts, or replace the node.',
     cause: ({ node, fault }: { node: string; fault: string }) =>
       `the data directory of ${node} cannot be used: ${fault}`,
     remedy: ({ node }) => [
       step(
-        `Put it back or mount it for writing before the agent of ${node} restarts, and look for disk errors in ` +
+        `Restore it or remount it read-write before the agent of ${node} restarts, and look for disk errors in ` +
           'dmesg.'
       ),
       step('If its files are lost, replace the node')
@@ -135,7 +138,7 @@ export const HOST_TYPES = {
     cause: ({ node, outdated }: { node: string; outdated: readonly Outdated[] }) => {
       const names = outdated.map(({ kind, name }) => (kind === 'agent' || kind === 'helper' ? name : `${kind} ${name}`))
       const files = outdated.flatMap(one => one.files).map(path => basename(path))
-      return `${node} still runs replaced files (${listOf(files)}) in ${listOf(names)}`
+      return `${node} still runs outdated versions of updated files (${listOf(files)}) in ${listOf(names)}`
     },
     remedy: ({ node, outdated }) => restartSteps(node, outdated)
   }),
@@ -162,12 +165,12 @@ export const HOST_TYPES = {
     severity: 'critical',
     meaning: 'The machine no longer has [an address on which its agent listens](evidence.md#addresses-and-sockets).',
     advice:
-      'Give it back, or [start the agent with another ' +
+      'Restore the address, or [start the agent with another ' +
       '`--listen`](../how-to/nodes.md#use-nat-or-change-an-address).',
     cause: ({ node, lost }: { node: string; lost: readonly string[] }) =>
       `${node} listens on ${lost.join(', ')}, which its machine no longer has, so no node can connect there`,
     remedy: ({ node }) => [
-      step('Give the machine that address again.'),
+      step('Restore that address on the machine.'),
       step(`Or run on ${node}: `, hivemind`agent stop`, ','),
       step('and then with its new address: ', hivemind`agent start --listen ADDRESS`)
     ]
@@ -177,7 +180,7 @@ export const HOST_TYPES = {
     about: ['node'],
     reporter: 'own-node',
     severity: 'warning',
-    meaning: 'The machine no longer has [the default route that it had](evidence.md#addresses-and-sockets).',
+    meaning: 'The machine has lost [its default route](evidence.md#addresses-and-sockets).',
     advice: 'Add it again, or restart the agent if that was intended.',
     cause: ({ node, device }: { node: string; device: string }) =>
       `${node} has lost its default route through ${device}, which it and its guests need to reach other networks`,

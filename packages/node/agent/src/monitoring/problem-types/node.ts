@@ -18,7 +18,7 @@ export interface LaggingNode {
 const LAG_CAUSES = {
   'disk-hangs': { text: 'its disk hangs', advice: 'look for disk errors in dmesg, and repair the disk' },
   'disk-full': { text: 'its disk is full', advice: 'free some space' },
-  backlog: { text: 'it has a backlog', advice: 'check the load and the network, or let the cluster write less' },
+  backlog: { text: 'it has a backlog', advice: "check the load and the network, or reduce the cluster's write rate" },
   unknown: { text: 'it stores no entries', advice: 'check whether the disk hangs or is full' }
 } as const satisfies Record<LaggingNode['cause'], object>
 
@@ -33,11 +33,11 @@ export const NODE_TYPES = {
     meaning:
       'The node runs, but has been [behind the leader](../concepts/cluster.md#a-node-that-is-behind) for half a ' +
       'minute, because its disk hangs or is full, or because it has a backlog.',
-    advice: 'Repair its disk, or free some space. The node then catches up by itself.',
+    advice: 'Repair its disk, or free some space. The node then catches up automatically.',
     cause: ({ node, isVoter, cause }: LaggingNode) =>
       `${isVoter ? 'voter' : 'node'} ${node} is behind the leader, because ${LAG_CAUSES[cause].text}`,
     remedy: ({ node, isVoter, cause }) => [
-      step(`On ${node}, ${LAG_CAUSES[cause].advice}. The node then catches up by itself.`),
+      step(`On ${node}, ${LAG_CAUSES[cause].advice}. The node then catches up automatically.`),
       step('If it cannot be repaired: ', isVoter ? hivemind`cp replace ${node} NEW` : hivemind`node drain ${node}`)
     ]
   }),
@@ -46,8 +46,8 @@ export const NODE_TYPES = {
     about: ['node'],
     reporter: 'own-node',
     severity: 'warning',
-    meaning: 'The node gets the log through another node, and cannot write.',
-    advice: 'Repair its network to the voters.',
+    meaning: 'The node receives the log through another node, and cannot write.',
+    advice: 'Repair its connection to the voters.',
     cause: ({ node, leader, relay }: { node: string; leader: string; relay: string }) =>
       `${node} does not reach the leader ${leader}, and gets the log through ${relay}: it cannot write`,
     remedy: ({ node }) => [
@@ -64,10 +64,10 @@ export const NODE_TYPES = {
     meaning:
       'The state of the cluster cannot be saved, for example because it exceeds 1 GiB. Nothing is lost, but ' +
       'backups fail, the log is not compacted, and each start of the agent takes longer.',
-    advice: "Read the reason in the agent's log, and remove resources that are not needed.",
+    advice: "Check the agent's log for the reason, and remove resources that are not needed.",
     cause: ({ node }: { node: string }) => `${node} cannot save the state of the cluster as a snapshot`,
     remedy: ({ node }) => [
-      step(`The log of the agent on ${node} has the reason.`),
+      step(`See the agent's log on ${node} for the reason.`),
       step('If the state is too large, remove resources that are not needed: ', hivemind`resource list`)
     ]
   }),
@@ -79,14 +79,14 @@ export const NODE_TYPES = {
     afterMs: 0,
     meaning:
       'The node started from an older copy of its disk, so the named volumes and guests may have lost ' + 'writes.',
-    advice: 'Restore newer data if there is any, then delete the named file.',
+    advice: 'Restore newer data if there is any, then delete the file shown.',
     cause: ({ node, names, period }: { node: string; names: readonly string[]; period: string; record: string }) =>
       `the disk of ${node} went back in time, so what was written ${period} may be missing from ` +
       names.toSorted().slice(0, NAMES_MAX).join(', ') +
       (names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''),
     remedy: ({ node, record }) => [
       step('If the newer disk or a newer backup exists, restore the data from there.'),
-      step(`Then, or to accept the older data, delete ${record} on ${node}`)
+      step(`Afterwards, or if you accept the older data, delete ${record} on ${node}`)
     ]
   }),
 
@@ -100,8 +100,8 @@ export const NODE_TYPES = {
     cause: ({ node, copy, original }: { node: string; copy: string; original: string | undefined }) =>
       `a copy of ${node} started at ${copy}, and was refused because ${node} still answers at ${original}`,
     remedy: () => [
-      step('Delete the machine of the copy, or reset its agent and join it as a new node.'),
-      step('This problem ends when it has joined, or after an hour')
+      step('Delete the cloned machine, or reset its agent and join it as a new node.'),
+      step('This problem clears when the copy has joined, or after an hour')
     ]
   }),
 
@@ -110,7 +110,7 @@ export const NODE_TYPES = {
     reporter: 'own-node',
     severity: 'warning',
     meaning: 'The agent cannot open its HTTPS port.',
-    advice: 'Give `agent https on` another `--listen` or `--certificate`.',
+    advice: 'Run `agent https on` with a different `--listen` or `--certificate`.',
     cause: ({ why }: { node: string; why: string }) => `the HTTPS port is closed: ${why}`,
     remedy: ({ node }) => [
       step(`On ${node}, choose another address or certificate: `, hivemind`agent https on OPTIONS`)
@@ -121,7 +121,7 @@ export const NODE_TYPES = {
     about: ['node'],
     reporter: 'own-node',
     severity: 'warning',
-    meaning: 'The agent may open fewer files than its connections need.',
+    meaning: "The agent's open file limit is too low for its connections.",
     advice: 'Raise the hard limit, which is `LimitNOFILE` in a systemd unit, and restart the agent.',
     cause: ({ node, allowed, needed, members }: { node: string; allowed: number; needed: number; members: number }) =>
       `${node} may open ${allowed} files, and needs up to ${needed} for connections to ${members} members`,
@@ -134,7 +134,7 @@ export const NODE_TYPES = {
     about: ['node'],
     reporter: 'own-node',
     severity: 'info',
-    meaning: 'Somebody has changed the log level for debugging.',
+    meaning: 'The log level was changed for debugging.',
     advice: 'Run `debug log-level reset`.',
     cause: ({ level, until }: DebugSwitch & { level: string }) =>
       `the log level is ${level} until ${until ?? 'the agent stops'}`,
@@ -157,12 +157,12 @@ export const NODE_TYPES = {
     severity: 'critical',
     adminOnly: true,
     afterMs: 0,
-    meaning: 'The node was sent a log that no voter signed.',
-    advice: 'Find and remove the node that runs a changed program.',
+    meaning: 'The node received log entries that no voter signed.',
+    advice: 'Find and remove the node that runs a modified program.',
     cause: ({ node, relays }: { node: string; relays: readonly string[] }) =>
       `${node} got a log from ${relays.join(', ')} that no voter signed, and did not use it`,
     remedy: () => [
-      step('One of these nodes, or a relay behind it, runs a changed program.'),
+      step('One of these nodes, or a relay behind it, runs a modified program.'),
       step('Find it, then: ', hivemind`node remove NODE`)
     ]
   }),
@@ -175,7 +175,7 @@ export const NODE_TYPES = {
     meaning: 'A single member reports voters that this node does not know.',
     advice: 'If you changed them, run `agent start --peer` there.',
     cause: ({ node, witness }: { node: string; witness: string; address: string }) =>
-      `${witness} reports other voters than ${node} knows, and is not believed alone`,
+      `${witness} reports different voters than ${node} knows, but no other member confirms this`,
     remedy: ({ node, address }) => [
       step(`If you changed the voters while ${node} was away, run there: `, hivemind`agent start --peer ${address}`)
     ]
@@ -185,7 +185,7 @@ export const NODE_TYPES = {
     about: ['node'],
     reporter: 'voter',
     severity: 'warning',
-    meaning: 'The node has the log from before a recovery.',
+    meaning: "The node's log predates a recovery.",
     advice: 'Run `agent start --peer` there.',
     cause: ({ node, witness }: { node: string; witness: string | null; address: string }) =>
       `${node} has the log from before a recovery, ` +
@@ -200,12 +200,12 @@ export const NODE_TYPES = {
     reporter: 'own-node',
     severity: 'critical',
     adminOnly: true,
-    meaning: 'Voters that a recovery gave up run as a second cluster.',
+    meaning: 'Voters that were removed by a recovery are running as a second cluster.',
     advice: 'Stop their agents.',
     cause: (split: { node: string; witness: string } | { returned: readonly string[] }) =>
       'witness' in split
-        ? `${split.witness} says that the cluster went on without ${split.node}, and is not believed alone; what is ` +
-          'written here may be lost'
+        ? `${split.witness} says that the cluster went on without ${split.node}, but no other member confirms ` +
+          'this; writes on this node may be lost'
         : 'nodes that a recovery removed run with the old log, and may accept writes as a second cluster: ' +
           split.returned.join(', '),
     remedy: split =>
@@ -225,10 +225,10 @@ export const NODE_TYPES = {
     reporter: 'own-node',
     severity: 'warning',
     afterMs: 0,
-    meaning: 'After a recovery, the node gave up entries that may have been acknowledged.',
-    advice: 'Repeat the changes that you need, then delete the named file.',
+    meaning: 'After a recovery, the node discarded entries that may have been acknowledged.',
+    advice: 'Repeat the changes that you need, then delete the file shown.',
     cause: ({ node, count }: { node: string; count: number; files: readonly string[] }) =>
-      `${node} gave up ${count} entries that the cluster's log lacks; they may have been acknowledged`,
+      `${node} discarded ${count} entries that are not in the cluster's log; they may have been acknowledged`,
     remedy: ({ files }) => [step(`Repeat the changes that you need, then move away or delete ${files.join(' and ')}`)]
   }),
 

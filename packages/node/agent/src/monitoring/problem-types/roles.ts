@@ -36,10 +36,13 @@ function faultSteps({ role, node, fault, missingPackages, update }: RoleFault): 
   const install = missingPackages.length === 0 ? [] : [step(`Install ${missingPackages.join(' ')} on ${node}.`)]
   const repair =
     fault === 'hangs'
-      ? [step('Find what it waits for (', logs, ').'), step('Then: ', hivemind`role restart ${role} --on ${node}`, end)]
+      ? [
+          step('Find out what it is waiting for (', logs, ').'),
+          step('Then: ', hivemind`role restart ${role} --on ${node}`, end)
+        ]
       : [...install, step('See ', hivemind`role doctor ${role}`), step('and ', logs, end)]
   if (update === null) return repair
-  return [...repair, step('If the update is the cause, go back: ', hivemind`role update ${role} --rollback`)]
+  return [...repair, step('If the update is the cause, roll back: ', hivemind`role update ${role} --rollback`)]
 }
 
 export interface Unserved {
@@ -58,7 +61,7 @@ export interface Unserved {
 
 export const enablingStep = (role: string, end = ''): Step =>
   step(
-    'Enable it, with the nodes and settings that it had: ',
+    'Enable it, with its previous nodes and settings: ',
     hivemind`role enable ${SHIPPED_ROLES.some(({ name }) => name === role) ? role : 'SOURCE'}`,
     end
   )
@@ -73,7 +76,11 @@ const unservedText = ({ role, isDisabled, verb, count, noun }: Unserved): string
 /** The commands that list and remove the resources need the role too. */
 const removalSteps = ({ noun, list, secrets }: Unserved): readonly Step[] =>
   secrets?.map((name, at) => step(at > 0 ? 'and ' : 'To do without it: ', hivemind`secret remove ${name}`)) ?? [
-    step(`To do without it, then remove the ${noun}s (`, ['hivemind', ...list.split(' ')], ') before you disable it')
+    step(
+      `If you do not need it, then remove the ${noun}s (`,
+      ['hivemind', ...list.split(' ')],
+      ') before you disable it'
+    )
   ]
 
 const unservedSteps = (unserved: Unserved): readonly Step[] => [servingStep(unserved, '.'), ...removalSteps(unserved)]
@@ -95,7 +102,7 @@ export const ROLE_TYPES = {
     impact: 'outage',
     hidesOthers: true,
     meaning: 'Resources such as routes do not work, because their role is disabled or no node has its tags.',
-    advice: 'Enable the role, or remove what needs it.',
+    advice: 'Enable the role, or remove the resources that need it.',
     cause: unservedText,
     remedy: unservedSteps
   }),
@@ -107,8 +114,8 @@ export const ROLE_TYPES = {
     impact: 'aside',
     hidesOthers: true,
     meaning:
-      'Nobody looks after resources such as certificates, because their role is disabled or no node has its ' + 'tags.',
-    advice: 'Enable the role, or remove what needs it.',
+      'Resources such as certificates are not maintained, because their role is disabled or no node has its tags.',
+    advice: 'Enable the role, or remove the resources that need it.',
     cause: unservedText,
     remedy: unservedSteps
   }),
@@ -140,7 +147,7 @@ export const ROLE_TYPES = {
     impact: 'outage',
     hidesOthers: true,
     meaning: "None of the role's nodes can hold it.",
-    advice: 'Bring one back, or give the role other nodes with `role update --on`.',
+    advice: 'Bring one of them back, or assign other nodes with `role update --on`.',
     cause: ({ role, obstacles, others }: { role: string; obstacles: readonly string[]; others: number }) =>
       `no node holds role ${role}: ${obstacles.join(', ') || 'the nodes that were chosen for it are gone'}` +
       (others > 0 ? `, and ${others} more cannot take it` : ''),
@@ -189,16 +196,13 @@ export const ROLE_TYPES = {
     reporter: 'own-node',
     severity: 'warning',
     afterMs: 0,
-    meaning: 'The role [writes to the log without end](../how-to/roles.md#write-loops).',
-    advice: 'Correct its code, and run `role update`.',
+    meaning: 'The role [writes to the log in a loop](../how-to/roles.md#write-loops).',
+    advice: 'Fix its code, and run `role update`.',
     cause: ({ role, loop }: { role: string; node: string; loop: string }) =>
-      `role ${role} writes to the log without end: ${loop}`,
+      `role ${role} writes to the log in a loop: ${loop}`,
     remedy: ({ role, node }) => [
       step('See what it writes (', hivemind`log search --actor role:${role}@${node}`, ').'),
-      step(
-        'Correct its code, so that it writes only what differs, and roll that out: ',
-        hivemind`role update ${role} SOURCE`
-      )
+      step('Fix its code so that it writes only changes, and roll out the fix: ', hivemind`role update ${role} SOURCE`)
     ]
   }),
 
@@ -208,13 +212,13 @@ export const ROLE_TYPES = {
     severity: 'warning',
     afterMs: 0,
     meaning: 'A rolling update has failed on a node.',
-    advice: 'Repair the node and run `role update --resume`. To correct the code, use `--abort`, and update again.',
+    advice: 'Repair the node and run `role update --resume`. To fix the code, use `--abort`, and update again.',
     cause: ({ role, version, node, why }: { role: string; version: string; node: string; why: string }) =>
       `the update of role ${role} to ${version} has stopped on ${node}: ${why}`,
     remedy: ({ role }) => [
       step('If the node was at fault, try the same version again: ', hivemind`role update ${role} --resume`, '.'),
       step(
-        'To correct the code or the settings, go back (',
+        'To fix the code or the settings, roll back (',
         hivemind`role update ${role} --abort`,
         '), and then update again'
       )
@@ -226,11 +230,14 @@ export const ROLE_TYPES = {
     reporter: 'own-node',
     severity: 'info',
     meaning:
-      'All nodes run the new release, and some roles cannot use its new features yet. It is listed once, for ' +
-      'the cluster.',
+      'All nodes run the new release, but some roles cannot use its new features yet. This problem is listed once ' +
+      'for the whole cluster.',
     advice: 'Run `upgrade finish`.',
     cause: ({ roles, version }: { roles: readonly string[]; version: string }) =>
-      `every node runs ${version}, but these roles cannot use all that is new in it yet: ${roles.toSorted().join(', ')}`,
-    remedy: () => [step('When you no longer want to go back to the release before, run: ', hivemind`upgrade finish`)]
+      `every node runs ${version}, but these roles cannot use all of its new features yet: ` +
+      `${roles.toSorted().join(', ')}`,
+    remedy: () => [
+      step('When you no longer need to roll back to the previous release, run: ', hivemind`upgrade finish`)
+    ]
   })
 }

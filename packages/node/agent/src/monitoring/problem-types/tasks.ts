@@ -21,7 +21,7 @@ export interface LostTask {
 
 const showStep = (task: string): Step => step('See its state on each node (', hivemind`task show ${task}`, ').')
 const retryStep = (task: string): Step => step('After a repair, repeat it: ', hivemind`task retry ${task}`)
-const runStep = (job: string): Step => step('After a repair, run the job: ', hivemind`cron run ${job}`)
+const runStep = (job: string): Step => step('After fixing the cause, run the job: ', hivemind`cron run ${job}`)
 const cancelStep = (task: string): Step => step('To give it up: ', hivemind`task cancel ${task}`)
 
 export const TASK_TYPES = {
@@ -31,7 +31,7 @@ export const TASK_TYPES = {
     severity: 'warning',
     afterMs: 0,
     meaning: 'The last finished run of a cron job has failed.',
-    advice: 'Read `task show`. After a repair, `cron run` ends the problem.',
+    advice: 'Check `task show`. After fixing the cause, run `cron run` to clear the problem.',
     cause: ({ job, why }: FailedTask & { job: string }) => `the last run of cron job ${job} has failed: ${why}`,
     remedy: ({ job, task, heldQueue }) => [showStep(task), heldQueue === '' ? runStep(job) : retryStep(task)]
   }),
@@ -41,14 +41,14 @@ export const TASK_TYPES = {
     reporter: 'voter',
     severity: 'warning',
     meaning: 'The last scheduled run of a cron job did not take place, or its role is disabled.',
-    advice: 'Make up for it with `cron run`, or pause the job.',
+    advice: 'Run it now with `cron run`, or pause the job.',
     cause: (missed: { job: string; why: string } | { job: string; disabled: string }) =>
       'why' in missed
         ? `cron job ${missed.job} has missed its last run: ${missed.why}`
         : `cron job ${missed.job} cannot run: role ${missed.disabled} is disabled`,
     remedy: missed => [
       'why' in missed ? runStep(missed.job) : enablingStep(missed.disabled),
-      step('To do without the job: ', hivemind`cron pause ${missed.job}`)
+      step('If you do not need the job: ', hivemind`cron pause ${missed.job}`)
     ]
   }),
 
@@ -56,10 +56,11 @@ export const TASK_TYPES = {
     about: ['cron'],
     reporter: 'voter',
     severity: 'warning',
-    meaning: 'A run has not ended, so its cron job has skipped three runs, or one if that run began an hour ago.',
+    meaning:
+      'A run is still in progress, so the cron job has skipped three runs, or one if the run started an hour ago.',
     advice: 'Read `task show`. If the task hangs, run `task cancel`.',
     cause: ({ job, task }: { job: string; task: string }) =>
-      `cron job ${job} skips its runs, because task ${task} has not ended`,
+      `cron job ${job} skips its runs, because task ${task} has not finished`,
     remedy: ({ task }) => [showStep(task), cancelStep(task)]
   }),
 
@@ -67,10 +68,10 @@ export const TASK_TYPES = {
     about: ['task'],
     reporter: 'voter',
     severity: {
-      rule: 'warning if it holds up a queue, otherwise info',
+      rule: 'warning if it blocks a queue, otherwise info',
       of: ({ heldQueue }) => (heldQueue === '' ? 'info' : 'warning')
     },
-    meaning: 'A failed task holds up its queue, or the latest task of an action has failed within the last day.',
+    meaning: 'A failed task blocks its queue, or the latest task of an action has failed within the last day.',
     advice: 'Read `task show`, then run `task retry`.',
     cause: ({ task, action, why, heldQueue }: FailedTask & { action: string }) =>
       `task ${task} (${action}) has failed${heldQueue === '' ? '' : `, and holds up queue ${heldQueue}`}: ${why}`,
@@ -83,13 +84,13 @@ export const TASK_TYPES = {
     severity: 'warning',
     afterMs: 0,
     meaning: 'A task has ended without a result, because its nodes lost the role or its last attempt was interrupted.',
-    advice: 'If it had begun, check what it has done. Then run `task retry` or `task cancel`.',
+    advice: 'If it had started, check what it has done. Then run `task retry` or `task cancel`.',
     cause: ({ task, action, why, hasBegun, others }: LostTask) =>
       `task ${task} (${action}) ${hasBegun ? 'has no result, but may have had an effect' : 'never ran'}: ${why}` +
       (others === 0 ? '' : `; ${others + 1} tasks of this action are lost`),
     remedy: ({ task, canRetry }) => [
       showStep(task),
-      ...(canRetry ? [step('If its work is still to be done: ', hivemind`task retry ${task}`)] : []),
+      ...(canRetry ? [step('If the task still needs to run: ', hivemind`task retry ${task}`)] : []),
       cancelStep(task)
     ]
   }),
@@ -98,7 +99,7 @@ export const TASK_TYPES = {
     about: ['task'],
     reporter: 'voter',
     severity: 'warning',
-    meaning: 'No attempt of an open task has begun or ended for a day, or its role is disabled.',
+    meaning: 'An unfinished task has not started or finished an attempt for a day, or its role is disabled.',
     advice: 'Read `task show`. If the task hangs, run `task cancel`.',
     cause: ({ task, action, disabled }: { task: string; action: string; disabled: string | null }) =>
       `task ${task} (${action}) ` +

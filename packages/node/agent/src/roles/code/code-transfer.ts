@@ -104,7 +104,7 @@ export class CodeTransfer {
     if (await this.#store.complete(sha256)) return
     // The first part may be another node's mistake.
     if (from > 0) return await this.#fetchFrom(member, sha256, reserve)
-    throw codeError('it sent other bytes than the hash says')
+    throw codeError('the data that it sent does not match the hash')
   }
 
   /** Answer `role-code-read`: the size of an archive, and its bytes. */

@@ -16,8 +16,8 @@ const REPLAY_HINTS = {
     'Give the store the option initialPosition: sql => THE OLD POSITION, or () => null to ' +
     'replay on purpose. To start with new events only, rename the consumer.',
   'returns to an outdated position in its store':
-    'Rename the consumer, and let initialPosition return its present position.',
-  'changes between one holder and every node': 'Rename the consumer, so that it starts afresh.',
+    'Rename the consumer, and let initialPosition return its current position.',
+  'changes between one holder and every node': 'Rename the consumer, so that it starts from scratch.',
   'replaces another one from the oldest event':
     "Keep the old name, or leave out from: 'oldest'. To replay on " +
     'purpose, remove the old consumer in one update, and add the new one in the next.'
@@ -74,8 +74,8 @@ function consumerChanges(role: string, present: ConsumerSpec | undefined, next: 
       ? ''
       : `, or replay all its types with: hivemind role seek ${role} ${next.name} --to INDEX`
     warnings.push(
-      `adds ${gained.join(', ')} to the consumer ${next.name} of ${role}, which has skipped such events ` +
-        `so far; to get those, add a consumer with from: 'oldest'${replay}`
+      `adds ${gained.join(', ')} to the consumer ${next.name} of ${role}, which has skipped such events so far; to ` +
+        `receive the earlier ones, add a consumer with from: 'oldest'${replay}`
     )
   }
   if (present.startsEmpty !== undefined && next.startsEmpty === undefined) {

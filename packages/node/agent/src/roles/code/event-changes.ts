@@ -108,9 +108,7 @@ function schemaRisks({ roles, eventTypes }: Tables, { role }: NextRole, spec: Ev
   const next = spec.schema as unknown as Schema
   const narrowing = narrowingOf(inForce, next, 'payload')
   if (narrowing !== null)
-    return [
-      `leaves the wider schema of ${spec.type} in force, so its consumers stop at events that use it: ${narrowing}`
-    ]
+    return [`keeps the wider schema of ${spec.type}, so its consumers stop at events that use it: ${narrowing}`]
   const added = addedFields(inForce, next, 'payload')
   if (added.length === 0) return []
   return [

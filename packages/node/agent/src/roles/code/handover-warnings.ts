@@ -109,7 +109,7 @@ export function backlogWarnings(control: Tables, next: NextRole, unread: Readonl
       diff.kept,
       (spec, events) =>
         `starts ${heirsOf(spec)} while ${spec.name} still has ${events} to read; if work moves from one to the ` +
-        `other, nobody does it for the events that ${spec.name} has not read ten seconds later`
+        `other, it is skipped for events that ${spec.name} has not read within ten seconds`
     ),
     ...diff.leaving.filter(spec => heirsOf(spec) !== '').flatMap(spec => absenceWarning(control, next, spec)),
     ...diff.returning.flatMap(spec => returningWarning(diff, spec, unread.get(spec.name), recordsHandovers(control)))
@@ -150,7 +150,9 @@ function returningWarning(
   const subject = `brings back the consumer ${spec.name}`
   if (successors === '') {
     const siblings = namesSharing(diff.kept, spec)
-    const advice = `; if ${siblings} has done its work meanwhile, that doubles it, so give ${spec.name} a new name instead`
+    const advice =
+      `; if ${siblings} has done its work meanwhile, the work is done twice, so give ${spec.name} a new name ` +
+      'instead'
     return unread === undefined ? [] : [`${subject}, which then applies ${events}${siblings === '' ? '' : advice}`]
   }
   const replaced = `${subject}, which ${successors} had replaced`

@@ -54,7 +54,7 @@ export function requireOwnEvents(next: NextRole): void {
   const written = [...declaredBy(next).map(({ type }) => type), ...next.proposes.events]
   const owner = PRODUCERS.find(({ name, type }) => name !== next.role && written.includes(type))
   if (owner === undefined) return
-  const message = `only the ${owner.name} role may append ${owner.type}, and role ${next.role} lists it as its own`
+  const message = `only the ${owner.name} role may append ${owner.type}, but role ${next.role} lists it as its own`
   const hint = 'Leave it out of "events" and "proposes", and list it only in a consumer.'
   throw new HivemindError(errorOf('HIVE_EVENT_TYPE_TAKEN', message, { hint }))
 }

@@ -178,8 +178,8 @@ function explainMissingImport({ type }: Role['source'], error: ErrorDetails): Er
   const isMissing = error.code === 'HIVE_ROLE_LOAD' && /Cannot find (?:package|module) /.test(error.message)
   if (type !== 'archive' || !isMissing) return error
   const hint =
-    "Only the role's own folder is packed, with the dependencies in its package.json. List the package " +
-    'there and run npm install in that folder. Copy or bundle shared files into the folder.'
+    "Only the role's own folder is packaged, with the dependencies in its package.json. List the package there and " +
+    'run npm install in that folder. Copy or bundle shared files into the folder.'
   return { ...error, hint }
 }
 

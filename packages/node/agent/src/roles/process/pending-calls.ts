@@ -43,7 +43,8 @@ export class PendingCalls {
     deadlineMs: number,
     mayChange = false
   ): Promise<unknown> {
-    if (send === null) throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `${name} does not work here now`))
+    if (send === null)
+      throw new HivemindError(roleErrorOf('HIVE_ROLE_ELSEWHERE', `${name} is not running on this node`))
     if (this.#calls.size >= PENDING_CALLS_MAX) {
       const message = `${name} has ${PENDING_CALLS_MAX} unanswered requests already`
       throw new HivemindError(errorFromCode('HIVE_BUSY', message))

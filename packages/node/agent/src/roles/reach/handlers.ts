@@ -247,8 +247,8 @@ const explained = (
   ...(scope === undefined &&
     needsRoot && {
       hint:
-        'No token permits this. Run it as root on a node that holds the role, and on a voter if the message says ' +
-        `so. To give a node the role: hivemind node add NODE --role ${role}`
+        'This cannot be done with a token. Run it as root on a node that holds the role, and on a voter if the ' +
+        `message says so. To give a node the role: hivemind node add NODE --role ${role}`
     })
 })
 

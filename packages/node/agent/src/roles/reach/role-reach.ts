@@ -281,7 +281,7 @@ function withoutHolder({ roles }: Readonly<Control>, name: string): HivemindErro
   const enable = enableCommandOf(name, roles)
   return new HivemindError(
     roles.has(name)
-      ? roleErrorOf('HIVE_ROLE_ELSEWHERE', `role ${name} works on no node that can be reached`)
+      ? roleErrorOf('HIVE_ROLE_ELSEWHERE', `role ${name} is not running on any reachable node`)
       : roleErrorOf(
           'HIVE_ROLE_ELSEWHERE',
           `no role "${name}" is enabled`,

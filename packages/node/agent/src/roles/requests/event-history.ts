@@ -23,7 +23,7 @@ export async function eventHistory(node: Source, { role }: Caller, input: unknow
   const { event: type, limit } = eventsRequest.parse(input)
   const { events } = role.proposes
   if (!events.includes(type) && !events.includes('*')) {
-    const message = `role ${role.id} reads event ${type}, and declares ${events.join(', ') || 'none'}`
+    const message = `role ${role.id} reads event ${type}, but declares ${events.join(', ') || 'none'}`
     throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', message))
   }
   const found: RoleEvent[] = []

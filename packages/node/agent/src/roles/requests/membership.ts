@@ -71,7 +71,7 @@ function checkCaller(
   if (fenceOf(control(), role, self.id) !== fence)
     throw new HivemindError(errorFromCode('HIVE_ROLE_FENCED', `${self.name} does not hold role ${role} any more`))
   if (proposes.events.includes(event)) return
-  const message = `role ${role} writes event ${event}, and declares ${proposes.events.join(', ') || 'none'}`
+  const message = `role ${role} writes event ${event}, but declares ${proposes.events.join(', ') || 'none'}`
   throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', message))
 }
 
@@ -252,7 +252,7 @@ export function needsRequests(
   return {
     async [NEEDS_REQUEST]({ role: caller }, input): Promise<NeedsOfRoles> {
       if (!caller.proposes.events.includes('token-created'))
-        throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', `role ${caller.id} lets no nodes join`))
+        throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', `role ${caller.id} is not allowed to add nodes`))
       const node = { id: NEW_NODE, tags: needsRequest.parse(input) }
       const all = await Promise.all([...control().roles.values()].filter(role => mayRunOn(role, node)).map(needsOf))
       return {

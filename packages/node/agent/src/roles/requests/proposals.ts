@@ -88,7 +88,7 @@ export class Proposals {
     const refuse = (code: string, message: string, changed?: ErrorDetails['changed']): void =>
       send({ type: 'answer', id, place: null, refusal: { code, message: message.slice(0, 4_000), changed } })
     if (this.#pending >= PROPOSALS_MAX)
-      return refuse('HIVE_BUSY', `the role has ${PROPOSALS_MAX} unanswered writes already`)
+      return refuse('HIVE_BUSY', `the role already has ${PROPOSALS_MAX} pending writes`)
     this.#pending++
     const answer = await this.#write([draftOf(this.#node.self, role, proposal)])
     const [result] = answer.type === 'proposed' ? answer.results : []
@@ -116,7 +116,7 @@ export class Proposals {
     if (data === undefined)
       return refuse(errorFromCode('HIVE_ROLE_PROTOCOL', `expected up to ${BATCH_MAX} facts and their cause`))
     if (this.#pendingBatches === BATCHES_MAX)
-      return refuse(errorFromCode('HIVE_BUSY', `the role has ${BATCHES_MAX} unanswered batches of writes already`))
+      return refuse(errorFromCode('HIVE_BUSY', `the role already has ${BATCHES_MAX} pending batches of writes`))
     this.#pendingBatches++
     const drafts = data.facts.map(({ cause = data.cause, reason, once, ...fact }) =>
       draftOf(this.#node.self, role, { ...request, fact, cause, reason: request.reason || reason }, once)

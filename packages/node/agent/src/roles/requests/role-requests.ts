@@ -69,10 +69,10 @@ export class RoleRequests {
     this.#pending.set(role, pending + 1)
     try {
       if (pending >= PENDING_MAX)
-        throw new HivemindError(errorFromCode('HIVE_BUSY', `the role has ${PENDING_MAX} unanswered requests already`))
+        throw new HivemindError(errorFromCode('HIVE_BUSY', `the role already has ${PENDING_MAX} pending requests`))
       const handler = Object.hasOwn(this.#handlers, name) ? this.#handlers[name] : undefined
       if (handler === undefined)
-        throw new HivemindError(errorFromCode('HIVE_ROLE_PROTOCOL', `this agent knows no request ${name}`))
+        throw new HivemindError(errorFromCode('HIVE_ROLE_PROTOCOL', `this agent does not support the request ${name}`))
       return { type: 'reply', id, value: (await handler({ ...caller, author, reason }, input)) ?? null, refusal: null }
     } catch (error) {
       const { code, message, changed } =
@@ -129,7 +129,7 @@ const resourceRequests =
     const readable = [...watches.resources, ...proposes.resources]
     if (found === undefined && kind === undefined) return null
     if (readable.includes('*') || readable.includes(wanted)) return found === undefined ? null : resourceRow(found)
-    const message = `role ${role} reads a resource of kind ${wanted}, and declares ${readable.join(', ') || 'none'}`
+    const message = `role ${role} reads a resource of kind ${wanted}, but declares ${readable.join(', ') || 'none'}`
     throw new HivemindError(errorFromCode('HIVE_ROLE_UNDECLARED', message))
   }
 

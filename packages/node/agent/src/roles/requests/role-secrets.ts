@@ -55,7 +55,7 @@ export class RoleSecrets {
     if (before?.value != null && secret?.changedIndex === before.index && this.#readable(role)(name))
       return before.value
     if (before === undefined && cached.size >= LIMITS.secretsMax)
-      throw new HivemindError(errorFromCode('HIVE_BUSY', `role ${role} asked for ${cached.size} secrets already`))
+      throw new HivemindError(errorFromCode('HIVE_BUSY', `role ${role} has already requested ${cached.size} secrets`))
     cached.set(name, { index: secret?.changedIndex ?? 0, value: null })
     const { value, index } = await this.#options.readSecret({ role, name, index: appliedIndex })
     cached.set(name, { index, value })

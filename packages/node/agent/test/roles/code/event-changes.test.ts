@@ -77,7 +77,7 @@ const CASES: Readonly<Record<string, readonly [NextRole[], NextRole, ...RegExp[]
   'an owner on fewer nodes': [[declaring('admin', { holders: 0 })], declaring('admin', { members: [PLAIN] })],
   'a type for roles on every node': [[], declaring('role', { holders: 0 })],
   'a new field': [[declaring()], withSchema({ properties: { z: { type: 'integer' } } }), /^adds payload\.z to sold/],
-  'an earlier schema': [[declaring()], withSchema({ required: ['z'] }), /^leaves the wider schema/],
+  'an earlier schema': [[declaring()], withSchema({ required: ['z'] }), /^keeps the wider schema/],
   'a gained type': [
     [consuming()],
     consuming({ events: ['sold', 'paid'] }),

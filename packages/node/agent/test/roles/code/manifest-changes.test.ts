@@ -44,7 +44,7 @@ t.test('the outdated roles of all nodes are listed as one problem of the cluster
     [
       [
         'cluster',
-        `every node runs ${VERSION}, but these roles cannot use all that is new in it yet: dns, hypervisor, nginx`,
+        `every node runs ${VERSION}, but these roles cannot use all of its new features yet: dns, hypervisor, nginx`,
         []
       ],
       ['role/shop', 'its own', ['a']]

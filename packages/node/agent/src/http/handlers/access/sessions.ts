@@ -109,7 +109,7 @@ function decide(call: AccessCall, route: RouteName): NonNullable<CallerAccess['d
     const holder = localTokenHolder(node, caller.token)
     if (caller.token === '') return { allowed: false, reason: `${denied}; sign in with: hivemind auth login` }
     checkRoute(call, holder, route)
-    return { allowed: true, reason: `${holder.actor} has the permission ${holder.permission}, and a voter does it` }
+    return { allowed: true, reason: `${holder.actor} has the ${holder.permission} permission, and a voter does it` }
   } catch (error) {
     if (error instanceof HivemindError) return { allowed: false, reason: error.message }
     throw error
@@ -152,7 +152,7 @@ function decideScopedAsk(actor: string, role: string, needs: string): NonNullabl
           permission?.needs === needs && permission.scoped !== undefined && permission.scoped.grant === undefined
       )
   )
-  const limit = allowed ? 'which holds for its own applications' : `and this needs ${needs}`
+  const limit = allowed ? 'which applies to its own applications' : `and this needs ${needs}`
   return { allowed, reason: `${actor} has the permission deployer, ${limit}` }
 }
 
@@ -218,7 +218,7 @@ async function revokeOwn(call: Call<'logout'>): Promise<string | null> {
 
 const invalidLogin = (): HivemindError =>
   new HivemindError(
-    errorOf('HIVE_API_UNAUTHENTICATED', 'the login was used, has expired, or is incomplete', {
-      hint: 'An admin makes a new link with: hivemind person link NAME.'
+    errorOf('HIVE_API_UNAUTHENTICATED', 'the login was already used, has expired, or is incomplete', {
+      hint: 'An admin can create a new link with: hivemind person link NAME.'
     })
   )

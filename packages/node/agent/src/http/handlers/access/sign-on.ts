@@ -59,7 +59,7 @@ export const handlers: HandlersOf<'sign-on'> = {
     const { node } = call
     const provider = readProvider(node.control())
     if (provider === null)
-      throw forbidden('the cluster has no provider for single sign-on', 'An admin sets one: hivemind auth provider.')
+      throw forbidden('the cluster has no single sign-on provider', 'An admin can set one: hivemind auth provider.')
     const denied = checkVoterOnly(node.control(), node.view().self, 'sign people in')
     if (denied !== null) throw new HivemindError(denied)
     const oidc = await import('openid-client')
@@ -122,7 +122,7 @@ function makeRoom(): void {
   }
   const people = pending.size + beginning
   if (people >= PENDING_MAX)
-    throw new HivemindError(errorOf('HIVE_BUSY', `${people} people are signing in at this agent`))
+    throw new HivemindError(errorOf('HIVE_BUSY', `too many sign-ins in progress on this agent: ${people}`))
 }
 
 /** The library sends only forms. */
@@ -146,7 +146,9 @@ async function admit(call: Call<'sign-on-finish'>, { name, provider }: Pending, 
   const permission = permissionOfGroups(provider, claims[provider.claim])
   if (permission === null) {
     const message = `${userNameOf(claims).slice(0, 200)} is in none of the groups that may use this cluster`
-    const hint = 'An admin names groups exactly as they come: hivemind auth provider ISSUER --groups GROUP=PERMISSION.'
+    const hint =
+      'An admin must enter the groups exactly as the provider sends them: hivemind auth provider ISSUER --groups ' +
+      'GROUP=PERMISSION.'
     throw forbidden(`${message}; ${groupsText(provider, claims)}`, hint)
   }
   await catchUp(call)

@@ -131,8 +131,8 @@ async function voterWarnings(
     )
   if (call.node.behindNat().has(id))
     warnings.push(
-      `${name} is behind NAT and should not vote, because other nodes cannot connect to it. ` +
-        `To take its vote back: hivemind cp remove ${name}`
+      `${name} is behind NAT and should not vote, because other nodes cannot connect to it. To remove it as a ` +
+        `voter: hivemind cp remove ${name}`
     )
   return warnings.length === 0 ? {} : { warnings }
 }

@@ -87,7 +87,7 @@ export const handlers: HandlersOf<'joins'> = {
     const { id: request } = call.params
     const { reason } = call.body
     if (readmissionOf(call, request) !== undefined) {
-      const found = `${request} stands for a member that is shut out, which stays so without a denial`
+      const found = `${request} is for a member that is shut out; it stays shut out without being denied`
       throw new HivemindError(errorFromCode('HIVE_MEMBER_SHUT_OUT', found))
     }
     const entry = draft(call, 'join-denied', { request, code: DENIED, message: reason }, { reason })

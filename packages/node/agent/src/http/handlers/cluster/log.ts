@@ -188,7 +188,7 @@ function checkKept(node: LocalNode, from: number): Index {
   if (from >= first) return index(from)
   throw new HivemindError(
     errorOf('HIVE_LOG_COMPACTED', `entry ${from} was compacted on this node; its first entry is ${first}`, {
-      hint: `Start from ${first}, or ask a node that keeps more history.`
+      hint: `Start from ${first}, or use a node that keeps more history.`
     })
   )
 }

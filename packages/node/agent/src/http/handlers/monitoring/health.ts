@@ -49,7 +49,9 @@ function checksOf({ node, stopping, tickMs }: Service): readonly Check[] {
   const { eventLoopDelayMs, diskFull } = node.agentStatus()
   const { ageMs, behind = false } = metaOf({ node, tickMs })
   const lag = Math.max(view.commitIndex, view.leaderCommitIndex) - view.appliedIndex
-  const waiting = behind ? `the state is ${ageMs} ms behind the leader` : `${lag} committed entries wait to be applied`
+  const waiting = behind
+    ? `the state is ${ageMs} ms behind the leader`
+    : `${lag} committed entries are waiting to be applied`
   const delay = `p99 delay ${eventLoopDelayMs.toFixed(1)} ms, at most ${EVENT_LOOP_DELAY_MS_MAX} ms is healthy`
   const damage = repair === null ? '' : `the log lost entries through index ${repair.index} and is being repaired`
   const leaderAge = `the last sign of a working leader was ${ageMs} ms ago`

@@ -71,7 +71,7 @@ async function metricsOf(call: Call<'metrics'>): Promise<string> {
   if (member === null || member.condition === 'self') return await exposition(call)
   const signal = AbortSignal.timeout(deadlineMs)
   return await node.monitor.expositionOf(member.id, signal).catch((error: unknown) => {
-    throw notKnown(`${member.name} does not tell its metrics: ${(error as Error).message}`)
+    throw notKnown(`${member.name} did not return its metrics: ${(error as Error).message}`)
   })
 }
 
@@ -82,7 +82,7 @@ async function metricsOf(call: Call<'metrics'>): Promise<string> {
 function checkKnown({ node }: Call<'prometheus-nodes'> | Call<'prometheus-services'>): void {
   const { phase, degraded, leader } = node.clusterStatus()
   if (phase !== 'member' || degraded || leader === null)
-    throw notKnown('this agent has no contact to a quorum, so its targets may be out of date')
+    throw notKnown('this agent cannot reach a quorum, so its targets may be out of date')
   if (!node.monitor.knowsAll) throw notKnown('only a voter knows the targets of all nodes')
   if (Math.abs(Date.now() - node.agentStatus().startedAt) < FACTS_KNOWN_MS)
     throw notKnown('this agent has just started, and does not know the targets of all nodes yet')

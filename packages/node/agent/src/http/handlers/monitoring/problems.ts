@@ -39,7 +39,7 @@ export const handlers: HandlersOf<'problems'> = {
     const problem = problems.find(listed => keyOf(listed) === keyOf(call.body))
     if (problem === undefined) throw notFound(`${object} has no problem ${type}`)
     const { nodes, nodeCount, adminOnly = false } = problem
-    if (adminOnly) requirePermission(call.caller, 'admin', 'muting a problem of security or backups')
+    if (adminOnly) requirePermission(call.caller, 'admin', 'muting a security or backup problem')
     const { severity } = problem.muted ?? problem
     const definition = { role, type, object, severity, nodes, nodeCount, adminOnly, forMs, reason } satisfies Mute
     const content = { name: muteNameOf(call), definition, tags: {}, parent: '', keys: [] }
@@ -57,7 +57,7 @@ export const handlers: HandlersOf<'problems'> = {
     await catchUp(call)
     const { type, object, reason } = call.body
     const stored = resourceNamed(call.node.control(), MUTE_KIND, muteNameOf(call))
-    if (stored === undefined) throw notFound(`nobody has muted the problem ${type} of ${object}`)
+    if (stored === undefined) throw notFound(`the problem ${type} of ${object} is not muted`)
     const entry = draft(call, 'resource-removed', { id: stored.id, from: stored.version }, { reason })
     return one(call, 'ProblemUnmuted', await writeMute(call, entry), 'linearizable')
   },

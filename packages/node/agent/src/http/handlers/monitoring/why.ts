@@ -111,7 +111,7 @@ const stillIndexing = (object: string): HivemindError =>
   new HivemindError(
     errorOf(
       'HIVE_API_NOT_KNOWN',
-      `there is no "${object}" now, and this agent is still reading its log for one that was removed`,
+      `there is no "${object}" now, and this agent is still reading its log to see whether it was removed`,
       { hint: 'Try again in a minute.' }
     )
   )
@@ -119,7 +119,7 @@ const stillIndexing = (object: string): HivemindError =>
 /** The error is the same whether or not the object exists elsewhere. */
 const outsideScope = (object: string, { apps }: TokenScope): HivemindError =>
   new HivemindError(
-    errorOf('HIVE_NOT_FOUND', `there is no "${object}" in the applications of this token: ${apps.join(', ')}`, {
+    errorOf('HIVE_NOT_FOUND', `there is no "${object}" in this token's applications: ${apps.join(', ')}`, {
       hint: 'List them: hivemind app list.'
     })
   )

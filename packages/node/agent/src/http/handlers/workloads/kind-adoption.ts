@@ -79,7 +79,7 @@ export async function adoptKinds<Written>(
   kinds: readonly Kind[],
   enable: () => Promise<Written>
 ): Promise<Written> {
-  const reason = 'a role defines the kind from now on'
+  const reason = 'the kind is now defined by a role'
   for (const { id: kind, revision: from } of kinds)
     await proposeOne(call, draft(call, 'kind-removed', { kind, from }, { reason }))
   try {

@@ -233,7 +233,7 @@ async function collect(
 const tooLong = (how: string): HivemindError =>
   new HivemindError(
     errorOf('HIVE_API_BAD_REQUEST', `the answer is a stream that ${how}`, {
-      hint: 'Read it as it comes: send the header accept: application/x-ndjson.',
+      hint: 'Read it as a stream: send the header accept: application/x-ndjson.',
       changed: 'unknown'
     })
   )

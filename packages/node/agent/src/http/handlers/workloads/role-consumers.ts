@@ -151,7 +151,7 @@ function requireConsumer(role: Role, name: string): ConsumerSpec {
 }
 
 function impossible({ id }: Role, message: string): HivemindError {
-  const hint = `See where it is: hivemind role show ${id}. See the possible places: hivemind role seek --help.`
+  const hint = `See its position: hivemind role show ${id}. See the valid positions: hivemind role seek --help.`
   return new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
 }
 
@@ -170,7 +170,7 @@ async function targetOf(
       return (await node.events.oldest()).index
     case 'stored':
       if (resumes) return null
-      throw impossible(role, `consumer ${name} has no function resume, and so no stored position`)
+      throw impossible(role, `consumer ${name} has no resume function, so it has no stored position`)
     default:
       if (to > end + 1) throw impossible(role, `entry ${to} is beyond the end of the log, which is ${end}`)
       await node.events.positionAt(toIndex(to - 1)) // This refuses an entry that is compacted.
@@ -186,7 +186,7 @@ async function pastObstacle(call: Seek, role: Role, { rechecks }: ConsumerSpec):
   const isSkip = state !== 'lost' && state !== 'replaced'
   if (skipTo !== null && Number.isSafeInteger(skipTo) && skipTo >= 0)
     return { target: toIndex(skipTo), isSkip, ...(rechecks && isSkip && { skips: true }) }
-  throw impossible(role, `consumer ${consumer} is ${state} on ${holder.name}, and no single entry holds it up`)
+  throw impossible(role, `consumer ${consumer} is ${state} on ${holder.name}, and is not blocked by a specific entry`)
 }
 
 /** @throws {HivemindError} if the holder does not answer */
@@ -211,5 +211,5 @@ async function whenFollowed(call: Seek, { id, name }: Holder, movedIndex: number
     }
     await delay(POLL_MS)
   }
-  return { from: null, problem: 'it follows the move as soon as the role can take events there', remedy: '' }
+  return { from: null, problem: 'the move takes effect as soon as the role can process events there', remedy: '' }
 }

@@ -54,7 +54,7 @@ export const handlers: HandlersOf<'role-holders'> = {
     const target = await memberNamed(call, to)
     const obstacle = obstacleToHolding(node.control(), role, target.id, await cutOffFromLeader(call))
     if (obstacle !== null) {
-      const hint = `Choose another node. Those of the role are in: hivemind role show ${name}.`
+      const hint = `Choose another node. List the role's nodes: hivemind role show ${name}.`
       throw badRequest(`role ${name} cannot move: ${target.name} ${obstacle}`, hint)
     }
     const written = await grant(call, role, target)
@@ -103,7 +103,7 @@ export async function chooseHolder(
   if (holder !== undefined && holders.length === 1) return holder
   throw badRequest(
     wanted === null ? `role ${role.id} has ${holders.length} holders` : `${wanted.name} does not hold role ${role.id}`,
-    `Name a holder with ${option}. They are in: hivemind role show ${role.id}.`
+    `Choose a holder with ${option}. List the holders: hivemind role show ${role.id}.`
   )
 }
 

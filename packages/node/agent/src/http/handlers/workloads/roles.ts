@@ -95,7 +95,7 @@ export const handlers: HandlersOf<'roles'> = {
     )
     if (name !== role.id) {
       const message = `${where.packedFrom ?? where.at} is role ${name}, expected ${role.id}`
-      const hint = `Correct the name in its code, or add it beside ${role.id}: hivemind role enable SOURCE.`
+      const hint = `Correct the name in its code, or add it alongside ${role.id}: hivemind role enable SOURCE.`
       throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', message, { hint }))
     }
     const manifest = forAllMembers(call.node.control(), name, where, described)
@@ -270,7 +270,7 @@ export function requireRole({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, 
   if (problem === '') throw unknownRole(node.control(), name)
   throw new HivemindError(
     errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled, and it could not clean up on this node: ${problem}`, {
-      hint: 'Put its code back: the agent tries again by itself. Or clean up by hand.'
+      hint: 'Restore its code, and the agent retries automatically. Or clean up manually.'
     })
   )
 }

@@ -52,7 +52,9 @@ export async function staysWaiting(terms: SeekTerms, after: Index): Promise<bool
 }
 
 function unanswered({ spec }: SeekTerms, node: string): HivemindError {
-  const message = `consumer ${spec.name} waits for an admin, and ${node || 'this node'} has not said how far its replacement came`
+  const message =
+    `consumer ${spec.name} waits for an admin, and ${node || 'this node'} has not reported how far its replacement ` +
+    'got'
   const hint = 'Try again when that node answers, or choose another one with --node.'
   return new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
 }
