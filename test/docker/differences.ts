@@ -38,14 +38,14 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     what: 'A service without `restart` is restarted when it fails.',
-    why: `A cluster runs unattended, and should outlive a crash. Write \`restart: "no"\` for the default of Docker.
+    why: `A cluster runs unattended, and should recover from a crash. Write \`restart: "no"\` for the default of Docker.
       For a [healthy server](../concepts/healing.md#a-replica-crashes), exit code 0 is a failure too, unless you write
       \`restart: on-failure\`.`,
     observed: { 'exit codes: a failure without restart': 'restarted' }
   },
   {
     what: 'A replica that was healthy and has become unhealthy is restarted, and then replaced.',
-    why: `Docker only marks it, and a service that hangs would wait for a person. \`restart: "no"\` turns
+    why: `Docker only marks it, and a hung service would need a manual restart. \`restart: "no"\` turns
       [healing](../concepts/healing.md) off. Healing needs a quorum.`
   },
   {
@@ -108,12 +108,12 @@ export const DIFFERENCES: readonly Difference[] = [
     why: 'Few programs need them, and they expose more of the kernel that all services of a node share.'
   },
   {
-    what: 'In commands, `my_db` is called `my-db`, and a name of more than 40 characters is shortened.',
+    what: 'In commands, underscores in service names become hyphens, and names over 40 characters are shortened.',
     why: 'The name becomes part of host names. Other services also find the service under its name in the file.'
   },
   {
     what: 'Unquoted shell operators in a command are refused.',
-    why: 'No shell reads the command, so they would not do what they seem to. Use `sh -c`.'
+    why: 'No shell reads the command, so they would be passed on as arguments. Use `sh -c`.'
   },
   {
     what: 'Continuation lines of quoted or bracketed YAML values must be indented more than their key.',
