@@ -26,7 +26,7 @@ export const packageServer: ShippedRole = {
   ],
   actions: [],
   commands: [
-    {"name":"package add","ask":"package-add","reads":false,"permission":{"needs":"root"},"fields":[{"name":"file","about":"Path of the package on this node.","kind":"path","required":true}],"about":"Add the package that new machines install.","details":"Run it as root on a voter that holds the role. The file is copied from there to all nodes with the role package-server, and replaces the one before.","examples":["hivemind package add /srv/hivemind_0.1.2_amd64.deb"],"arguments":["file"],"columns":["file","sha256","bytes"],"dryRun":true,"announces":true,"writesNode":true},
+    {"name":"package add","ask":"package-add","reads":false,"permission":{"needs":"root"},"fields":[{"name":"file","about":"Path of the package on this node.","kind":"path","required":true}],"about":"Add the package that new machines install.","details":"Run it as root on a voter that holds the role. The file is copied from there to all nodes with the package-server role, and replaces the previous package.","examples":["hivemind package add /srv/hivemind_0.1.2_amd64.deb"],"arguments":["file"],"columns":["file","sha256","bytes"],"dryRun":true,"announces":true,"writesNode":true},
     {"name":"package list","ask":"package-list","reads":true,"permission":{"needs":"viewer"},"fields":[],"about":"List the nodes that serve a package to new machines.","examples":["hivemind package list"],"arguments":[],"columns":["node","state","sha256"]}
   ],
   monitoring: {"serves":[{"kind":"package","noun":"package","list":"resource list --kind package","upkeep":"offers"}]}
