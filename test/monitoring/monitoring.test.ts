@@ -159,7 +159,7 @@ t.test('an operator mutes a problem, which stays listed, and only an admin one o
     )
   )
   await until('both notices', async () => notices.filter(one => one === 'began leak').length === 2)
-  t.match(await site.d.try(mute('pump-safe'), operator), { stderr: /security or backups needs admin/ })
+  t.match(await site.d.try(mute('pump-safe'), operator), { stderr: /a security or backup problem needs admin/ })
   t.match(await site.d.try('resource create hivemind-mute own', operator), { stderr: /needs admin/ })
   t.match(await site.d.try(mute('pump1'), viewer), { stderr: /needs operator/ })
   t.match(await site.d.try(mute('pump1')), { stderr: /HIVE_WRITE_DENIED/ })
