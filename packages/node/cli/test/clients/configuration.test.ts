@@ -196,7 +196,7 @@ t.test('a mistake is refused with its file, line and reason', t => {
     ['routes:\n  a.example:\n    to: [x]\n    stiky: cookie', /^f:6: .*no such field.*sticky/],
     ['routes:\n  a.example:\n    to: [x]\n    purges: []', /^f:6: .*no such field/],
     ['routes:\n  a.example: { to: [x] }\n  A.example/: { to: [x] }', /^f:5: .*f:4 has the same route/],
-    ['routes:\n  a b: { to: [x] }', /^f:4: .*expected a name/],
+    ['routes:\n  a b: { to: [x] }', /^f:4: .*expected a lower-case name/],
     ['roles:\n  ngnix:', /^f:4: .*no shipped role.*nginx/],
     ['roles:\n  dns: { nodes: [a], selector: web }', /^f:4: .*not both/],
     ['pools:\n  px: { provider: hetzner, maximum: 1 }', /^f:4: .*need region, size, image/],
