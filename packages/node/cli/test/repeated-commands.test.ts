@@ -30,7 +30,10 @@ const repeated: Answers = {
 
 t.test('a repeated command succeeds and says that nothing changed', async t => {
   const expectations: ReadonlyArray<readonly [words: readonly string[], out: RegExp]> = [
-    [['cron', 'add', 'nightly', '@daily', 'pages', 'fill'], /job nightly exists with these settings, at index 813/],
+    [
+      ['cron', 'add', 'nightly', '@daily', 'pages', 'fill'],
+      /job nightly already exists with these settings, at index 813/
+    ],
     [['task', 'run', 'pages', 'fill', '--id', 'T1', '--detach'], /task T1 was added before, at index 813/],
     [['task', 'cancel', 'T1'], /T1 was cancelled before/],
     [['join-request', 'approve', 'J-1'], /J-1 was approved before/],
@@ -56,7 +59,7 @@ t.test('cp replace continues to wait when an earlier one was interrupted', async
   }
   const { exit, out } = await withAgent(t, replaced, ['cp', 'replace', 'c', 'd', '--yes'])
   t.equal(exit, 0)
-  t.match(out, /nothing changed: d votes, and c does not/)
+  t.match(out, /nothing changed: d is a voter, and c is not/)
   const refused = await withAgent(t, replaced, ['cp', 'replace', 'c', 'e', '--yes'])
   t.match(refused.err, /HIVE_VOTER_NOT/)
 })

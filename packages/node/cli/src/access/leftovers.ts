@@ -105,7 +105,9 @@ export async function findLeftovers(client: Client, subject: Subject): Promise<L
     if (!(error instanceof HivemindError)) throw error
     return { leftovers: null, notes: [`cannot list what ${actor} left in use: ${error.message}`, search] }
   }
-  const heading = `${actor} left these in use. If you do not trust them, as after a leak, run these in order:`
+  const heading =
+    `${actor} left these behind, and they are still in use. If you do not trust them, as ` +
+    'after a leak, run these in order:'
   const lines = leftovers.flatMap(({ what, command }) => [`  # ${what}`, `  ${command}`])
   return { leftovers, notes: [...(lines.length === 0 ? [] : [heading]), ...lines, search] }
 }

@@ -23,7 +23,8 @@ export const permissionOption = {
   value: 'PERMISSION',
   choices: CHOICES,
   default: 'viewer',
-  about: 'viewer reads; operator also runs tasks, processes, drains and users; admin does everything.'
+  about:
+    'A viewer can read; an operator can also manage tasks, processes, drains and users; an admin can do everything.'
 } as const
 
 export const permissionIn = (text: string): (typeof CHOICES)[number] => chosen('--permission', text, CHOICES)
@@ -36,8 +37,8 @@ export const tokenPermissionOption = {
   default: 'viewer',
   defaultWith: { events: 'producer' },
   about:
-    `${permissionOption.about} deployer sees and changes only the applications of --apps. producer only appends ` +
-    'the types of --events. With --events, the default is producer.'
+    `${permissionOption.about} A deployer sees and changes only the applications in --apps. A producer only appends ` +
+    'the types in --events. With --events, the default is producer.'
 } as const
 
 /**
@@ -122,7 +123,7 @@ export const eventsOption = {
   kind: 'text',
   value: 'TYPES',
   repeats: ',',
-  about: 'Make a producer, which can only append events of these types, such as customer.signed-up.'
+  about: 'Create a producer token, which can only append events of these types, such as customer.signed-up.'
 } as const
 
 /** @returns undefined for the other permissions @throws {HivemindError} HIVE_CLI_USAGE */

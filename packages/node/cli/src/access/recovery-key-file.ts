@@ -19,7 +19,7 @@ export class RecoveryKeyFile {
 
   /** Create the file before the command changes anything. @throws {HivemindError} HIVE_CLI_USAGE */
   constructor(path: string) {
-    if (path === '-') throw usageError('--recovery-key-file needs a file', 'Without the option, the key is shown.')
+    if (path === '-') throw usageError('--recovery-key-file needs a file', 'Omit the option to print the key instead.')
     this.#path = resolve(path)
     try {
       const descriptor = openSync(this.#path, 'wx', MODE)

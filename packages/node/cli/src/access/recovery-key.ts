@@ -36,7 +36,7 @@ export function showRecoveryKey(context: Context, recoveryKey: string | null, wh
 export function saveRecoveryKey(context: Context, recoveryKey: string | null, file?: RecoveryKeyFile): string | null {
   if (file === undefined) return recoveryKey
   try {
-    if (recoveryKey === null) throw new Error('the cluster has a key already')
+    if (recoveryKey === null) throw new Error('the cluster already has a key')
     file.write(recoveryKey)
     file.announce(context)
     return null

@@ -75,7 +75,7 @@ function directoryRow(dataDir: string): CheckRow {
     'directory',
     (mode & 0o002) === 0 ? 'ok' : 'failing',
     `${dataDir}, mode ${mode.toString(8)}`,
-    `Every user can change it. Run: chmod 700 ${shellWord(dataDir)}`
+    `The directory is writable by all users. Run: chmod 700 ${shellWord(dataDir)}`
   ]
 }
 

@@ -33,7 +33,7 @@ export const restoreOptions = {
   ...addressOptions,
   paused: {
     kind: 'flag',
-    about: 'Keep all roles and scheduled jobs off until you start them. Use it while the old cluster may be running.'
+    about: 'Keep all roles and scheduled jobs off until you start them. Use this if the old cluster may be running.'
   },
   'recovery-key-file': {
     kind: 'text',

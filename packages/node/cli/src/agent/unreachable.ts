@@ -29,8 +29,8 @@ export async function explainUnreachable(error: unknown, location: AgentLocation
   if (location.context !== undefined && (isUnreachable || isSilent)) {
     const hint =
       `The agent of the context ${location.context.name} is on another machine. Check that it runs there, ` +
-      'and that its HTTPS port can be reached. If it is down, move the context (hivemind setup root@OTHER). ' +
-      'To see its known voters and other contexts: hivemind context list'
+      'and that its HTTPS port can be reached. If it is down, point the context at another node (hivemind setup ' +
+      'root@OTHER). To see its known voters and other contexts: hivemind context list'
     return new HivemindError({ ...error.details, hint }, { cause: error })
   }
   if (!isUnreachable) return error
@@ -63,6 +63,6 @@ export async function explainUnreachable(error: unknown, location: AgentLocation
     return new HivemindError({ ...error.details, message, hint: absence.hint }, { cause: error })
   }
   if (obstacle === null || pid === null) return error
-  const message = `the agent in ${dataDir} runs, pid ${pid}, and waits: ${obstacle.message}`
+  const message = `the agent in ${dataDir} is running, pid ${pid}, but is waiting: ${obstacle.message}`
   return new HivemindError({ ...obstacle, message, exit: EXIT.unreachable, retry: 'yes' }, { cause: error })
 }

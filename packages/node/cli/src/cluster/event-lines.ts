@@ -53,8 +53,8 @@ export async function appendLines(
 /** @param unsent - number of the first line that has not been appended */
 const resumeHint = (unsent: number): string =>
   unsent === 1
-    ? 'No line was appended. Correct it and send all lines again.'
-    : `The lines before line ${unsent} were appended. Correct it and continue from line ${unsent}.`
+    ? 'No line was appended. Correct the invalid line and send all lines again.'
+    : `The lines before line ${unsent} were appended. Correct the invalid line and continue from line ${unsent}.`
 
 const atLine = (error: ErrorDetails, line: number): ErrorDetails => ({
   ...error,

@@ -211,7 +211,7 @@ export function processText(style: Style, process: Process): string {
     ['node', node || '- (removed)'],
     ['created from', `role ${role}, template ${template}, instance ${instance}`],
     ...(advice === '' ? [] : [['template', advice] as const]),
-    ['desired', managed ? wanted : 'not managed: hivemind only watches it'],
+    ['desired', managed ? wanted : 'not managed: hivemind only monitors it'],
     ['state', paint(style, state.paint, state.text) + since + (process.settled ? '' : ', changing')],
     ['pid', process.pid ?? '-'],
     ...(problem === '' ? [] : [['problem', printable(problem)] as const]),

@@ -101,7 +101,7 @@ class Reader {
     if (typeof source !== 'string' || !SOURCE_NAME.pattern.test(source))
       this.#refuse(['source'], `expected ${SOURCE_NAME.expected}`)
     else if ((this.#source ?? source) !== source)
-      this.#refuse(['source'], `another file has the source ${this.#source}`)
+      this.#refuse(['source'], `another file sets the source to ${this.#source}`)
     else this.#source = source
   }
 

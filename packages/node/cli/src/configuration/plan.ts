@@ -65,7 +65,7 @@ export class Plan {
     const tried = [...this.#steps.keys()].filter(change => {
       const role = this.#roleOf(change)
       if (role === undefined || this.#isEnabled(role)) return true
-      if (this.#dependsOnPlan(change)) this.#set(change, 'unchecked', ['it is checked when its role is enabled'])
+      if (this.#dependsOnPlan(change)) this.#set(change, 'unchecked', ['it will be checked when its role is enabled'])
       else if (role === ANY_ROLE)
         return true // Its section says that nothing defines the kind.
       else if (change.wanted === undefined) return true
@@ -78,7 +78,9 @@ export class Plan {
         this.#set(change, 'planned', [`it was not checked: ${error.message}`])
       } else if (!this.#dependsOnPlan(change) || !DEPENDS_ON_ROLE.has(error.code)) return false
       else if (this.#isEnabled(this.#roleOf(change) ?? ''))
-        this.#set(change, 'unchecked', [`it is checked again when its role is changed; now: ${error.message}`])
+        this.#set(change, 'unchecked', [
+          `it will be checked again once its role is changed; current error: ${error.message}`
+        ])
       return true
     })
   }
@@ -122,7 +124,7 @@ export class Plan {
       else if (isTransient(error)) throw error
       else if (handles(change, error)) continue
       else if (error.code === 'HIVE_ROLE_ELSEWHERE' && change.wanted !== undefined)
-        this.#set(change, 'waiting', [`it waits for a node with the role ${this.#roleOf(change)}, which must check it`])
+        this.#set(change, 'waiting', [`it is waiting for a node with the role ${this.#roleOf(change)} to validate it`])
       else problems.push(remarkOn(change, error.message))
     }
     if (problems.length > 0) throw errorAbout(problems)

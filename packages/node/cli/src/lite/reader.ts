@@ -176,14 +176,14 @@ async function readSummary<Summary>(path: string, deadlineMs: number): Promise<S
   } catch {
     throw await liteError(
       'HIVE_AGENT_UNREACHABLE',
-      `the agent of this machine does not answer at ${path}`,
+      `the local agent is not responding at ${path}`,
       'It is stopped, or has no cluster yet. To find the cause: sudo hivemind doctor.'
     )
   }
   if (summary !== null) return summary
   throw await liteError(
     'HIVE_API_FORBIDDEN',
-    'this cluster does not show its state to every account (lite.access)',
+    'this cluster does not let every account read its state (lite.access)',
     'An admin can allow it: hivemind config set lite.access everyone.'
   )
 }

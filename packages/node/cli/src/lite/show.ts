@@ -105,7 +105,7 @@ function summaryText(status: LiteSummary['status'], style: Style): string {
   ].join('\n')
 }
 
-const SHUT_OUT = 'shut out, until an admin runs on a voter: hivemind join-request approve NAME'
+const SHUT_OUT = 'shut out until an admin runs this on a voter: hivemind join-request approve NAME'
 
 /** `as of 0.2 s ago`, in yellow when the data may be out of date. */
 function ageLine(meta: Meta, style: Style): string {

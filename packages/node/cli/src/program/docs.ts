@@ -72,12 +72,12 @@ const INPUT_ROWS: ReadonlyArray<readonly [string, string, string]> = [
   [
     'text in files, stdin and requests',
     'UTF-8 and UTF-16, with or without a byte order mark; any line ends',
-    'other encodings, with the position of the first byte'
+    'other encodings (the error gives the byte position)'
   ],
   [
     'JSON, or `@FILE` where a command says so',
-    'values that JSON keeps as they are',
-    'equal keys; numbers that would be written with other digits, such as `1234567890123456789`: send them as text'
+    'values that JSON represents exactly',
+    'duplicate keys; numbers that would lose precision, such as `1234567890123456789`: send them as text'
   ],
   [
     'duration',

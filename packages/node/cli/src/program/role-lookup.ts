@@ -103,8 +103,8 @@ function unknownWithoutAgent(word: string, hasVerb: boolean, { message, hint }: 
     )
   const meant = nearest(word, firstWords())
   return usageError(
-    `"${word}" may be a command of one of your roles, which only an agent knows: ${message}`,
-    meant === null ? hint : `${hint.replace(/\.$/, '')}. If you meant "${meant}", correct the word.`
+    `"${word}" may be a command of one of your roles, but the agent could not be asked: ${message}`,
+    meant === null ? hint : `${hint.replace(/\.$/, '')}. If you meant "${meant}", correct the spelling.`
   )
 }
 
@@ -143,7 +143,7 @@ function doubtAbout(
       `"${word} ${verb}" may be a command of the role ${silentRole.role}, which does not answer: ${silentRole.problem}`,
       shipped === undefined
         ? {}
-        : { hint: `For the command that hivemind ships, type: hivemind ${SHIPPED_PREFIX}${shipped.name}` }
+        : { hint: `To run the shipped command, use: hivemind ${SHIPPED_PREFIX}${shipped.name}` }
     )
   )
 }

@@ -119,7 +119,8 @@ function spacedList({ options }: AnyCommand, argv: readonly string[]): SpacedLis
         if (next.startsWith('-') || !(list.endsWith(',') || next.startsWith(','))) break
         list += next
       }
-      if (list !== first) return { cause: `the list of ${word} must have no spaces`, hint: `Write ${word} ${list}.` }
+      if (list !== first)
+        return { cause: `the list of ${word} must not contain spaces`, hint: `Write ${word} ${list}.` }
     }
   }
   return null

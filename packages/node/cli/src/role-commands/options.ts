@@ -212,7 +212,7 @@ export const amountOf = (name: string, text: string): number =>
 function numberOf(text: string, unit: Unit | undefined, name: string, warnings: Warnings): number {
   const isPlain = text.trim() !== '' && Number.isFinite(Number(text))
   if (/^\s*-?\d+\s*$/.test(text) && !Number.isSafeInteger(Number(text)))
-    throw new SyntaxError(`a smaller number: ${text} would lose its last digits`)
+    throw new SyntaxError(`a smaller number: ${text} would lose precision`)
   if (unit === undefined && !isPlain) throw new SyntaxError(`a number; found "${text}"`)
   if (unit === undefined || (isPlain && (Number(text) === 0 || name.toLowerCase().endsWith(unit.word))))
     return Number(text)

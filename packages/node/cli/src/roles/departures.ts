@@ -52,7 +52,7 @@ export const lostByRenaming = (
       .filter(([, value]) => isRow(value) && Object.hasOwn(value, from) && !Object.hasOwn(value, to))
       .map(
         ([key]) =>
-          `takes the setting ${key}.${from} of ${name} from the node; to keep it, first run: ` +
+          `detaches the setting ${key}.${from} of ${name} from the node; to keep it, first run: ` +
           shellLine(hivemind`role update ${name} --set ${key}.${to}=VALUE`)
       )
   )

@@ -49,7 +49,7 @@ export async function packTarball(tarball: string): Promise<PackedRole> {
     if (!files.some(({ path }) => ENTRIES.includes(path))) throw new Error(`it has none of ${ENTRIES.join(', ')}`)
     checkBundled(tarball, entries)
     const leftOut = new Set(all.flatMap(({ path }) => unwantedPart(path) ?? []))
-    return await pack(files, linksIn(entries), [...leftOut], 'the kind of system that built it')
+    return await pack(files, linksIn(entries), [...leftOut], 'the platform that it was built on')
   } catch (cause) {
     if (cause instanceof HivemindError) throw cause
     throw new HivemindError(

@@ -82,7 +82,8 @@ async function refuseOpenCode(path: string): Promise<void> {
   const { openPlaces } = await import('@hivemind/api/open-permissions')
   const open = openPlaces(path)
   if (open.length === 0) return
-  const found = `other accounts can change ${open.map(place => place.path).join(', ')}, and with it the code in ${path}`
+  const found =
+    `other accounts can change ${open.map(place => place.path).join(', ')}, and therefore ` + `the code in ${path}`
   const remedy = open.map(place => place.remedy).join(' && ')
   throw new HivemindError(errorOf('HIVE_CLI_OPEN_CODE', `${found}; run: ${remedy}`))
 }

@@ -49,7 +49,7 @@ export async function readTarball(path: string): Promise<readonly TarballEntry[]
   }
   const entries = [...contents.entries.values()]
   const misplaced = [...foldersIn(entries)].find(folder => contents.entries.has(folder))
-  if (misplaced !== undefined) throw new Error(`it has entries below ${misplaced}, which is not a folder`)
+  if (misplaced !== undefined) throw new Error(`it contains entries below ${misplaced}, which is not a folder`)
   const top = `${entries[0]?.path.split('/')[0]}/`
   return entries.every(({ path }) => path.startsWith(top))
     ? entries.map(entry => ({ ...entry, path: entry.path.slice(top.length) }))
@@ -84,12 +84,12 @@ class Contents {
   #reserve(bytes: number): void {
     this.#bytes += bytes
     if (this.#bytes > LIMITS.codeBytesMax) throw new Error(`it unpacks to more than ${formatSize(LIMITS.codeBytesMax)}`)
-    if (++this.#count > ENTRIES_MAX) throw new Error(`it has more than ${ENTRIES_MAX} entries`)
+    if (++this.#count > ENTRIES_MAX) throw new Error(`it contains more than ${ENTRIES_MAX} entries`)
   }
 }
 
 function checkedPath(path: string): string {
-  if (path.length > PATH_MAX) throw new Error(`it has a path of more than ${PATH_MAX} characters`)
+  if (path.length > PATH_MAX) throw new Error(`it contains a path longer than ${PATH_MAX} characters`)
   if (posix.isAbsolute(path) || path.split('/').includes('..')) throw new Error(`${path} leads out of it`)
   return posix.normalize(path)
 }
@@ -99,7 +99,7 @@ function foldersIn(entries: readonly TarballEntry[]): ReadonlySet<string> {
   const folders = new Set(['.'])
   for (const { path } of entries) {
     for (let folder = posix.dirname(path); !folders.has(folder); folder = posix.dirname(folder)) folders.add(folder)
-    if (folders.size > ENTRIES_MAX) throw new Error(`it has more than ${ENTRIES_MAX} folders`)
+    if (folders.size > ENTRIES_MAX) throw new Error(`it contains more than ${ENTRIES_MAX} folders`)
   }
   return folders
 }

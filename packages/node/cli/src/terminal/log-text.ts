@@ -27,7 +27,7 @@ export function rowText(row: LogRow, style: Style): string {
 
 /** The line for stderr when the node of a follower is cut off or behind, or is back. */
 export function contactText({ stale, ageMs, behind }: FollowStatus): string {
-  if (!stale) return '(this node has contact with a leader again)\n'
+  if (!stale) return '(this node is in contact with a leader again)\n'
   const age = formatDuration(ageMs)
   const reason =
     behind === true ? `this node is ${age} behind the leader` : `this node's last contact with a leader was ${age} ago`

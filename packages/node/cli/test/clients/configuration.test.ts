@@ -232,7 +232,7 @@ t.test('several files are parts of one source', t => {
   )
   t.match(
     reasonsOf(() => read('hivemind: 1\nsource: other')),
-    [/^g:2: .*another file has the source main/]
+    [/^g:2: .*another file sets the source to main/]
   )
   t.match(
     reasonsOf(() => read('services: {}')),

@@ -39,7 +39,7 @@ t.test('the remaining time of a token is shown', async t => {
 })
 
 t.test('a token that has expired by the local clock is marked', async t => {
-  t.match(output(Date.now() - HOUR_MS), /token tok-1, expired 1 h .*ago by the clock of this node/)
+  t.match(output(Date.now() - HOUR_MS), /token tok-1, expired 1 h .*ago according to the local clock/)
 })
 
 t.test('missing capabilities are shown, and when they become available', async t => {

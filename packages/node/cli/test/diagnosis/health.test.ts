@@ -139,13 +139,13 @@ t.test('doctor gives no advice that needs a quorum when there is none', async t 
     quorum: { voters: 4, needed: 3, reachable: 2, tolerates: 0 },
     members: members({ unreachable: 2, names: ['c', 'd'] })
   })
-  t.match(out, /See which voters this agent does not reach.*repair the network if they are up/)
+  t.match(out, /See which voters this agent cannot reach.*repair the network if they are up/)
   t.notMatch(out, /cp add|cp remove|cp replace|node remove|Add or remove/)
 })
 
 t.test('doctor does not advise to start voters that are up', async t => {
   const out = await doctorOf(t, { leader: null })
-  t.match(out, /reaches all voters, so wait a few seconds for the election/)
+  t.match(out, /can reach all voters, so wait a few seconds for the election/)
   t.notMatch(out, /Start the voters/)
 })
 
@@ -162,7 +162,7 @@ t.test('doctor asks for no approval of a node that has one', async t => {
   const quorum = { voters: 0, needed: 1, reachable: 0, tolerates: 0 }
   const out = await doctorOf(t, { phase: 'joining', leader: null, joining: { ...joining, lacks: [] }, quorum })
   t.match(out, 'This node is approved')
-  t.notMatch(out, /Approve it|reaches all voters|Add voters/)
+  t.notMatch(out, /Approve it|can reach all voters|Add voters/)
 })
 
 t.test('a lost quorum has one remedy, in the checks of doctor and in the verdict', async t => {

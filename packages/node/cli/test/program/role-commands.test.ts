@@ -231,7 +231,10 @@ t.test('a command continues at another role, on the node that the first one name
     failed.asked.some(({ params }) => params['name'] === 'placement'),
     'the second role is not asked'
   )
-  t.match(await withAgent(t, answer(stored), [...words, '--on', 'all']), { exit: 2, err: /works on one node/ })
+  t.match(await withAgent(t, answer(stored), [...words, '--on', 'all']), {
+    exit: 2,
+    err: /can only run on a single node/
+  })
 })
 
 const DELETE = {

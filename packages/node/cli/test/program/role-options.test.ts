@@ -158,5 +158,5 @@ t.test('a size is rounded up to the unit of its field with a warning, and refuse
 t.test('a flag that is on by default can be turned off, and numbers make lists and keep their digits', async t => {
   t.strictSame(read('--no-force', '--ports', '1,2', '--ports', '3'), { force: false, ports: [1, 2, 3] })
   t.strictSame(read('--ports', '[1,2]'), { ports: [1, 2] })
-  t.throws(() => read('--ports', '12345678901234567890'), { message: /would lose its last digits/ })
+  t.throws(() => read('--ports', '12345678901234567890'), { message: /would lose precision/ })
 })

@@ -68,7 +68,7 @@ t.test('keys go to the console as they are, also Ctrl-C, until Ctrl-]', async t 
   stdin.write('\u001d')
   const { code, out, err } = await exit()
   t.equal(code, 0, err)
-  t.match(err, /Connected to web on b\. Leave with Ctrl-\]\.\n.*Left web\./s)
+  t.match(err, /Connected to web on b\. Disconnect with Ctrl-\]\.\n.*Left web\./s)
   t.equal(typed.map(({ text }) => text).join(''), 'ls\r\u0003\u001b[31mgr\u00fcn')
   t.match(asked.at(-1), {
     params: { name: 'hypervisor', ask: 'console-input' },

@@ -38,7 +38,10 @@ t.test('a selector adds to the named nodes in the log, and narrows them in a req
 
 t.test('a renamed node loses a setting that has only its old name', async t => {
   const roles = [{ name: 'dns', config: { zone: 'a', listen: { a: '10.0.0.1:53', x: '10.0.0.1:53' } } }]
-  t.match(lostByRenaming(roles, 'a', 'y'), { length: 1, 0: /^takes the setting listen\.a of dns .*--set listen\.y=/ })
+  t.match(lostByRenaming(roles, 'a', 'y'), {
+    length: 1,
+    0: /^detaches the setting listen\.a of dns .*--set listen\.y=/
+  })
   t.strictSame(lostByRenaming(roles, 'a', 'x'), [])
   t.strictSame(lostByRenaming(roles, 'b', 'y'), [])
 })

@@ -121,7 +121,12 @@ const FAULTS: ReadonlyArray<readonly [string, Answers, RegExp, number]> = [
     /reconcile +running for 1 m 30 s[\s\S]*may never return/,
     1
   ],
-  ['high memory use', answers({ here: { ...HERE, rssBytes: 500_000_000 } }), /memory[\s\S]*kills it at 512 MiB/, 0],
+  [
+    'high memory use',
+    answers({ here: { ...HERE, rssBytes: 500_000_000 } }),
+    /memory[\s\S]*kills the process at 512 MiB/,
+    0
+  ],
   [
     'an old version',
     answers({}, { version: '0.9.0', fits: false }),

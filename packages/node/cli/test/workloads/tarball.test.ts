@@ -91,7 +91,7 @@ const REFUSED: ReadonlyArray<readonly [readonly Entry[], string]> = [
   [[link('x', '/index.js')], 'the link x points to a file that is not in the tarball'],
   [[link('here', '.'), link('x', 'here/..')], 'the link x points to a file that is not in the tarball'],
   [[link('x', 'x')], 'the link x points to a file that is not in the tarball'],
-  [[link('x', '..'), { path: 'x/y' }], 'it has entries below x, which is not a folder'],
+  [[link('x', '..'), { path: 'x/y' }], 'it contains entries below x, which is not a folder'],
   [[{ path: 'x', type: 'FIFO' }], 'x is neither a file, a folder nor a link to one'],
   [[{ path: 'x', type: 'SparseFile' }], 'x has the unknown type SparseFile'],
   [[{ path: 'x', size: 2 ** 30 }], 'it unpacks to more than 512.0 MiB'],

@@ -179,8 +179,8 @@ export const accessTokenRevoke = defineCommand({
   name: 'access-token revoke',
   about: 'Revoke an access token at once, or all tokens and login links of a person.',
   details:
-    'The command then lists what the token has left in use, such as releases and stored variables, with the commands ' +
-    'that remove it after a leak. It does not remove them itself.',
+    'The command then lists anything created with the token that is still in use, such as releases and stored ' +
+    'variables, with the commands to remove them after a leak. It does not remove them itself.',
   examples: ['hivemind access-token revoke ann-laptop', 'hivemind access-token revoke --person ann'],
   operands: [{ name: 'NAME', about: 'Name of the token.', optional: true }],
   options: {

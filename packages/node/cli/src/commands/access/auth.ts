@@ -112,7 +112,7 @@ export const authCan = defineCommand({
       return await client.call('access-show', { query: { route: query.route } })
     })
     const decision = (command && scopedDecision(command, reply.item)) ?? reply.item.decision
-    const { allowed, reason } = decision ?? { allowed: false, reason: 'the agent did not decide' }
+    const { allowed, reason } = decision ?? { allowed: false, reason: 'the agent returned no decision' }
     const note =
       allowed && command?.permission?.stricter !== undefined
         ? `\npermission: ${permissionText(command.permission)}`
@@ -154,8 +154,8 @@ export const authProvider = defineCommand({
   about: 'Set up single sign-on (SSO) with an OpenID Connect provider, and map its groups to permissions.',
   details:
     'Register a public client with the device authorization grant at the provider. Its tokens must have a ' +
-    'claim with the groups of the person. People then sign in with "hivemind auth login --sso", for 12 hours. ' +
-    'Running it again replaces the provider with all its groups and options.',
+    'claim that lists the groups of each user. People then sign in with "hivemind auth login --sso", for 12 hours. ' +
+    'Running the command again replaces the provider with all its groups and options.',
   examples: ['hivemind auth provider https://id.example.org --client-id hivemind --groups admins=admin,ops=operator'],
   operands: [{ name: 'ISSUER', about: 'URL of the provider.' }],
   options: {

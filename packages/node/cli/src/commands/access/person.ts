@@ -147,7 +147,7 @@ export const personLink = defineCommand({
   about: 'Create a single-use login link for a person, valid for ten minutes.',
   details:
     'The person opens it with "hivemind context add" on a machine without an agent, or with "hivemind auth ' +
-    'login" on a node, and gets an access token with the permission of the person.',
+    'login" on a node, and gets an access token with their own permission.',
   examples: ['hivemind person link ann'],
   operands: [{ name: 'NAME', about: 'Name of the person.' }],
   options: { ttl: tokenTtlOption },
@@ -200,8 +200,8 @@ export const personRemove = defineCommand({
   name: 'person remove',
   about: 'Remove a person. All access tokens of the person stop working at once.',
   details:
-    'The command then lists what the person has left in use, and the tokens created by hivemind setup, which stay ' +
-    'valid.',
+    'The command then lists anything created by the person that is still in use, and the tokens created by hivemind ' +
+    'setup, which stay valid.',
   examples: ['hivemind person remove ann'],
   operands: [{ name: 'NAME', about: 'Name of the person.' }],
   options: { reason: reasonOption },

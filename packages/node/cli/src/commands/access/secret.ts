@@ -220,7 +220,7 @@ export const secretRotate = defineCommand({
     if (isSaved) file.announce(context)
     if (recoveryKey !== own) showRecoveryKey(context, shown, 'new')
     if (unreadable.length > 0)
-      context.progress.hint(`Set these again, since their key is lost: ${unreadable.join(', ')}`)
+      context.progress.hint(`Set these secrets again, because their key is lost: ${unreadable.join(', ')}`)
     const next = own === null ? 'Run the command again' : 'The leader goes on'
     if (left.length > 0) context.progress.hint(`${next}; these still need the old key: ${left.join(', ')}`)
     if (left.length > 0) return EXIT.failure
@@ -249,7 +249,7 @@ function withKeyAdvice(error: unknown, key: string | null, { output }: Context, 
     details.changed === 'no'
       ? `${details.hint} The old recovery key is still valid.`
       : key === null
-        ? 'Run the command again: the cluster may use a key that was not shown.'
+        ? 'Run the command again: the cluster may be using a key that was not shown.'
         : `Keep the old key and ${named}. If the rotation has begun, the leader finishes it; hivemind backup verify ` +
           '--recovery-key-file shows which key a new backup needs.'
   return new HivemindError({ ...details, hint }, { cause: error })

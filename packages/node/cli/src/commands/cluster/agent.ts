@@ -87,8 +87,8 @@ export const agentStart = defineCommand({
       repeats: ',',
       about:
         'Addresses of other members, as host:port[,host:port], after a recovery or when several voters have moved or ' +
-        'were replaced. You vouch for these members: until it has caught up with a leader, this node believes what ' +
-        'they say about the cluster. This also works on a running agent. An agent that exited with HIVE_EPOCH_STALE ' +
+        'were replaced. You vouch for these members: until it has caught up with a leader, this node trusts their ' +
+        'view of the cluster. This also works on a running agent. An agent that exited with HIVE_EPOCH_STALE ' +
         'archives its log, and joins again through them.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '30s', about: 'Maximum time to wait until the agent answers.' }
@@ -342,7 +342,7 @@ export const agentHttps = defineCommand({
     'hivemind agent https on --certificate /etc/ssl/hive.pem --key /etc/ssl/hive.key',
     'hivemind agent https off'
   ],
-  operands: [{ name: 'STATE', about: 'on or off. Without it, the port is only shown.', optional: true }],
+  operands: [{ name: 'STATE', about: 'on or off. Omit it to show the current state.', optional: true }],
   options: {
     listen: {
       kind: 'text',
@@ -351,7 +351,7 @@ export const agentHttps = defineCommand({
         'Address to listen on, as host[:port]. The default is port 7443 on the address that the agent uses for other ' +
         'nodes.'
     },
-    certificate: { kind: 'text', value: 'FILE', about: 'Certificate on the node, in PEM.' },
+    certificate: { kind: 'text', value: 'FILE', about: 'Path of the PEM certificate on the node.' },
     pem: { kind: 'flag', about: 'Print the certificate, for clients such as Prometheus.' },
     key: { kind: 'text', value: 'FILE', about: 'Private key of the certificate, in PEM format.' },
     monitors: {

@@ -174,7 +174,7 @@ export const cpReplace = defineCommand({
     if (reply !== null) showWritten(context, reply, sentence)
     else {
       const item = { member: namedOf(member), by: namedOf(successor), unchanged: true }
-      const text = () => `nothing changed: ${successor.name} votes, and ${member.name} does not`
+      const text = () => `nothing changed: ${successor.name} is a voter, and ${member.name} is not`
       context.output.show({ kind: 'VoterReplaced', item, text })
     }
     adviseRotation(context, member.name)

@@ -33,7 +33,8 @@ export const joinTokenCreate = defineCommand({
     role: {
       kind: 'text',
       value: 'LABEL',
-      about: 'A label for the nodes that join with it, shown by node show. It starts no role; --tags does.'
+      about:
+        'A label for the nodes that join with it, shown by node show. It does not start a role; use --tags for that.'
     },
     uses: { kind: 'count', value: 'N', default: '1', minimum: 1, about: 'Number of nodes that can join with it.' },
     ttl: {
@@ -49,13 +50,14 @@ export const joinTokenCreate = defineCommand({
       kind: 'text',
       value: 'TAGS',
       repeats: ',',
-      about: 'Tags of the nodes that join with it, such as zone=ams,ssd. Their roles start with them.'
+      about:
+        'Tags of the nodes that join with it, such as zone=ams,ssd. Roles that select these tags start on the nodes.'
     },
     replace: {
       kind: 'text',
       value: 'NAME',
       about:
-        'Create the token for a replacement of this unreachable node. The replacement also gets the roles that ' +
+        'Create a token for replacing this unreachable node. The replacement also gets the roles that ' +
         'manage machines or users.'
     },
     reason: reasonOption

@@ -118,7 +118,7 @@ function warnOfUnverifiedPeer(context: Context, token: JoinTokenText | null, clu
       'this node joins whichever cluster answers at PEER; specify the expected cluster with --cluster ID'
     )
   if (token !== null && !isSignedToken(token.id))
-    context.progress.hint('this join token was made for release 0.1.0, so whoever answers at PEER can use it as well')
+    context.progress.hint('this join token was made for release 0.1.0, so any server at PEER could reuse it')
 }
 
 function tellOfNat({ progress }: Context, { name, observedAddress }: Status, isVoter: boolean): void {
@@ -376,7 +376,7 @@ export class JoinSteps {
 function showToken({ id, expiresAt }: JoinTokenText): string {
   const left = expiresAt - Date.now()
   const shown = formatDuration(Math.abs(left))
-  return `token ${id}, ${left > 0 ? `expires in ${shown}` : `expired ${shown} ago by the clock of this node`}`
+  return `token ${id}, ${left > 0 ? `expires in ${shown}` : `expired ${shown} ago according to the local clock`}`
 }
 
 /** A wrong clock does not prevent a join, because the leader checks the token. It does make logs misleading. */

@@ -91,7 +91,7 @@ function whyText(why: MemberWhy, style: Style): string {
     if (returned !== null) rows.push(`reachable again ${ageText(style, returned.at)} at index ${returned.index}`)
   }
   if (why.accusations.length > 0) {
-    rows.push(why.complete ? 'current reports, below the quorum:' : 'current reports of this agent:')
+    rows.push(why.complete ? 'current reports, too few for a quorum:' : 'current reports from this agent:')
     rows.push(evidenceTable(why.accusations, style))
   }
   return rows.join('\n')

@@ -121,8 +121,8 @@ export const upgradeRun = defineCommand({
       optional: true,
       many: true,
       about:
-        'How ssh reaches a node, as [user@]host[:port]. Unlisted nodes are upgraded too: they are reached the same ' +
-        'way as in hivemind setup, or else as root at their address.'
+        'The ssh address of a node, as [user@]host[:port]. Unlisted nodes are upgraded too: they are reached the ' +
+        'same way as in hivemind setup, or else as root at their address.'
     }
   ],
   options: {
@@ -132,7 +132,12 @@ export const upgradeRun = defineCommand({
       repeats: true,
       about: 'The Debian package, once for each CPU architecture. The default is a package built in this checkout.'
     },
-    wait: { kind: 'duration', value: 'TIME', default: '3m', about: 'Maximum time to wait for health after each node.' },
+    wait: {
+      kind: 'duration',
+      value: 'TIME',
+      default: '3m',
+      about: 'Maximum time to wait for a healthy cluster after each node.'
+    },
     'dry-run': checkOption,
     yes: yesOption
   },
@@ -169,7 +174,7 @@ export const upgradeRun = defineCommand({
         context.progress.hint(
           `next: replace ${leftToPools.join(', ')} with hivemind package add and hivemind pool refresh`
         )
-      if (!dryRun) context.progress.hint('when you no longer want to go back: hivemind upgrade finish')
+      if (!dryRun) context.progress.hint('when you no longer need to roll back: hivemind upgrade finish')
       return EXIT.ok
     })
   }
@@ -179,11 +184,11 @@ export const upgradeFinish = defineCommand({
   name: 'upgrade finish',
   about: 'After the last node is upgraded, let the shipped roles use the new features of the release.',
   details:
-    'The log describes each role as it was enabled, with the fields of its resources. This command updates ' +
-    'the shipped roles that have changed since, one role and one node at a time. Their settings, nodes and ' +
-    'resources stay, and nginx, sshd and guests keep running. Your own roles are not touched. Afterwards no node can ' +
-    'go back to the previous release. If an update stops, the exit code is 10: continue it with hivemind role update ' +
-    'NAME --resume, and run this command again.',
+    'The log keeps the definition that each role had when it was enabled, including its resource fields. This ' +
+    'command updates the shipped roles that have changed since, one role and one node at a time. Their settings, ' +
+    'nodes and resources stay, and nginx, sshd and guests keep running. Your own roles are not touched. Afterwards ' +
+    'no node can go back to the previous release. If an update stops, the exit code is 10: continue it with hivemind ' +
+    'role update NAME --resume, and run this command again.',
   examples: ['hivemind upgrade finish --dry-run', 'hivemind upgrade finish'],
   operands: [],
   options: { 'dry-run': checkOption, reason: reasonOption },

@@ -236,7 +236,7 @@ function memberChecks(status: Status, meta: Meta): CheckRow[] {
       'voters',
       quorum.voters % 2 === 0 && quorum.voters > 0 && !hasNoQuorum(status) ? 'warning' : 'ok',
       `${quorum.voters}`,
-      'An even number of voters tolerates no more failures than one voter less. Add or remove one.'
+      'An even number of voters does not improve fault tolerance. Add or remove one.'
     ],
     byRule(
       'unreachable',

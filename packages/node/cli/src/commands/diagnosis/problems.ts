@@ -22,16 +22,17 @@ export const problems = defineCommand({
   about: 'List the problems of the cluster, with their causes and remedies.',
   details:
     'critical: users are affected. warning: users will be affected. info: worth knowing, and the cluster is healthy. ' +
-    'A problem is listed when it has lasted ten seconds, and until it has been gone for 15. The exit code is 0 even ' +
+    'A problem is listed after ten seconds, and cleared 15 seconds after it ends. The exit code is 0 even ' +
     'if there are problems, and 7 when no voter answers, so that the list is incomplete. For monitoring, use ' +
-    'hivemind-lite health. The problem of a failing service or role quotes its error, if you may read its log.',
+    'hivemind-lite health. For a failing service or role, the error is shown if you may read its log.',
   examples: ['hivemind problems', 'hivemind problems --since 12h', 'hivemind problems -w', 'hivemind problems -o json'],
   operands: [],
   options: {
     since: {
       kind: 'text',
       value: 'TIME',
-      about: 'Also list the problems that have ended since then: an age such as 12h, or a time. They are kept 30 days.'
+      about:
+        'Also list the problems that ended after this point: an age such as 12h, or a time. They are kept for 30 days.'
     }
   },
   watches: true,
@@ -85,7 +86,7 @@ export const problems = defineCommand({
   }
 })
 
-const objectOperand = { name: 'OBJECT', about: 'What the problem is about, as hivemind problems shows it.' } as const
+const objectOperand = { name: 'OBJECT', about: 'The affected object, as shown by hivemind problems.' } as const
 const choiceOptions = {
   type: { kind: 'text', value: 'TYPE', about: 'Type of the problem, if the object has several.' },
   role: { kind: 'text', value: 'ROLE', about: 'Role that reports it, if several report that type.' }
@@ -96,8 +97,8 @@ export const problemsMute = defineCommand({
   about: 'Silence a problem temporarily, so that it sends no alert and fails no health check.',
   details:
     'The problem stays listed, as info, and so do the warnings that it causes. The mute ends when the time is up, ' +
-    'when the problem gets worse or more nodes report it, and when it returns after it has ended. Repeat the command ' +
-    'to extend the time. Problems of security and backups can only be muted by an admin; others require an operator.',
+    'when the problem gets worse or more nodes report it, or when it ends and later returns. Repeat the command ' +
+    'to extend the time. Security and backup problems can only be muted by an admin; others require an operator.',
   examples: [
     'hivemind problems mute node/d --for 7d --reason "away for repair"',
     'hivemind problems mute route/shop --type server-errors --reason "load test"'
@@ -147,7 +148,7 @@ export const problemsUnmute = defineCommand({
       throw usageError(`${object} is muted because ${muted.reason}`, 'End the drain: hivemind node drain NODE --undo.')
     if (muted?.by === 'cause')
       throw usageError(
-        `${object} is muted with its cause`,
+        `${object} is muted because its cause is muted`,
         `Unmute that: ${shellLine(hivemind`problems unmute ${causedBy?.object ?? 'OBJECT'}`)}.`
       )
     const reply = await client.call('problem-unmute', { body: { role, type, object, ...reasonOf(options.reason) } })

@@ -228,7 +228,8 @@ const SHOWN = 8
 function planText(found: NamedPlan, style: Style): string {
   const { hash, plan } = found
   const { survivor, epoch, maybeLost } = plan
-  const nextOf = (id: string): string => (id === survivor.id ? 'votes immediately' : 'votes when it has caught up')
+  const nextOf = (id: string): string =>
+    id === survivor.id ? 'votes immediately' : 'becomes a voter once it has caught up'
   return [
     fields(style, [
       ['cluster', `${plan.cluster.name} (${plan.cluster.id})`],
@@ -287,13 +288,13 @@ export function surveyLines({
   const unknown = maybeLost.possible ? unreached : []
   const more = longer.slice(SHOWN).map(({ name }) => name)
   return [
-    ...running.map(name => `RUNNING: ${name} answers, and this plan excludes it permanently. Name it as a survivor.`),
+    ...running.map(name => `RUNNING: ${name} answers, and this plan excludes it permanently. List it as a survivor.`),
     ...longer
       .slice(0, SHOWN)
       .map(
         ({ name, lastIndex }, at) =>
           `LONGER LOG: ${name} has ${formatCount(lastIndex - survivor.lastIndex)} committed entries that ${survivor.name} ` +
-          `lacks, through entry ${lastIndex}.${at === 0 ? ' Name it as a survivor to keep them.' : ''}`
+          `lacks, through entry ${lastIndex}.${at === 0 ? ' List it as a survivor to keep them.' : ''}`
       ),
     ...(more.length === 0 ? [] : [`LONGER LOG: also ${list(more)}.`]),
     ...(unknown.length === 0

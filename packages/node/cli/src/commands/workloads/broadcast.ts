@@ -28,7 +28,7 @@ export const broadcast = defineCommand({
     context.output.show(
       resultOf(reply, () =>
         reply.item.peers === 0
-          ? 'sent on this node only: no connected node takes part'
+          ? 'sent on this node only: no connected node takes part in broadcasts'
           : `sent through ${reply.item.peers} connected nodes`
       )
     )

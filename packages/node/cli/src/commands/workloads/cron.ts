@@ -106,7 +106,7 @@ export const cronAdd = defineCommand({
       context,
       reply,
       `added job ${name}${nextAt === undefined ? '' : `, next run ${localTime(nextAt, zone)}`}`,
-      `job ${name} exists with these settings`
+      `job ${name} already exists with these settings`
     )
     return EXIT.ok
   }

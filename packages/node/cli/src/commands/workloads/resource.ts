@@ -79,7 +79,7 @@ export const resourceList = defineCommand({
 
 export const resourceShow = defineCommand({
   name: 'resource show',
-  about: 'Show a resource, with its definition and what roles observe.',
+  about: 'Show a resource, with its definition and its observed state.',
   details:
     'The definition is the desired state, versioned in the log. Observations are the actual state as reported ' +
     'by roles, with or without a quorum.',

@@ -114,7 +114,7 @@ async function check(change: Change, session: Session): Promise<Outcome> {
   if (wanted === undefined) return {}
   requireNodes(wanted.spec, session.cluster)
   await add(present === undefined ? key : DRY_RUN_NAME, wanted.spec, session)
-  return { notes: present !== undefined && isReplaced(change) ? ['it is recreated, and loses its history'] : [] }
+  return { notes: present !== undefined && isReplaced(change) ? ['the job is recreated, and loses its history'] : [] }
 }
 
 async function write(change: Change, session: Session): Promise<Outcome> {
@@ -124,7 +124,7 @@ async function write(change: Change, session: Session): Promise<Outcome> {
   if (present !== undefined) {
     const { item } = await client.call('cron-show', { params: { name } })
     if (item.addedIndex !== present.version)
-      throw new HivemindError(errorOf('HIVE_CLI_OUTDATED', 'somebody has replaced it since the plan'))
+      throw new HivemindError(errorOf('HIVE_CLI_OUTDATED', 'it was replaced after the plan was made'))
     if (isNew) await client.call('cron-remove', { params: { name }, query: { reason } })
   }
   if (wanted === undefined) {
@@ -147,7 +147,9 @@ async function write(change: Change, session: Session): Promise<Outcome> {
 const afterRemoval = (error: unknown, { present }: Change): unknown =>
   present === undefined || !(error instanceof HivemindError)
     ? error
-    : new HivemindError(errorOf('HIVE_CLI_PARTLY_APPLIED', `it was removed, and not added again: ${error.message}`))
+    : new HivemindError(
+        errorOf('HIVE_CLI_PARTLY_APPLIED', `the job was removed, but could not be added again: ${error.message}`)
+      )
 
 async function record(job: string, addedIndex: number, session: Session): Promise<void> {
   const { client, cluster, reason } = session

@@ -158,7 +158,7 @@ async function send(change: Change, session: Session): Promise<Outcome> {
   }
   const now = (await client.call('role-list', {})).items.find(one => one.name === name)
   if (now?.revision !== present?.version)
-    throw new HivemindError(errorOf('HIVE_CLI_OUTDATED', 'somebody has changed it since the plan'))
+    throw new HivemindError(errorOf('HIVE_CLI_OUTDATED', 'it was changed after the plan was made'))
   if (differsIn(PLACEMENT_FIELDS, change)) await client.call('role-enable', { body })
   else await client.call('role-update', { params: { name }, body: { source, config: body.config, reason } })
   return {}

@@ -164,7 +164,8 @@ export const nodeRename = defineCommand({
 export const nodeTag = defineCommand({
   name: 'node tag',
   about: 'Add or remove tags (labels) of a node.',
-  details: 'KEY=VALUE or KEY adds a tag, KEY- removes it. Other tags stay. Many commands select nodes by tag with -l.',
+  details:
+    'KEY=VALUE or KEY adds a tag, KEY- removes it. Other tags are kept. Many commands select nodes by tag with -l.',
   examples: ['hivemind node tag b zone=ams ssd', 'hivemind node tag b ssd-'],
   operands: [
     { name: 'NAME', about: 'Name or ID of a node.' },
@@ -383,7 +384,7 @@ export const nodeRemove = defineCommand({
   options: {
     force: {
       kind: 'flag',
-      about: 'Remove it even if it has guests, or unmanaged processes may run. Requires --reason.'
+      about: 'Remove it even if it has guests, or unmanaged processes may be running. Requires --reason.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '60s', about: 'Maximum time to wait for each process to stop.' },
     'dry-run': dryRunOption,

@@ -144,8 +144,8 @@ export async function waitForStarts(context: Context, id: string, awaited: Drain
     const late = (await forecast(context, id, awaited))?.starting ?? []
     if (late.length === 0) return
     const names = printable(listNames(late))
-    if (performance.now() >= end) return progress.hint(`note: these have moved, but do not work yet: ${names}`)
-    if (names !== shown) progress.step(`waiting for the start of ${names}`)
+    if (performance.now() >= end) return progress.hint(`note: moved, but not working yet: ${names}`)
+    if (names !== shown) progress.step(`waiting for ${names} to start`)
     shown = names
   }
 }

@@ -153,8 +153,8 @@ function textOf(path: string, value: unknown): string {
   return `${JSON.stringify(value, null, 2)}\n`
 }
 
-const LOG_ABOUT = "The end of the agent's log, limited to known messages and fields."
-const NO_LOG = 'there is no agent.log to read, and no journal of the service'
+const LOG_ABOUT = "The last lines of the agent's log, limited to known messages and fields."
+const NO_LOG = 'there is no agent.log to read, and no journal for the service'
 
 const PROCESS_FIELDS = /^(State|Threads|VmRSS|VmHWM|VmSwap|FDSize):\s+(.*)$/gm
 
@@ -294,7 +294,7 @@ async function collectNodes(bundle: BundleContents, call: Call, self: string, na
 
 async function collectHost(bundle: BundleContents, call: Call, name: string, path: string): Promise<void> {
   const shown = await bundle.attempt(path, async () => (await call('member-show', { params: { name } })).item)
-  if (shown?.facts === null) bundle.lack(path, 'the facts of its host are unknown')
+  if (shown?.facts === null) bundle.lack(path, 'no host facts are available')
   else if (shown !== null) bundle.add(path, 'Its system and hardware.', pickFields(shown.facts, FIELDS.host))
 }
 
@@ -306,7 +306,7 @@ async function collectReport(bundle: BundleContents, call: Call, node: string, f
     })
     if (reply === undefined) return
     const { status, state, peers, metrics, log } = reply.item
-    bundle.add(`${folder}status.json`, 'The status, as its agent sees it.', pickFields(status, FIELDS.status))
+    bundle.add(`${folder}status.json`, 'The status as seen by this node.', pickFields(status, FIELDS.status))
     bundle.add(`${folder}state.json`, 'Indexes, hashes and leaders by term.', pickFields(state, FIELDS.state))
     bundle.add(`${folder}peers.json`, 'Its connections.', pickFields(peers, FIELDS.peers))
     bundle.add(`${folder}metrics.txt`, 'The metrics of its agent.', metrics)

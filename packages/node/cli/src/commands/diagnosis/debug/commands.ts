@@ -73,7 +73,9 @@ export const debugLogLevel = defineCommand({
     'hivemind debug log-level reset --on b',
     'hivemind debug log-level'
   ],
-  operands: [{ name: 'LEVEL', optional: true, about: `One of ${LEVELS.join(', ')}. Without it, show the level.` }],
+  operands: [
+    { name: 'LEVEL', optional: true, about: `One of ${LEVELS.join(', ')}. Omit it to show the current level.` }
+  ],
   options: switchOptions,
   async run({ operands: [word], options }, context) {
     const logLevel = wordOf(word, LEVELS)
@@ -83,13 +85,13 @@ export const debugLogLevel = defineCommand({
 
 export const debugTrace = defineCommand({
   name: 'debug trace',
-  about: 'Show or switch the Raft trace of a running agent.',
+  about: 'Show, enable or disable Raft tracing on a running agent.',
   details:
     'The agent writes each Raft state transition to trace.ndjson in its data directory, or to the file of ' +
     'agent run --trace, beginning with the present state (docs/internals/checking.md). It keeps two files of 64 MiB, and ends ' +
     `the trace when the disk has less than 256 MiB free. Only voters and learners have anything to trace. ${RIGHTS}`,
   examples: ['hivemind debug trace on --for 10m', 'hivemind debug trace off --on b', 'hivemind debug trace'],
-  operands: [{ name: 'STATE', optional: true, about: 'on or off. Without it, show the state.' }],
+  operands: [{ name: 'STATE', optional: true, about: 'on or off. Omit it to show the current state.' }],
   options: switchOptions,
   async run({ operands: [word], options }, context) {
     const state = wordOf(word, ['on', 'off'])

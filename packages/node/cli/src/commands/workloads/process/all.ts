@@ -136,7 +136,11 @@ async function remove(client: Client, process: Process, force: boolean, reason: 
     const {
       item: { process: removed }
     } = await client.call('process-remove', { params: { name: process.id }, query })
-    return outcome(removed, 'done', removed.state === 'OFFLINE' ? releaseNote(removed) : 'removed; it may still run')
+    return outcome(
+      removed,
+      'done',
+      removed.state === 'OFFLINE' ? releaseNote(removed) : 'removed; it may still be running'
+    )
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
     return outcome(process, 'blocked', `${error.code}: ${error.message}`)

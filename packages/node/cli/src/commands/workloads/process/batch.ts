@@ -148,7 +148,7 @@ function updatedOutcome(
   if (process === undefined) return outcome(before.process, 'blocked', 'it was removed meanwhile')
   const isCurrent = process.version >= before.process.version
   if (process.version > before.process.version && process.wanted !== wanted)
-    return outcome(process, 'blocked', `somebody else set it ${process.wanted} in the meantime`)
+    return outcome(process, 'blocked', `somebody else set it to ${process.wanted} in the meantime`)
   if (process.wanted === wanted && isCurrent && hasSettled(process)) return settledOutcome(process, 'done')
   const verb = wanted === 'online' ? 'starts' : 'stops'
   if (away.has(process.nodeId))

@@ -175,7 +175,7 @@ export const processStart = defineCommand({
     'If the node of the process is unreachable, its agent starts the process when it is back. Exit code 1 ' +
     'means that the process failed. --all starts what process stop --all has stopped and retries what has failed, ' +
     'each role after those that it requires; exit code 10 means that not all of them are ONLINE. ' +
-    'A process that is not done is pending (its node has not acted yet), failed or blocked (the request could not be ' +
+    'An unfinished process is pending (its node has not acted yet), failed or blocked (the request could not be ' +
     'made). With -o json, items lists the result for each process, and complete shows whether all are done. The same ' +
     'goes for process stop --all.',
   examples: [
@@ -243,10 +243,10 @@ export const processUpdate = defineCommand({
   details:
     'A process keeps its name, its ports, its files and the values of the settings that the template exposes. A ' +
     'running process is restarted, and must stay ONLINE for --steady before the next one follows. Unless --steady is ' +
-    '0, the services on its ports must also not fail their checks. A stopped process stays stopped. The update stops ' +
-    'at the first process that fails, and skips unreachable nodes. Exit code 10 means that some processes are left. ' +
-    'Run the command again to continue, also after Ctrl-C. To go back, run hivemind role update ROLE --rollback, and ' +
-    'then this command again.',
+    '0, the services on its ports must also not fail their health checks. A stopped process stays stopped. The ' +
+    'update stops at the first process that fails, and skips unreachable nodes. Exit code 10 means that some ' +
+    'processes are left. Run the command again to continue, also after Ctrl-C. To go back, run hivemind role update ' +
+    'ROLE --rollback, and then this command again.',
   examples: [
     'hivemind process update --all --role pages',
     'hivemind process update b.web-1',

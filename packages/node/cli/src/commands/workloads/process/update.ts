@@ -207,7 +207,9 @@ async function serviceFailure(client: Client, { node, endpoints }: Process): Pro
   const failing = items.find(
     one => one.node === node && one.health === 'failing' && endpoints.some(({ port }) => port === one.port)
   )
-  return failing === undefined ? null : `service ${failing.service} fails its check there: ${failing.reason}`
+  return failing === undefined
+    ? null
+    : `service ${failing.service} is failing its health check there: ${failing.reason}`
 }
 
 const stateText = ({ state, problem }: Process): string => (problem === '' ? state : `${state} (${problem})`)

@@ -103,7 +103,7 @@ function holderChecks({ name, holders, holdingCount, holding, requires, unmet, u
       holdingCount === 0 ? 'failing' : away.length > 0 || holdingCount < holders ? 'warning' : 'ok',
       `${holdingCount}${holders === 0 ? '' : ` of ${holders}`} reachable` +
         (away.length === 0 ? '' : `; unreachable: ${away.join(', ')}`),
-      `Start the unreachable nodes, or allow others to run it: hivemind role update ${name} --on NAMES.`
+      `Start the unreachable nodes, or allow other nodes to run it: hivemind role update ${name} --on NAMES.`
     ]
   ]
   if (update === null) return rows
@@ -125,7 +125,7 @@ function degradedCheck({ name, degraded, here }: Role, status: Status): CheckRow
   if (!status.degraded || here === null) return ['degraded', 'ok', declared]
   const works = here.state === 'ready' || here.state === 'working'
   const kept = degraded === 'stop' ? !works : here.state !== 'suspended'
-  const remedy = `The agent kills it if it does not react. Check its process with: hivemind role show ${name}`
+  const remedy = `The agent kills the process if it does not respond. Check it with: hivemind role show ${name}`
   return ['degraded', kept ? 'ok' : 'failing', `${declared}; there is no quorum, and it is ${here.state}`, remedy]
 }
 
@@ -167,8 +167,7 @@ function processChecks({ name, here }: Pick<Role, 'name' | 'here'>): CheckRow[] 
       'reconcile',
       stalled ? 'failing' : 'ok',
       reconcilingMs === 0 ? 'finished' : `running for ${formatDuration(reconcilingMs)}`,
-      'The call may never return, and the role sees no changes until it does. Give each call in reconcile a time ' +
-        'limit.'
+      'The call may never return, and the role sees no changes until it does. Set a timeout on each call in reconcile.'
     ],
     [
       'crashes',
@@ -182,7 +181,7 @@ function processChecks({ name, here }: Pick<Role, 'name' | 'here'>): CheckRow[] 
       'memory',
       rssBytes > RSS_WARNING_BYTES ? 'warning' : 'ok',
       formatSize(rssBytes),
-      'The agent kills it at 512 MiB. Look for a memory leak.'
+      'The agent kills the process at 512 MiB. Look for a memory leak.'
     ]
   ]
 }

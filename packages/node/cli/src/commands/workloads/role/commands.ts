@@ -70,7 +70,7 @@ export const roleShow = defineCommand({
     'that node.',
   examples: ['hivemind role show pages', 'hivemind role show pages --on b', 'hivemind role show pages -w'],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
-  options: { on: { kind: 'text', value: 'NODE', about: 'Show the process on this node.' } },
+  options: { on: { kind: 'text', value: 'NODE', about: 'Node on which to show the role process.' } },
   watches: true,
   async run({ operands: [name = ''], options: { on } }, context) {
     const client = await context.client()
@@ -152,7 +152,7 @@ export const roleEnable = defineCommand({
     'hivemind role enable dns --on d,e --set zone=hive.internal'
   ],
   operands: [{ name: 'SOURCE', about: `A shipped role (${SHIPPED}), a path, a tarball, or the name of a package.` }],
-  excess: 'it enables only one role; separate the nodes of --on with commas',
+  excess: 'only one role can be enabled at a time; separate the nodes of --on with commas',
   options: {
     on: {
       kind: 'text',
@@ -164,7 +164,7 @@ export const roleEnable = defineCommand({
       ...selectorOption,
       about:
         'Run it on nodes with these tags, including nodes that join or are tagged later. With --on, only on the ' +
-        'listed nodes that have the tags now.'
+        'listed nodes that currently have the tags.'
     },
     user: {
       kind: 'text',
@@ -313,9 +313,12 @@ export const roleUpdate = defineCommand({
       about: 'Replace the list of nodes that may run it, separated by commas.'
     },
     selector: { ...selectorOption, about: 'Run it on nodes with these tags from now on; "" for all nodes.' },
-    resume: { kind: 'flag', about: 'Try the same version and settings again where the update stopped.' },
+    resume: { kind: 'flag', about: 'Resume a stopped update with the same version and settings.' },
     abort: { kind: 'flag', about: 'Cancel the running update: return to the previous version everywhere.' },
-    rollback: { kind: 'flag', about: 'Roll out the version and settings from before an update or a reset.' },
+    rollback: {
+      kind: 'flag',
+      about: 'Roll out the version and settings that were in use before an update or a reset.'
+    },
     'in-place': inPlaceOption,
     'ignore-permissions': ignorePermissionsOption,
     wait: {

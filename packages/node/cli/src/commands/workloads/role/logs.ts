@@ -23,8 +23,12 @@ export const roleLogs = defineCommand({
   ],
   operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
   options: {
-    on: { kind: 'text', value: 'NODE', about: 'Show it on this node only.' },
-    since: { kind: 'text', value: 'TIME', about: 'Only messages from this time on, such as 2h or 2026-12-24T08:00Z.' },
+    on: { kind: 'text', value: 'NODE', about: 'Show only the logs of this node.' },
+    since: {
+      kind: 'text',
+      value: 'TIME',
+      about: 'Show only messages since this time, such as 2h or 2026-12-24T08:00Z.'
+    },
     timestamps: { kind: 'flag', short: 't', about: 'Show the time of each message, in UTC.' }
   },
   watches: true,

@@ -103,7 +103,7 @@ export const roleSeek = defineCommand({
     for (const { node: holder, followedUpThrough: through } of nodes) {
       if (through === undefined) continue
       context.progress.print(
-        `warning: on ${holder}, events up to entry ${through} get no follow-ups, not even those that were skipped before`
+        `warning: on ${holder}, events up to entry ${through} get no follow-up events, even if they were skipped before`
       )
     }
     if (ahead.length === 0 && nodes.every(({ from }) => from !== null)) {

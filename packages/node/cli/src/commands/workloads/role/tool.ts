@@ -35,7 +35,7 @@ export async function roleTool<Result>(words: readonly string[], variables: Node
   child.stdout.destroy()
   const last = text.trimEnd().split('\n').at(-1) ?? ''
   const result = parsed(last) as Result | ErrorDetails | null
-  if (result === null) throw new Error(`the role exited with code ${code} and without a result`)
+  if (result === null) throw new Error(`the role exited with code ${code} and returned no result`)
   if (isError(result)) throw new HivemindError(result)
   return result
 }
