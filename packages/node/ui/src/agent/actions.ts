@@ -107,7 +107,8 @@ const setDraining = (name: string, draining: boolean): Request => ({
 export const drain = (name: string): Action => ({
   label: 'Drain',
   question: `Drain ${name}?`,
-  consequence: 'It gets no new work. Its guests move to other nodes, and so do roles with a limited number of holders.',
+  consequence:
+    'The node gets no new work. Its guests move to other nodes, and so do roles with a limited number of holders.',
   command: ['node', 'drain', name],
   reason: 'optional',
   isDisruptive: true,
@@ -124,7 +125,7 @@ export const drain = (name: string): Action => ({
 export const endDrain = (name: string): Action => ({
   label: 'End drain',
   question: `End the drain of ${name}?`,
-  consequence: 'It gets new work again. What has moved away does not return.',
+  consequence: 'The node accepts new work again. Anything that has moved does not move back.',
   command: ['node', 'drain', name, '--undo'],
   done: `${name} gets work again.`,
   ...setDraining(name, false)
@@ -189,7 +190,9 @@ const VARIABLE_CHANGE =
 
 function variableOutcome(reply: unknown): string {
   const { changed, release, notes, warnings = [] } = planIn(reply)
-  const outcome = changed ? [`release ${release} is being rolled out`] : ['saved, and no service is replaced', ...notes]
+  const outcome = changed
+    ? [`release ${release} is being rolled out`]
+    : ['saved; no service needs to be replaced', ...notes]
   return [...outcome, ...warnings].map(text => `${capitalised(text)}.`).join(' ')
 }
 
@@ -239,7 +242,7 @@ export const cancelRun = (name: string, service: string, run: number): Action =>
   label: 'Cancel run',
   question: `Cancel run ${run} of ${service}?`,
   isDisruptive: true,
-  consequence: 'Its program is stopped. What it has done so far is not undone.',
+  consequence: 'Its program is stopped. Completed work is not undone.',
   command: ['app', 'cancel', name, service, String(run)],
   done: `Run ${run} is cancelled.`,
   ...orderApp('app-cancel', name, { service, run })

@@ -43,7 +43,7 @@ export async function ask<Value>(role: string, name: string, input: object = {},
   const { answer, fromLog } = await look(role, name, input, on)
   return {
     value: answer as Value,
-    ...(fromLog && { caveat: `No node answers for ${role}. This data comes from the log.` })
+    ...(fromLog && { caveat: `No node is responding for ${role}. This data comes from the log.` })
   }
 }
 

@@ -99,7 +99,10 @@ export const roles = ofAgent('role-list', {}, ['roles'], ({ items }) => items)
 export const caller = ofAgent('access-show', {}, [], ({ item }) => item)
 export const problems = query(['problems'], ['problems'], SETTLED_MS, async () => {
   const { items, complete } = await call('problem-list', {})
-  return { value: items, ...(!complete && { caveat: 'No voter answers, so the problems of other nodes are missing.' }) }
+  return {
+    value: items,
+    ...(!complete && { caveat: 'No voter is responding, so problems on other nodes are not shown.' })
+  }
 })
 export const endedProblems = (hours: number) =>
   query(['ended', hours], ['problems'], SETTLED_MS, async () => {
@@ -107,13 +110,13 @@ export const endedProblems = (hours: number) =>
     const { items, complete } = await call('problem-history', { query: { since } })
     return {
       value: items,
-      ...(!complete && { caveat: 'No voter answers, so the problems of other nodes are missing.' })
+      ...(!complete && { caveat: 'No voter is responding, so problems on other nodes are not shown.' })
     }
   })
 export const kinds = ofAgent('kind-list', {}, ['roles'], ({ items }) => items)
 export const services = query(['services'], ['members', 'facts/services'], SETTLED_MS, async () => {
   const { items, complete } = await call('service-list', {})
-  return { value: items, ...(!complete && { caveat: 'Instances may be missing: only a voter knows them all.' }) }
+  return { value: items, ...(!complete && { caveat: 'Instances may be missing: only voters have the full list.' }) }
 })
 export const nodeUsages = ofAgent('usage-list', {}, [], ({ items }) => items, MEASURED_MS)
 export const nodeUsage = (node: string) =>

@@ -27,9 +27,9 @@ export function noticeOf(
   }
   const { degraded, stale, ageMs, behind } = connection.meta
   const { voters = 0, needed = 0, reachable = 0 } = status?.quorum ?? {}
-  const effect = 'Nothing can be changed, and what you see may be old.'
+  const effect = 'Nothing can be changed, and this page may be out of date.'
   if (reachable < needed) {
-    const count = `This node reaches ${reachable} of ${voters} voters, and ${needed} are needed.`
+    const count = `This node can reach ${reachable} of ${voters} voters, and ${needed} are needed.`
     return { tone: 'bad', title: 'The cluster has no quorum.', text: `${count} ${effect}` }
   }
   if (degraded) {
@@ -40,5 +40,5 @@ export function noticeOf(
   const age = durationText(ageMs)
   const text =
     behind === true ? `This node is ${age} behind the leader.` : `This node has not heard from a leader for ${age}.`
-  return { tone: 'warning', title: 'What you see may be old.', text }
+  return { tone: 'warning', title: 'This page may be out of date.', text }
 }

@@ -30,7 +30,7 @@ export function rolloutText(app: Progress, isFailing = false): string {
   if (state === 'shadow')
     return `${now} Release ${wanted} is tried as a shadow${shadow?.note ? `: ${shadow.note}` : ''}.`
   if (releases[0]?.state === 'shadowed') return `${now} Release ${wanted} was only tried as a shadow.`
-  if (state === 'canary') return `${now} Release ${wanted} gets a share of the requests, and waits to be promoted.`
+  if (state === 'canary') return `${now} Release ${wanted} gets a share of the requests, and is waiting to be promoted.`
   if (state === 'rolling')
     return `Release ${wanted} is being rolled out${serving ? ` to replace release ${serving}` : ''}.`
   return `${now} Release ${wanted} ${state === 'rolling-back' ? 'is being rolled back' : 'was given up'}.`

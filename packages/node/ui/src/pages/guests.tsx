@@ -28,7 +28,7 @@ export const GUEST_COLUMNS: ReadonlyArray<Column<GuestRow>> = [
 ]
 
 export const GuestsPage = (): JSX.Element => (
-  <Page title='Guests' about='Containers and virtual machines, with the replicas of applications.'>
+  <Page title='Guests' about='Containers and virtual machines, including application replicas.'>
     <WithRole
       name='placement'
       otherwise={

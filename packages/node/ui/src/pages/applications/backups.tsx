@@ -26,7 +26,11 @@ const columnsOf = (app: string): ReadonlyArray<Column<BackupEntry>> => [
   { title: 'Action', value: () => '', cell: row => <ActionButton action={restoreData(app, row)} />, weight: 3 }
 ]
 
-const PHASES = { filling: 'Its data is being fetched', switching: 'Services are switching to its data', done: 'Done' }
+const PHASES = {
+  filling: 'Fetching the backup data',
+  switching: 'Switching services to the restored data',
+  done: 'Done'
+}
 
 const NotEnabled = (): JSX.Element => (
   <Card title='Backups'>

@@ -87,7 +87,7 @@ export function TrafficPage(): JSX.Element {
       <WithRole
         name='nginx'
         otherwise={
-          <Empty title='No node balances requests yet' command={['role', 'enable', 'nginx']}>
+          <Empty title='No node runs a load balancer yet' command={['role', 'enable', 'nginx']}>
             The role nginx sends requests to your services, and measures their rate, errors and times.
           </Empty>
         }
