@@ -46,8 +46,8 @@ export const errors = defineErrors({
   HIVE_LOG_HISTORY_LOST: {
     about: 'The position is not in the log of this cluster, usually because a restore or a recovery has dropped it.',
     hint:
-      'The reader has seen entries that no longer exist. Correct what it has stored, and choose a new starting ' +
-      'position.',
+      'The reader has seen entries that no longer exist. Correct the data that it has stored, and choose a new ' +
+      'starting position.',
     exit: EXIT.conflict,
     status: 410,
     changed: 'no',

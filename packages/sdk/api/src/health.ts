@@ -120,7 +120,8 @@ export const staleText = ({ behind }: Pick<Meta, 'behind'>, age: string): string
     ? `this node is behind the leader, and was last up to date ${age} ago`
     : `last contact with a leader ${age} ago`
 
-export const INCOMPLETE = 'no voter reports the problems of other nodes; the voter may be down, or run an older release'
+export const INCOMPLETE =
+  'no voter has reported the problems of other nodes; the voter may be down, or run an older release'
 const JOIN_AGAIN = step('Run ', hivemind`agent reset`, ', and join again.')
 
 const when = (isSo: boolean, fault: Fault): readonly Fault[] => (isSo ? [fault] : [])
@@ -171,7 +172,7 @@ const RULES = {
     find: ({ phase, health, joining }) =>
       when(
         (phase === 'joining' || health === 'joining') && joining?.step !== 'refused',
-        warning('this agent is still joining', step('See what it waits for: ', hivemind`status`))
+        warning('this agent is still joining', step('See what it is waiting for: ', hivemind`status`))
       )
   },
   repairing: {

@@ -10,7 +10,7 @@ export async function* readLines(stream: AsyncIterable<Buffer>): AsyncGenerator<
     const parts = (rest + decoder.decode(chunk, { stream: true })).split('\n')
     rest = parts.pop() ?? ''
     if (rest.length > API_LIMITS.rowBytesMax) {
-      throw malformed(`a line has more than ${API_LIMITS.rowBytesMax} characters`)
+      throw malformed(`a line is longer than ${API_LIMITS.rowBytesMax} characters`)
     }
     for (const part of parts) yield part.endsWith('\r') ? part.slice(0, -1) : part
   }

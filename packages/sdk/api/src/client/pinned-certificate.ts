@@ -23,7 +23,7 @@ export async function pinnedCertificate(host: string, port: number, pin: string,
   const found = certificate === undefined ? '' : pinFor(certificate)
   socket.destroy()
   if (certificate !== undefined && found === pin) return certificate.toString()
-  const message = `the certificate of ${host}:${port} has the SHA-256 ${found}, and the link expects ${pin}`
+  const message = `the certificate of ${host}:${port} has the SHA-256 fingerprint ${found}, but the link expects ${pin}`
   throw new HivemindError(errorOf('HIVE_API_UNTRUSTED', message))
 }
 

@@ -30,7 +30,7 @@ export function errorIn(problem: unknown): ErrorDetails {
   const { code, detail, hint, exit, status, changed, retry, issue } = (problem ?? {}) as Record<string, unknown>
   const { field, text } = (issue ?? {}) as Record<string, unknown>
   if (typeof code !== 'string' || !code.startsWith('HIVE_') || typeof detail !== 'string' || typeof exit !== 'number') {
-    throw malformed('the problem has no code, detail or exit')
+    throw malformed('the error response lacks code, detail or exit')
   }
   return {
     code: code as ErrorDetails['code'],

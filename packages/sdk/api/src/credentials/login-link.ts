@@ -27,7 +27,7 @@ export const loginLink = (url: string, login: string, pin: string): string =>
 export function parseLoginLink(text: string): LoginLink {
   const [, address = '', login = '', pin = ''] = LINK.exec(text.trim()) ?? []
   try {
-    if (address === '') throw new SyntaxError('https://HOST:PORT/#..., whole and without a line break')
+    if (address === '') throw new SyntaxError('https://HOST:PORT/#..., complete and on one line')
     return { ...parseHostPort(address, 443), login, pin }
   } catch (cause) {
     const hint = 'Copy the whole link, in quotes. To create a new link: hivemind person link NAME.'

@@ -11,7 +11,7 @@ export const SPACE_MIN_BYTES = 256 * 1024
 const SUPPLIES = {
   space: { share: 0.05, enough: 2_048 * MIB, advice: 'free some space' },
   inodes: { share: 0.05, enough: 50_000, advice: 'delete small files (du --inodes finds them)' },
-  memory: { share: 0.05, enough: 256 * MIB, advice: 'stop or move what uses the memory' },
+  memory: { share: 0.05, enough: 256 * MIB, advice: 'stop or move whatever is using the memory' },
   tasks: { share: 0.1, enough: 2_000, advice: 'stop whatever starts so many threads, or raise that limit' },
   files: { share: 0.1, enough: 10_000, advice: 'stop whatever keeps so many files open, or raise that limit' },
   connections: { share: 0.1, enough: Infinity, advice: 'raise net.netfilter.nf_conntrack_max' }
@@ -65,7 +65,7 @@ function absenceSteps({ node, isVoter, hasData, wasStopped, shutOutEpoch }: Abse
     ? [step('Start its agent, or see which nodes cannot reach it (', evidence, ').')]
     : [
         step(`On ${node}, find out what keeps its agent from running: `, hivemind`doctor`, '.'),
-        step('If it runs, see which nodes cannot reach it (', evidence, ').')
+        step('If it is running, see which nodes cannot reach it (', evidence, ').')
       ]
   return [...first, step('If it is lost for good: ', forGood)]
 }
@@ -94,9 +94,9 @@ export const SHARED_TYPES = {
     cause: ({ reason }: LostQuorum) => reason,
     remedy: ({ node, isShutOut, isElection, reachesNoVoter }) => {
       if (isShutOut) return [step('If this node may return, run on a voter: ', hivemind`join-request approve ${node}`)]
-      if (isElection) return [step('This agent reaches all voters, so wait a few seconds for the election.')]
+      if (isElection) return [step('This agent can reach all voters, so wait a few seconds for the election.')]
       return [
-        step('See which voters this agent does not reach: ', hivemind`cp peers`, '.'),
+        step('See which voters this agent cannot reach: ', hivemind`cp peers`, '.'),
         step('Start them, or repair the network if they are up.'),
         ...(reachesNoVoter
           ? [
@@ -118,10 +118,10 @@ export const SHARED_TYPES = {
     reporter: 'voter',
     severity: 'critical',
     afterMs: 0,
-    meaning: 'The cluster has a leader, but too few voters store its entries, so nothing can be changed.',
-    advice: 'Repair the disks of the named voters.',
+    meaning: 'The cluster has a leader, but too few voters can write to the log, so nothing can be changed.',
+    advice: 'Repair the disks of the listed voters.',
     cause: ({ voters }: { voters: readonly string[] }) =>
-      `no majority of the voters works, so nothing can be changed: ${stalledText(voters)}`,
+      `too few voters are working to form a majority, so nothing can be changed: ${stalledText(voters)}`,
     remedy: ({ voters }) => [
       step(`On ${voters.toSorted().join(', ')}, check whether the disk hangs or is full: `, hivemind`doctor`, '.'),
       step('Start the voters that are down: ', hivemind`cp peers`)
@@ -139,8 +139,8 @@ export const SHARED_TYPES = {
     meaning: 'The node was stopped, does not answer, or is [shut out](../how-to/nodes.md#keep-absent-nodes-out).',
     advice:
       'Run `doctor` on it, which says why its agent is down, or approve it. ' +
-      '[Replace](../how-to/nodes.md#replace-a-dead-node) a lost voter, and ' +
-      '[remove](../how-to/nodes.md#remove-a-node) another lost node.',
+      '[Replace](../how-to/nodes.md#replace-a-dead-node) a lost voter, or ' +
+      '[remove](../how-to/nodes.md#remove-a-node) any other lost node.',
     cause: (absent: AbsentNode | AbsentNodes) =>
       'node' in absent ? absenceText(absent) : `${absent.count} unreachable: ${absent.names.join(', ')}`,
     remedy: absent =>
@@ -158,7 +158,7 @@ export const SHARED_TYPES = {
     severity: 'critical',
     meaning:
       'The disk with the data directory has no space or no inodes left. The agent keeps running, and starts ' +
-      'the roles that could not start when there is space.',
+      'any blocked roles once space is available.',
     advice: '[Free some space](../how-to/disk-space.md#a-node-is-full).',
     cause: ({ shortage }: { node: string; shortage: string }) => shortage,
     remedy: ({ node }) => [step(`Free some space on ${node}.`), step('The agent resumes automatically.')]
@@ -171,7 +171,7 @@ export const SHARED_TYPES = {
     meaning:
       'Space, inodes, memory, processes, open files or conntrack entries are ' +
       '[nearly used up](evidence.md#what-runs-out).',
-    advice: 'Free some, or raise the named limit.',
+    advice: 'Free up the resource, or raise the limit shown.',
     cause: ({ node, low }: { node: string; low: readonly LowSupply[] }) =>
       `${node} is running out of ${low.map(({ name }) => name).join(', ')}`,
     remedy: ({ node, low }) => [step(`On ${node}, ${[...new Set(low.map(supplyAdvice))].join('; ')}`)]

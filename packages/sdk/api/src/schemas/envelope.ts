@@ -8,16 +8,16 @@ export const meta = z
     epoch,
     index: index.meta({ description: 'Applied index of the agent at the time of the response.' }),
     consistency: z.enum(['linearizable', 'stale']).meta({
-      description: 'Linearizable if the agent waited for a read index of the leader.'
+      description: 'Linearizable if the agent waited for a read index from the leader.'
     }),
     stale: z.boolean().meta({
       description: 'Whether the data may be out of date, because the agent has no leader or is behind it.'
     }),
-    ageMs: milliseconds.meta({ description: 'Time since the agent last had all entries of a working leader.' }),
+    ageMs: milliseconds.meta({ description: 'Time since the agent was last up to date with a working leader.' }),
     leader: z.string().nullable().meta({ description: 'Name of the leader, if known.' }),
     degraded: z.boolean(),
     behind: z.boolean().optional().meta({ description: 'True if the data is stale although a leader is known.' }),
-    shutOut: z.boolean().optional().meta({ description: 'True if this node is shut out, and waits for an approval.' })
+    shutOut: z.boolean().optional().meta({ description: 'True if this node is shut out, and is waiting for approval.' })
   })
   .meta({ id: 'Meta' })
 export type Meta = z.output<typeof meta>
@@ -37,9 +37,9 @@ export const problem = z
     title: z.string().meta({ description: 'Meaning of the code.' }),
     status: z.int(),
     code: z.templateLiteral(['HIVE_', z.string()]),
-    detail: z.string().meta({ description: 'What was found and expected.' }),
+    detail: z.string().meta({ description: 'Details of the error: what was found, and what was expected.' }),
     hint: z.string().meta({ description: 'What to do next.' }),
-    exit: z.int().meta({ description: 'Exit code of a command with this error.' }),
+    exit: z.int().meta({ description: 'Exit code that the CLI uses for this error.' }),
     changed: z.enum(['no', 'unknown']),
     retry: z.enum(['yes', 'no']),
     issue: z
@@ -63,7 +63,7 @@ export const written = z
       .optional()
       .meta({
         description:
-          'True if the request repeats an earlier one and changed nothing. The position is that of the ' +
+          'True if the request repeats an earlier one and changed nothing. The position refers to the ' +
           'earlier entry; term, epoch and txid are 0 or empty when the log no longer has it.'
       }),
     dryRun: z

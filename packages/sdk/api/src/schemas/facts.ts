@@ -11,7 +11,7 @@ export const factShapes = {
     name: word,
     fqdn: word.nullable().meta({ description: 'From /etc/hosts or the host name, without a DNS query.' }),
     virtualisation: word.nullable().meta({ description: 'Such as kvm or vmware; null on bare metal.' }),
-    container: word.nullable().meta({ description: 'Such as docker or lxc; null outside of one.' }),
+    container: word.nullable().meta({ description: 'Such as docker or lxc; null outside a container.' }),
     vendor: word.nullable(),
     product: word.nullable()
   }),
@@ -19,7 +19,7 @@ export const factShapes = {
   cpu: z.object({
     model: word,
     threads: count,
-    usable: count.meta({ description: 'Threads that the agent may run on.' })
+    usable: count.meta({ description: 'Number of CPU threads available to the agent.' })
   }),
   memory: z.object({
     totalBytes: bytes,
@@ -39,7 +39,7 @@ export const hostFacts = z
   .object({
     at: time.meta({ description: 'Time of the last change, by the clock of the node.' }),
     ageMs: milliseconds,
-    boot: count.meta({ description: 'Number of starts of the agent.' }),
+    boot: count.meta({ description: 'Number of times the agent has started.' }),
     seq: count.meta({ description: 'Number of updates since that start.' }),
     host: factShapes.host.nullable(),
     os: factShapes.os.nullable(),

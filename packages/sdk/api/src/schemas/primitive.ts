@@ -54,7 +54,7 @@ export const jsonValue = z
   .unknown()
   .refine(
     value => valueFlaw(value, '', JSON_LEVELS_MAX) === null,
-    `expected JSON of at most ${JSON_LEVELS_MAX} levels`
+    `expected JSON nested at most ${JSON_LEVELS_MAX} levels deep`
   ) as z.ZodType<JsonValue, JsonValue>
 
 export const strings = z.array(z.string())

@@ -21,7 +21,8 @@ const https = z
     url: z.string().meta({ description: 'Addresses at which other machines can reach the port.' }),
     certificate: z.string().meta({ description: 'PEM.' }),
     pin: z.string().meta({
-      description: 'SHA-256 of the certificate in base64url. Empty if an authority signed it, which clients then trust.'
+      description:
+        'SHA-256 of the certificate in base64url. Empty if it is signed by a CA, which clients trust instead.'
     }),
     certificateFile: z.string().meta({ description: "Empty for the agent's self-signed certificate." }),
     keyFile: z.string(),

@@ -12,7 +12,7 @@ export const loginBody = z.strictObject({
     .int()
     .min(1_000)
     .optional()
-    .meta({ description: 'Expire the token after this time, if the login allows longer.' })
+    .meta({ description: 'Expire the token after this time, if that is sooner than the login allows.' })
 })
 
 const permission = z.enum(['viewer', 'operator', 'admin'])
@@ -30,7 +30,7 @@ const access = z
       .optional()
       .meta({ description: 'The scope of a deployer token.' }),
     node: z.string().meta({ description: 'The agent that answers.' }),
-    votes: z.boolean().meta({ description: 'Whether that node may change everything by itself.' }),
+    votes: z.boolean().meta({ description: 'Whether that node may make any change without a token.' }),
     token: z
       .object({
         name: z.string(),
@@ -78,15 +78,18 @@ export const routes = {
         .enum(Object.keys(PATHS) as [RouteName, ...RouteName[]])
         .optional()
         .meta({
-          description: 'Also say whether the caller may use this route.'
+          description: 'Also report whether the caller may use this route.'
         }),
       kind: z.string().min(1).max(63).optional().meta({ description: 'For resource routes: the resource kind.' }),
       role: z.string().min(1).max(63).optional().meta({ description: 'For role-ask: the role.' }),
       needs: z
         .enum(['operator', 'admin', 'root'])
         .optional()
-        .meta({ description: 'For role-ask: what the ask declares.' }),
-      ownNode: z.enum(['true', 'false']).optional().meta({ description: 'For role-ask: what the ask declares.' })
+        .meta({ description: 'For role-ask: the value that the request declares.' }),
+      ownNode: z
+        .enum(['true', 'false'])
+        .optional()
+        .meta({ description: 'For role-ask: the value that the request declares.' })
     }),
     response: one('Access', access),
     errors: []

@@ -9,7 +9,7 @@ const signOnBegun = z
   .object({
     id: z.string(),
     name: z.string().meta({ description: 'Name of the access token that the person will get.' }),
-    url: z.string().meta({ description: 'The page of the provider on which the person signs in.' }),
+    url: z.string().meta({ description: 'URL of the sign-in page at the provider.' }),
     code: z.string().meta({ description: 'The code that the page shows or asks for.' }),
     expiresAt: time
   })
@@ -17,7 +17,7 @@ const signOnBegun = z
 
 const signOnFinished = z
   .object({
-    token: signedIn.nullable().meta({ description: 'Null while the person has not signed in yet; ask again.' })
+    token: signedIn.nullable().meta({ description: 'Null while the person has not signed in yet; poll again.' })
   })
   .meta({ id: 'SignOnFinished' })
 

@@ -17,7 +17,7 @@ export const routes = {
   },
 
   openapi: {
-    about: 'Get this contract as OpenAPI 3.1.',
+    about: 'Get this API specification as OpenAPI 3.1.',
     method: 'GET',
     path: '/v1/openapi.json',
     permission: 'viewer',

@@ -26,8 +26,7 @@ const controlPlanePeer = z
       .array(z.object({ id: nodeId, name: z.string() }))
       .optional()
       .meta({
-        description:
-          'Running members to which its link is broken, as far as this agent knows; absent if there are none.'
+        description: 'Running members that it cannot reach, as far as this agent knows; absent if there are none.'
       })
   })
   .meta({ id: 'ControlPlanePeer' })
@@ -66,7 +65,7 @@ export type Transferred = z.output<typeof transferred>
 
 export const routes = {
   'control-plane-list': {
-    about: 'List voters, and members that are becoming or ceasing to be voters.',
+    about: 'List voters, and members that are being promoted or demoted.',
     method: 'GET',
     path: '/v1/control-plane',
     permission: 'viewer',

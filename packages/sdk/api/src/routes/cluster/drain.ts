@@ -10,7 +10,10 @@ const drained = z
     member: z.object({ id: nodeId, name: z.string() }),
     draining: z.boolean(),
     roles: z.array(z.string()).meta({ description: 'Roles that are to move to other members.' }),
-    staying: z.array(z.string()).optional().meta({ description: 'The roles among them that no other member can take.' })
+    staying: z
+      .array(z.string())
+      .optional()
+      .meta({ description: 'Roles that should move, but that no other member can take.' })
   })
   .meta({ id: 'MemberDrained' })
 

@@ -25,7 +25,7 @@ export type Joining = z.output<typeof joining>
 
 export const routes = {
   'joining-show': {
-    about: 'Show the progress of the join of this agent.',
+    about: 'Show the join progress of this agent.',
     method: 'GET',
     path: '/v1/joining',
     permission: 'viewer',
@@ -34,7 +34,7 @@ export const routes = {
   },
 
   'joining-follow': {
-    about: 'Stream the progress of the join, until the node is ready or rejected.',
+    about: 'Stream the join progress until the node is ready or rejected.',
     method: 'GET',
     path: '/v1/joining/follow',
     permission: 'viewer',

@@ -64,7 +64,7 @@ const joinRequest = z
       .meta({ description: 'While the request is waiting: the member that approving it removes permanently.' }),
     shutOutEpoch: epoch
       .optional()
-      .meta({ description: 'For a member that is shut out, whether it runs or not: the epoch that it has missed.' }),
+      .meta({ description: 'For a member that is shut out, running or not: the epoch that it missed.' }),
     via: nodeId.meta({ description: 'Member that received the request.' }),
     status: z.enum(['waiting', 'approved', 'denied']),
     code: z.string(),
@@ -113,8 +113,7 @@ export const routes = {
         .meta({ description: 'Tags of the nodes that join with it.' }),
       replaces: label.optional().meta({
         description:
-          'An unreachable node. The node that uses this token to replace it also gets its roles that manage ' +
-          'machines or users.'
+          'The unreachable node to replace. Its replacement also gets its roles that manage ' + 'machines or users.'
       }),
       reason: reason.optional()
     }),

@@ -32,8 +32,8 @@ const logRow = z
     type: z.string().meta({ description: 'Type of the event, or of the internal entry.' }),
     payload: z.unknown(),
     hash: sha256.meta({ description: 'SHA-256 hash chain over the log up to this entry.' }),
-    at: time.nullable().meta({ description: 'Time by the clock of the leader that appended it.' }),
-    txid: txid.nullable().meta({ description: 'Transaction ID. A repeated request keeps it.' }),
+    at: time.nullable().meta({ description: 'When the entry was appended, according to the leader.' }),
+    txid: txid.nullable().meta({ description: 'Transaction ID. It stays the same when a request is retried.' }),
     actor: z.string().nullable(),
     cause: z
       .string()
@@ -50,7 +50,7 @@ const logRow = z
       .meta({
         description:
           'Absent if the entry took effect, and in an export. A refused entry and the second copy of a ' +
-          'repeated command had no effect. It is unknown for an entry of which this node has no record.'
+          'repeated command had no effect. The value is unknown if this node has no record of the entry.'
       }),
     position: z.string().optional().meta({ description: 'In a stream with positions: the value for `after`.' })
   })
@@ -105,7 +105,7 @@ const logMatches = list(
     next: index
       .nullable()
       .meta({ description: '`through` of the next page; null after the last. A page may be empty.' }),
-    ids: z.string().meta({ description: 'Removed resources that had the name of the object.' }),
+    ids: z.string().meta({ description: 'Removed resources that had the same name as the object.' }),
     first: index.optional().meta({ description: 'First index on the disk of this agent. Since 0.1.8.' })
   })
 })

@@ -43,7 +43,7 @@ const member = z
       description: "Unreachable if the leader declared it so; otherwise the result of this agent's own probes."
     }),
     stopped: z.boolean().meta({ description: 'Whether it is unreachable because it was shut down cleanly.' }),
-    shutOut: z.boolean().optional().meta({ description: 'True if it is shut out, and waits for an approval.' }),
+    shutOut: z.boolean().optional().meta({ description: 'True if it is shut out, and is waiting for approval.' }),
     sinceMs: milliseconds.meta({ description: 'Duration of the current condition.' }),
     connected: z.boolean(),
     remoteAddress: z.string(),
@@ -99,9 +99,9 @@ const memberWhy = z
       .object({
         index,
         at: time,
-        observers: z.int().min(1).meta({ description: 'Observers that were reachable for the leader.' }),
+        observers: z.int().min(1).meta({ description: 'Observers that the leader could reach.' }),
         accusers: z.array(accuser),
-        stopped: z.boolean().meta({ description: 'Whether most of them had received its shutdown notice.' }),
+        stopped: z.boolean().meta({ description: 'Whether most observers had received its shutdown notice.' }),
         returned: z.object({ index, at: time }).nullable()
       })
       .nullable()

@@ -18,8 +18,8 @@ export type Changes = z.output<typeof changes>
 export const routes = {
   'change-follow': {
     about:
-      'Stream the names of data that has changed. An event is sent immediately, after changes, and at least every ' +
-      'five seconds.',
+      'Stream notifications of which data has changed. An event is sent immediately, after changes, and at least ' +
+      'every five seconds.',
     method: 'GET',
     path: '/v1/changes',
     permission: 'viewer',

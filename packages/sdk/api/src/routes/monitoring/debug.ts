@@ -15,7 +15,7 @@ const debugChange = z.strictObject({
   logLevel: z
     .enum(['trace', 'debug', 'info', 'warn', 'error', 'reset'])
     .optional()
-    .meta({ description: '`reset` is the level of agent.json.' }),
+    .meta({ description: '`reset` restores the level set in agent.json.' }),
   trace: z.boolean().optional().meta({ description: 'Whether to write the Raft trace.' }),
   forMs: z
     .int()
@@ -96,7 +96,8 @@ const debugReport = z
     peers: z.array(z.object({ id: nodeId, connected: z.boolean(), rttMs: milliseconds.nullable() })),
     metrics: z.string().meta({ description: "The agent's metrics, excluding those of roles and problems." }),
     log: z.array(z.record(z.string(), z.json())).nullable().meta({
-      description: "The end of the agent's log, with known messages and fields only; null if it cannot read its log."
+      description:
+        "The last lines of the agent's log, with known messages and fields only; null if it cannot read its log."
     })
   })
   .meta({ id: 'DebugReport' })

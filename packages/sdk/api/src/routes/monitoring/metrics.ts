@@ -7,7 +7,7 @@ import type { Routes } from '../../schemas/route.ts'
 
 /** Not strict: scrapers add parameters of their own. */
 const metricsQuery = z.object({
-  node: z.string().max(128).optional().meta({ description: 'Name of another node, whose agent is asked.' })
+  node: z.string().max(128).optional().meta({ description: 'Name of another node to query.' })
 })
 
 const capacity = z.object({ usedBytes: z.number().min(0), totalBytes: z.number().min(0) })
@@ -46,15 +46,17 @@ const serviceInstance = z
     tags: z.array(z.string()),
     instance: z.string().optional().meta({ description: 'The ID of its guest, or of its registration.' }),
     registered: z.boolean().optional().meta({ description: 'True if it comes from service register; since 0.1.7.' }),
-    standby: z.boolean().meta({ description: 'Whether it gets traffic only while no other instance can.' }),
+    standby: z.boolean().meta({ description: 'Whether it gets traffic only when no other instance is available.' }),
     health: z.enum(['unknown', 'passing', 'failing']),
-    reason: z.string().meta({ description: 'Why it does not pass, if that is known.' })
+    reason: z.string().meta({ description: 'Why its health check fails, if known.' })
   })
   .meta({ id: 'ServiceInstance' })
 export type ServiceInstance = z.output<typeof serviceInstance>
 
 const serviceList = list('ServiceInstanceList', serviceInstance).extend({
-  complete: z.boolean().meta({ description: 'False if instances may be missing, since the leader does not answer.' })
+  complete: z
+    .boolean()
+    .meta({ description: 'False if instances may be missing, because the leader is not responding.' })
 })
 
 /** The format of Prometheus's `http_sd_configs`. */
@@ -92,7 +94,11 @@ export const routes = {
     path: '/v1/usage',
     permission: 'viewer',
     query: z.strictObject({
-      node: z.string().max(128).optional().meta({ description: 'Only this node, with its last hour.' })
+      node: z
+        .string()
+        .max(128)
+        .optional()
+        .meta({ description: 'Return only this node, with samples from the last hour.' })
     }),
     response: usageList,
     errors: ['HIVE_NOT_FOUND']

@@ -18,10 +18,9 @@ const step = z.object({
     .readonly()
     .optional()
     .meta({ description: "The command's words, starting with the program. A word in capitals is a placeholder." }),
-  needs: z
-    .enum(['operator', 'admin', 'root'])
-    .optional()
-    .meta({ description: 'Who may run the command, if the caller may not. root: on the node itself.' })
+  needs: z.enum(['operator', 'admin', 'root']).optional().meta({
+    description: 'Permission needed for the command, if the caller lacks it. root means root on the node itself.'
+  })
 })
 
 export const clusterProblem = z
@@ -30,11 +29,15 @@ export const clusterProblem = z
     type: z
       .string()
       .meta({ description: 'Identifies the problem together with role and object, such as no-instance.' }),
-    object: z.string().meta({ description: 'What it is about, such as route/shop.' }),
+    object: z.string().meta({ description: 'The affected object, such as route/shop.' }),
     severity,
     cause: z.string(),
     remedy: z.string(),
-    steps: z.array(step).readonly().optional().meta({ description: 'The remedy in parts, if its type is declared.' }),
+    steps: z
+      .array(step)
+      .readonly()
+      .optional()
+      .meta({ description: 'The remedy in structured form, if the problem type is declared.' }),
     impact: z
       .enum(['outage', 'aside'])
       .optional()
@@ -46,17 +49,14 @@ export const clusterProblem = z
     since: time,
     nodes: z
       .array(z.string())
-      .meta({ description: 'Nodes that report it, at most 16; none if it follows from the log.' }),
+      .meta({ description: 'Nodes that report it, at most 16; none if it is derived from the log.' }),
     nodeCount: count,
     dependsOn: z.array(z.string()).optional().meta({ description: 'Objects whose problems would explain this one.' }),
     causedBy: identity.optional().meta({ description: 'The listed problem that causes this one.' }),
-    isCauseInferred: z
-      .boolean()
-      .optional()
-      .meta({
-        description:
-          "causedBy is derived from the object's dependencies, not from dependsOn. Mutes do not propagate through it."
-      }),
+    isCauseInferred: z.boolean().optional().meta({
+      description:
+        "causedBy is derived from the object's dependencies, not from dependsOn. Mutes do not propagate through it."
+    }),
     adminOnly: z
       .boolean()
       .optional()
@@ -78,10 +78,7 @@ const complete = z
   .meta({ description: 'False if no voter answered, so the problems of other nodes are missing.' })
 const problemList = list('ProblemList', clusterProblem).extend({
   complete,
-  apps: z
-    .array(z.string())
-    .optional()
-    .meta({ description: 'For a deployer: the list is only about these applications.' })
+  apps: z.array(z.string()).optional().meta({ description: 'For a deployer: the list covers only these applications.' })
 })
 
 const problemGroup = z.object({ problem: clusterProblem, effects: z.array(clusterProblem) })

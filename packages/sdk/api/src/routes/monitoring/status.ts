@@ -41,10 +41,10 @@ const quorum = z
   .object({
     voters: count,
     needed: count,
-    reachable: count.meta({ description: 'Voters that are reachable for this agent, including itself.' }),
+    reachable: count.meta({ description: 'Voters that this agent can reach, including itself.' }),
     tolerates: count.meta({ description: 'Number of voters that can still fail without losing the quorum.' }),
     stalled: z.array(z.string()).optional().meta({
-      description: 'Names of reachable voters that store no entries; absent if there is none.'
+      description: 'Names of reachable voters that cannot write to the log; absent if there is none.'
     }),
     brokenLinks: z.array(z.array(z.string())).optional().meta({
       description: 'Names of each pair of running voters that have no connection; absent if there is none.'
@@ -67,9 +67,7 @@ export const status = z
     term,
     firstIndex: index.meta({ description: 'First entry on the disk of this agent.' }),
     commitIndex: index,
-    leaderCommitIndex: index
-      .optional()
-      .meta({ description: 'Highest commit index that it has heard of. Since 0.1.8.' }),
+    leaderCommitIndex: index.optional().meta({ description: 'Highest commit index known to this agent. Since 0.1.8.' }),
     appliedIndex: index,
     lastIndex: index,
     snapshotIndex: index,
@@ -118,7 +116,7 @@ export const status = z
     heldBack: z
       .array(z.object({ name: z.string(), since: z.string(), behind: z.array(z.string()) }))
       .optional()
-      .meta({ description: 'Features that wait until the nodes in `behind` run release `since`.' }),
+      .meta({ description: 'Features that are held back until the nodes in `behind` run release `since`.' }),
     neededReleases: z
       .array(z.object({ version: z.string(), feature: z.string(), index }))
       .optional()

@@ -10,12 +10,12 @@ const story = z
     steps: z
       .array(
         z.object({
-          text: z.string().meta({ description: 'One sentence for people. Its wording may change.' }),
+          text: z.string().meta({ description: 'A human-readable sentence. Its wording may change.' }),
           index: index.meta({ description: 'The log entry that it describes.' }),
           at: time
         })
       )
-      .meta({ description: 'A change of the object, then what led to it.' }),
+      .meta({ description: 'A change to the object, followed by its causes.' }),
     origin: z.object({
       type: z.enum(['person', 'measurement', 'unknown']).meta({ description: 'A token counts as a person.' }),
       name: z.string().meta({ description: 'The actor of the last step without its node: `person:ann`, `role:fleet`.' })
@@ -47,13 +47,10 @@ const explanation = z
       .array(cause)
       .optional()
       .meta({ description: 'Current problems of the object and its dependencies, root cause first.' }),
-    leads: z.array(story).optional().meta({ description: 'Changes of its dependencies just before the first cause.' }),
-    ended: z
-      .array(endedProblem)
-      .optional()
-      .meta({
-        description: 'The last five problems of the object and its dependencies that ended within the last day.'
-      }),
+    leads: z.array(story).optional().meta({ description: 'Changes to its dependencies just before the first cause.' }),
+    ended: z.array(endedProblem).optional().meta({
+      description: 'The last five problems of the object and its dependencies that ended within the last day.'
+    }),
     stories: z.array(story).meta({ description: 'Its latest changes, the newest first, and then its creation.' }),
     notes: z.array(z.string()).meta({ description: 'Notes about missing information.' })
   })

@@ -17,7 +17,7 @@ const declaredType = z
     needs: z.enum(EVENT_AUTHORS).nullable().meta({
       description: 'Who may append it besides its owner; null for every node and operator.'
     }),
-    restrictedIndex: index.nullable().meta({ description: 'The entry after which the authors of events are checked.' }),
+    restrictedIndex: index.nullable().meta({ description: 'Event authors are checked after this log entry.' }),
     schema: z.record(z.string(), jsonValue).meta({ description: 'Schema of its payload, in a subset of JSON Schema.' }),
     producers: strings.meta({ description: 'Enabled roles that list it among the events that they append.' }),
     consumers: strings.meta({ description: 'Enabled roles that consume it.' }),
@@ -47,7 +47,7 @@ export const routes = {
   },
 
   'event-type-remove': {
-    about: 'Remove a declaration that no enabled role declares. Events of that type are no longer checked.',
+    about: 'Remove an event type that no enabled role declares. Events of that type are no longer checked.',
     method: 'DELETE',
     path: '/v1/event-types/{type}',
     permission: 'admin',

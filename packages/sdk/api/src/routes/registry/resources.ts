@@ -61,7 +61,7 @@ const observation = z
     member: z.string().meta({ description: 'Name of the member that reported it.' }),
     memberId: nodeId,
     role: z.string(),
-    at: time.meta({ description: 'Time of the last change, by the clock of that member.' }),
+    at: time.meta({ description: 'Time of the last change, according to the clock of that member.' }),
     ageMs: milliseconds,
     reachable: z.boolean().meta({ description: 'Whether the member is reachable. If not, this is its last report.' }),
     boot: count,

@@ -18,7 +18,7 @@ const secret = z
     readable: z.boolean().nullable().meta({
       description: 'Whether voters have the key that it is encrypted with; null when no voter answered.'
     }),
-    needsOldKey: z.boolean().optional().meta({ description: 'Whether the last rotation has not reached it yet.' }),
+    needsOldKey: z.boolean().optional().meta({ description: 'True if the last rotation has not re-encrypted it yet.' }),
     changedIndex: index,
     changedAt: time
   })
@@ -86,12 +86,12 @@ export const routes = {
         .max(TEXT_MAX, `expected at most ${LIMITS.secretBytesMax} bytes`)
         .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'expected base64')
         .optional()
-        .meta({ description: 'The value in base64. Without it the secret keeps its value.' }),
+        .meta({ description: 'The value in base64. If omitted, the secret keeps its value.' }),
       roles: z
         .array(z.string().regex(/^[a-z][a-z0-9-]{0,62}$/))
         .max(LIMITS.roleWordsMax)
         .optional()
-        .meta({ description: 'Roles that may read it. Without them they stay the same; a new secret has none.' }),
+        .meta({ description: 'Roles that may read it. If omitted, they stay the same; a new secret has none.' }),
       reason: reason.optional()
     }),
     response: one('SecretSet', secretWritten),

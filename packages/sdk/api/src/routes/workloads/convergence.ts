@@ -7,11 +7,11 @@ import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 const laggingNode = z
   .object({
     node: z.string().meta({ description: 'Name of the member.' }),
-    role: z.string().optional().meta({ description: 'The role that lags; absent if the agent does.' }),
+    role: z.string().optional().meta({ description: 'The role that is behind; absent if the agent itself is behind.' }),
     cause: z.enum(['silent', 'log', 'services', 'starting', 'working', 'failing']).meta({
       description:
-        'The agent does not answer, or lacks entries of the log or services of other nodes. Or the role ' +
-        'does not run yet, is still working, or fails.'
+        'Why it is behind. An agent may be unresponsive, or lack log entries or the services of other ' +
+        'nodes. A role may be not yet running, busy or failing.'
     })
   })
   .meta({ id: 'LaggingNode' })
@@ -25,12 +25,10 @@ export const routes = {
     permission: 'viewer',
     openToDeployers: true,
     query: z.strictObject({
-      sinceMs: queryNumber(0, Number.MAX_SAFE_INTEGER)
-        .default(0)
-        .meta({
-          description:
-            'How long ago the first change was sent. Roles that have received no change since then are not waited for.'
-        })
+      sinceMs: queryNumber(0, Number.MAX_SAFE_INTEGER).default(0).meta({
+        description:
+          'How long ago the first change was sent. Roles that have received no change since then are not waited for.'
+      })
     }),
     response: list('LaggingNodeList', laggingNode),
     errors: LEADER_ERRORS

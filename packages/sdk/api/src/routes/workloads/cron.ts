@@ -55,7 +55,8 @@ const cronJob = z
     paused: z.boolean(),
     nextAt: time.nullable().meta({ description: 'Next scheduled run, without jitter; null while it is paused.' }),
     nextRuns: z.array(time).optional().meta({
-      description: 'Next scheduled runs: five of a single job, one in a list. Releases before 0.1.1 send none.'
+      description:
+        'Next scheduled runs: five when showing one job, one when listing jobs. Releases before 0.1.1 send none.'
     }),
     actor: z.string(),
     addedIndex: index,
@@ -63,7 +64,8 @@ const cronJob = z
     tickedAt: time.meta({ description: 'Time of the latest run, or when the job was added or resumed.' }),
     runs: count.meta({ description: 'Number of runs that added a task.' }),
     lastResult: result.optional().meta({
-      description: 'The last run that succeeded or failed, scheduled or not, while its task is kept. Since 0.1.5.'
+      description:
+        'The last run that succeeded or failed, scheduled or not, as long as its task is retained. Since 0.1.5.'
     }),
     history: z
       .array(

@@ -47,7 +47,7 @@ const process = z
     settled: z.boolean().meta({ description: 'Whether the node has acted on the current desired state.' }),
     since: time.nullable(),
     pid: z.int().nullable(),
-    ends: count.meta({ description: 'Consecutive exits within a minute of their start.' }),
+    ends: count.meta({ description: 'Number of consecutive times it exited within a minute of starting.' }),
     restarts: count.optional().meta({
       description: 'Restarts after an exit, since it was last started on request. Nodes before 0.1.5 report none.'
     }),
@@ -171,7 +171,7 @@ export const routes = {
     permission: 'operator',
     params: byProcess,
     body: z.strictObject({
-      revision: z.int().min(1).optional().meta({ description: 'Refuse unless the role is at this revision.' }),
+      revision: z.int().min(1).optional().meta({ description: 'Fail unless the role is at this revision.' }),
       dryRun: z.boolean().default(false),
       reason: reason.optional()
     }),

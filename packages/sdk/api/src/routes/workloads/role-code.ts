@@ -18,7 +18,7 @@ const codeShared = z
   .object({
     sha256: z.string(),
     bytes: count,
-    enough: z.boolean().meta({ description: 'Whether a majority of the voters has all of it.' }),
+    enough: z.boolean().meta({ description: 'Whether a majority of the voters has the complete archive.' }),
     copies: z
       .array(z.object({ name: z.string(), received: count, problem: z.string() }))
       .meta({ description: 'What each voter has.' })
@@ -48,7 +48,7 @@ export const routes = {
     permission: 'admin',
     params: codeParams,
     body: z.strictObject({
-      waitMs: z.int().min(0).max(60_000).default(1_000).meta({ description: 'Longest time to wait for a majority.' })
+      waitMs: z.int().min(0).max(60_000).default(1_000).meta({ description: 'Maximum time to wait for a majority.' })
     }),
     response: one('RoleCodeShared', codeShared),
     errors: LEADER_ERRORS

@@ -9,7 +9,7 @@ const entry = z.int().min(1)
 
 const eventSpan = z
   .object({
-    count: count.meta({ description: 'A lower bound, because a long range is not read to its end.' }),
+    count: count.meta({ description: 'A lower bound, because a long range is not scanned completely.' }),
     first: entry,
     last: entry
   })
@@ -31,8 +31,8 @@ const consumerBacklog = z
       .nullable()
       .meta({
         description:
-          'Set while it waits for an admin. Seek to `offer`, or to `next` if that is null. A seek to `unreadFrom` ' +
-          'first applies its unread events.'
+          'Set while the consumer is waiting for an admin. Seek to `offer`, or to `next` if that is null. A seek to ' +
+          '`unreadFrom` first applies its unread events.'
       })
   })
   .meta({ id: 'ConsumerBacklog' })
@@ -42,13 +42,13 @@ const replay = z.object({
   storedThrough: entry.meta({ description: 'The store contains the results of the events up to this entry.' }),
   position: z.string().meta({ description: 'The position that the store must be set to for the replay.' }),
   dialect: z.enum(['postgres', 'sqlite']).optional(),
-  sql: z.string().optional().meta({ description: "For the SDK's stores: moves the position, or fails." })
+  sql: z.string().optional().meta({ description: "For the SDK's stores: SQL that moves the position, or fails." })
 })
 
 const consumerMoved = written
   .extend({
     from: entry.nullable().meta({
-      description: 'The entry at which it was told to resume; null for `stored`, and if it waits again later.'
+      description: 'The entry at which it was told to resume; null for `stored`, or if it will be blocked again later.'
     }),
     nodes: z.array(
       z.object({
@@ -58,11 +58,12 @@ const consumerMoved = written
             'The entry at which it resumed, which is later if its store is ahead; null if it has not resumed.'
         }),
         followedUpThrough: entry.optional().meta({
-          description: 'After a move backwards: events up to this entry get no follow-ups again. Since 0.1.7.'
+          description:
+            'After a move backwards: events up to this entry do not produce follow-up events again. Since 0.1.7.'
         }),
         replay: replay.optional().meta({ description: 'Set if its store has refused to go back. Since 0.1.8.' }),
         problem: z.string().meta({ description: 'Why it has not resumed; otherwise empty.' }),
-        remedy: z.string().meta({ description: 'What to do about that; empty if nothing needs to be done.' })
+        remedy: z.string().meta({ description: 'Suggested remedy; empty if nothing needs to be done.' })
       })
     )
   })

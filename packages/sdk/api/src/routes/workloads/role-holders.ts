@@ -15,7 +15,8 @@ const roleOnNode = {
 
 export const routes = {
   'role-restart': {
-    about: 'Restart the process of a role on one node. The role is not ready there until the new process is.',
+    about:
+      'Restart the process of a role on one node. The role is not ready there until the new process has started up.',
     method: 'POST',
     path: '/v1/roles/{name}/restart',
     permission: 'admin',
@@ -26,7 +27,7 @@ export const routes = {
   },
 
   'role-move': {
-    about: 'Give a role with a limited number of holders to another node.',
+    about: 'Move a role with a limited number of holders to another node.',
     method: 'POST',
     path: '/v1/roles/{name}/move',
     permission: 'admin',

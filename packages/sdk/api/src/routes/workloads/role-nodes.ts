@@ -17,7 +17,7 @@ export type RoleMessage = z.output<typeof roleMessage>
 const roleNode = z
   .object({
     node: z.string().meta({ description: 'Name of the member.' }),
-    here: roleHere.nullable().meta({ description: 'Its state there; null if it does not run.' }),
+    here: roleHere.nullable().meta({ description: 'State of the role on that node; null if it is not running.' }),
     programs: z
       .array(z.object({ name: z.string(), lines: z.array(z.string()) }))
       .optional()
@@ -29,7 +29,7 @@ const roleNode = z
     isUnreachable: z
       .boolean()
       .optional()
-      .meta({ description: 'With a problem: whether the cluster knows the member as unreachable.' })
+      .meta({ description: 'If the request failed: whether the cluster considers the member unreachable.' })
   })
   .meta({ id: 'RoleNode' })
 export type RoleNode = z.output<typeof roleNode>
@@ -38,7 +38,9 @@ const roleFacts = z
   .object({
     topic: z.string(),
     node: z.string().meta({ description: 'Name of the member that publishes them.' }),
-    at: time.nullable().meta({ description: 'When it published them, by its clock; null if it publishes none.' }),
+    at: time
+      .nullable()
+      .meta({ description: 'When the member published the facts, by its own clock; null if there are none.' }),
     ageMs: milliseconds.nullable(),
     facts: z.record(z.string(), z.json()),
     problem: z.string().optional().meta({ description: 'Why the member did not answer.' })
@@ -71,8 +73,10 @@ const roleCommands = z
         details: z.string().optional(),
         examples: strings,
         ask: z.string().meta({ description: 'The request that it sends to the role.' }),
-        reads: z.boolean().meta({ description: 'Whether read access is enough.' }),
-        permission: askPermission.optional().meta({ description: 'Who may use it; absent if its role does not say.' }),
+        reads: z.boolean().meta({ description: 'Whether the command needs only read access.' }),
+        permission: askPermission
+          .optional()
+          .meta({ description: 'Who may use it; absent if its role does not specify this.' }),
         fields: z
           .array(
             z.object({
@@ -85,8 +89,8 @@ const roleCommands = z
               option: z
                 .string()
                 .optional()
-                .meta({ description: 'Name of the option. By default it follows from `name`.' }),
-              short: z.string().optional().meta({ description: 'One letter for the option.' }),
+                .meta({ description: 'Name of the option. By default it is derived from `name`.' }),
+              short: z.string().optional().meta({ description: 'Single-letter alias of the option.' }),
               pairs: z
                 .boolean()
                 .optional()
@@ -104,44 +108,43 @@ const roleCommands = z
           )
           .meta({ description: 'Options and arguments: the fields of its input.' }),
         arguments: strings.meta({ description: 'Fields that are given as positional arguments, in this order.' }),
-        columns: strings.meta({ description: 'Fields of the answer for a table; empty for JSON.' }),
-        problems: z.string().optional().meta({ description: 'Field of the answer with a list of what was refused.' }),
+        columns: strings.meta({ description: 'Response fields to show as table columns; empty for JSON.' }),
+        problems: z.string().optional().meta({ description: 'Response field that lists the rejected items.' }),
         format: z
           .enum(['json', 'fields', 'lines'])
           .optional()
           .meta({ description: 'How an answer without columns is shown.' }),
-        notes: z.string().optional().meta({ description: 'Field of the answer with sentences to print below it.' }),
+        notes: z.string().optional().meta({ description: 'Response field with notes to print below the output.' }),
         confirm: z.string().optional().meta({ description: 'What it destroys; on a terminal the command asks first.' }),
         dryRun: z.boolean().optional().meta({ description: 'Whether its request supports a dry run.' }),
-        announces: z
-          .boolean()
-          .optional()
-          .meta({
-            description: 'Whether a dry run is made first, to show what the request would remove or interrupt.'
-          }),
+        announces: z.boolean().optional().meta({
+          description: 'Whether a dry run is made first, to show what the request would remove or interrupt.'
+        }),
         fromLog: z.boolean().optional().meta({ description: 'Whether it works while no holder answers.' }),
-        readsNode: z
-          .boolean()
-          .optional()
-          .meta({
-            description: 'Whether it reads the state of the answering node, so that other nodes must specify a holder.'
-          }),
+        readsNode: z.boolean().optional().meta({
+          description: 'Whether it reads the state of the answering node, so that other nodes must specify a holder.'
+        }),
         writesNode: z
           .boolean()
           .optional()
           .meta({ description: 'Whether it changes the queried node, so that no other agent may answer instead.' }),
-        next: z.object({ role: roleName, ask: z.string(), reads: z.boolean() }).optional().meta({
-          description: 'Request to another role, whose input is the answer. Its field `on` names the node to ask.'
-        }),
+        next: z
+          .object({ role: roleName, ask: z.string(), reads: z.boolean() })
+          .optional()
+          .meta({
+            description:
+              'Follow-up request to another role, which takes the response as input. Its field `on` ' +
+              'names the node to ask.'
+          }),
         terminal: z.object({ input: z.string() }).optional().meta({
-          description: "The answer is a terminal session: the request that carries the user's input."
+          description: "For a terminal session: the request that carries the user's input."
         }),
         pipe: z
           .object({ input: z.string(), tunnel: z.boolean().optional() })
           .optional()
           .meta({
             description:
-              'The answer is a running program: the request that carries its stdin, and whether the role can offer a ' +
+              'For a running program: the request that carries its stdin, and whether the role can offer a ' +
               'tunnel instead.'
           }),
         explain: z.object({ role: roleName, ask: z.string() }).optional().meta({
@@ -149,7 +152,10 @@ const roleCommands = z
         })
       })
     ),
-    problem: z.string().optional().meta({ description: 'Why its commands are unknown: it may be starting or moving.' })
+    problem: z
+      .string()
+      .optional()
+      .meta({ description: 'Why its commands could not be listed: the role may be starting or moving.' })
   })
   .meta({ id: 'RoleCommands' })
 export type RoleCommands = z.output<typeof roleCommands>
@@ -168,16 +174,12 @@ export const routes = {
         .max(128)
         .optional()
         .meta({ description: 'Name or ID of a member. The default is all holders.' }),
-      messages: z.coerce
-        .number<number>()
-        .int()
-        .min(1)
-        .max(10_000)
+      messages: z.coerce.number<number>().int().min(1).max(10_000).optional().meta({
+        description: 'Include this many recent messages from each member, and from former holders that have messages.'
+      }),
+      since: time
         .optional()
-        .meta({
-          description: 'Include this many recent messages from each member, and from former holders that have messages.'
-        }),
-      since: time.optional().meta({ description: 'Only messages from this time on, by the clock of their member.' })
+        .meta({ description: 'Only messages since this time, according to the clock of each member.' })
     }),
     response: list('RoleNodeList', roleNode),
     errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']

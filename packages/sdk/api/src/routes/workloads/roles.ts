@@ -75,7 +75,7 @@ const roleConsumer = z
     index: count.nullable().meta({ description: 'The last entry that it has applied or passed; null while unknown.' }),
     lag: count.nullable().meta({ description: 'Number of entries of any type on its node after `index`.' }),
     entry: count.nullable().meta({ description: 'The index of the entry that blocks it, if that is known.' }),
-    error: z.string().meta({ description: 'What blocks it; empty if nothing does.' })
+    error: z.string().meta({ description: 'Why the consumer is blocked; empty if it is not.' })
   })
   .meta({ id: 'RoleConsumer' })
 export type RoleConsumer = z.output<typeof roleConsumer>
@@ -86,7 +86,7 @@ export const roleHere = z
     pid: z.int().nullable(),
     asleep: z.boolean().optional().meta({ description: 'The role is idle, and has no process until there is work.' }),
     fence: index.nullable(),
-    crashes: count.meta({ description: 'Consecutive exits of its process within a minute of their start.' }),
+    crashes: count.meta({ description: 'Number of consecutive times its process exited within a minute of starting.' }),
     lastEnd: z.string(),
     againMs: milliseconds.nullable().meta({
       description: 'Time until the next start; null if it is running or should not run.'
@@ -101,7 +101,7 @@ export const roleHere = z
     rssBytes: count,
     revision: count.optional().meta({ description: 'The revision of the role that its process runs.' }),
     missingPackages: strings.default([]).meta({ description: 'System packages that it needs and the node lacks.' }),
-    missingSecrets: strings.default([]).meta({ description: 'Secrets that it asked for and did not get.' }),
+    missingSecrets: strings.default([]).meta({ description: 'Secrets that the role requested but did not receive.' }),
     consumers: z.array(roleConsumer).optional().meta({ description: 'Absent for a role without consumers.' }),
     words: strings.meta({ description: 'The latest lines of output.' })
   })
@@ -114,12 +114,12 @@ const roleUpdate = z
     source,
     revision: z.int().min(1).meta({ description: 'The new revision.' }),
     done: count.meta({ description: 'Holders with the new version.' }),
-    left: count.meta({ description: 'Reachable holders that do not have it yet.' }),
+    left: count.meta({ description: 'Reachable holders that do not have the new version yet.' }),
     turn: z.string().nullable().meta({ description: 'Name of the member that is updating.' }),
     failed: z
       .object({ member: z.string(), problem: z.string() })
       .nullable()
-      .meta({ description: 'Where the update failed. It is stopped until it is resumed or aborted.' })
+      .meta({ description: 'Where the update failed. The update is paused until it is resumed or aborted.' })
   })
   .meta({ id: 'RoleUpdate' })
 export type RoleUpdate = z.output<typeof roleUpdate>
@@ -248,7 +248,7 @@ const roleWritten = written
       selector: z.string().optional().meta({
         description: 'The stored selector. Absent if it was applied only to the current members.'
       }),
-      config: settings.optional().meta({ description: 'Its settings with their defaults, when they were written.' }),
+      config: settings.optional().meta({ description: 'Its settings including defaults, if the request wrote them.' }),
       actions: strings.optional().meta({ description: 'The actions of the new version. Since 0.1.5.' }),
       consumers: z
         .array(z.object({ name: z.string(), events: strings }))
@@ -257,10 +257,10 @@ const roleWritten = written
       warnings: strings
         .optional()
         .meta({ description: 'What the change means for events; each completes "this ...". Since 0.1.7.' }),
-      companion: z.string().optional().meta({ description: 'A role that it needs, and that was enabled with it.' }),
+      companion: z.string().optional().meta({ description: 'A required role that was enabled along with it.' }),
       adopts: strings
         .optional()
-        .meta({ description: 'Kinds whose schema was defined by an operator, and is now its own.' })
+        .meta({ description: 'Kinds whose schema was defined by an operator and now belongs to the role.' })
     })
   })
   .meta({ id: 'RoleWritten' })
