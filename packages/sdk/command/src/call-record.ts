@@ -131,7 +131,7 @@ export class CallRecord {
     const earlier =
       this.#written === 0
         ? 'an earlier request may have taken effect'
-        : `the command had written entry ${this.#written}`
+        : `the command had already written entry ${this.#written}`
     return { ...error, message: `${error.message} (${earlier})`, changed: 'unknown' }
   }
 }

@@ -11,7 +11,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_CLI_ROLE: {
-    about: 'A role that may provide the command does not respond.',
+    about: 'A role that may provide the command is not responding.',
     hint: 'Try again in a few seconds. If that does not help: hivemind role doctor ROLE.',
     exit: 3,
     status: 503,
@@ -28,7 +28,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_BUILD: {
     about: 'The image of a service cannot be built.',
-    hint: 'Read the output of the build above. --builder chooses another program.',
+    hint: 'Read the output of the build above. To use a different build tool, add --builder.',
     exit: 1,
     status: 500,
     changed: 'no',
@@ -118,7 +118,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_MIXED_RELEASES: {
     about: 'The command cannot work while some nodes run an older release.',
-    hint: 'Upgrade the named nodes, or remove those that are gone: hivemind upgrade status.',
+    hint: 'Upgrade the listed nodes, or remove those that are gone: hivemind upgrade status.',
     exit: 6,
     status: 409,
     changed: 'no',
@@ -207,15 +207,15 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_CLI_COPY: {
-    about: 'A copy into or out of a replica has failed. Each file has either its old content or all of the new one.',
-    hint: 'Fix the reported problem, and run the command again. Only complete files have replaced others.',
+    about: 'A copy into or out of a replica has failed. Each file is either unchanged or completely replaced.',
+    hint: 'Fix the reported problem, and run the command again. No file was partly overwritten.',
     exit: 1,
     status: 500,
     changed: 'unknown',
     retry: 'yes'
   },
   HIVE_CLI_UNPACK: {
-    about: 'A file or folder did not arrive completely, or could not be written. No part of it is left.',
+    about: 'A file or folder did not arrive completely, or could not be written. No partial copy remains.',
     hint: 'Fix the reported problem, and run the command again.',
     exit: 1,
     status: 500,
@@ -224,7 +224,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_REPOSITORY: {
     about: 'The backup of the cluster cannot be read from the repository.',
-    hint: 'Check its address and keys, and use the recovery key that was shown last.',
+    hint: 'Check its address and keys, and use the most recent recovery key.',
     exit: 1,
     status: 500,
     changed: 'no',

@@ -83,7 +83,7 @@ export class ConsoleProxy {
     if (method === 'POST' && path === PATHS.login.path) return await this.#signIn(request, response)
     const token = /^Bearer (\S+)$/.exec(headers.authorization ?? '')?.[1] ?? ''
     const session = this.#sessions.find(token)
-    if (session === undefined) throw unauthenticated('this console needs the link that "hivemind ui" has printed')
+    if (session === undefined) throw unauthenticated('this console needs the link printed by "hivemind ui"')
     if (method === 'POST' && path === PATHS.logout.path) {
       this.#sessions.end(token)
       return sendDone(response)
@@ -118,7 +118,7 @@ function isFromOtherSite({ headers: { host, origin, 'sec-fetch-site': site } }: 
   return (origin !== undefined && origin !== `http://${host}`) || site === 'cross-site' || site === 'same-site'
 }
 
-const USE_LINK = 'Open the last link that "hivemind ui" has printed.'
+const USE_LINK = 'Open the last link printed by "hivemind ui".'
 
 const forbidden = (message: string, hint = USE_LINK): HivemindError =>
   new HivemindError(errorOf('HIVE_API_FORBIDDEN', message, { hint }))

@@ -67,7 +67,7 @@ export const excludedError = ({ name, addr }: NamedContext): HivemindError =>
   new HivemindError(
     errorOf(
       'HIVE_API_UNTRUSTED',
-      `the node at ${addr} was shut out or removed, so it does not get the token of ${name}`,
+      `the node at ${addr} was shut out or removed, so it is not sent the token of ${name}`,
       {
         hint: `Run this on that node, or get a link from a trusted voter: hivemind context add ${name} LINK --replace`
       }

@@ -19,7 +19,7 @@ function countLines(report: ShadowReport): readonly string[] {
     waiting > 0 && `${waiting} copies are waiting`,
     skippedWrites > 0 && `${skippedWrites} writes were skipped, because the target is not isolated`,
     healthChecks > 0 && `${healthChecks} health checks are not counted`,
-    unjudged > 0 && `${unjudged} answers could not be judged`,
+    unjudged > 0 && `${unjudged} answers could not be evaluated`,
     extraRequests > 0 && `the old instances got ${extraRequests} extra requests`
   ].filter(line => line !== false)
 }

@@ -32,7 +32,7 @@ export async function readSecretValue(context: Terminal, file: string | undefine
     )
   }
   if (value.length > LIMITS.secretBytesMax)
-    throw usageError(`the value of ${name} has ${value.length} bytes, at most ${LIMITS.secretBytesMax} are allowed`)
+    throw usageError(`the value of ${name} has ${value.length} bytes; at most ${LIMITS.secretBytesMax} are allowed`)
   return value
 }
 
@@ -87,7 +87,7 @@ export async function askHidden({ io, progress }: Terminal, question: string): P
   try {
     const text = await Promise.race([keyboard.question('', { signal: io.stop }), interrupted.promise])
     if (isLonger || keyboard.line !== '')
-      throw usageError('the prompt reads one line, and several were pasted', 'Use --file FILE.')
+      throw usageError('the prompt accepts one line, but several were pasted', 'Use --file FILE.')
     return text
   } finally {
     keyboard.close()

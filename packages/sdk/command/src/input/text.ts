@@ -16,7 +16,7 @@ const LF = 10
 export function readText(path: string): string {
   try {
     const size = path === '-' ? 0 : statSync(path).size
-    if (size > FILE_BYTES_MAX) throw new RangeError(`it has ${size} bytes, at most ${FILE_BYTES_MAX} expected`)
+    if (size > FILE_BYTES_MAX) throw new RangeError(`it is ${size} bytes long; the limit is ${FILE_BYTES_MAX}`)
     return decodeText(readFileSync(path === '-' ? 0 : path))
   } catch (cause) {
     throw usageError(`cannot read ${path === '-' ? 'stdin' : path}: ${(cause as Error).message}`)
@@ -70,7 +70,7 @@ export async function* textLines(stream: AsyncIterable<string | Uint8Array>): As
     }
     pieces.push(chunk.subarray(from))
     bytes += chunk.length - from
-    if (bytes > LINE_BYTES_MAX) throw new SyntaxError(`line ${line} has more than ${LINE_BYTES_MAX} bytes`)
+    if (bytes > LINE_BYTES_MAX) throw new SyntaxError(`line ${line} is longer than ${LINE_BYTES_MAX} bytes`)
   }
   if (bytes > 0) yield* take(Buffer.alloc(0))
 }
@@ -86,7 +86,7 @@ async function* utf8Chunks(stream: AsyncIterable<string | Uint8Array>): AsyncGen
       continue
     }
     start = Buffer.concat([start, chunk])
-    if (start.length > FILE_BYTES_MAX) throw new SyntaxError(`it has more than ${FILE_BYTES_MAX} bytes of UTF-16`)
+    if (start.length > FILE_BYTES_MAX) throw new SyntaxError(`UTF-16 input is limited to ${FILE_BYTES_MAX} bytes`)
     if (start.length < 2 || encodingOf(start) !== 'utf-8') continue
     isUtf8 = true
     yield start

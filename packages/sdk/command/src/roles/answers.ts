@@ -9,7 +9,7 @@ import { type AnswerText, isRow, jsonText, type NodeList } from './answer-text.t
 export const onOption = {
   kind: 'text',
   value: 'NODE',
-  about: 'Ask the role on this node, or on all: each answer is then labeled with its node.'
+  about: 'Node to ask, or "all" to ask every holder and label each answer with its node.'
 } as const
 
 /** How the role was asked. */
@@ -31,7 +31,7 @@ export const answerResult = (
   text: style => text.whole(answer, style)
 })
 
-export const fromLogNote = (role: string): string => `(the role ${role} does not answer; this is what the log says)`
+export const fromLogNote = (role: string): string => `(the role ${role} does not answer; showing data from the log)`
 
 export async function showAnswer(
   context: Context,

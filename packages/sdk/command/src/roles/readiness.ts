@@ -50,7 +50,7 @@ function judgeUnready(name: string, unready: readonly RoleNode[]): Readiness {
     return {
       state: 'absent',
       isFinal: true,
-      lines: [`${name} starts when it gets a secret: hivemind secret set ${secret} --add-roles ${name}`]
+      lines: [`${name} will start once it can read this secret: hivemind secret set ${secret} --add-roles ${name}`]
     }
   const failing = unready.filter(({ here }) => here !== null && (here.problem !== '' || here.crashes > 0))
   // A role that has finished reconciling and is still not ready waits for a change in the cluster.

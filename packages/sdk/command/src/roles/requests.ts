@@ -90,7 +90,10 @@ export async function openTunnel(context: Context, given: TunnelRequest): Promis
 
 function expectOneNode(name: string, on: string | undefined): void {
   if (on === 'all')
-    throw usageError(`"${name}" has two steps, so it works on one node`, 'Name the node, or remove --on.')
+    throw usageError(
+      `"${name}" has two steps, so it can only run on a single node`,
+      'Specify one node, or remove --on.'
+    )
 }
 
 /** Repeat a request while its role is starting on the node that it names. */
@@ -132,5 +135,7 @@ export async function lastValue(reply: RoleReply, role: string, { output, progre
   throwIfInterrupted(io.stop, AGAIN)
   progress.clear()
   if (last !== null) return last.value
-  throw new HivemindError(errorOf('HIVE_CLI_ROLE', `role ${role} did not return the next step`))
+  throw new HivemindError(
+    errorOf('HIVE_CLI_ROLE', `role ${role} sent an incomplete response, so the command cannot continue`)
+  )
 }

@@ -67,7 +67,7 @@ export async function askHolder<Answer>(
   const deadlineMs = options.reads === true ? timeout : Math.max(timeout, WRITE_DEADLINE_MS)
   const reply = await (await context.client()).askRole({ role, ask, input, signal, deadlineMs, ...options })
   if (reply.type === 'reply') return reply.reply.item.answer as Answer
-  throw new HivemindError(errorOf('HIVE_CLI_ROLE', `the role ${role} has answered ${ask} with a stream`))
+  throw new HivemindError(errorOf('HIVE_CLI_ROLE', `the role ${role} unexpectedly answered ${ask} with a stream`))
 }
 
 /** Something that a role advises against, although it may be no problem yet. */

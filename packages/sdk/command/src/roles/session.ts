@@ -12,7 +12,7 @@ export async function readSessionStart(reply: RoleReply, role: string) {
   const value = first === undefined ? null : valueIn(first)
   const { id, title = role, resizes } = isRow(value) ? value : {}
   if (reply.type !== 'stream' || first === undefined || typeof id !== 'string')
-    throw new HivemindError(errorOf('HIVE_CLI_ROLE', `role ${role} has not opened a terminal`))
+    throw new HivemindError(errorOf('HIVE_CLI_ROLE', `role ${role} did not open a terminal`))
   return { rows: reply.rows, node: first.node, id, title: String(title), resizes: resizes === true }
 }
 

@@ -44,7 +44,7 @@ export async function runTerminal(
   const size = resizes ? sizeOf(io) : undefined
   if (size !== undefined) await send({ size })
   const typed = new TypedInput(async text => await send({ text }))
-  progress.hint(`Connected to ${title} on ${node}. Leave with ${io.stdin.isTTY === true ? 'Ctrl-]' : 'Ctrl-C'}.`)
+  progress.hint(`Connected to ${title} on ${node}. Disconnect with ${io.stdin.isTTY === true ? 'Ctrl-]' : 'Ctrl-C'}.`)
   const releases = [takeInput(io, typed, () => leave.abort()), ...(size === undefined ? [] : [followSize(io, send)])]
   const code = await show(rows, io).finally(() => {
     for (const release of releases) release()

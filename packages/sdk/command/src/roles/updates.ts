@@ -32,7 +32,9 @@ export async function followUpdate(context: Context, name: string, waitMs: numbe
       const { version, update } = role
       progress.failed(`${name} ${update.version} failed on ${member}, which returned to ${version}: ${problem}`)
       if (update.done > 0)
-        progress.hint(`${update.done} of its nodes keep the update. To go back: hivemind role update ${name} --abort`)
+        progress.hint(
+          `${update.done} of its nodes keep the new version. To roll back: hivemind role update ${name} --abort`
+        )
       progress.hint(stoppedUpdateAdvice(name, member))
       if (role.source.type !== 'archive' && shippedRoleOf(name, role.source) === undefined)
         progress.hint(codeNote(role))
