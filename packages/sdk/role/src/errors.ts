@@ -28,7 +28,9 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_CONFIG: {
     about: 'The configuration of a role is invalid.',
-    hint: 'Correct the named setting, or what prevents its use on the node. With --set, a text that looks like a number needs quotes: \'key="1"\'.',
+    hint:
+      'Correct the named setting, or fix whatever prevents the node from using it. With --set, a ' +
+      'string that looks like a number needs quotes: \'key="1"\'.',
     exit: 2,
     status: 400,
     ...FINAL
@@ -42,14 +44,14 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_VERSION: {
     about: "This node has an incompatible version of the role's code, or of its protocol.",
-    hint: 'Install the enabled major version on this node, or enable the one that is installed.',
+    hint: 'Install the enabled major version on this node, or enable the installed version.',
     exit: 6,
     status: 409,
     ...FINAL
   },
   HIVE_ROLE_PROTOCOL: {
     about: 'The role process sent an invalid or oversized message.',
-    hint: 'None: the process is restarted. Report it to the author of the role.',
+    hint: 'The process restarts automatically. Report the error to the author of the role.',
     exit: 1,
     status: 502,
     ...FINAL
@@ -62,8 +64,8 @@ export const errors = defineErrors({
     ...FINAL
   },
   HIVE_ROLE_REVOKED: {
-    about: 'This node does not hold the role any more, so the role can write nothing.',
-    hint: 'None: the current holder does the work.',
+    about: 'This node no longer holds the role, so the role cannot write.',
+    hint: 'No action is needed: the current holder takes over.',
     exit: 6,
     status: 409,
     ...FINAL
@@ -78,7 +80,7 @@ export const errors = defineErrors({
   HIVE_ROLE_FORBIDDEN: {
     about: 'The caller lacks the permission that this role request requires.',
     hint:
-      'Run the command as root on the node that it is about, or sign in with the permission that it needs. ' +
+      'Run the command as root on the node concerned, or sign in with the permission that it needs. ' +
       'During an upgrade, run it on an upgraded voter.',
     exit: 4,
     status: 403,
@@ -100,7 +102,7 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_ROLE_UNCHECKED: {
-    about: 'The shipped role that owns the kind must check a write, and cannot do that now.',
+    about: 'The shipped role that owns the kind must validate the write, but is currently unavailable.',
     hint:
       'Try again in a moment. If the error persists, check whether the role is enabled and works: hivemind role ' +
       'list',
@@ -160,7 +162,7 @@ export const errors = defineErrors({
   },
   HIVE_ROLE_ENDED: {
     about: 'The role process exited before it answered. The request may have been carried out fully or in part.',
-    hint: 'See why, and its last output: hivemind role show NAME.',
+    hint: 'See the cause and the last output: hivemind role show NAME.',
     exit: 1,
     status: 502,
     changed: 'no',

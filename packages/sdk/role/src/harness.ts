@@ -414,7 +414,7 @@ export class Harness {
   }
 
   #refresh(): void {
-    if (this.#degraded) throw new HivemindError(errorFrom('HIVE_TIMEOUT', 'there is no quorum to ask'))
+    if (this.#degraded) throw new HivemindError(errorFrom('HIVE_TIMEOUT', 'there is no quorum'))
   }
 
   #proposeAll(input: BatchInput, request: string): BatchAnswer {

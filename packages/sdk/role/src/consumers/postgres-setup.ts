@@ -113,8 +113,8 @@ function skipOrThrow(cause: unknown, { mayCreate }: Account, context: ConsumerCo
   }
   const limits =
     codeOf(cause) === QUERY_CANCELED
-      ? ` It gets ${STATEMENT_MS / 1_000} s on the first attempt, and then ${BLOCKING_MS / 1_000} s, because its ` +
-        'locks block others.'
+      ? ` It is allowed ${STATEMENT_MS / 1_000} s on the first attempt, and then ${BLOCKING_MS / 1_000} s, because ` +
+        'its locks block others.'
       : ''
   throw new Error(`setup failed: ${messageOf(cause)}.${limits} ${ADVICE}`, { cause })
 }

@@ -46,7 +46,9 @@ export function inSqlite<
       db.exec('PRAGMA busy_timeout = 0')
       await whenUnlocked(db, 'BEGIN IMMEDIATE', context.signal)
       if (db.prepare("SELECT 1 FROM pragma_database_list WHERE name = 'main' AND file != ''").get() === undefined)
-        throw new TypeError('inSqlite: expected a database in a file, because an in-memory database loses its position')
+        throw new TypeError(
+          'inSqlite: expected a file-backed database, because an in-memory database loses its position'
+        )
       db.exec(`CREATE TABLE IF NOT EXISTS ${TABLE_NAME} ${COLUMNS}; ${options.setup ?? ''}`)
       const firstRow = (statement: string, ...values: SqlValue[]): unknown =>
         db.prepare(withQuestionMarks(statement)).get(...values)

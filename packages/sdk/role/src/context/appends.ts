@@ -69,7 +69,7 @@ function numberingOf({ sequence, ...others }: AppendOptions): Numbering | undefi
   if ('after' in others) throw new TypeError('append: only a consumer can use "after"; other code uses "sequence"')
   if (sequence === undefined) return undefined
   if (Number.isSafeInteger(sequence) && sequence > 0) return { sequence }
-  throw new RangeError(`append: expected a sequence number from 1, found ${sequence}`)
+  throw new RangeError(`append: expected a sequence number of at least 1, found ${sequence}`)
 }
 
 type Holding = Pick<Manifest, 'name' | 'holders'>

@@ -77,5 +77,5 @@ function limitProblem(facts: Readonly<Record<string, unknown>>, countMax: number
   const large = rows.find(row => row.bytes > feedValueBytesMax)
   if (large !== undefined) return `fact ${large.key} has ${large.bytes} bytes, expected at most ${feedValueBytesMax}`
   if (rows.length > countMax) return `${rows.length} facts, expected at most ${countMax}`
-  return bytes <= bytesMax ? null : `facts of ${bytes} bytes, expected at most ${bytesMax}`
+  return bytes <= bytesMax ? null : `the facts total ${bytes} bytes, expected at most ${bytesMax}`
 }

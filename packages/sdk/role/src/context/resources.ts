@@ -128,7 +128,7 @@ async function write({ propose, read }: Access, row: ResourceRow, options?: Writ
 }
 
 const unknownResource = (id: string): HivemindError =>
-  new HivemindError(errorFrom('HIVE_RESOURCE_UNKNOWN', `there is no resource ${id} any more`))
+  new HivemindError(errorFrom('HIVE_RESOURCE_UNKNOWN', `resource ${id} no longer exists`))
 
 /** The log does not know the kind of a resource that is gone, so it may say that the role does not declare it. */
 const isGone = async (read: ReadResource, id: string, error: unknown): Promise<boolean> =>

@@ -104,6 +104,6 @@ const conflict = ({ kind, name, version }: ResourceRow, based: Target): Hivemind
   new HivemindError(
     errorFrom(
       'HIVE_RESOURCE_CHANGED',
-      `${kind}/${name} is at version ${version}, and the change is based on ${based.version}`
+      `${kind}/${name} is at version ${version}, but the change is based on ${based.version}`
     )
   )

@@ -190,7 +190,7 @@ export const readCommands = (
     )
     if (unknown !== undefined) fail(`the input of ${asked} has no field "${unknown}"`)
     const taken = fields.flatMap(one => [one.name, one.option ?? '']).find(word => GLOBAL_OPTIONS.includes(word))
-    if (taken !== undefined) fail(`--${taken} is an option of every command`)
+    if (taken !== undefined) fail(`--${taken} is reserved as a global option`)
     if (ask.announces === true && ask.dryRun !== true) fail(`${asked} sets announces, so it also needs dryRun`)
     const [dryRun, announces, fromLog, readsNode] = [
       ask.dryRun,

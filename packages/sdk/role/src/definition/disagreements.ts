@@ -125,7 +125,7 @@ function typeProblem(schema: z.core.$ZodTypes, logged: Logged | undefined): stri
   const isChoice = def.type === 'enum' || def.type === 'literal'
   if (isChoice && (found === undefined || found === 'null'))
     return (
-      'allows values that the cluster cannot check together. Use only strings, only numbers or only booleans; ' +
+      'allows a set of values that the cluster cannot check. Use only strings, only numbers or only booleans; ' +
       'if the type is already declared, use z.unknown()'
     )
   const isSame = isChoice

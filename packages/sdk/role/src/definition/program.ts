@@ -73,7 +73,7 @@ export function separatePrograms<Config>(
   for (const [name, one] of Object.entries(processes)) {
     if (!('lifetime' in one)) templates.push({ ...one, name })
     else if (hasLease && (one.outlives ?? []).length > 0)
-      throw manifestError(name, 'outlives: expected none, since the role has a lease, and its programs end with it')
+      throw manifestError(name, 'outlives: not allowed in a role with a lease, whose programs stop when the role does')
     else programs[read(processName, name, name)] = programOf(name, one)
   }
   const count = Object.keys(programs).length

@@ -79,8 +79,8 @@ export class LogDouble {
     const last = this.#events.find(({ position }) => position === outcome.position)
     if (last !== undefined) return last.index
     throw new Error(
-      `consumer ${consumer}: resume returned ${outcome.position}, which no event of this test has as ` +
-        'its position; begin each test with an empty store'
+      `consumer ${consumer}: resume returned ${outcome.position}, which is not the position of any ` +
+        'event in this test; begin each test with an empty store'
     )
   }
 

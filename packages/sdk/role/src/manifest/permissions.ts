@@ -111,7 +111,7 @@ export function permissionProblem({
 }: PermissionOptions & { readonly reads: boolean }): string | null {
   if (needs !== undefined && needs !== 'root' && !PERMISSIONS.includes(needs))
     return 'needs: expected viewer, operator, admin or root'
-  if (needs === 'viewer' && !reads) return 'needs: a viewer only sends asks with "reads"'
+  if (needs === 'viewer' && !reads) return 'needs: a viewer can only send asks that have "reads"'
   if (needs === undefined && !reads && (ownNode !== undefined || stricter !== undefined))
     return 'needs: required together with "ownNode" and "stricter"'
   const problem = scoped === undefined ? null : scopedProblem(scoped, needs ?? (reads ? 'viewer' : undefined))

@@ -67,11 +67,12 @@ function* templateProblems({
   environment,
   user
 }: Template): Generator<readonly [string, string]> {
-  if (managed && command.length === 0) yield ['command', 'expected a program, since a managed process is started']
-  if (!managed && command.length > 0) yield ['command', 'expected none, since an unmanaged process is never started']
-  if (!managed && user !== undefined) yield ['user', 'expected none, since an unmanaged process is never started']
+  if (managed && command.length === 0)
+    yield ['command', 'expected a program, since a managed process needs one to start']
+  if (!managed && command.length > 0) yield ['command', 'must be omitted, since an unmanaged process is never started']
+  if (!managed && user !== undefined) yield ['user', 'must be omitted, since an unmanaged process is never started']
   if (!managed && check.type === 'none')
-    yield ['check', 'expected a port or a pid file, since an unmanaged process is only watched']
+    yield ['check', 'expected a port or a pid file, since an unmanaged process is only monitored']
   const names = endpoints.map(endpoint => endpoint.name)
   if (new Set(names).size < names.length) yield ['endpoints', 'expected unique names']
   if (check.type === 'tcp' && !names.includes(check.endpoint))

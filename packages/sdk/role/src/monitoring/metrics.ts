@@ -71,7 +71,7 @@ const name = z.string().regex(/^[a-z][a-z0-9_]{0,63}$/, 'expected lower-case let
 const labels = z
   .record(z.string(), z.string().max(256))
   .refine(given => Object.keys(given).every(key => name.safeParse(key).success), 'a label has an invalid name')
-  .refine(given => !Object.keys(given).some(key => PERSONAL.test(key)), 'a label must not name a user or a client')
+  .refine(given => !Object.keys(given).some(key => PERSONAL.test(key)), 'a label must not identify a user or a client')
   .refine(given => Object.keys(given).length <= 8, 'expected at most 8 labels')
 
 const metrics = z

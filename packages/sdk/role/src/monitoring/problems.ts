@@ -113,7 +113,7 @@ export const sdkProblem = problemFactory({
   'role-failing': defineProblem({
     about: ['role'],
     severity: 'critical',
-    meaning: "The role's health check fails. This only judges an update, and is never listed.",
+    meaning: "The role's health check fails. This is used only to evaluate an update, and is never listed.",
     cause: (failure: string) => failure,
     remedy: () => [{ text: 'Correct the role, and update it again.' }]
   })

@@ -36,7 +36,8 @@ export const SCHEDULE_FAILED = defineProblem({
   meaning:
     'A run of a [schedule with `catchUp`](role-sdk.md#work-at-times) has failed. It is not retried, and later runs ' +
     'do not clear the problem.',
-  advice: 'Read `role logs`, make up for the work, and remove the record with the command that the problem shows.',
+  advice:
+    'Read `role logs`, do the missed work manually, and remove the record with the command that the problem shows.',
   cause: ({ role, schedules }: FailureRecord & { readonly role: string }) =>
     `role ${role} has left scheduled work undone: ` +
     (Object.entries(schedules).map(failureText).join('; ') || 'its record of failed runs cannot be read'),

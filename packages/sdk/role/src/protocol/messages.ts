@@ -46,7 +46,7 @@ export type SleepConsent = z.output<typeof sleepConsent>
 export const protocolProblem = ({ min, max }: { readonly min: number; readonly max: number }): string | null =>
   min <= PROTOCOL.max && max >= PROTOCOL.min
     ? null
-    : `it uses protocol ${min} to ${max}, the agent ${PROTOCOL.min} to ${PROTOCOL.max}`
+    : `it supports protocol ${min} to ${max}, but the agent supports ${PROTOCOL.min} to ${PROTOCOL.max}`
 
 /** Longest line from a role: it must hold the largest event. */
 export const ROLE_LINE_MAX = 1_200_000

@@ -62,7 +62,7 @@ export class NdjsonStream {
       const end = this.#text.indexOf('\n', from)
       if (end < 0) {
         this.#text = this.#text.slice(from)
-        if (this.#text.length > lineMax) this.#fail(`a line has more than ${lineMax} characters`)
+        if (this.#text.length > lineMax) this.#fail(`a line is longer than ${lineMax} characters`)
         return
       }
       if (end - from > lineMax) return this.#fail(`a line has ${end - from} characters, at most ${lineMax} allowed`)

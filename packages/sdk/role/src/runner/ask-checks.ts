@@ -24,7 +24,7 @@ export function checkAsk(
 ): { readonly ask: Ask; readonly input: never } {
   const ask = Object.hasOwn(asks, name) ? asks[name] : undefined
   if (standby === true && ask?.fromLog !== true)
-    throw roleError('HIVE_ROLE_ELSEWHERE', `only a holder of role ${role} answers "${name}"`)
+    throw roleError('HIVE_ROLE_ELSEWHERE', `only a holder of role ${role} can answer "${name}"`)
   if (ask === undefined || (readsOnly && !ask.reads)) {
     const problem = ask === undefined ? `has no request "${name}"` : `allows "${name}" only with write access`
     throw roleError(

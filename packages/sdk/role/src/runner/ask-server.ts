@@ -56,7 +56,7 @@ export class AskServer {
       if (!Array.isArray(value) || size > most)
         throw new Error(`the answer has ${size} characters, at most ${most} are allowed`)
       if (message.standby === true)
-        throw roleError('HIVE_ROLE_ELSEWHERE', `only a holder sends a list of more than ${ANSWER_MAX} characters`)
+        throw roleError('HIVE_ROLE_ELSEWHERE', `only a holder can send a list of more than ${ANSWER_MAX} characters`)
       this.#streams.open(id, itemsOf(value), new AbortController(), this.#runner.signal, writes)
       return { type: 'answered', id, value: null, refusal: null, streams: true, isList: true }
     } catch (error) {
@@ -112,7 +112,8 @@ export class AskServer {
       }
     })
     if (!isStream(answer)) return answer
-    if (terms.standby === true) throw roleError('HIVE_ROLE_ELSEWHERE', `only a holder streams the answer to "${ask}"`)
+    if (terms.standby === true)
+      throw roleError('HIVE_ROLE_ELSEWHERE', `only a holder can stream the answer to "${ask}"`)
     this.#streams.open(id, answer, cancel, revoked, writes)
     return STREAMS
   }
@@ -270,5 +271,5 @@ function measured(result: IteratorResult<unknown, unknown>): Next {
   const value = result.value ?? null
   const { length: characters } = JSON.stringify(value) ?? 'null'
   if (characters <= ROLE_LINE_MAX / 4) return { value, characters }
-  throw new Error(`a value of the answer has ${characters} characters, at most ${ROLE_LINE_MAX / 4} are allowed`)
+  throw new Error(`a value in the answer has ${characters} characters, at most ${ROLE_LINE_MAX / 4} are allowed`)
 }

@@ -274,7 +274,7 @@ export class Runner {
     const { standby = false, dryRun = false } = caller
     const state = standby ? STANDBY : this.#input
     if (state === null)
-      throw roleError('HIVE_ROLE_ELSEWHERE', `role ${this.#role.manifest.name} does not work here now`)
+      throw roleError('HIVE_ROLE_ELSEWHERE', `role ${this.#role.manifest.name} is not currently active on this node`)
     const view = standby ? { value: this.#tracker.view({ self: this.#host.self, degraded: false }) } : this.#view
     const signal = AbortSignal.any([this.signal, caller.signal])
     const announce = (...found: readonly string[]): void => {
@@ -311,7 +311,7 @@ export class Runner {
    */
   async act(act: ActionRequest, cancel: AbortSignal): Promise<ActionResult> {
     const input = this.#input
-    if (input === null) return interrupted('the role is not held here')
+    if (input === null) return interrupted('the role is not held by this node')
     const signal = AbortSignal.any([this.#abortController.signal, cancel])
     const context = this.#context(input, signal, { cause: `task ${act.task}`, host: attributingHost(this.#host, act) })
     const terms = { task: act.task, attempt: act.attempt }
@@ -419,7 +419,7 @@ export class Runner {
 
   /** Run an entry of `every` or `schedules` now. @throws what it throws */
   async run(name: string, due?: Partial<DueTimes>): Promise<void> {
-    if (this.#input === null) throw roleError('HIVE_ROLE_ELSEWHERE', 'the role does not work now')
+    if (this.#input === null) throw roleError('HIVE_ROLE_ELSEWHERE', 'the role is not currently active')
     await this.#timetable.run(name, this.#context(this.#input, this.#abortController.signal), due)
   }
 
@@ -440,7 +440,7 @@ export class Runner {
     } = this.#role
     return await this.#collect(async context => [
       ...reportProblems(name, (await problems?.(context)) ?? [], await this.#timetable.problems(name, context)),
-      ...(this.#unansweredChecks > UNANSWERED_CHECKS_MAX ? [{ unknown: 'its health function does not return' }] : [])
+      ...(this.#unansweredChecks > UNANSWERED_CHECKS_MAX ? [{ unknown: 'its health function has not returned' }] : [])
     ])
   }
 

@@ -43,7 +43,7 @@ t.test('it refuses a database in memory, and a handler that ends the transaction
       ),
       1
     ).resume(),
-    /in a file/
+    /file-backed/
   )
   const { resume, apply } = holder(
     t,

@@ -52,7 +52,7 @@ t.test('invalid programs are refused', async t => {
   const refused = (make: () => unknown, message: RegExp): void => {
     t.throws(make, { code: 'HIVE_ROLE_MANIFEST', message })
   }
-  refused(() => web({ outlives: ['updating'] }, 'one'), /server\.outlives: expected none, since the role has a lease/)
+  refused(() => web({ outlives: ['updating'] }, 'one'), /server\.outlives: not allowed in a role with a lease/)
   refused(() => web({ stop: { ms: 1e6 } }), /processes\.server\.stop\.ms/)
   const cluster = harness(web({ ready: 'https' })).grant()
   while (cluster.failures.length === 0) await new Promise(resolve => setImmediate(resolve))

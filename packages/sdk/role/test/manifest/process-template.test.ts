@@ -67,7 +67,7 @@ t.test('a mistake is reported with its field', async t => {
   const command = ['/bin/serve']
   const mistakes: ReadonlyArray<readonly [ProcessInput, RegExp]> = [
     [{}, /processes\.0\.command: expected a program/],
-    [{ managed: false, command, check: { type: 'pid-file', path: '/p' } }, /command: expected none/],
+    [{ managed: false, command, check: { type: 'pid-file', path: '/p' } }, /command: must be omitted/],
     [{ managed: false }, /check: expected a port or a pid file/],
     [{ command, check: { type: 'tcp', endpoint: 'http' } }, /check: there is no endpoint "http"/],
     [
@@ -87,7 +87,7 @@ t.test('a mistake is reported with its field', async t => {
     [{ command, environment: { A: '{{b}}' } }, /environment: unknown placeholder \{\{b\}\}/],
     [{ managed: false, check: { type: 'pid-file', path: '{{x}}' } }, /check: unknown placeholder \{\{x\}\}/],
     [{ command, user: '-u' }, /processes\.0\.user: expected the name of an account/],
-    [{ managed: false, user: 'x', check: { type: 'pid-file', path: '/p' } }, /user: expected none/],
+    [{ managed: false, user: 'x', check: { type: 'pid-file', path: '/p' } }, /user: must be omitted/],
     [{ command, multiplicity: 0 }, /multiplicity/]
   ]
   for (const [template, message] of mistakes) t.match(problemOf(template), message)

@@ -26,7 +26,7 @@ t.test('a health check that hangs is unknown until it returns', async t => {
   mock.timers.tick(40_000)
   t.strictSame(await runner.problemReport(), [])
   mock.timers.tick(10_000)
-  t.strictSame(await runner.problemReport(), [{ unknown: 'its health function does not return' }])
+  t.strictSame(await runner.problemReport(), [{ unknown: 'its health function has not returned' }])
   result.resolve(null)
   await nextTurn()
   t.strictSame(await runner.problemReport(), [])

@@ -50,7 +50,7 @@ t.test('a problem with unusable steps keeps its plain remedy', async t => {
 })
 
 t.test('metrics with a label for users, or with an invalid name, are refused', async t => {
-  t.throws(() => readMetrics([gauge('bytes', 'Bytes.', [[{ user: 'ann' }, 1]])]), /must not name a user/)
+  t.throws(() => readMetrics([gauge('bytes', 'Bytes.', [[{ user: 'ann' }, 1]])]), /must not identify a user/)
   t.throws(() => readMetrics([counter('requests_total', 'Requests.', 1)]), /suffix is reserved/)
   t.throws(() => readMetrics([gauge('a', 'A.', [[{ 'a b': '' }, 1]])]), /invalid name/)
   t.throws(() => readMetrics([gauge('a', 'A.', 1), gauge('a', 'A.', 2)]), /same name/)

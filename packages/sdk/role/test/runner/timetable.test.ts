@@ -249,7 +249,7 @@ t.test('the harness runs an interval or a schedule by its name', async t => {
   await cluster.run('every.count')
   t.match(cluster.written, [{ fact: { body: { event: 'counted', payload: 0 } } }])
   await t.rejects(cluster.run('schedules.noon'), { message: 'no' })
-  const unknown = { message: /the role has no noon; its timed work: every\.count, schedules\.noon/ }
+  const unknown = { message: /the role has no noon; its timers and schedules: every\.count, schedules\.noon/ }
   await t.rejects(cluster.run('noon'), unknown)
   await cluster.stop()
 })

@@ -73,8 +73,9 @@ export class Timetable {
   /** Run something now. @param name - its place in the definition. @throws what it throws */
   async run(name: string, context: Context<unknown>, due: Partial<DueTimes> = {}): Promise<void> {
     const work = this.#work.find(work => work.name === name)
-    const known = this.#work.map(({ name }) => name).join(', ') || 'nothing'
-    if (work === undefined) throw roleError('HIVE_ROLE_ASK', `the role has no ${name}; its timed work: ${known}`)
+    const known = this.#work.map(({ name }) => name).join(', ') || 'none'
+    if (work === undefined)
+      throw roleError('HIVE_ROLE_ASK', `the role has no ${name}; its timers and schedules: ${known}`)
     const { scheduledAt = new Date(), alsoDue = [] } = due
     await work.run('ms' in work.when ? context : withTimes(context, { scheduledAt, alsoDue }))
   }
