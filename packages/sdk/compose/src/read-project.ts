@@ -37,8 +37,9 @@ export interface OpenedProject {
 export function openProject(options: ReadOptions): OpenedProject {
   const sources = new Sources(options.directory, boundaryOf(options), options.isConfined === true)
   const files = filesOf(options, sources)
-  const [first = refuse({ file: options.directory, line: 0 }, 'there is no compose.yaml here; name a file with -f')] =
-    files
+  const [
+    first = refuse({ file: options.directory, line: 0 }, 'there is no compose.yaml here; specify a file with -f')
+  ] = files
   const directory = first === '-' ? options.directory : dirname(first)
   const outer = variablesOf(options, directory, sources)
   const documents = files.flatMap(path => readDocuments(path, { sources }))
@@ -108,7 +109,7 @@ function filesOf(options: ReadOptions, sources: Sources): readonly string[] {
     if (found.length > 0 && !found.includes(path) && isFile(path))
       sources.note(
         { file: basename(path), line: 0 },
-        `not read; the files are ${found.map(one => basename(one)).join(' and ')}`
+        `not read; using ${found.map(one => basename(one)).join(' and ')}`
       )
   }
   return found

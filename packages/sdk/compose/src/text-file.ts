@@ -8,7 +8,7 @@ const CAUSES: Readonly<Record<string, string>> = {
   ENOENT: 'there is no such file',
   ENOTDIR: 'there is no such file',
   EISDIR: 'it is a folder',
-  EACCES: 'you may not read it'
+  EACCES: 'permission denied'
 }
 
 /**

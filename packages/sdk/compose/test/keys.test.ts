@@ -196,7 +196,7 @@ const REFUSALS: ReadonlyArray<readonly [string, RegExp, string?]> = [
   ['ports: [70000:80]', /is not a port/],
   ['ports: 8080:80', /expected a list/],
   ['ports: [8080:80]', /port 8080 is also used by web/, '  api: { image: app, ports: [8080:81] }'],
-  ['command: migrate && serve', /no shell reads this/],
+  ['command: migrate && serve', /not run by a shell/],
   ['network_mode: container:x', /expected bridge, none, host or service:NAME/],
   ['network_mode: service:absent', /there is no service absent/],
   ['sysctls: { vm.overcommit_memory: 1 }', /set it on the nodes/],
@@ -323,7 +323,7 @@ t.test('a volume that binds a folder is a path of the node, and other mounts are
   t.same(read(file('{ type: none, o: bind, device: /srv/data }')).services[0]?.spec.rights, {
     hostPaths: [{ source: '/srv/data', path: '/data', readOnly: false }]
   })
-  t.match(refusal(file('{ type: nfs, o: addr=192.0.2.1, device: ":/data" }')), /only "o: bind" is possible/)
+  t.match(refusal(file('{ type: nfs, o: addr=192.0.2.1, device: ":/data" }')), /only "o: bind" is supported/)
 })
 
 t.test('long names that begin alike stay apart, and still resolve', async t => {
@@ -359,7 +359,7 @@ t.test('an argument may be as long as the definition of its service has room for
   t.strictSame(containerOf(`entrypoint: [${script}]`)?.entrypoint, [script])
   t.strictSame(containerOf(`healthcheck: { test: ${script} }`)?.healthCheck?.command, ['/bin/sh', '-c', script])
   for (const word of ['x'.repeat(100_000), 'é'.repeat(7_000)])
-    t.match(refusal(web(`command: [${word}]`)), /more than 13568 bytes; put long commands into a file of "configs"/)
+    t.match(refusal(web(`command: [${word}]`)), /larger than 13568 bytes; put long commands into a file of "configs"/)
 })
 
 t.test('a global service has no volume and no number of replicas, and is no job', async t => {

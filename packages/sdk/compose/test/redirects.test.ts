@@ -25,6 +25,6 @@ t.test('a redirect names an address, and nothing of a node', async t => {
 
 t.test('a redirect that cannot work is refused', async t => {
   t.match(refusal(project(redirect('"https://www.a.test/x"'))), /which redirects again/)
-  t.match(refusal(project(redirect('"https://a.test", cache: 1m'))), /takes no setting but "https"/)
+  t.match(refusal(project(redirect('"https://a.test", cache: 1m'))), /accepts no setting other than "https"/)
   t.match(refusal(project('{ route: b.test, redirect: "https://a.test" }')), /expected another route/)
 })

@@ -65,7 +65,7 @@ function signalOf(value: Value): string | undefined {
 
 function stopSecondsOf(value: Value): number | undefined {
   const seconds = value.seconds()
-  if (seconds !== undefined && seconds < 1) value.note('a program gets at least one second to exit')
+  if (seconds !== undefined && seconds < 1) value.note('a program always gets at least one second to exit')
   return value.checked(shape.stopSeconds, seconds === undefined ? undefined : Math.max(1, Math.ceil(seconds)))
 }
 
@@ -84,7 +84,7 @@ function restartOf(service: Value, isJob: boolean): string | undefined {
   const condition = conditionOf(service)
   const value = firstGiven(condition, service.get('restart'))
   const isCounted = /^on-failure:\d+$/.test(value.text() ?? '')
-  if (isCounted) value.note('the number is not used: restarts continue, with pauses of 1 to 60 seconds')
+  if (isCounted) value.note('the retry count is not used: restarts continue, with a backoff of 1 to 60 seconds')
   const policy = isCounted ? 'on-failure' : value.choice(value === condition ? SWARM_RESTARTS : RESTARTS)
   if (isJob && policy !== undefined && policy !== 'no') value.note('not used: a job runs once')
   return isJob ? 'no' : policy

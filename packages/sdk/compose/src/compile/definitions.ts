@@ -61,7 +61,7 @@ export class Definitions {
     definition.settle()
     return definition
       .get('external')
-      .reject(`an application has only its own ${this.#section}; ${REMEDIES[this.#section]}`)
+      .reject(`an application can use only its own ${this.#section}; ${REMEDIES[this.#section]}`)
   }
 
   noteUnused(): void {

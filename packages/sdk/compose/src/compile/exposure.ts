@@ -55,7 +55,9 @@ export function compileExposure(service: Value, hasHostNetwork: boolean, usersOf
     else if (published !== HTTP_PORT) ports.push({ published, target, public: isPublic ?? false })
     else if (route.isGiven) item.note('not published: port 80 of the balancers serves the route of this service')
     else {
-      item.note('port 80 of the balancers speaks HTTP, so this is the route for all hosts without a route of their own')
+      item.note(
+        'port 80 of the balancers serves HTTP, so this becomes the default route for hosts that have no other route'
+      )
       const others = { host: '*', path: '/', port: target, test: testOf(test), public: isPublic ?? false }
       routes.push(...checkedRoute(item, { ...others, ...(auth !== undefined && { auth }) }, settings))
     }
@@ -63,9 +65,8 @@ export function compileExposure(service: Value, hasHostNetwork: boolean, usersOf
   if (!route.isGiven && port.isGiven) port.reject('expected a "route" beside it')
   for (const value of [test, own.get('auth'), ...SETTING_KEYS.map(key => own.get(key))])
     if (!route.isGiven && routes.length === 0 && value.isGiven) value.reject('expected a "route" beside it')
-  if (settings.allow !== undefined && ports.length > 0)
-    own.get('allow').note('it limits the routes, and not the "ports"')
-  if (auth && ports.length > 0) own.get('auth').note('it protects the routes, and not the "ports"')
+  if (settings.allow !== undefined && ports.length > 0) own.get('allow').note('this restricts only routes, not "ports"')
+  if (auth && ports.length > 0) own.get('auth').note('this protects only routes, not "ports"')
   if (isPublic !== undefined && routes.length + ports.length === 0) own.get('public').note('nothing is published')
   return { ports, routes, ...poolOf(own.get('pool'), routes) }
 }
@@ -90,10 +91,11 @@ function publishable(listed: readonly Listed[]): readonly Published[] {
     const { item, address, published, target, protocol } = port
     if (published === undefined) item.note(`not published, since it has no host port; write ${target}:${target}`)
     // A user who binds a port to loopback may have left the service without a password.
-    else if (/^(127\.|::1$)/.test(address)) item.note('not published, since it is meant for one machine only')
-    else if (protocol === 'sctp') item.reject('balancers publish only TCP and UDP; services reach each other anyway')
+    else if (/^(127\.|::1$)/.test(address)) item.note('not published, since it is meant for local access only')
+    else if (protocol === 'sctp') item.reject('balancers publish only TCP and UDP; services can still reach each other')
     else {
-      if (!['', '0.0.0.0', '::'].includes(address)) item.note('the address is not used: balancers have their own')
+      if (!['', '0.0.0.0', '::'].includes(address))
+        item.note('the address is not used: balancers listen on their own addresses')
       if (published === HTTPS_PORT && protocol === 'tcp')
         item.note('apply refuses this while the balancers use port 443 themselves; define a route under x-hivemind')
       else if (published < FIRST_UNPRIVILEGED_PORT && (published !== HTTP_PORT || protocol === 'udp'))
@@ -143,8 +145,9 @@ function redirectOf(item: Value, served: { port: number } | undefined, defaults:
   const match = name.isGiven ? name.parsed(parseMatch) : item.reject('expected a host name under "route"')
   const redirect = target.checked(redirectUrl, target.text())
   for (const key of ['port', 'test', 'public', 'auth', ...SETTING_KEYS])
-    if (key !== 'https' && item.get(key).isGiven) item.get(key).reject('a redirect takes no setting but "https"')
-  if (served === undefined) item.reject('expected another route in this list that leads to the service')
+    if (key !== 'https' && item.get(key).isGiven)
+      item.get(key).reject('a redirect accepts no setting other than "https"')
+  if (served === undefined) item.reject('expected another route in this list that points to the service')
   if (match === undefined || redirect === undefined || served === undefined) return []
   const { https } = { ...defaults.settings, ...routeSettingsOf(item) }
   return checkedRoute(item, { ...match, port: served.port, redirect }, { ...(https && { https }) })

@@ -112,7 +112,7 @@ export class MountCompiler {
   #addVolume(mounts: Mounts, target: Target, source: string, service: string, image: string): void {
     if (source === '') {
       const name = volumeNameOf(service, target.path)
-      target.item.note(`this is the volume ${name}, so the replicas stay on one node, and stop for an update`)
+      target.item.note(`this is the volume ${name}, so the replicas stay on one node and are stopped during updates`)
       addVolume(mounts, target, name)
       return
     }
@@ -170,7 +170,7 @@ export class MountCompiler {
       addVolume(mounts, target, name)
     } else if (found === 'missing') item.reject(`there is no ${shown}`)
     else if (found === 'folder' && !readOnly && DATABASE_FOLDER.test(path))
-      item.reject(`${shown} has files, and each release would reset the database to those files; use a named volume`)
+      item.reject(`${shown} contains files, so each release would reset the database to them; use a named volume`)
     else {
       if (!readOnly)
         item.note(
@@ -187,7 +187,7 @@ function boundPathOf(options: Value): string | undefined {
   const [flags = '', device = ''] = ['o', 'device', 'type'].map(key => options.get(key).text())
   const [bind, ...others] = flags.split(',').filter(flag => flag !== 'rw')
   if (!/^r?bind$/.test(bind ?? '') || others.length > 0)
-    return options.reject('only "o: bind" is possible; mount other file systems on the nodes, and use that path')
+    return options.reject('only "o: bind" is supported; mount other file systems on the nodes, and use that path')
   return /^[^~]/.test(device) ? device : options.reject('expected a path on the nodes under "device"')
 }
 
@@ -210,11 +210,11 @@ function addHostPath({ hostPaths }: Mounts, { item, path, readOnly }: Target, so
   }
   hostPaths.push(...(item.checked(serviceRights.shape.hostPaths, [{ source, path, readOnly }]) ?? []))
   const caution = isDocker
-    ? "; it works only on a node that has Docker, which knows nothing of hivemind's containers"
+    ? "; it works only on a node that has Docker, which cannot see hivemind's containers"
     : readOnly
       ? ''
-      : '; what is written there stays behind when a replica starts on another node'
-  item.note(`${source} is a path on the node of each replica, which only an admin may apply${caution}`)
+      : '; data written there does not follow when a replica starts on another node'
+  item.note(`${source} is a path on the node of each replica, so only an admin may apply this${caution}`)
 }
 
 /** The mounts of a service. If several have the same path, the last one counts. */
@@ -264,7 +264,7 @@ function addExternalVolume(
   for (const own of [definition.get('driver'), definition.get('x-hivemind')])
     if (own.isGiven) own.reject('an external volume is used as it is; remove this key')
   volumes.push(...(item.checked(serviceDraft.shape.volumes, [{ name, path, readOnly, external: true }]) ?? []))
-  item.note(`the cluster must have the volume ${name.slice(0, 80)} already, and only an admin may apply this`)
+  item.note(`the volume ${name.slice(0, 80)} must already exist, and only an admin may apply this`)
 }
 
 /** Pack a file or folder into the release. Each gets its own top-level name, so none is below another's symlink. */
@@ -296,7 +296,7 @@ function addTmpfs(
   if (known !== undefined) tmpfsOptions.set(path, known)
   const checked =
     path === '/dev/shm'
-      ? item.reject('every container has this; "shm_size" sets its size')
+      ? item.reject('every container already has this mount; "shm_size" sets its size')
       : item.checked(containerSpec.shape.tmpfs, [present({ path, sizeMiB: sizeMiB || undefined })])
   for (const one of checked ?? []) tmpfs.set(path, one)
 }

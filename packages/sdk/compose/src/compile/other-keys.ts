@@ -5,24 +5,24 @@ import type { Value } from './value.ts'
 /** By the pattern of a mapping, and then by keys that are separated by spaces: the message for those keys. */
 type Table = Readonly<Record<string, Readonly<Record<string, string>>>>
 
-const NO_LABELS = 'not used: nothing reads labels here'
+const NO_LABELS = 'not used: hivemind ignores labels'
 export const OWN_NAME = "not used: in the cluster, its name begins with the application's name"
-const NO_SHARES = 'not used: containers have limits here, but no shares or reservations'
+const NO_SHARES = 'not used: hivemind supports limits, but not shares or reservations'
 export const ROLLOUT =
   'not used: new replicas start before the old ones stop, unless update_config.order is ' +
   'stop-first or they write to a volume that is not "concurrent", and a release that fails is rolled back'
 
 const NOTED: Table = {
-  '': { version: 'not used; Docker does not read it either' },
+  '': { version: 'not used; Docker ignores it too' },
   'services.*': {
     'labels label_file annotations': NO_LABELS,
     attach: 'not used: "hivemind app logs" shows what a service prints',
     develop: 'not used: it is for "docker compose watch"',
     'cpu_shares cpu_percent cpu_count blkio_config': NO_SHARES,
     'mem_reservation mem_swappiness memswap_limit oom_score_adj': NO_SHARES,
-    cpuset: 'not used: nodes differ in their CPUs; limit CPU time with "cpus"',
+    cpuset: 'not used: CPUs differ between nodes; limit CPU time with "cpus"',
     'domainname dns_search dns_opt': 'not used: services find each other by their short names',
-    pull_refresh_after: 'not used: "hivemind apply --pull" asks the registry again',
+    pull_refresh_after: 'not used: "hivemind apply --pull" checks the registry for a new image',
     isolation: 'not used: it is for Windows'
   },
   'services.*.build': {
@@ -31,11 +31,14 @@ const NOTED: Table = {
     isolation: 'not used: it is for Windows'
   },
   'services.*.healthcheck': { start_interval: 'not used: the check runs twice a second once the port is open' },
-  'services.*.ports': { 'name mode app_protocol': 'not used: a published port is a route of the balancers' },
+  'services.*.ports': { 'name mode app_protocol': 'not used: published ports are routed through the balancers' },
   'services.*.volumes': { consistency: 'not used: it is for Docker Desktop' },
   'services.*.volumes.bind': { 'selinux propagation recursive': 'not used: this is a plain mount' },
-  'services.*.volumes.volume': { labels: NO_LABELS, nocopy: 'not used: an empty volume gets the files of the image' },
-  'services.*.volumes.tmpfs': { mode: 'not used: it is for the type tmpfs' },
+  'services.*.volumes.volume': {
+    labels: NO_LABELS,
+    nocopy: 'not used: an empty volume is filled with the files from the image'
+  },
+  'services.*.volumes.tmpfs': { mode: 'not used: it applies only to tmpfs mounts' },
   'services.*.networks.*': { 'priority gw_priority': 'not used: networks are ordered by name' },
   'services.*.deploy': {
     labels: NO_LABELS,
@@ -48,7 +51,7 @@ const NOTED: Table = {
   },
   'services.*.deploy.resources.reservations': { 'cpus memory': NO_SHARES },
   'services.*.deploy.restart_policy': {
-    'delay max_attempts window': 'not used: restarts continue, with pauses of 1 to 60 seconds'
+    'delay max_attempts window': 'not used: restarts continue, with a backoff of 1 to 60 seconds'
   },
   'services.*.deploy.placement': { 'preferences max_replicas_per_node': 'not used: replicas are spread over nodes' },
   'networks.*': {
@@ -61,35 +64,35 @@ const NOTED: Table = {
   'configs.*': { name: OWN_NAME, labels: NO_LABELS }
 }
 
-const NO_GPUS = 'there is no runtime for GPUs; an admin can pass device files under "devices"'
+const NO_GPUS = 'there is no GPU runtime; an admin can pass device files under "devices"'
 const NO_MODELS = 'these are Docker plugins; run the program as a service with an image'
 
 const REFUSED: Table = {
   '': { models: NO_MODELS },
   'services.*': {
-    'pid ipc uts userns_mode cgroup cgroup_parent': 'every container has namespaces and a control group of its own',
+    'pid ipc uts userns_mode cgroup cgroup_parent': 'every container has its own namespaces and control group',
     volumes_from:
       'services share only named volumes; write "volumes: [data:/PATH]" in both services, ' +
       'and "volumes: { data: {} }" at the top of the file',
-    external_links: 'join a network of the other application, which you declare "external"',
-    mac_address: 'each replica gets addresses of its own',
+    external_links: 'join a network of the other application by declaring it "external"',
+    mac_address: 'each replica gets its own addresses',
     runtime: 'containers run with runc',
     gpus: NO_GPUS,
     device_cgroup_rules: 'name each device under "devices"',
     'cpu_quota cpu_period cpu_rt_period cpu_rt_runtime': 'limit CPU time with "cpus"',
     oom_kill_disable: 'a program that needs more memory than its limit is killed',
-    'pre_start post_start pre_stop': 'there are no hooks; use a job, or the entry point',
+    'pre_start post_start pre_stop': 'hooks are not supported; use a job, or the entry point',
     'provider models': NO_MODELS,
     use_api_socket: 'nodes have no Docker',
     credential_spec: 'it is for Windows'
   },
   'services.*.build': {
-    'privileged entitlements ulimits': 'not all builders can do that; build the image yourself, and import it'
+    'privileged entitlements ulimits': 'not all builders support this; build the image yourself, and import it'
   },
   'services.*.volumes': { image: 'images cannot be mounted; copy the files in a Dockerfile' },
   'services.*.volumes.volume': { subpath: 'only a whole volume can be mounted; use one for each folder' },
   'services.*.networks.*': {
-    'ipv4_address ipv6_address link_local_ips mac_address': 'each replica gets addresses of its own; use its name',
+    'ipv4_address ipv6_address link_local_ips mac_address': 'each replica gets its own addresses; use its name',
     'interface_name driver_opts': 'the cluster chooses the devices of a container'
   },
   'services.*.deploy.resources.reservations': { 'devices generic_resources': NO_GPUS },
@@ -116,7 +119,7 @@ export function remarkOnUnread(root: Value): void {
       suggestions++ < SUGGESTIONS_MAX ? didYouMean(name, [...known, ...notes.keys(), ...refusals.keys()]) : ''
     if (name === 'x-hivemind') value.reject('this key belongs in a service or a volume')
     else if (path.includes('x-hivemind')) value.reject(`unknown key; expected ${known.join(', ')}`)
-    else if (name.startsWith('x-')) value.note(`an extension, which only anchors can use${suggest()}`)
+    else if (name.startsWith('x-')) value.note(`an extension field, usable only through YAML anchors${suggest()}`)
     else if (note !== undefined) value.note(note)
     else if (refusal !== undefined && !value.isGiven) value.note('not used, since it is empty')
     else value.reject(refusal ?? `unknown key${suggest()}`)

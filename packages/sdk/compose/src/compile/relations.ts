@@ -159,7 +159,7 @@ export class Relations {
     if (mode.isGiven && service.get('networks').entries().length > 0) mode.reject('expected it or "networks"')
     else if (hasNoNetworks(service)) return []
     else if (/^(bridge|default)$/.test(mode.text() ?? ''))
-      mode.note('not used: it is in the network of the application')
+      mode.note('not used: the service runs in the application network')
     else if (mode.isGiven) mode.reject('expected bridge, none, host or service:NAME')
     return membershipsOf(service)
       .map(([name, value]) => {

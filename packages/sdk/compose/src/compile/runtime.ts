@@ -39,7 +39,7 @@ export function compileRuntime(service: Value, network: NetworkOptions): Runtime
     groupAdd: groups.checked(shape.groupAdd, [...new Set(groups.texts())]),
     ...network
   })
-  for (const option of adminOptionsOf(options)) service.note(`it has ${option}, which only an admin may apply`)
+  for (const option of adminOptionsOf(options)) service.note(`it uses ${option}, which only an admin may apply`)
   return options
 }
 
@@ -95,7 +95,8 @@ function sysctlsOf(sysctls: Value, { hostNetwork }: NetworkOptions): object | un
 
 function gatewayHostsOf(hosts: Value): readonly string[] | undefined {
   const found = hosts.entries().filter(([, value]) => value.oneOrMore().some(one => one.text() === 'host-gateway'))
-  for (const [, value] of found) value.note('this is the node of each replica, which may be any hypervisor')
+  for (const [, value] of found)
+    value.note('this refers to the node that runs each replica, which may be any hypervisor')
   return hosts.checked(
     shape.gatewayHosts,
     found.map(([name]) => name)
@@ -110,7 +111,10 @@ function securityOptionsOf(list: Value): RuntimeOptions {
     else if (text === 'seccomp:unconfined') options.unconfined = true
     else if (text === 'apparmor:unconfined') options.noAppArmor = true
     else if (text === 'label:disable') item.note('not needed: containers get no SELinux label')
-    else item.reject('profiles cannot be chosen; expected no-new-privileges, seccomp:unconfined or apparmor:unconfined')
+    else
+      item.reject(
+        'custom profiles are not supported; expected no-new-privileges, seccomp:unconfined or apparmor:unconfined'
+      )
   }
   return options
 }

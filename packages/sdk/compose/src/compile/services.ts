@@ -146,7 +146,7 @@ function countOf(
   const mode = service.get('deploy').get('mode')
   const isJobMode = mode.choice({ replicated: false, global: false, 'replicated-job': true })
   const flag = service.get('x-hivemind').get('job')
-  if (flag.flag() === false && isAwaited) flag.reject('another service waits for it to complete, so it is a job')
+  if (flag.flag() === false && isAwaited) flag.reject('another service waits for it to complete, so it runs as a job')
   const count = firstGiven(service.get('deploy').get('replicas'), service.get('scale'))
   const replicas = count.checked(serviceDraft.shape.replicas, count.number())
   return { job: flag.flag() ?? (isAwaited || isJobMode === true), replicas, isGlobal: mode.text() === 'global' }
@@ -159,9 +159,12 @@ function* otherProblems(services: readonly ProjectService[]): Generator<ServiceP
     const twice = mountPathsOf(spec).find((path, index, paths) => paths.indexOf(path) !== index)
     if (twice !== undefined) yield problem('volumes', `two things are mounted at ${twice}`)
     if (Buffer.byteLength(JSON.stringify(spec)) > DRAFT_BYTES_MAX)
-      yield problem('name', `it takes more than ${DRAFT_BYTES_MAX} bytes; put long commands into a file of "configs"`)
+      yield problem(
+        'name',
+        `its definition is larger than ${DRAFT_BYTES_MAX} bytes; put long commands into a file of "configs"`
+      )
     if (spec.pool !== undefined && spec.volumes.length > 0)
-      yield problem('routes', 'a service with volumes stays on their node, so it cannot have a pool')
+      yield problem('routes', 'a service with volumes is tied to one node, so it cannot have a pool')
     if (spec.ports.length + spec.routes.length > 0 && (spec.job || spec.networks.length === 0))
       yield problem('routes', 'a job, or a service without a network of its own, cannot have ports or routes')
     for (const { service, condition } of spec.dependsOn) {

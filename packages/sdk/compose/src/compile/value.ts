@@ -89,7 +89,7 @@ export class Value {
   /** Declare that the value is missing altogether, because it only names a variable that is not set. */
   lacksAll(name: string): void {
     this.lacks([name])
-    if (!this.#sources.stored.has(name)) this.note('it has no value here, in your shell or in .env, and is left out')
+    if (!this.#sources.stored.has(name)) this.note('left out, because it has no value here, in your shell or in .env')
   }
 
   reject(message: string): undefined {
@@ -229,7 +229,7 @@ function describeIssue({ issues: [issue] }: z.ZodError): string {
 
 /** Choose between two keys that mean the same. If both are given, the second gets a note. */
 export function firstGiven(first: Value, second: Value): Value {
-  if (first.isGiven && second.isGiven) second.note(`not used, since there is ${first.key}`)
+  if (first.isGiven && second.isGiven) second.note(`not used, since ${first.key} is set`)
   return first.isGiven ? first : second
 }
 

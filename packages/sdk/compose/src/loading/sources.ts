@@ -28,7 +28,7 @@ const REMARKS_MAX = 10_000
 
 export const isFile = (path: string): boolean => existsSync(path) && !statSync(path).isDirectory()
 
-const unsetMessage = (name: string): string => `the variable ${name} is not set, and counts as empty`
+const unsetMessage = (name: string): string => `the variable ${name} is not set, and is treated as empty`
 
 export class Sources {
   /** The names of the variables that the cluster stores. They are known only once the project has its name. */

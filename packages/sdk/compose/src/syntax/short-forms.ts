@@ -45,7 +45,7 @@ export function pairPorts(texts: Readonly<Record<keyof Port, string>>): readonly
     throw new SyntaxError('expected two ranges of the same length')
   if (inside.length > RANGE_MAX) {
     throw new SyntaxError(
-      `a range has ${inside.length} ports; expected at most ${RANGE_MAX}, since each is a route. ` +
+      `a range has ${inside.length} ports; expected at most ${RANGE_MAX}, since each port becomes a route. ` +
         'Shorten it, or write "network_mode: host" instead of "ports", which needs an admin'
     )
   }
@@ -165,7 +165,9 @@ export function splitWords(text: string): string[] {
       if (word !== null) words.push(word)
       word = null
     } else if (';&|<>'.includes(sign)) {
-      throw new SyntaxError(`no shell reads this command, so "${sign}" does not work; write sh -c '…', or use quotes`)
+      throw new SyntaxError(
+        `this command is not run by a shell, so "${sign}" does not work; write sh -c '…', or use quotes`
+      )
     } else word = (word ?? '') + sign
   }
   if (quote !== null) throw new SyntaxError('a closing quote is missing')

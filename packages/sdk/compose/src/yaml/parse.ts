@@ -54,7 +54,7 @@ interface Measured {
  */
 export function parseDocuments(text: string, file: string, limits = YAML_LIMITS): readonly Tree[] {
   if (text.length > limits.charactersMax)
-    refuse({ file, line: 0 }, `it has ${text.length} characters; expected at most ${limits.charactersMax}`)
+    refuse({ file, line: 0 }, `it is ${text.length} characters long; expected at most ${limits.charactersMax}`)
   const lines = new LineCounter()
   const placeAt = (offset: number): Place => ({ file, line: lines.linePos(offset).line })
   // The library compares each key with all others of its mapping, so the builder looks for duplicates.
@@ -76,7 +76,7 @@ export function parseDocuments(text: string, file: string, limits = YAML_LIMITS)
 }
 
 function describe({ code, message }: YAMLError): string {
-  if (code === 'TAB_AS_INDENT') return 'a tab indents this line; YAML needs spaces'
+  if (code === 'TAB_AS_INDENT') return 'this line is indented with a tab; YAML needs spaces'
   if (/^(Missing closing|Flow \w+ in block)/.test(message))
     return 'invalid YAML: a quote or bracket is not closed, or its following lines are not indented more than its key'
   // Some messages end with the rest of the line, which may be a password.
@@ -174,7 +174,7 @@ function mappingOf(node: YAMLMap.Parsed, place: Place, child: (node: ParsedNode 
     const value = child(pair.value)
     if (key.kind !== 'scalar') refuse(key, 'a key is a list or a mapping; put text such as {{ name }} in quotes')
     const first = entries.get(key.text)
-    if (first !== undefined) refuse(key, `the key "${key.text.slice(0, 80)}" is also in line ${first.line}`)
+    if (first !== undefined) refuse(key, `the key "${key.text.slice(0, 80)}" is already defined on line ${first.line}`)
     if (key.text !== '<<') entries.set(key.text, { ...value, line: key.line })
     else for (const one of value.kind === 'list' ? value.items : [value]) merged.push({ ...one, line: key.line })
   }
@@ -199,7 +199,7 @@ export interface YamlFile {
  */
 export function readYaml(text: string, file: string, limits = YAML_LIMITS): YamlFile {
   const [tree = scalarAt({ file, line: 0 }, null), second] = parseDocuments(text, file, limits)
-  if (second !== undefined) refuse(second, 'a second document begins here; expected one')
+  if (second !== undefined) refuse(second, 'a second document begins here; expected only one')
   return { value: plainOf(tree), placeOf: path => ({ file, line: nearestTo(tree, path).line }) }
 }
 
