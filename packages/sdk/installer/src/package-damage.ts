@@ -20,7 +20,7 @@ export async function findDamage(content: Buffer): Promise<string | null> {
     const [, name, size] = HEADER.exec(content.toString('latin1', offset, start)) ?? []
     if (name === undefined) return `the header at byte ${offset} is invalid`
     const end = start + Number(size)
-    if (end > content.length) return `it has ${content.length} bytes, expected at least ${end}`
+    if (end > content.length) return `it is ${content.length} bytes long, expected at least ${end}`
     if (name.endsWith('.gz') && !(await isIntactGzip(content.subarray(start, end)))) return `its ${name} is corrupt`
     if (LAST_MEMBER.test(name)) return null
     offset = end + (end % 2)

@@ -102,7 +102,7 @@ t.test('an account that answers instead of running the script is quoted', async 
   )
   await failsWith(
     String.raw`printf 'Welcome\n\033[1mThis account is not available.\r\n'; exit 1`,
-    /the account cannot run commands, and answers "This account is not available\." \(exit code 1\)/
+    /the account cannot run commands, and the login printed "This account is not available\." \(exit code 1\)/
   )
   await failsWith('echo Welcome; echo hivemind-output-begins; echo no space >&2; exit 1', /root@a: no space/)
 })

@@ -111,9 +111,9 @@ t.test('each machine gets the package for its processor, and all get one release
 
 t.test('a system that lacks a package is refused with what would help', async t => {
   for (const [system, fetchError, advice] of [
-    ['ubuntu 22.04', '', '; use debian 12 or debian 13, which have all that hivemind needs'],
+    ['ubuntu 22.04', '', '; use debian 12 or debian 13, which provide everything hivemind needs'],
     ['debian 13', '', "; add Debian's main component to the sources in /etc/apt"],
-    ['debian 13', 'no route', ', and cannot update its lists: no route']
+    ['debian 13', 'no route', ', and cannot update its package lists: no route']
   ] as const) {
     const shortages = new Map([['a', { packages: ['libnginx-mod-http-lua'], fetchError }]])
     t.strictSame(plan({ named: [empty('a', { system })], shortages }).refusals, [

@@ -16,7 +16,7 @@ t.test('the state of a node decides whether and when it is upgraded', async t =>
     [{ ...OLD, condition: 'unreachable' }, { isUpgrading: true }, /^b,a$/],
     [{}, { isUpgrading: true }, /^b,a$/],
     [{ ...OLD, tags: { pool: 'web' } }, null, /^a$/],
-    [OLD, null, /b was not reached/],
+    [OLD, null, /b could not be reached/],
     [{ condition: 'unreachable' }, {}, /b is down/],
     [{ version: '0.1.4' }, { version: '0.1.4' }, /newer than the package/],
     [OLD, { ...OLD, architecture: 'arm64' }, /CPU architecture is arm64/],
@@ -60,7 +60,7 @@ t.test('an upgrade waits for the agent and all voters', async t => {
     [{ degraded: true }, /leader/],
     [{ commitIndex: 5_000 }, /catching up/],
     [{ quorum: { voters: 3, reachable: 2 } }, /2 of 3/],
-    [{ quorum: { voters: 3, reachable: 3, stalled: ['b'] as string[] } }, /not stored on voter b/]
+    [{ quorum: { voters: 3, reachable: 3, stalled: ['b'] as string[] } }, /cannot be written on voter b/]
   ] as const)
     t.match(obstacleOf(healthOf(change), '0.1.3', []), reason)
 })

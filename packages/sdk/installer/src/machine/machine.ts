@@ -90,7 +90,7 @@ export class Machine implements Surveyed {
   read<Answer>(output: Buffer, schema: z.ZodType<Answer>): Answer {
     const answer = parsed(output.toString(), schema)
     if (answer === undefined)
-      throw failure(`${this.destination}: hivemind gave an answer that this release cannot read`)
+      throw failure(`${this.destination}: hivemind returned output that this release cannot parse`)
     return answer
   }
 }

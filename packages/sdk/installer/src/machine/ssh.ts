@@ -91,7 +91,7 @@ export function explainExit(code: number | null, lines: readonly string[], answe
   if (account !== undefined) return `the machine accepts only the account ${account}; specify it as ${account}@HOST`
   const said = lastLineOf(answer)
   if (code !== EXIT_OF_SSH && code !== null)
-    return said === '' ? last : `the account cannot run commands, and answers "${said}" (${last})`
+    return said === '' ? last : `the account cannot run commands, and the login printed "${said}" (${last})`
   return `the ssh connection has failed${lines.length === 0 ? '' : `: ${lines.slice(-3).join('; ')}`}`
 }
 

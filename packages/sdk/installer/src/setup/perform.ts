@@ -99,7 +99,7 @@ async function openFirewalls(
   // Probe again, because ufw may have hidden another firewall.
   const links = await probeCluster(inventory.named, inventory.cluster)
   const closed = linkRefusals(nodes, { ...inventory, links }, false)
-  if (closed.length > 0) throw failure(`rules were added to ufw, and nothing was installed: ${closed.join('; ')}`)
+  if (closed.length > 0) throw failure(`rules were added to ufw, but nothing was installed: ${closed.join('; ')}`)
   reporter.done('opened the ports in ufw')
   return links
 }

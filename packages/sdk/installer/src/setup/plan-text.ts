@@ -8,7 +8,7 @@ import type { Setup } from './prepare.ts'
 export const TOKEN_DAYS = 90
 
 const openingText = (machines: string): string =>
-  `This opens port ${API_PORT} (HTTPS) of ${machines} to everybody, except where an HTTPS port is on already.`
+  `This opens port ${API_PORT} (HTTPS) of ${machines} to everybody, except where an HTTPS port is already open.`
 
 export function setupPlanText(setup: Setup): string {
   const {
@@ -58,8 +58,8 @@ function nodeLines(node: NodePlan): string[] {
   const steps = [
     packages.length > 0 && `install ${packages.join(' ')}`,
     needsHivemind && `install hivemind ${source?.version} (${source?.origin})`,
-    survey.hasUfw && `in ufw, open ports ${WEB_PORTS.join(' and ')} to everybody, and let guests through`,
-    survey.hasDocker && "let guests through Docker's firewall rules, now and whenever Docker starts",
+    survey.hasUfw && `in ufw, open ports ${WEB_PORTS.join(' and ')} to everybody, and allow guest traffic`,
+    survey.hasDocker && "allow guest traffic through Docker's firewall rules, now and whenever Docker starts",
     `${verb} ${isVoter ? 'voter' : 'member'} ${name}, at ${address}${action === 'keep' || isPrivate(address) ? '' : ' (public)'}`
   ]
   return [

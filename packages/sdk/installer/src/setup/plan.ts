@@ -238,7 +238,7 @@ function refusalsOf(node: NodePlan, inventory: Inventory): string[] {
   if (twin !== machine) return [`it is the same machine as ${twin?.destination}`]
   const member = memberOn(machine, inventory)
   if (member !== undefined)
-    return isUp(member) ? [] : [`its node ${member.name} is down; see why there with systemctl status hivemind`]
+    return isUp(member) ? [] : [`its node ${member.name} is down; to see why, run systemctl status hivemind there`]
   if (agent !== null && agent.cluster !== inventory.cluster?.id) {
     return [
       `it belongs to another cluster${agent.cluster && `, ${agent.cluster}`}; ` +
@@ -282,9 +282,9 @@ function shortageRefusals({ machine: { destination, survey } }: NodePlan, { shor
   const { packages = [], fetchError = '' } = shortages.get(destination) ?? {}
   if (packages.length === 0) return []
   const lack = `apt finds no ${packages.join(', ')} for ${survey.system}`
-  if (fetchError !== '') return [`${lack}, and cannot update its lists: ${fetchError}`]
+  if (fetchError !== '') return [`${lack}, and cannot update its package lists: ${fetchError}`]
   if (SYSTEMS.includes(survey.system)) return [`${lack}; add Debian's main component to the sources in /etc/apt`]
-  return [`${lack}; use ${SYSTEMS.join(' or ')}, which have all that hivemind needs`]
+  return [`${lack}; use ${SYSTEMS.join(' or ')}, which provide everything hivemind needs`]
 }
 
 /** Only the first machine is refused for this, because a context works without the ports of further voters. */
@@ -302,7 +302,7 @@ export function packageRefusals(
   source: PackageFacts | null
 ): string[] {
   if (architecture === '') return []
-  if (!hasSystemd) return ['it has not booted with systemd, which the package needs']
+  if (!hasSystemd) return ['it was not booted with systemd, which the package needs']
   if (source?.architecture === architecture) return []
   if (!ARCHITECTURES.includes(architecture))
     return [`its CPU architecture is ${architecture}, expected ${ARCHITECTURES.join(' or ')}`]
@@ -334,7 +334,7 @@ function releaseRefusals(nodes: readonly NodePlan[], { cluster }: Inventory): st
     .filter(source => !runsReleaseOf(cluster.members, source))
     .map(
       ({ origin, version, architecture }) =>
-        `the package ${origin} has release ${version}, but the cluster runs ${running}; ` +
+        `the package ${origin} is release ${version}, but the cluster runs ${running}; ` +
         `use a package of that release for ${architecture}, or upgrade the cluster first`
     )
 }

@@ -76,9 +76,9 @@ export async function prepareSetup(request: SetupRequest, tools: Tools): Promise
     packageFiles.length === 0
       ? findPackages(named, cluster, checkoutPackages(request.checkout, tools.ssh.signal))
       : await givenPackages(packageFiles, gateway)
-  tools.reporter.step('asking apt for the packages of the roles')
+  tools.reporter.step('checking apt for the packages that the roles need')
   const shortages = await findShortages(named, packages)
-  tools.reporter.step('testing whether the machines reach each other')
+  tools.reporter.step('testing whether the machines can reach each other')
   const links = await probeCluster(named, cluster)
   const inventory = { named, cluster, sources, shortages, packages, needsContext, links }
   const plan = planSetup<Machine>(inventory)

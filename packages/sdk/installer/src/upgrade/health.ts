@@ -62,7 +62,7 @@ export function obstacleOf(health: Health, version: string, excused: readonly st
     meta
   } = health.status
   if (isOlder(agent.version, version)) return `its agent still runs ${agent.version}`
-  if (quorum.stalled !== undefined) return `the log is not stored on voter ${quorum.stalled.join(', ')}`
+  if (quorum.stalled !== undefined) return `the log cannot be written on voter ${quorum.stalled.join(', ')}`
   if (meta.behind === true) return 'it is behind the leader'
   if (phase !== 'member' || degraded || meta.stale) return 'it has no contact with a leader'
   if (quorum.reachable < quorum.voters) return `only ${quorum.reachable} of ${quorum.voters} voters can be reached`

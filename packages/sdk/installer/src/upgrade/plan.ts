@@ -50,7 +50,7 @@ export function planUpgrade<One extends Surveyed>(
       ...mixedReleaseRefusals(release.sources),
       ...unreached
         .filter(member => !isOfPool(member))
-        .map(({ name }) => `node ${name} was not reached over ssh; specify it as [user@]host[:port]`),
+        .map(({ name }) => `node ${name} could not be reached over ssh; specify it as [user@]host[:port]`),
       ...(nodes.length === 0 ? [] : down.map(({ name }) => `node ${name} is down; start or remove it first`)),
       ...nodes.flatMap(node => refusalsOf(node, release).map(reason => `node ${node.member.name}: ${reason}`))
     ],
@@ -62,7 +62,8 @@ export function planUpgrade<One extends Surveyed>(
 
 function refusalsOf({ member: { version }, machine }: UpgradeNode, release: Release): string[] {
   const { packages, isUpgrading, freeDiskBytes } = machine.survey
-  if (!packages.has('hivemind') && !isUpgrading) return ['it does not have the Debian package, so upgrade it by hand']
+  if (!packages.has('hivemind') && !isUpgrading)
+    return ['it was not installed from the Debian package, so upgrade it by hand']
   if (isOlder(release.version, version))
     return [`it runs ${version}, which is newer than the package, ${release.version}`]
   if (!areCompatible(release.version, version))

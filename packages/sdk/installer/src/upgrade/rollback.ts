@@ -43,7 +43,7 @@ export function rollbackWarnings(roles: readonly Role[], jobs: readonly Job[]): 
     .map(({ name }) => name)
   return [
     ...warning('cron jobs', jobNames, 'pause them first: hivemind cron pause JOB'),
-    ...warning('actions', actionNames, 'let their open tasks end first, and add none')
+    ...warning('actions', actionNames, 'let their open tasks finish first, and do not add new ones')
   ]
 }
 

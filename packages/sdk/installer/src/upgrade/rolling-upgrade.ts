@@ -153,7 +153,7 @@ async function awaitHealth(
       const obstacle = pid === steady.pid ? obstacleOf(health, release.version, excused) : 'its agent has restarted'
       if (obstacle !== null) throw new Error(obstacle)
       if (performance.now() - steady.sinceMs >= STEADY_MS) return
-      reporter.step(`${member.name}: watching whether the cluster stays healthy`)
+      reporter.step(`${member.name}: checking that the cluster stays healthy`)
     } catch (error) {
       if (performance.now() > endMs) throw error
       steady = null
