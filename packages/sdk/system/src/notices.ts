@@ -163,8 +163,8 @@ async function withMailServer<Result>(
 /** Explain the failures that OpenSSL and Node describe only for programmers. */
 function causeOf({ message }: Error): string {
   if (/wrong version number|packet length too long/.test(message))
-    return 'it does not speak TLS on this port; check the port, and the beginning of the URL'
-  if (/STARTTLS/.test(message)) return `it offers no STARTTLS, so the password is not sent: ${message}`
+    return 'the server does not use TLS on this port; check the port and the URL scheme'
+  if (/STARTTLS/.test(message)) return `the server does not offer STARTTLS, so the password is not sent: ${message}`
   return message.replace(/; if the root CA is installed locally.*/s, '')
 }
 

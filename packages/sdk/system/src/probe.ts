@@ -85,7 +85,7 @@ export function parseProbeHeaders(lines: readonly string[]): Readonly<Record<str
 export function likelyCause(status: number, location: string | undefined, host: string): string {
   if (status === 400 || status === 421) return `it may not accept "Host: ${host}"`
   const isToHttps = status >= 300 && status < 400 && /^https:/i.test(location ?? '')
-  return isToHttps ? 'it redirects to HTTPS, so it may need to get and trust "X-Forwarded-Proto: https"' : ''
+  return isToHttps ? 'it redirects to HTTPS, so it may need to receive and trust "X-Forwarded-Proto: https"' : ''
 }
 
 /** Run a probe once. An error, the end of its time or an abort is a failed probe, never an exception. */

@@ -74,9 +74,13 @@ const OPENINGS_MAX = 3
 /** restic 0.14 exits with 1 for all of these, so only its words tell them apart. The first match counts. */
 const FAILURES = [
   ['password', /wrong password or no key found/, 'the password does not open the repository'],
-  ['locked', /repository is already locked/, 'the repository is locked, by a dead program for at most 30 minutes'],
-  ['locked', /invalid lock file/, 'a lock of the repository is garbled, and is removed once it is the only one'],
-  ['denied', /Access Denied|signature we calculated|access key ID you provided/i, 'the server refuses the keys'],
+  ['locked', /repository is already locked/, 'the repository is locked (a stale lock expires within 30 minutes)'],
+  ['locked', /invalid lock file/, 'a repository lock is corrupt, and will be removed once no other lock remains'],
+  [
+    'denied',
+    /Access Denied|signature we calculated|access key ID you provided/i,
+    'the server rejected the access keys'
+  ],
   ['missing', /(unable to open config file|Stat\(<config).*(does not exist|no such file)/, 'there is no repository']
 ] as const
 

@@ -67,7 +67,7 @@ const link = (name: string, linkpath: string): HeaderData => ({
 for (const [what, archive, error] of [
   ['goes up', archiveOf({ path: 'content/../outside/kept' }), /not requested/],
   ['has another name', archiveOf({ path: 'old' }), /not requested/],
-  ['has a second root', archiveOf({ path: 'content' }), /not one file or folder/],
+  ['has a second root', archiveOf({ path: 'content' }), /not contain exactly one file or folder/],
   ['uses a link of the user', archiveOf({ path: 'content/way/kept' }), /way is a link/],
   ['uses its own link', archiveOf(link('own', 'way'), { path: 'content/own/kept' }), /own is a link/],
   ['is compressed', [gzipSync(Buffer.concat(archiveOf({ path: 'content/old' })))], /compressed/],

@@ -91,7 +91,7 @@ t.test('an end that exceeds its window is cut off, also with tiny frames', async
   ] as const) {
     const { client, far } = openEnd()
     far.write(Buffer.concat(Array(count).fill(encodeFrame(FRAME.data, 0, Buffer.alloc(size)))))
-    await t.rejects(client.result, /more than its window/)
+    await t.rejects(client.result, /exceeded its flow-control window/)
   }
 })
 
@@ -112,7 +112,7 @@ t.test('an end that sends on and never reads its credits is cut off', async t =>
     await turn()
   }
   client.close()
-  await t.rejects(client.result, /b does not read its connection/)
+  await t.rejects(client.result, /b is not reading from its connection/)
 })
 
 t.test('an unread byte does not keep the chunk in which it came', async t => {

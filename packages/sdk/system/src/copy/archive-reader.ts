@@ -12,7 +12,7 @@ export const LEFT_OUT = {
   special: 'it is a special file',
   gone: 'it disappeared during the copy',
   misread: 'its name has a line break, or is not UTF-8',
-  link: (destination: string): string => `it is a link to ${destination}, which may be outside`
+  link: (destination: string): string => `it is a link to ${destination}, which may be outside the copy`
 } as const
 
 /** The first bytes of gzip and zstd. The parser would inflate each chunk in memory, to whatever size it has. */

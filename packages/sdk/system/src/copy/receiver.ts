@@ -162,7 +162,8 @@ class Receiver {
 
   #locate({ below, entry: { type } }: Item): string {
     const { path, name, deletes } = this.#options
-    if ((below === '') !== (this.#target === undefined)) throw new Error('the archive is not one file or folder')
+    if ((below === '') !== (this.#target === undefined))
+      throw new Error('the archive does not contain exactly one file or folder')
     if (below === '' && deletes && type !== 'Directory') throw new Error('--delete needs a folder')
     this.#target ??= naming(path, () => findTarget(this.#tree, path, name, type === 'Directory'))
     if (below === '') this.#options.checkTarget?.(this.#target)

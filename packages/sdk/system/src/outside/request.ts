@@ -102,7 +102,7 @@ const silence = (): Error =>
 /** Like `fetch`, for the answer of an API, which is read whole. */
 export async function fetchOutside(url: string, request: OutsideRequest): Promise<Response> {
   const response = await requestOutside(new URL(url), request)
-  const tooLong = (): Error => new Error(`it has more than ${ANSWER_MIB_MAX} MiB`)
+  const tooLong = (): Error => new Error(`it is larger than ${ANSWER_MIB_MAX} MiB`)
   const body = await buffer(limitBytes(response, ANSWER_MIB_MAX * 1_048_576, tooLong)).catch((error: Error) => {
     throw new Error(`the response is incomplete: ${error.message}`)
   })

@@ -39,7 +39,7 @@ export class Lane extends Duplex {
     else if (type === FRAME.end) this.#enqueue(null)
     else if (type === FRAME.data) {
       this.#peerCredit -= costOf(body)
-      if (this.#peerCredit < 0) throw new Error('it has sent more than its window')
+      if (this.#peerCredit < 0) throw new Error('it exceeded its flow-control window')
       this.#enqueue(detached(body))
     }
   }

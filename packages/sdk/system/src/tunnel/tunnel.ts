@@ -93,7 +93,8 @@ export class Tunnel extends EventEmitter<{ note: [value: unknown] }> {
 
   async #send(...frame: Parameters<typeof encodeFrame>): Promise<void> {
     if (this.signal.aborted) return
-    if (++this.#unsentFrames > UNSENT_FRAMES_MAX) return this.close(cut(`${this.peer} does not read its connection`))
+    if (++this.#unsentFrames > UNSENT_FRAMES_MAX)
+      return this.close(cut(`${this.peer} is not reading from its connection`))
     const { promise, resolve } = Promise.withResolvers<unknown>()
     this.#connection.write(encodeFrame(...frame), resolve)
     this.signal.addEventListener('abort', resolve)
