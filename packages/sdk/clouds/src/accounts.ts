@@ -32,7 +32,7 @@ const settingOf = (name: CloudName, secret: string) =>
     .strictObject({
       url: z
         .url()
-        .refine(isSafe, { error: 'expected https://, or http:// on this machine, without user or query' })
+        .refine(isSafe, { error: 'expected https://, or http:// on this machine, with no user name or query string' })
         .describe(`Base URL of the API: ${publicUrl(name)}. The token is sent nowhere else.`)
     })
     .optional()
@@ -66,7 +66,7 @@ async function connect(
   secretName = tokenSecret(name)
 ): Promise<HttpClient> {
   const url = config.providers[name]?.url
-  if (url === undefined) throw new Error(`the settings of the role have no provider "${name}"`)
+  if (url === undefined) throw new Error(`the role settings do not define the provider "${name}"`)
   const token = (await secret(secretName)).trim()
   return new HttpClient({ url, token, secret: secretName, signal, timeoutMs })
 }

@@ -19,11 +19,11 @@ const TOKEN_LENGTH_MIN = 20
 
 export const moduleSetting = z.strictObject({
   module: z
-    .string('expected the path of a module, as no provider of that name is shipped')
+    .string('expected the path of a module, because there is no built-in provider with that name')
     .max(1_024)
     .refine(isAbsolute, 'expected an absolute path')
     .describe('Path of the module, on each node that may hold the role.'),
-  settings: z.record(z.string(), z.json()).optional().describe('What the module gets as its settings.')
+  settings: z.record(z.string(), z.json()).optional().describe('Settings passed to the module.')
 })
 type ModuleSetting = z.output<typeof moduleSetting>
 

@@ -102,7 +102,7 @@ function servers(http: HttpClient): Provider {
       }),
     hasImage: async image => await http.exists(`/images/${encodeURIComponent(image)}`),
     attachments: async kind => await listAttachments(http, kind),
-    withoutKey: 'it refuses images that have no root password, and mails that of all others'
+    withoutKey: 'it rejects images without a root password, and emails the root password for all other images'
   }
 }
 

@@ -92,7 +92,7 @@ function servers(http: HttpClient): Provider {
       return (await http.request('GET', path, images)).images.length > 0
     },
     attachments: async kind => await listAttachments(http, kind),
-    withoutKey: 'it mails a root password for each'
+    withoutKey: 'it emails a root password for each machine'
   }
 }
 
