@@ -224,7 +224,7 @@ export const labStatus = defineCommand({
 
 export const labFleet = defineCommand({
   name: 'lab fleet',
-  about: 'Show a fleet of ssh proxies on this machine that grows and shrinks with its clients.',
+  about: 'Demonstrate a fleet of ssh proxies on this machine that grows and shrinks with its clients.',
   details:
     'Starts a cluster whose fleet role creates machines (real agents, with the local provider), and real ssh clients ' +
     'that find them in DNS. Clients connect, stay a while and disconnect. Ctrl-C stops and deletes everything. Exit ' +
@@ -277,7 +277,7 @@ export const labFleet = defineCommand({
 
 export const labWeb = defineCommand({
   name: 'lab web',
-  about: 'Show a web service on this machine whose nodes autoscale with the load.',
+  about: 'Demonstrate a web service on this machine whose nodes autoscale with the load.',
   details:
     'Starts a cluster with nginx on each voter, and a service whose machines (real agents, with the local provider) ' +
     'handle 80 requests per second each. Above that, the service slows down, and the fleet role adds machines. ' +

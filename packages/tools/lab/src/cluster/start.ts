@@ -12,7 +12,7 @@ export async function startLab(context: Context, dir: string, agents: readonly L
   const lab: Lab = { whole: false, startedAt: new Date().toISOString(), agents }
   writeLab(dir, lab)
   const [founder, ...others] = agents
-  if (founder === undefined) throw new Error('a lab has at least one agent')
+  if (founder === undefined) throw new Error('a lab needs at least one agent')
   await runCommand(context, ['init', '--cluster', 'lab', ...agentOptions(founder)])
   const tokens = new Map<LabAgent['part'], string>()
   for (const part of new Set(others.map(other => other.part))) {

@@ -30,7 +30,8 @@ const WAIT = '5m'
 export async function runAppDemo(context: Context, { for: endMs = Infinity, dir }: DemoOptions): Promise<ExitCode> {
   requirePrograms(PROGRAMS)
   const { isolation, host, problem } = enterNetwork('auto', context.io.env)
-  if (isolation !== 'namespaces') throw usageError(`nodes need networks of their own: ${problem}`, 'Run it as root.')
+  if (isolation !== 'namespaces')
+    throw usageError(`nodes need their own network namespaces: ${problem}`, 'Run it as root.')
   return await inDemoDirectory(context, 'app', dir, async directory => {
     const startedMs = performance.now()
     const dataDir = await startHosts(context, directory, host)

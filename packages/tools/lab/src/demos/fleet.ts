@@ -101,7 +101,10 @@ function showFigures(
 
 function clientsText({ arrived, connected, refused, cut, longestWaitMs }: ClientFigures, style: Style): string {
   const bad = paint(style, refused + cut > 0 ? 'red' : 'green', `${refused} refused, ${cut} cut`)
-  return `ssh clients: ${arrived} came, ${connected} connected, ${bad}; longest wait ${formatDuration(longestWaitMs)}`
+  return (
+    `ssh clients: ${arrived} arrived, ${connected} connected, ${bad}; longest wait ` +
+    `${formatDuration(longestWaitMs)}`
+  )
 }
 
 const POOL = 'px'

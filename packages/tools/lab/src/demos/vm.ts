@@ -21,7 +21,8 @@ const BOOT_MS = 300_000
 export async function runVmDemo(context: Context, { for: endMs = Infinity, dir }: DemoOptions): Promise<ExitCode> {
   requirePrograms(PROGRAMS)
   const { isolation, host, problem } = enterNetwork('auto', context.io.env)
-  if (isolation !== 'namespaces') throw usageError(`nodes need networks of their own: ${problem}`, 'Run it as root.')
+  if (isolation !== 'namespaces')
+    throw usageError(`nodes need their own network namespaces: ${problem}`, 'Run it as root.')
   return await inDemoDirectory(context, 'vm', dir, async directory => {
     const startedMs = performance.now()
     const dataDir = await startVmCluster(context, directory, host)
@@ -181,7 +182,7 @@ class VmDemo {
 const secondsSince = (ms: number): number => Math.round((performance.now() - ms) / 100) / 10
 
 const moveText = ({ guest, from, to, seconds, pauseMs }: Move): string =>
-  `${guest} moved from ${from} to ${to} in ${seconds} s, without an answer for ${formatDuration(pauseMs)}`
+  `${guest} moved from ${from} to ${to} in ${seconds} s, unresponsive for ${formatDuration(pauseMs)}`
 
 const guestsText = (guests: readonly Guest[], style: Style): string =>
   renderTable(

@@ -91,7 +91,7 @@ export class Display {
     const message = this.#forThisCluster(error.message)
     const hint = this.#forThisCluster(this.#hintOf(error))
     progress.error({ ...error, message, hint })
-    progress.hint(`waiting for the next save${this.#loaded === null ? '' : '; the last code goes on'}`)
+    progress.hint(`waiting for the next save${this.#loaded === null ? '' : '; the previous code keeps running'}`)
   }
 
   #hintOf({ code, hint }: ErrorDetails): string {

@@ -30,7 +30,9 @@ export async function takeSlot(inspects: boolean): Promise<Slot> {
       return { name: at === 0 ? 'role' : `role-${at + 1}`, inspectorPort, release: () => lock.close() }
     lock.close()
   }
-  const message = `${SLOTS} of hivemind role dev are running on this machine${inspects ? ', or their ports are in use' : ''}`
+  const message =
+    `${SLOTS} instances of hivemind role dev are running on this ` +
+    `machine${inspects ? ', or their ports are in use' : ''}`
   throw new HivemindError(errorOf('HIVE_CLI_LAB_RUNS', message, { hint: 'Stop one with Ctrl-C.' }))
 }
 
