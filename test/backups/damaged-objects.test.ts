@@ -57,7 +57,7 @@ for (const which of RESTICS) {
     useRestic(which)
     const list = (wrong: object) => listSnapshots({ ...accessOf(1), ...wrong }, { signal: AbortSignal.timeout(20_000) })
     for (const name of Object.keys(S3_KEYS))
-      await t.rejects(list({ keys: { ...S3_KEYS, [name]: 'wrong' } }), /the server refuses the keys/)
+      await t.rejects(list({ keys: { ...S3_KEYS, [name]: 'wrong' } }), /the server rejected the access keys/)
     await t.rejects(list({ repository: `${s3.repository}-other` }), /bucket does not exist/)
   })
 }

@@ -56,7 +56,7 @@ t.test('backup enable refuses wrong keys, and with the right ones backs up the c
   await rotate()
   t.match(await site.try('backup list'), { code: 2, stderr: /backups are not enabled/ })
   t.match(await enable(s3.keysFile, [], newRecoveryKey()), { stderr: /not the current recovery key/ })
-  t.match(await enable(newKeysFile), { stderr: /the server refuses the keys/ })
+  t.match(await enable(newKeysFile), { stderr: /the server rejected the access keys/ })
   t.notMatch(await site.run('secret list'), BACKUP_ROLE)
   t.match(expectOk(await enable(s3.keysFile)).stdout, /backups go to s3:.*\nbacked up cluster\/\w+: 2 files/)
 })

@@ -130,7 +130,10 @@ t.test('it waits for a port in use, says so, and goes on when the port is free',
     const result = await run(['status', '--data-dir', dataDir])
     return /HIVE_NET_LISTEN/.test(result.stderr) ? result : null
   })
-  t.match(status, { code: 3, stderr: /runs, pid \d+, and waits: cannot listen on 127.0.0.1:\d+: .*EADDRINUSE/ })
+  t.match(status, {
+    code: 3,
+    stderr: /is running, pid \d+, but is waiting: cannot listen on 127.0.0.1:\d+: .*EADDRINUSE/
+  })
   t.match(readFileSync(join(dataDir, 'out'), 'utf8'), /EADDRINUSE.*the agent waits/)
   holder.close()
   t.equal(await answers(dataDir), agent.pid)

@@ -25,7 +25,7 @@ t.test('task run with the ID of the same task waits for its result', async t => 
 t.test('cron add of the same job changes nothing', async t => {
   const words = ['cron', 'add', 'nightly', '0 3 * * *', 'idle', 'rest', '--jitter', '5m']
   t.match(await site.a.run(words), /added job nightly, next run .* 03:00:00 .*\nindex/)
-  t.match(await site.a.run(words), /nothing changed: job nightly exists with these settings, at index \d+/)
+  t.match(await site.a.run(words), /nothing changed: job nightly already exists with these settings, at index \d+/)
   t.match(await site.a.try(words.with(3, '0 4 * * *')), { code: 6, stderr: /HIVE_CRON_TAKEN/ })
 })
 

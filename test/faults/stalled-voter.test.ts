@@ -106,7 +106,7 @@ t.test('a voter that stores nothing does not count, and can be removed', { skip 
   ] as const)
     t.match((await site.node(node).try(line)).stderr, /HIVE_VOTER_LAST.*store entries.*cp remove b/s, line)
   t.match((await site.node('m').try('cp peers')).stdout, /^b .* stores no entries/m)
-  t.equal(await upgradeObstacle('c'), 'the log is not stored on voter b')
+  t.equal(await upgradeObstacle('c'), 'the log cannot be written on voter b')
   await until('the role to leave b, which cannot renew its lease', async () => {
     const { items } = await site.node('m').client.call('role-list')
     return items.find(({ name }) => name === 'leased')?.here?.state === 'ready'

@@ -132,7 +132,7 @@ t.test('an account without rights sees the verdict and the nodes, but no text of
   // Just after its start, d knows its own problem, but no leader yet.
   await until('the verdict', async () => {
     const { stdout } = await lite(['health'], { env })
-    return stdout.includes('1 critical') && !/no quorum|no voter reports/.test(stdout)
+    return stdout.includes('1 critical') && !/no quorum|no voter has reported/.test(stdout)
   })
   t.match(await lite([], { env }), { code: 0, stdout: /^cluster +test +epoch 1 +CRITICAL/ })
   t.match(await lite(['nodes'], { env }), { code: 0, stdout: /^a .* yes /m })

@@ -42,7 +42,7 @@ for (const provider of FAKED) {
 
 t.test('a pool without a key is warned, and gets its machine of an image that needs one when it has one', async t => {
   await using world = await CloudWorld.start('digitalocean')
-  t.match(await world.addPool({ image: KEY_ONLY_IMAGE }), { notes: [/no --ssh-keys; .* it refuses images/] })
+  t.match(await world.addPool({ image: KEY_ONLY_IMAGE }), { notes: [/no --ssh-keys; .* it rejects images/] })
   t.match(await world.machines(), [{ state: 'wanted', reason: /please use an SSH key/ }])
   await world.cluster.ask('pool-change', { name: 'px', sshKeys: ATTACHED.sshKeys })
   await world.pass(20)

@@ -63,7 +63,10 @@ t.test('a seek backwards says which events get no follow-ups again', async t => 
   const index = await use(3)
   t.match((await dev.type('role seek billing usage --to end')).stderr, /^(?!.*follow-ups)/s)
   rmSync(store)
-  t.match((await dev.type('role seek billing usage --to oldest')).stderr, `up to entry ${index} get no follow-ups`)
+  t.match(
+    (await dev.type('role seek billing usage --to oldest')).stderr,
+    `up to entry ${index} get no follow-up events`
+  )
   await use(4)
   t.equal((await dev.type('log tail -n 100 --type billed')).stdout.match(/billed +\{/g)?.length, 4)
 })

@@ -75,7 +75,7 @@ t.test('a save in a subfolder counts, by renaming again and in place', async t =
 t.test('after a syntax error the last code goes on', async t => {
   const before = await pidOf()
   desk.save('ledger/index.ts', '\n\nconst = 1')
-  await dev.prints(/HIVE_ROLE_LOAD: .*ledger\/index\.ts:3[\s\S]*the last code goes on/)
+  await dev.prints(/HIVE_ROLE_LOAD: .*ledger\/index\.ts:3[\s\S]*the previous code keeps running/)
   t.equal(await pidOf(), before)
 })
 

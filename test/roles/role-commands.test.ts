@@ -217,7 +217,7 @@ t.test('role enable says why a role is not ready, and which packages it lacks', 
 
 t.test('what only reads the log works while the holder is frozen or gone', async t => {
   site.b.freeze()
-  const expected = { code: 0, stdout: /north +-\n/, stderr: /the role pool does not answer; this is what the log says/ }
+  const expected = { code: 0, stdout: /north +-\n/, stderr: /the role pool does not answer; showing data from the log/ }
   t.match(await site.a.try('pool list'), expected)
   await site.b.kill()
   await site.a.kill() // It forgets the commands of the role.

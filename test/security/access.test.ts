@@ -124,7 +124,7 @@ t.test('a command that fails after its first write does not say that nothing was
   await site.a.run('access-token create uwe-old --person uwe')
   await site.a.run('resource create shelf below --parent access-token/uwe-old')
   t.match(await site.a.try('access-token revoke --person uwe'), {
-    stderr: /HIVE_RESOURCE_PARENT: .*the command had written entry \d+\)\n.*it is unknown/
+    stderr: /HIVE_RESOURCE_PARENT: .*the command had already written entry \d+\)\n.*it is unknown/
   })
 })
 

@@ -62,7 +62,7 @@ t.test('a secret reaches the role on every node, and each change of it', async t
   mkdirSync(directory)
   writeFileSync(join(directory, 'index.ts'), ROLE)
   t.match(expectOk(await site.a.try('role enable', directory, '--config', JSON.stringify({ seen }))), {
-    stderr: /starts when it gets a secret: hivemind secret set token --add-roles fleet/
+    stderr: /will start once it can read this secret: hivemind secret set token --add-roles fleet/
   })
   await until('the role misses the secret', async () =>
     (await site.d.run('role show fleet')).includes('there is no secret "token"')

@@ -444,7 +444,7 @@ t.test('web traffic', { skip }, async t => {
     await site.a.try('process update a.web-1 --steady 0s')
     await until('the failing check', async () => /checked .*failing/.test((await site.a.try('service list')).stdout))
     const sick = await site.a.try('process update --all --steady 1s --wait 2s')
-    t.match(sick, { code: 10, stdout: /service checked fails its check there.*1 failed, 3 blocked/s })
+    t.match(sick, { code: 10, stdout: /service checked is failing its health check there.*1 failed, 3 blocked/s })
     await site.a.run('service deregister checked')
     await site.a.run('process stop --all --yes')
   })

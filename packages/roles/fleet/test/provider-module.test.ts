@@ -60,7 +60,7 @@ t.test('settings with a module that cannot be used are refused', async t => {
   t.match(await check({ own: { module: join(directory, 'none.mjs') } }), /module of provider own cannot be used/)
   t.match(await check({ 'Own!': { module: EXAMPLE } }), /expected at most 40 lower-case letters/)
   await t.rejects(check({ own: { module: 'own.mjs' } }), /expected an absolute path/)
-  await t.rejects(check({ hetzer: { url: 'https://example.org' } }), /no provider of that name is shipped/)
+  await t.rejects(check({ hetzer: { url: 'https://example.org' } }), /no built-in provider with that name/)
 })
 
 t.test('a wrong result, an error or silence of a module leaves open whether a machine was created', async t => {

@@ -300,8 +300,8 @@ t.test('a password goes only to a mail server that is trusted, and errors name t
       ({ message }) => message
     )
   }
-  t.match(await tried(`smtp://ann:pass@127.0.0.1:${plain.port}`), /offers no STARTTLS/)
-  t.match(await tried(`smtps://ann:pass@127.0.0.1:${plain.port}`), /does not speak TLS on this port/)
+  t.match(await tried(`smtp://ann:pass@127.0.0.1:${plain.port}`), /does not offer STARTTLS/)
+  t.match(await tried(`smtps://ann:pass@127.0.0.1:${plain.port}`), /does not use TLS on this port/)
   t.match(await tried(`smtps://ann:pa#ss@127.0.0.1:${secure.port}`), /write # . . in a password as %23/)
   t.match(await tried(`smtps://ann:pass@127.0.0.1:${secure.port}`), /mail: self-signed certificate$/)
   t.notMatch([...plain.commands, ...secure.commands].join(), /AUTH/)
