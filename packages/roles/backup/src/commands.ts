@@ -99,8 +99,8 @@ async function* followUpload(
       // The errors of restic have the address of the repository, which the token of a deployer must not learn.
       const cause = context.caller.scope === undefined ? failure.cause : 'an operator can see why in hivemind problems'
       throw new Error(
-        `the snapshot before release ${release} cannot be uploaded yet: ${cause}. Its node keeps ` +
-          'it, so remove the cause and repeat this command. Nothing was changed'
+        `the snapshot before release ${release} cannot be uploaded yet: ${cause}. It is kept on ` +
+          'its node, so fix the cause and repeat this command. Nothing was changed'
       )
     }
     worker.endBackoff()
@@ -133,7 +133,7 @@ async function* backUp(holder: Holder, worker: Worker, context: Asked): AsyncGen
       const failure = worker.failures.get(activity)
       if (failure === undefined || failure === earlier.get(activity)) continue
       const what = isDataOpen ? name : `the images of ${name}`
-      throw incomplete(`the backup of ${what} has failed, and will be tried again: ${failure.cause}`)
+      throw incomplete(`the backup of ${what} has failed, and will be retried: ${failure.cause}`)
     }
     const text = withBytesDone(`backing up ${name}`, subject)
     if (text !== shown) yield { text }
@@ -183,7 +183,7 @@ async function* repairAndBackUp(holder: Holder, given: string, context: Asked): 
   }
   const text =
     folder === undefined
-      ? `no damage of ${name} is known, so it keeps its repository`
+      ? `${name} has no known damage, so it keeps its repository`
       : `backups of ${name} now go to the folder ${folder}; the damaged one stays as it is`
   yield { text, isNote: true }
   if (name !== CLUSTER && sources.length === 0) return

@@ -2,10 +2,10 @@
 import * as z from 'zod'
 
 const periods = (unit: string, count: number): z.ZodDefault<z.ZodInt> =>
-  z.int().min(0).max(400).default(count).describe(`Number of ${unit} of which the last backup is kept.`)
+  z.int().min(0).max(400).default(count).describe(`Number of ${unit} for which to keep the last backup.`)
 
 export const config = z.strictObject({
-  keepLast: z.int().min(1).max(400).default(10).describe('Number of the newest backups that are kept.'),
+  keepLast: z.int().min(1).max(400).default(10).describe('Number of most recent backups to keep.'),
   keepHourly: periods('hours', 24),
   keepDaily: periods('days', 7),
   keepWeekly: periods('weeks', 4),
@@ -16,6 +16,6 @@ export const config = z.strictObject({
     .min(0)
     .max(256)
     .default(30)
-    .describe('Number of days in which all data of each repository is read back, a part each day; 0 for never.')
+    .describe('Days over which each repository is fully checked for integrity, one part a day; 0 to disable.')
 })
 export type Config = z.output<typeof config>

@@ -54,7 +54,7 @@ export async function enable(holder: Holder, input: EnableInput, context: Backup
     : [...findings.flatMap(one => one.lost), ...(await lostBeforeRepairs(holder, target, context))]
   if (lost.length > 0 && !forgetMissing) {
     throw new Error(
-      `${target.location} lacks ${lost.length} of the listed backups; copy them there, or add ` +
+      `${target.location} is missing ${lost.length} of the listed backups; copy them there, or add ` +
         '--forget-missing to take them off the list'
     )
   }
@@ -62,7 +62,7 @@ export async function enable(holder: Holder, input: EnableInput, context: Backup
   const damaged = findings.find(({ damage }) => damage !== undefined)
   if (damaged !== undefined && isMove && !forgetMissing) {
     throw new Error(
-      `${target.location} has no whole copy of ${damaged.subject.name}: ${damaged.damage}; copy it ` +
+      `${target.location} has no intact copy of ${damaged.subject.name}: ${damaged.damage}; copy it ` +
         'again, or add --forget-missing to use it as it is'
     )
   }
@@ -92,7 +92,7 @@ function targetOf(input: EnableInput, before: Target | null, lineage: string): T
   const ownKeys = input.hypervisorKeys ?? (hadOwnKeys && before.location === location ? before.hypervisorKeys : null)
   const borrowsKeys = (hadOwnKeys || before?.borrowsKeys === true) && ownKeys === null && location.startsWith('s3:')
   if (borrowsKeys && !readOnly)
-    throw new Error('hypervisors have keys of their own, and would get these instead; add --hypervisor-keys-file')
+    throw new Error("these keys would replace the hypervisors' separate keys; add --hypervisor-keys-file")
   const hypervisorKeys = ownKeys ?? keys
   const [problem] = [keys, hypervisorKeys].flatMap(keys => accessProblem({ repository: location, keys }) ?? [])
   if (problem !== undefined) throw new Error(problem)

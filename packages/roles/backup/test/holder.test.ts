@@ -168,7 +168,7 @@ t.test('a repository that has vanished is a problem, and only an admin starts it
   await passDays(world, 1)
   t.match(world.problems.join(), `backup-missing ${SHOP}`)
   t.notOk(world.repositories.has(`/bucket/${SHOP}`))
-  await t.rejects(world.enable({ yes: true }), /lacks 2 of the listed backups/)
+  await t.rejects(world.enable({ yes: true }), /is missing 2 of the listed backups/)
   await world.enable({ forgetMissing: true })
   await world.run(12)
   t.same([world.problems, world.stored.length], [[], 3])

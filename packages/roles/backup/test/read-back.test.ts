@@ -89,7 +89,7 @@ t.test('backup enable refuses a damaged copy, and notes damage in the present pl
   const world = await backedUp()
   for (const [path, one] of [...world.repositories]) world.repositories.set(path.replace('bucket', 'copy'), one)
   for (const path of [FOLDER, `/copy/${SHOP}`]) world.damage.set(path, lasting())
-  await t.rejects(world.enable({ location: '/copy' }), /no whole copy of app\/shop/)
+  await t.rejects(world.enable({ location: '/copy' }), /no intact copy of app\/shop/)
   t.strictSame(world.problems, [])
   await world.enable()
   world.changeHolder()
@@ -160,7 +160,7 @@ t.test('the backups of a removed application count as damaged after a repair, un
   await world.enable()
   world.isChecked = false
   world.repositories.delete(FOLDER)
-  await t.rejects(world.enable(), /lacks 1 of the listed backups/)
+  await t.rejects(world.enable(), /is missing 1 of the listed backups/)
   await world.enable({ forgetMissing: true })
   t.strictSame([await outcomes(), world.shop.backups], [['whole'], []])
 })

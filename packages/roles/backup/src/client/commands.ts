@@ -10,7 +10,7 @@ import { askBackupRole, followBackup, hasBackupRole, READY_MS } from './requests
 
 export const backupEnable = defineCommand({
   name: 'backup enable',
-  about: 'Choose where backups go, and back up the cluster there.',
+  about: 'Choose a backup repository, and back up the cluster to it.',
   details:
     'Backups cover the cluster, the images of serving releases, and all volumes and virtual machines with a backup ' +
     'schedule. Run it again to change the keys or the location, or to let a restored cluster write backups. Requires ' +

@@ -32,7 +32,7 @@ export async function readBack(context: Context, name: string | undefined): Prom
 
 export const backupRepair = defineCommand({
   name: 'backup repair',
-  about: 'Create a new repository beside a damaged one, and make a full backup there.',
+  about: 'Create a new repository next to a damaged one, and make a full backup to it.',
   details:
     'The damaged repository is left unchanged, and its readable backups can still be restored. If no damage is ' +
     'known, this only makes another backup. Requires an admin.',

@@ -2,7 +2,7 @@
 import { hivemind, type Step, step } from '@hivemind/role'
 
 export const repairStep = (subject: string): Step =>
-  step('Create a new repository beside it (nothing is deleted): ', hivemind`backup repair ${subject}`)
+  step('Create a new repository next to it (nothing is deleted): ', hivemind`backup repair ${subject}`)
 
 export const ONLY_DAMAGED = {
   cause: 'all backups of its data are in a damaged folder',

@@ -18,7 +18,7 @@ export interface ReadResult {
 }
 
 function requireHealth({ view }: BackupContext): void {
-  if (!view.keepsHealth) throw new Error('repositories are read back and repaired only after hivemind upgrade finish')
+  if (!view.keepsHealth) throw new Error('repositories can be checked and repaired only after hivemind upgrade finish')
 }
 
 export async function readWhole(holder: Holder, worker: Worker, context: BackupContext): Promise<ReadResult> {
@@ -39,7 +39,7 @@ export async function readWhole(holder: Holder, worker: Worker, context: BackupC
       worker.subject.sources.length > 0 ? `Make a new one: hivemind app backup ${subject}` : ONLY_DAMAGED.remedy
     return { subject, outcome: 'damaged', cause: ONLY_DAMAGED.cause, remedy }
   }
-  const cause = request.hasEnded ? reader.failure?.cause : 'its present repository has no backup yet'
+  const cause = request.hasEnded ? reader.failure?.cause : 'its current repository has no backup yet'
   return { subject, outcome: cause === undefined ? 'whole' : 'unread', cause: cause ?? '', remedy: '' }
 }
 

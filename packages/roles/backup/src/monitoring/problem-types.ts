@@ -79,7 +79,7 @@ const failure = (meaning: string, predicate: string) =>
     about: SUBJECTS,
     severity: 'warning',
     meaning,
-    advice: 'Remove the cause. The role tries again.',
+    advice: 'Fix the cause. The role retries automatically.',
     cause: ({ subject, why }: OfSubject & OfRepository & { why: string }) => `${subject} ${predicate}: ${why}`,
     remedy: failed =>
       hostKeySteps(failed.why, failed) ??
@@ -153,7 +153,7 @@ export const problemTypes = {
     meaning: 'Backups that the cluster lists are missing from the repository.',
     advice: 'Put the missing files back, or run `backup enable --forget-missing`.',
     cause: ({ subject, missing }: OfSubject & OfRepository & { missing: number }) =>
-      `the repository of ${subject} lacks ${missing} of its backups`,
+      `the repository of ${subject} is missing ${missing} of its backups`,
     remedy: ({ isS3 }) => [
       step(
         'Put the missing files back, or forget these backups: ',
@@ -181,7 +181,7 @@ export const problemTypes = {
     meaning: "The repository's integrity check is more than a day overdue.",
     advice: 'Run `backup verify --read-back`, which shows what fails.',
     cause: ({ subject, why }: OfSubject & { why: string | undefined }) =>
-      `reading back ${subject} is more than a day late${why === undefined ? '' : `: ${why}`}`,
+      `the integrity check of ${subject} is more than a day late${why === undefined ? '' : `: ${why}`}`,
     remedy: ({ subject }) => [
       step('Run a full check now to see what fails: ', hivemind`backup verify --read-back --app ${subject}`)
     ]
