@@ -192,7 +192,7 @@ async function outcomeOf(token: string, line: string): Promise<string> {
 
 async function forwardOutcome(token: string, line: string): Promise<string> {
   const { child, written, ended } = startCommand(line.split(' '), 'pipe', { ...env, HIVEMIND_TOKEN: token })
-  const local = (): string | undefined => /(\S+) leads to/.exec(written())?.[1]
+  const local = (): string | undefined => /(\S+) forwards to/.exec(written())?.[1]
   await until('the port or a refusal', async () => local() !== undefined || child.exitCode !== null)
   const isServed =
     local() !== undefined &&

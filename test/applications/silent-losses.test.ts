@@ -65,7 +65,7 @@ t.test('a key that is renamed after a removal gets a warning, whose advice bring
   await site.run('app remove shop --yes')
   writeCompose(site, 'renamed', 'x-hivemind: { size: 64M }')
   for (const result of [await plan(site), await apply(site)])
-    t.match(result, { code: 0, stdout: /^warning: new volumes begin empty \(renamed\).* earlier key: .*dbdata/m })
+    t.match(result, { code: 0, stdout: /^warning: new volumes start empty \(renamed\).* earlier key: .*dbdata/m })
   writeCompose(site, 'dbdata', 'x-hivemind: { size: 64M }')
   expectOk(await apply(site))
   t.equal(await marker(site), 'orders\n')

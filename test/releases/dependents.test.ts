@@ -78,7 +78,7 @@ t.test('stopping a service ends the rollout that it cannot pass, and its depende
   await site.run('apply --detach', '-f', write('3', { api: 'healthcheck: { test: "false", start_period: 1h }' }))
   const { stdout, stderr } = expectOk(await site.try('app scale shop api=0'))
   t.match(stderr, /^warning: this ends the rollout of release 3 of shop, so that release 2 serves again$/m)
-  t.match(stderr, /^warning: this stops shop\/api, and so interrupts what depends on it: front, probe$/m)
+  t.match(stderr, /^warning: this stops shop\/api, which interrupts its dependents: front, probe$/m)
   t.match(stdout, /release 2 of shop serves.*, but front does not work: .*status 502.*; probe does not work/)
   await site.run('app scale shop api=1')
   t.same(await answers(), ['2', '2'])

@@ -6,8 +6,9 @@ export const config = z.object({
     .boolean()
     .optional()
     .describe(
-      'Whether new volumes and disks without a stated size begin small, ' +
-        'where they can grow in use. It is on in a cluster that first enables the role with release 0.1.5 or later.'
+      'Whether new volumes and disks with no explicit size start small, ' +
+        'if they can grow while in use. On by default in clusters that first enabled the role with release ' +
+        '0.1.5 or later.'
     )
 })
 export type Config = z.output<typeof config>

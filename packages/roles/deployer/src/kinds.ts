@@ -48,7 +48,7 @@ const failure = z.object({
   replica: z
     .string()
     .max(128)
-    .describe('Name of a guest that shows it; empty for none. It is kept, stopped, until the next release.'),
+    .describe('Name of a guest that shows the failure; empty for none. It is kept, stopped, until the next release.'),
   reason: z.string().max(REASON_MAX).describe('What has happened.')
 })
 
@@ -56,7 +56,7 @@ export type Failure = z.output<typeof failure>
 
 const shadowResult = z.object({
   verdict: z.enum(['same', 'different', 'too little traffic', 'failed']).describe('`failed`: the clone did not work.'),
-  reason: z.string().max(REASON_MAX).describe('Why it has that verdict.'),
+  reason: z.string().max(REASON_MAX).describe('Reason for the verdict.'),
   replica: failure.shape.replica
 })
 
@@ -64,17 +64,17 @@ export type ShadowResult = z.output<typeof shadowResult>
 
 /** What the log keeps about the last rollout. All other progress follows from the replicas and the nodes' facts. */
 const rolloutRecord = z.object({
-  release: z.int().min(1).describe('Number of the release that it is about.'),
+  release: z.int().min(1).describe('Number of the release being rolled out.'),
   phase: z.enum(PHASES).describe('How far it is.'),
   since: z.int().min(0).describe('When it entered the phase, in milliseconds since 1970.'),
-  outcome: z.enum(OUTCOMES).optional().describe('Set from the phases finishing and returning on.'),
+  outcome: z.enum(OUTCOMES).optional().describe('Set once the phase is finishing or returning.'),
   failure: failure.optional().describe('Why the release has failed.'),
   isWatchOver: z
     .boolean()
     .optional()
     .describe('Whether the old replicas stop, so that dependents are tested without them.'),
-  hasRunJob: z.boolean().optional().describe('Whether a job had begun when the release failed.'),
-  shadow: shadowResult.optional().describe('How its shadow has ended.')
+  hasRunJob: z.boolean().optional().describe('Whether a job had started when the release failed.'),
+  shadow: shadowResult.optional().describe('Outcome of the shadow test.')
 })
 
 export type RolloutRecord = z.output<typeof rolloutRecord>
@@ -95,46 +95,47 @@ export type PastRelease = z.output<typeof pastRelease>
  * People's orders write the other fields, each order in one write.
  */
 export const APP = defineKind(RELEASE_KINDS.app, {
-  version: count('Number of the last order. One that was planned before it is refused.'),
-  wanted: count('Number of the newest release. It only grows: going back is a new release.'),
+  version: count('Number of the last request. Requests planned before it are rejected.'),
+  wanted: count('Number of the newest release. It only increases: a rollback is a new release.'),
   serving: count('Number of the last release that has passed; 0 for none.'),
   canaryPercent: z
     .int()
     .min(1)
     .max(99)
     .optional()
-    .describe('Share of the requests that the wanted release gets until it is promoted.'),
+    .describe('Share of requests sent to the desired release until it is promoted.'),
   shadow: shadowOrder
     .extend({ unscaled: z.array(z.string()) })
     .optional()
-    .describe(
-      'How the wanted release is tried as a shadow first, and the services that lose their `scale` after that.'
-    ),
-  scale: z.record(z.string(), z.int().min(0)).describe('Replicas by service, instead of those of the release.'),
+    .describe('Shadow test options for the desired release, and the services whose `scale` is reset afterwards.'),
+  scale: z.record(z.string(), z.int().min(0)).describe('Replica counts by service, overriding the release.'),
   stopped: z
     .array(z.string())
     .optional()
-    .describe('The services that wait for `app start`. While it is set and no release serves, no rollout begins.'),
+    .describe('Services waiting for `app start`. While this is set and no release is serving, no rollout starts.'),
   starting: z.array(z.string()).optional().describe('The services that `app start` has not brought up yet.'),
   startedEarly: z
     .array(z.string())
     .optional()
-    .describe('The services of the wanted release that `app start` has started before the first rollout.'),
-  past: z.array(pastRelease).describe('The earlier releases that are kept, and what became of them; the newest first.'),
+    .describe('Services of the desired release that `app start` started before the first rollout.'),
+  past: z.array(pastRelease).describe('Retained earlier releases and their outcomes, newest first.'),
   preview: z
     .object({ seconds: z.int(), expiresAt: z.int().min(0).max(8e15) })
     .optional()
-    .describe('For a preview: how long it lives after an apply, and when it is removed, in milliseconds since 1970.'),
-  copyOf: z.string().optional().describe('The ID of the application from which `app restore --as` has made it.'),
-  sourceHosts: z.array(z.string()).optional().describe('For such a copy: some of its hosts that its source has had.'),
-  limited: z.boolean().optional().describe('Whether it gets default limits, because a deployer has ordered a release.'),
+    .describe('For a preview: its lifetime after an apply, and its expiry time in milliseconds since 1970.'),
+  copyOf: z.string().optional().describe('ID of the application that `app restore --as` copied it from.'),
+  sourceHosts: z
+    .array(z.string())
+    .optional()
+    .describe('For a copy: some of its hosts that previously belonged to the source.'),
+  limited: z.boolean().optional().describe('Whether default limits apply, because a deployer submitted a release.'),
   scheduledSince: z
     .record(z.string(), z.int())
     .optional()
-    .describe('By job, since when it has had its schedule, in milliseconds since 1970.'),
+    .describe('When each job got its schedule, in milliseconds since 1970.'),
   ceded: z.array(z.string()).optional().describe('The names of its routes that another application has taken over.'),
   removing: z.boolean().optional().describe('Whether it is being removed.'),
-  rollout: rolloutRecord.optional().describe('How far the last rollout is.')
+  rollout: rolloutRecord.optional().describe('Progress of the last rollout.')
 })
 export type App = DefinitionOf<typeof APP>
 
@@ -147,28 +148,29 @@ export type SecretUse = z.output<typeof secretUse>
 /** A release is never changed after it was written. */
 export const RELEASE = defineKind(RELEASE_KINDS.release, {
   app,
-  number: count('Counts the releases of the application.'),
-  origin: z.enum(['apply', 'rollback', 'restart', 'restore', 'env']).describe('The command that made it.'),
-  restores: z.int().min(1).optional().describe('Unless it was applied, the applied release that it repeats.'),
+  number: count('Sequence number of the release within its application.'),
+  origin: z.enum(['apply', 'rollback', 'restart', 'restore', 'env']).describe('The command that created the release.'),
+  restores: z
+    .int()
+    .min(1)
+    .optional()
+    .describe('For a release not created by apply: the applied release that it repeats.'),
   author: z.string().describe('Who ordered it.'),
-  commit: z.string().optional().describe('The Git commit of its files, as the client named it.'),
+  commit: z.string().optional().describe('Git commit of its files, as reported by the client.'),
   places: z.array(z.string()).optional().describe('Digests of the folder and the Git repository of its files.'),
-  message: z.string().optional().describe('The reason that its author gave.'),
+  message: z.string().optional().describe('Reason given by the author.'),
   at: count('When, in milliseconds since 1970.'),
   services: z
     .record(z.string(), z.object({ revision: z.int(), replicas: z.int() }))
-    .describe('By service, the number of its revision and of its replicas.'),
+    .describe('Revision number and replica count of each service.'),
   stopFirst: z.array(z.string()).optional().describe('The services whose `update_config.order` is `stop-first`.'),
-  backups: z.record(z.string(), z.string()).optional().describe('By volume, how often it is backed up.'),
-  standbys: z
-    .record(z.string(), z.int())
-    .optional()
-    .describe('By volume, the seconds between transfers to its standby.'),
+  backups: z.record(z.string(), z.string()).optional().describe('Backup schedule of each volume.'),
+  standbys: z.record(z.string(), z.int()).optional().describe('Seconds between standby transfers for each volume.'),
   takes: z
     .object({ from: z.string(), routes: z.array(z.string()), isByAdmin: z.boolean() })
     .optional()
     .describe('The names of the routes that it takes over from another application once it has passed.'),
-  templates: secretUse.optional().describe('The secret that tells where stored variables go in its services.'),
+  templates: secretUse.optional().describe('Secret that records where its services use stored variables.'),
   variables: variableNames.optional().describe('The names of the variables in its files, with and without a value.')
 })
 export type Release = DefinitionOf<typeof RELEASE>
@@ -177,9 +179,9 @@ export type Release = DefinitionOf<typeof RELEASE>
 export const REVISION = defineKind(RELEASE_KINDS.revision, {
   app,
   service: z.string().describe('Name of its service.'),
-  number: count('That of the release that brought it.'),
+  number: count('Number of the release that introduced it.'),
   spec: serviceSpec.describe('The service, without its environment and secrets.'),
-  images: z.record(z.string(), z.string()).describe('By name, the SHA-256 that its images had.'),
+  images: z.record(z.string(), z.string()).describe('SHA-256 of each of its images, by name.'),
   secret: z.string().describe('Name of the secret with its environment and secrets; empty if it has none.'),
   secretBytes: count('Size of that secret.')
 })
@@ -202,13 +204,13 @@ export const SOURCE_PATH_MAX = 255
 export const RUN = defineKind('hivemind-run', {
   app,
   service: z.string().describe('Name of its service.'),
-  number: count('Counts the runs of the service.'),
+  number: count('Sequence number of the run within its service.'),
   release: count('Number of the release that it runs.'),
-  author: z.string().optional().describe('Who ordered it; absent if the schedule did.'),
-  at: time('When it was due or ordered'),
+  author: z.string().optional().describe('Who started the run; absent for a scheduled run.'),
+  at: time('When it was due or requested'),
   oneOff: oneOff
     .optional()
-    .describe('Unless it is a scheduled job: its revision, its program, and the paths of volumes that it only reads.'),
+    .describe('Except for scheduled jobs: its revision, its program, and the paths of its read-only volumes.'),
   copy: z
     .object({
       path: z.string(),
@@ -220,10 +222,10 @@ export const RUN = defineKind('hivemind-run', {
     })
     .optional()
     .describe(
-      'For `app cp`: its path, its source and a hash of that, its volumes, whether it deletes, and whether ' +
-        'a forced start has accepted it.'
+      'For `app cp`: the path, the source and its hash, the volumes, whether it deletes files, and whether ' +
+        'a forced start accepted it.'
     ),
-  attachHash: z.string().optional().describe('SHA-256 of the key of its client; absent if it is detached.'),
+  attachHash: z.string().optional().describe("SHA-256 of the client's key; absent for a detached run."),
   state: z.enum(RUN_STATES).describe('How far it is.'),
   guest: z
     .object({ vm: z.string(), on: z.string(), node: z.string() })
@@ -233,21 +235,25 @@ export const RUN = defineKind('hivemind-run', {
   ending: z
     .object({ state: z.enum(['failed', 'cancelled']), note })
     .optional()
-    .describe('Set when it has to stop early: the result that it gets then.'),
+    .describe('The result to record if the run must stop early.'),
   endedAt: time('When its result was recorded').optional(),
-  exitCode: z.int().optional().describe('That of its program, if anybody saw it.'),
-  note: note.describe('Why it has not succeeded.')
+  exitCode: z.int().optional().describe('Exit code of the program, if known.'),
+  note: note.describe('Why the run did not succeed.')
 })
 export type Run = DefinitionOf<typeof RUN>
 
 /** All stored variables of an application after one change. Its values never change. See `state/variable-sets.ts`. */
 export const VARIABLE_SET = defineKind(VARIABLES_KIND, {
   app,
-  number: count('Counts the changes of its variables. The highest set that is stored holds.'),
+  number: count('Sequence number of the variable set. The highest stored set is in effect.'),
   state: z
     .enum(['pending', 'stored', 'ended'])
-    .describe('It is `pending` until it is complete and its release has passed, and `ended` with its preview.'),
-  release: z.int().min(1).optional().describe('Number of the release that tries it; absent if no service changes.'),
+    .describe('`pending` until the set is complete and its release passes; `ended` when its preview ends.'),
+  release: z
+    .int()
+    .min(1)
+    .optional()
+    .describe('Number of the release that tests the set; absent if no service changes.'),
   changes: z
     .array(
       z.object({
@@ -258,14 +264,11 @@ export const VARIABLE_SET = defineKind(VARIABLES_KIND, {
         wasOpen: z
           .boolean()
           .optional()
-          .describe('Whether a removed application that was open to operators has had them.')
+          .describe('Whether the variables belonged to a removed application that was open to operators.')
       })
     )
-    .describe('The names of the variables, grouped by who has last set them and when.'),
-  isAdminOnly: z
-    .boolean()
-    .optional()
-    .describe('Whether only an admin may change its application, or could at its removal.'),
+    .describe('Variable names, grouped by who last set them and when.'),
+  isAdminOnly: z.boolean().optional().describe('Whether its application is admin-only, or was when it was removed.'),
   ...secretUse.shape
 })
 export type VariableSet = DefinitionOf<typeof VARIABLE_SET>
@@ -274,9 +277,12 @@ export type VariableSet = DefinitionOf<typeof VARIABLE_SET>
 export const ACCESS_RECORD = defineKind('hivemind-route-access', {
   app,
   auth: z.string().describe('Name of the secret with its users; empty for no password.'),
-  allow: z.array(z.string()).describe('Its allowed networks, apart from those that a Compose file names.'),
+  allow: z.array(z.string()).describe('Allowed networks, other than those listed in a Compose file.'),
   directives: z.array(z.string()).describe('Its directives `allow`, `deny` and `satisfy`.'),
-  isOfPreview: z.boolean().optional().describe('Whether its application was a preview, with which it ends.')
+  isOfPreview: z
+    .boolean()
+    .optional()
+    .describe('Whether its application was a preview, in which case both are removed together.')
 })
 
 export const KINDS = [APP, RELEASE, REVISION, RUN, RELEASE_SNAPSHOT, VARIABLE_SET, ACCESS_RECORD] as const

@@ -69,10 +69,11 @@ export const problemTypes = {
   'replicas-missing': defineProblem({
     about: ['app'],
     severity: {
-      rule: 'critical if none works, otherwise warning',
+      rule: 'critical if no replica works, otherwise warning',
       of: ({ isDown }) => (isDown ? 'critical' : 'warning')
     },
-    meaning: 'A service has lacked working replicas for 30 seconds, or its last one fails its health check.',
+    meaning:
+      'A service has been short of working replicas for 30 seconds, or its last replica is failing its health check.',
     advice: 'Read `app logs`. If a volume is lost, promote its standby or restore it.',
     cause: ({ passed, wanted, replaced, replica, note }: MissingReplicas) =>
       `${passed} of ${wanted} replicas work: ` +
@@ -88,7 +89,7 @@ export const problemTypes = {
   'service-stopped': defineProblem({
     about: ['app'],
     severity: {
-      rule: 'critical if a route or port leads to it without a maintenance page, otherwise info',
+      rule: 'critical if it has a route or port and no maintenance page, otherwise info',
       of: ({ isExposed }) => (isExposed ? 'critical' : 'info')
     },
     meaning: 'A service or a scheduled job was stopped with `app stop`.',
@@ -104,7 +105,7 @@ export const problemTypes = {
     meaning: 'A service is stopped or scaled to 0, and a service that depends on it is failing.',
     advice: 'Start it or scale it up, or stop its dependents too.',
     cause: ({ dependents, isStopped }: OfService & { dependents: readonly string[]; isStopped: boolean }) =>
-      `it is ${isStopped ? 'stopped' : 'scaled to 0 replicas'}, and what depends on it fails: ${dependents.join(', ')}`,
+      `it is ${isStopped ? 'stopped' : 'scaled to 0 replicas'}, and its dependents fail: ${dependents.join(', ')}`,
     remedy: ({ app, service, isStopped }) =>
       isStopped
         ? [step('Start it: ', hivemind`app start ${app} ${service}`)]
@@ -125,7 +126,7 @@ export const problemTypes = {
 
   'replica-restarts': defineProblem({
     about: ['app'],
-    severity: { rule: 'warning, or info after a healthy minute', of: ({ isOver }) => (isOver ? 'info' : 'warning') },
+    severity: { rule: 'warning, or info once healthy for a minute', of: ({ isOver }) => (isOver ? 'info' : 'warning') },
     meaning:
       'A replica was restarted more than once for failing its health check, without staying ' +
       'healthy for ten minutes in between.',
@@ -152,7 +153,7 @@ export const problemTypes = {
   'job-missed': defineProblem({
     about: ['app'],
     severity: 'warning',
-    meaning: 'A scheduled run did not take place.',
+    meaning: 'A scheduled run was missed.',
     advice: 'Read `app runs`, then run `app trigger`.',
     cause: ({ number, at, note }: OfRun & { at: number }) =>
       `run ${number} of ${new Date(at).toISOString()} was missed: ${note}`,

@@ -43,7 +43,7 @@ export function routesToOldData({ app, application, after, release, inventory }:
   if (application === undefined || ownMountsOf(after.services).length === 0) return []
   const served = hostsOf(withoutRoutes(servicesOf(application, application.app.serving), application.app.ceded))
   const gained = hostsOf(release.takeover.routed).filter(host => !served.includes(host))
-  const text = `serves these hosts from the copy ${app}, which lacks everything written to its source since the backup`
+  const text = `serves these hosts from the copy ${app}, which is missing data written to its source since the backup`
   return announce('unprotects', listed(text, hostsFromSource(gained, application, inventory)))
 }
 
@@ -143,7 +143,7 @@ export function disposableDisks({ restore: { selection } }: ChangeWith<'restore'
     )
   )
   const when = selection.volumes.some(({ draft }) => draft.discards?.services.length !== 0)
-    ? 'once this one has succeeded'
+    ? 'once this refresh succeeds'
     : 'as soon as the new data is in place, since no service is running to test it'
   return announceLoss(listed(`the disks kept by earlier refreshes, ${when}`, disks))
 }

@@ -134,7 +134,7 @@ export function unfilledVolumes(change: Change): Consequence[] {
     return !filled.has(name) && !isRestored
   })
   const names = [...new Set(unfilled.map(({ name }) => name))]
-  return warn('unprotects', listed('app cp has not filled these volumes, so they are empty if they are new', names))
+  return warn('unprotects', listed('app cp has not filled these volumes, so any new ones are empty', names))
 }
 
 /** A copy fills the innermost volume at its path. The incomplete ones count too, since they have their own check. */

@@ -54,7 +54,7 @@ export function endedJobs({ before, actions }: Change): Consequence[] {
   return announce(
     'interrupts',
     listed(
-      'ends these jobs, whose release then fails',
+      'ends these jobs, which fails their release',
       ended.map(one => one.service)
     )
   )
@@ -83,7 +83,7 @@ export function abandonedHosts({ application, origin, after }: Change): Conseque
     .filter(at => !kept.has(at))
   // The author of a file has taken them out, whereas the number of a release does not tell which hosts it had.
   if (origin === 'apply') return note(listed('this release gives up these hosts and ports', lost))
-  return announce('interrupts', listed('gives up these hosts and ports, until a file that names them is applied', lost))
+  return announce('interrupts', listed('gives up these hosts and ports, until a file that lists them is applied', lost))
 }
 
 /** Before the first rollout, a new release begins with all its services stopped. */

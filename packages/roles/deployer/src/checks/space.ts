@@ -136,7 +136,7 @@ export function releaseLimits(change: ChangeWith<'release'>): Consequence[] {
 export function variableLimits({ app, variables, inventory, caller }: ChangeWith<'variables'>): Consequence[] {
   const { privateBytesMax } = APPLICATION_LIMITS
   if (variables.secretBytes > privateBytesMax)
-    return refuse(`its stored variables would take more than ${privateBytesMax} bytes`)
+    return refuse(`its stored variables would exceed ${privateBytesMax} bytes`)
   const fits = fitsDefinition({ ...variables, release: Number.MAX_SAFE_INTEGER })
   if (!fits || namesIn(variables).length > VARIABLE_LIMITS.countMax)
     return refuse('it would have too many stored variables: unset some')

@@ -73,7 +73,7 @@ export function startAheadOfRollout({ app, after }: Change): Consequence[] {
   return refuse(
     early.map(
       ({ name, spec }) =>
-        `${name} ${spec.job ? 'is a job' : 'has a route'}, so its first start must be together with the other ` +
+        `${name} ${spec.job ? 'is a job' : 'has a route'}, so it must first be started together with the other ` +
         `services: hivemind app start ${app}`
     )
   )
@@ -145,5 +145,5 @@ export function otherRuns({ app, run: { record }, snapshot }: ChangeWith<'run'>)
     )
   }
   if (open.filter(one => !isJobRun(one)).length < ONE_OFFS_MAX) return []
-  return refuse(`${app} already runs ${ONE_OFFS_MAX} commands, the maximum: hivemind app runs ${app}`)
+  return refuse(`${app} is already running the maximum of ${ONE_OFFS_MAX} commands: hivemind app runs ${app}`)
 }

@@ -43,7 +43,7 @@ export function showCopied({ output, progress }: Context, item: FinishedCopy): E
     text: style =>
       [
         `${paint(style, 'green', sign(style, 'done'))} ${printable(sentence)}`,
-        ...listed(`deleted ${deleted?.count} that the source lacks`, deleted),
+        ...listed(`deleted ${deleted?.count} not in the source`, deleted),
         ...leftOut.map(({ path, why }) => printable(`left out ${posix.join(source, path)}: ${why}`)),
         ...(leftOutCount > leftOut.length ? [`left out ${leftOutCount - leftOut.length} more`] : [])
       ].join('\n')

@@ -42,7 +42,7 @@ const copyOrder = target.extend({
   deletes: z.boolean().optional(),
   sourcePath: word.max(SOURCE_PATH_MAX).optional()
 })
-const runsInput = appInput.extend({ service: service.optional().describe('Only the runs of this service.') })
+const runsInput = appInput.extend({ service: service.optional().describe('Show only the runs of this service.') })
 
 function listRuns({ name, service }: z.output<typeof runsInput>, { view }: OrderContext) {
   const snapshot = new Snapshot(view)

@@ -58,7 +58,7 @@ function locateReplica({ name, service, replica }: z.output<typeof locateInput>,
       ? ['serving', 'ready', 'starting'].flatMap(state => all.filter(one => one.state === state))
       : all.filter(one => one.name === replica)
   if (found !== undefined) return { on: found.on, vm: found.vm, replica: found.name }
-  if (replica === undefined) throw new Error(`no replica of ${service} runs: hivemind app show ${name}`)
+  if (replica === undefined) throw new Error(`no replica of ${service} is running: hivemind app show ${name}`)
   throw notFound(`${service} has no replica "${replica}"; it has: ${someOf(all.map(one => one.name)) || 'none'}`)
 }
 

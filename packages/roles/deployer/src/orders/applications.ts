@@ -97,11 +97,11 @@ export async function rollBack(
   const advice = `hivemind app history ${app} shows those that are kept`
   if (number === undefined && hasFailed(application.app) && serving > 0)
     throw new Error(
-      `release ${wanted} has failed, and ${serving} serves again. To go further back, name a release: ${advice}`
+      `release ${wanted} has failed, and ${serving} is serving again. To go further back, name a release: ${advice}`
     )
   if (number === undefined && releaseState(application.app, wanted) === 'shadowed')
     throw new Error(
-      `release ${wanted} was only a shadow, and ${serving} serves. To go further back, name a release: ${advice}`
+      `release ${wanted} was only a shadow, and ${serving} is serving. To go further back, name a release: ${advice}`
     )
   const release = number === undefined ? rollbackTarget(application) : application.releases.get(number)
   const sought = number === undefined ? 'earlier release that has served other content' : `release ${number}`

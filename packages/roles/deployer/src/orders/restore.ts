@@ -195,11 +195,9 @@ async function restoreCopy(app: string, order: Order): Promise<RestorePlan> {
     )
   }
   if (isCopyOf(application, inventory.applications.get(app)))
-    throw new Error(`the copy ${app} exists already: to refresh its data, add --replace. Nothing was changed`)
+    throw new Error(`the copy ${app} already exists: to refresh its data, add --replace. Nothing was changed`)
   if (snapshot.find(APP.name, app) !== undefined || snapshot.ownedBy(app, GUEST_KINDS.guest).length > 0)
-    throw new Error(
-      `the application ${app} exists already, or its volumes do: choose another name. Nothing was changed`
-    )
+    throw new Error(`the application ${app} or its volumes already exist: choose another name. Nothing was changed`)
   const content = (await readServices(application, release, context)).map(one => ({ ...one, spec: copySpec(one.spec) }))
   const volumes = new AppVolumes(request.name, content, snapshot)
   const selection = volumes.fromBackup(request, now)

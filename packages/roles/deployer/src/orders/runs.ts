@@ -44,7 +44,7 @@ function findServing({ name, service }: Target, snapshot: Snapshot) {
   const application = findApplication(name, snapshot.applications)
   const release = presentRelease(application.app)
   expectRunSupport(snapshot.view)
-  if (release === 0) throw new Error(`no release of ${name} serves yet: hivemind app show ${name}`)
+  if (release === 0) throw new Error(`no release of ${name} is serving yet: hivemind app show ${name}`)
   const services = servicesOf(application, release)
   return { application, release, services, version: findService(service, services, name) }
 }
@@ -78,7 +78,7 @@ function oneOffOf(request: RunRequest, version: ServiceVersion, services: readon
 function expectStorable(spec: ServiceVersion['spec'], service: string): void {
   const { specBytesMax } = APPLICATION_LIMITS
   if (Buffer.byteLength(JSON.stringify(spec)) > specBytesMax)
-    throw new Error(`with this command, ${service} takes more than ${specBytesMax} bytes; send a long script on stdin`)
+    throw new Error(`with this command, ${service} exceeds ${specBytesMax} bytes; send a long script on stdin`)
 }
 
 export async function orderRun(request: RunRequest, context: OrderContext, now: number): Promise<OrderedRun> {

@@ -131,7 +131,7 @@ function applyNote(app: string, application: Application | undefined): string {
   if (awaitsFirstStart(application.app))
     return `${app} would start with its old values; before app start, run hivemind apply --no-start again`
   return application.app.serving === 0
-    ? `no release of ${app} serves; its next apply gets the stored variables`
+    ? `no release of ${app} is serving; its next apply gets the stored variables`
     : `release ${application.app.serving} does not record where its variables are used, so run hivemind apply once`
 }
 

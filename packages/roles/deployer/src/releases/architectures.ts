@@ -99,5 +99,5 @@ function refusalOf(services: readonly Service[], offered: readonly string[]): st
     .map(({ name, allowed }) => `service ${name} is for ${allowed.join(' or ')}`)
   return needs.length > 1
     ? `${needs.join(', and ')}, but they must share a node, and none fits`
-    : `${needs.join()}, but its nodes have ${offered.join(' or ')} processors`
+    : `${needs.join()}, but its nodes have ${offered.join(' or ')} CPUs`
 }

@@ -32,7 +32,7 @@ export function journalTagRefusals(app: string, { services }: Draft, application
     const tag = spec.runtime?.journald?.tag
     if (tag === undefined || keeps !== undefined || known.has(tag) || !imitatesSystem(tag)) return []
     return (
-      `service ${name}: the journald tag ${tag} is that of a system program, so only an admin may add it; ` +
+      `service ${name}: the journald tag ${tag} belongs to a system program, so only an admin may add it; ` +
       `choose another one, such as ${app}/${name}`
     )
   })

@@ -53,7 +53,7 @@ export function dataFindings(
 function emptyStartWarnings(volume: DataSources): readonly string[] {
   const { name, backup, kept } = volume
   const advice = kept.length === 0 ? undefined : recoveryAdvice([volume])
-  const found = `the volume ${name} begins empty, although it has`
+  const found = `the volume ${name} starts empty, although it has`
   if (advice !== undefined) return [`${found} a kept disk, which can only be recovered beforehand. ${advice.remedy}`]
   if (backup === undefined) return []
   return [`${found} a backup. To use that: ${shellLine(restoreCommand([volume]))} --at ${backup.name}`]

@@ -141,8 +141,8 @@ export function notesOf(
   const apart = publishersOf(ROUTES, members).filter(({ publishes }) => !publishes?.includes(GUEST_TOPICS.hypervisors))
   const isReplacing = changed && app !== undefined && isUnderway(app) && !awaitsFirstStart(app)
   return [
-    ...(isReplacing ? [`it replaces release ${app.wanted}, whose rollout has not ended`] : []),
-    ...(changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release serves yet, so this is not a canary'] : []),
+    ...(isReplacing ? [`it replaces release ${app.wanted}, whose rollout has not finished`] : []),
+    ...(changed && isCanary && (app?.serving ?? 0) === 0 ? ['no release is serving yet, so this is not a canary'] : []),
     ...Object.entries(SERVICE_NOTES).flatMap(([text, has]) =>
       listed(
         text,
@@ -163,18 +163,18 @@ export function notesOf(
 }
 
 const CLONE_NOTES: Readonly<Record<string, (spec: ServiceSpec) => boolean>> = {
-  'the clone has no published ports, and gets no copies of their connections': ({ ports }) => ports.length > 0,
+  'the clone has no published ports, and their connections are not mirrored to it': ({ ports }) => ports.length > 0,
   'in the clone these have no privileges, capabilities or devices': ({ rights = {} }) =>
     rights.privileged === true || (rights.capAdd?.length ?? 0) + (rights.devices?.length ?? 0) > 0,
   'in the clone these have no network instead of the host network': ({ runtime }) => runtime?.hostNetwork === true,
-  'in the clone these reach no other application': ({ networks }) => networks.some(({ external }) => external),
+  'in the clone these cannot reach other applications': ({ networks }) => networks.some(({ external }) => external),
   'in the clone these see live changes to host paths, but their own writes there stay private': ({ rights }) =>
     (rights?.hostPaths?.length ?? 0) > 0
 }
 
 /** How the clone of a shadow differs from the release. */
 export const shadowNotes = ({ freezeSeconds }: ShadowOrder, { services }: Draft): string[] => [
-  ...listed(`writes wait for up to ${freezeSeconds} s while these volumes are copied`, [...volumesOf(services)]),
+  ...listed(`writes are paused for up to ${freezeSeconds} s while these volumes are copied`, [...volumesOf(services)]),
   ...Object.entries(CLONE_NOTES).flatMap(([text, has]) =>
     listed(
       text,

@@ -164,7 +164,7 @@ export class Takeover {
     const empty = this.routed
       .flatMap(({ spec }) => spec.volumes)
       .filter(one => former.has(one.name) && !this.#snapshot.find(GUEST_KINDS.guest, volumeResource(app, one)))
-    return listed(`moves the routes of ${from} without its data, so these volumes begin empty`, [
+    return listed(`moves the routes of ${from} without its data, so these volumes start empty`, [
       ...new Set(empty.map(({ name }) => name))
     ])
   }

@@ -74,7 +74,7 @@ export class VolumeIdentity {
       // The file asks to keep the data, but an earlier release, since undone, has given the key a volume.
       if (ownValue(volumeAliases, key) !== old.name) return null
       return (
-        `${used}, and would get ${next}, which the key ${key} has had before. ` +
+        `${used}, and would get ${next}, which the key ${key} used before. ` +
         `To keep ${used}, choose a new key. To change to ${next}, remove "name"`
       )
     }
@@ -82,7 +82,7 @@ export class VolumeIdentity {
     const keys = `"name: ${used}"${old.external ? ' and "external: true"' : ''}`
     return (
       `${used}, and would get the new, empty volume ${next}. To keep the data, mount a volume there that has ` +
-      `${keys} under "volumes:". To begin without it: ${shellLine(hivemind`apply --empty ${key}`)}`
+      `${keys} under "volumes:". To start without it: ${shellLine(hivemind`apply --empty ${key}`)}`
     )
   }
 
@@ -113,7 +113,7 @@ export class VolumeIdentity {
     )
     if (added.length === 0 || unused.length === 0) return []
     return [
-      `new volumes begin empty (${someOf(added)}), while earlier volumes of ${this.#app} keep their data and ` +
+      `new volumes start empty (${someOf(added)}), while earlier volumes of ${this.#app} keep their data and ` +
         `are not used. To use that data, apply the file with the earlier key: ${someOf(unused)}`
     ]
   }
@@ -123,7 +123,7 @@ export class VolumeIdentity {
     if (paths.length === 0) return []
     if (!paths.includes(old.path)) {
       return [
-        `the volume ${this.#nameOf(old)} is now at ${someOf(paths)}, so ${old.path} no longer has its data. ` +
+        `the volume ${this.#nameOf(old)} is now at ${someOf(paths)}, so ${old.path} no longer contains its data. ` +
           `If the service still uses ${old.path}, mount the volume there again`
       ]
     }
@@ -131,7 +131,7 @@ export class VolumeIdentity {
       .filter(one => !one.external && added.has(one.name) && one.path.startsWith(`${old.path}/`))
       .map(
         one =>
-          `the new, empty volume ${this.#nameOf(one)} hides what ${this.#nameOf(old)} has at ${one.path}. ` +
+          `the new, empty volume ${this.#nameOf(one)} hides the files of ${this.#nameOf(old)} at ${one.path}. ` +
           'To see those files again, remove the new mount'
       )
   }

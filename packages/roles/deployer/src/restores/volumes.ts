@@ -73,7 +73,7 @@ export function backupAdminReasons({ volumes }: Selection): readonly string[] {
     ...new Set(
       subjects.map(subject =>
         subject.startsWith('app/')
-          ? 'it was admin-only at that backup'
+          ? 'it was admin-only when that backup was made'
           : 'that backup was made while no release mounted the volume'
       )
     )
@@ -167,7 +167,7 @@ export class AppVolumes {
       wanted.includes(name) ? backups.find(one => partIn(one, volumeName(source, name))) : undefined
     const absent = named.find(name => wanted.includes(name) && backupOf(name) === undefined)
     if (absent !== undefined)
-      throw notFound(`the backup ${backup?.name} lacks the volume ${absent}; restore that volume separately`)
+      throw notFound(`the backup ${backup?.name} does not include the volume ${absent}; restore that volume separately`)
     const isNew = newCopyIn(request) !== undefined
     const chosen = among.filter(name => isNew || backupOf(name) !== undefined || emptied.includes(name))
     return { backup, volumes: chosen.map(name => this.#newVolume(name, backupOf(name), request)) }

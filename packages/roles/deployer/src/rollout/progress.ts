@@ -174,17 +174,18 @@ export function noteOf(plan: ServicePlan): string {
     next,
     gates
   } = plan
-  if (awaitsSnapshot) return 'it waits for a snapshot of the volumes'
-  if (!isDone && awaitsPromotion) return 'it waits for the promotion of the canary'
-  if (!isDone && blocker !== undefined && next === undefined && !job?.note) return `it waits for ${blocker.service}`
-  if (turnAfter !== undefined) return `it waits for its turn, after ${turnAfter}`
+  if (awaitsSnapshot) return 'it is waiting for a snapshot of the volumes'
+  if (!isDone && awaitsPromotion) return 'it is waiting for the canary to be promoted'
+  if (!isDone && blocker !== undefined && next === undefined && !job?.note)
+    return `it is waiting for ${blocker.service}`
+  if (turnAfter !== undefined) return `it is waiting for its turn, after ${turnAfter}`
   return job?.note ?? (next?.blockedBy || (next?.members.map(one => gates.get(one)?.note).find(Boolean) ?? ''))
 }
 
 function watchNote({ service: { target } }: ServicePlan, rollout: RolloutState): string {
   const isWatched = rollout.phase === 'watching' && target !== undefined && rollout.isChanged(target)
   if (!isWatched || target.spec.routes.length === 0) return ''
-  return `its errors and times are watched, with few requests for up to ${LIMITS_MS.watchMost / 1_000} s`
+  return `watching errors and response times, for up to ${LIMITS_MS.watchMost / 1_000} s if traffic is low`
 }
 
 function replicaProgress(replica: Replica, plan: ServicePlan, rollout: RolloutState): ReplicaProgress {

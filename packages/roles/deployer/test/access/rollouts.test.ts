@@ -102,7 +102,7 @@ t.test('the plan names the options that leave with a route, and a port that othe
   for (const row of model.log.ofKind('route')) model.log.change(row, { rate: '5/s', sticky: 'none' })
   new ModelClient(model.log, 'blog').apply({ web: {} })
   const { losses, notes } = await apply(t, model, { web: { ports: [{ published: 5432, target: 5432 }] } })
-  t.strictSame(losses, ['forgets what "route change" has set on a.test/: rate'])
+  t.strictSame(losses, ['discards the "route change" settings of a.test/: rate'])
   t.match(notes, [/^other applications reach these too.*: tcp:5432$/])
 })
 

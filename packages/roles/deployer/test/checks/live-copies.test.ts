@@ -29,7 +29,7 @@ async function copied(): Promise<Deployer> {
 t.test('a copy is told once that it serves old data on a host of its source', async t => {
   const deployer = await copied()
   const isTold = async (file: Services): Promise<boolean> =>
-    /from the copy store, which lacks/.test(String((await deployer.plan(file, ADMIN, 'store')).announcements))
+    /from the copy store, which is missing/.test(String((await deployer.plan(file, ADMIN, 'store')).announcements))
   t.strictSame([await isTold(site('shop.test')), await isTold(site('staging.test'))], [true, false])
   await deployer.deploy(site('shop.test'), ADMIN, 'store')
   t.equal(await isTold({ ...site('shop.test'), worker: {} }), false)

@@ -10,7 +10,7 @@ const after = (service: string) => ({ dependsOn: [{ service, condition: 'started
 const db = { volumes: [{ name: 'data', path: '/var/lib/postgresql/data' }] }
 const SHOP = { db, api: after('db'), web: { ...after('api'), routes: [ROUTE] }, mail: {} }
 const NEW_DB = { ...SHOP, db: { ...db, content: 'v2' } }
-const INTERRUPTION = 'interrupts shop/db, which stops before it starts again, and what depends on it: api, web'
+const INTERRUPTION = 'interrupts shop/db, which stops before it starts again, and its dependents: api, web'
 
 async function deployed(services: Services = SHOP): Promise<Deployer> {
   const deployer = new Deployer().finishUpgrade()
@@ -26,7 +26,7 @@ t.test('every order names the service that it interrupts, and its dependents', a
   t.same(await linesOf('restart'), [INTERRUPTION])
   t.same(await linesOf('restart', { services: ['web'] }), [])
   t.same(await linesOf('scale', { replicas: { db: 0, web: 0 } }), [
-    'stops shop/db, and so interrupts what depends on it: api'
+    'stops shop/db, which interrupts its dependents: api'
   ])
   t.equal((await deployer.plan(SHOP)).announcements, undefined)
   t.same((await deployer.apply(NEW_DB)).announcements, [INTERRUPTION])

@@ -72,7 +72,7 @@ t.test('a refresh is refused for everything but a copy of that very source', asy
   await deployer.deploy(file(), OPERATOR, 'other')
   for (const [input, error] of [
     [{ replace: true }, /--replace needs --as/],
-    [{ as: 'staging' }, /exists already: .* add --replace/],
+    [{ as: 'staging' }, /already exists: .* add --replace/],
     [{ ...REFRESH, as: 'new' }, /leave out --replace/],
     [{ ...REFRESH, as: 'other' }, /not recorded as a copy/],
     [{ ...REFRESH, as: 'shop' }, /not recorded as a copy/],

@@ -138,7 +138,7 @@ t.test('each rollback goes further back, and leaves out what has failed', async 
   const deployer = await serving('v2')
   await deployer.apply(withWeb({ content: 'broken' }))
   deployer.end('rolled-back')
-  await t.rejects(deployer.order('rollback'), /release 3 has failed, and 2 serves again/)
+  await t.rejects(deployer.order('rollback'), /release 3 has failed, and 2 is serving again/)
   await deployer.deploy(withWeb({ content: 'v4' }))
   for (const [content, origin] of [
     ['v2', 'rollback to 2'],

@@ -100,11 +100,11 @@ t.test('a restore takes the newest backup up to its time, and bad input changes 
     [{ at: '1 week ago' }, /no backup .* from before/],
     [{ at: 'noon' }, /expected a time/],
     [{ volumes: ['date'] }, /has no volume "date"/],
-    [{ volumes: ['data', 'logs'] }, /lacks the volume logs/],
+    [{ volumes: ['data', 'logs'] }, /does not include the volume logs/],
     [{ undo: true }, /no restore has replaced/],
     [{ undo: true, at: '1h ago' }, /cannot be combined/],
     [{ cancel: true }, /no restore of shop is underway/],
-    [{ as: 'shop' }, /exists already/]
+    [{ as: 'shop' }, /already exist/]
   ] as const)
     await t.rejects(deployer.order('restore', input), error)
   t.same(deployer.names('vm'), ['volume.shop_data', 'volume.shop_logs'])

@@ -43,7 +43,7 @@ t.test('a new service gets the processor of most nodes that its file allows', as
     [ARM, { web: { allowed: ['amd64'], isOptional: true } }, 'web arm64'],
     [['arm64'], { web: { allowed: ['amd64'], isOptional: true } }, 'web arm64'],
     [['arm64'], { web: { allowed: ['amd64'] } }, 'web amd64'],
-    [ARM, { web: { allowed: ['amd64'] } }, 'service web is for amd64, but its nodes have arm64 processors'],
+    [ARM, { web: { allowed: ['amd64'] } }, 'service web is for amd64, but its nodes have arm64 CPUs'],
     [
       MIXED,
       { web: { ...MOUNTS, allowed: ['amd64'] }, db: { ...MOUNTS, allowed: ['arm64'] } },

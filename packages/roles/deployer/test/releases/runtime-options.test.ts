@@ -24,7 +24,7 @@ t.test('a run is refused if its command does not fit beside a long entry point',
   await deployer.deploy({ web: { container: { entrypoint: ['x'.repeat(13_000)] } } })
   const run = async (length: number) =>
     await deployer.order('run', { service: 'web', command: ['y'.repeat(length)] }, ADMIN)
-  await t.rejects(run(4_000), /with this command, web takes more than 14336 bytes/)
+  await t.rejects(run(4_000), /with this command, web exceeds 14336 bytes/)
   await t.resolves(run(100))
 })
 

@@ -30,7 +30,7 @@ t.test('a key that has a volume keeps it, whatever it names', async t => {
 t.test('an unused volume of a key does not silently replace the one that the key names', async t => {
   const deployer = await serving({ db: mounting('dbdata') })
   leaveVolume(deployer, 'mysql')
-  await t.rejects(deployer.apply({ db: mounting('mysql') }, NAMED), /which the key mysql has had before/)
+  await t.rejects(deployer.apply({ db: mounting('mysql') }, NAMED), /which the key mysql used before/)
   t.strictSame(changesIn(await deployer.apply({ db: mounting('mysql') })), ['db change: volumes'])
 })
 
@@ -94,10 +94,10 @@ t.test('a volume that moves, or is partly covered by a new one, gets a warning',
   leaveVolume(deployer, 'dbdata')
   const adding = (path: string) => ({ volumes: [...mounting('dbdata').volumes, { name: 'new', path }] })
   for (const [db, expected] of [
-    [adding('/data/pg'), ['service db: the new, empty volume shop_new hides what shop_dbdata has at /data/pg']],
+    [adding('/data/pg'), ['service db: the new, empty volume shop_new hides the files of shop_dbdata at /data/pg']],
     [
       mounting('dbdata', { path: '/data2' }),
-      ['service db: the volume shop_dbdata is now at /data2, so /data no longer has its data']
+      ['service db: the volume shop_dbdata is now at /data2, so /data no longer contains its data']
     ],
     [adding('/data2'), []]
   ] as const) {

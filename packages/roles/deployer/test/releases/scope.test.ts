@@ -36,7 +36,7 @@ t.test('a token cannot take over the requests of other applications', async t =>
   deployer.put('route', 'other', { host: '1.pr.test', path: '/' })
   await t.rejects(deployer.apply(routed('1.pr.test'), {}, CI), /1.pr.test has a route outside/)
   deployer.put('route', 'other', { host: 'bank.test', path: '/', to: ['service:shop-web'] })
-  await t.rejects(deployer.apply(routed('1.pr.test'), {}, CI), /leads to shop-web/)
+  await t.rejects(deployer.apply(routed('1.pr.test'), {}, CI), /points to shop-web/)
   t.same(deployer.role.written, [])
 })
 
@@ -58,7 +58,7 @@ t.test('only an admin adds a journald tag that imitates the system, and anybody 
     web({ container: { memoryMiB: 64, diskMiB: 64 }, content, runtime: { journald: { tag } } })
   for (const tag of ['sshd', 'sshd-session', 'sshd:', '/usr/sbin/CRON', 'systemd-logind', 'kernel', 'hivemind']) {
     for (const caller of [CI, OPERATOR])
-      await t.rejects(deployer.apply(tagged(tag), {}, caller), /is that of a system program/, tag)
+      await t.rejects(deployer.apply(tagged(tag), {}, caller), /belongs to a system program/, tag)
   }
   for (const tag of ['nginx', 'shop/cron', 'login-page', 'sudoku'])
     t.strictSame((await deployer.plan(tagged(tag), CI)).refusals, [], tag)

@@ -68,7 +68,7 @@ t.test('members start together, and are updated one after another', async t => {
   const model = await formed()
   model.client.apply(members(2))
   await model.until(() => model.events.length > 0)
-  t.match(progressOf(model.view, 'shop')[2], { state: 'waiting', note: 'it waits for its turn, after m1' })
+  t.match(progressOf(model.view, 'shop')[2], { state: 'waiting', note: 'it is waiting for its turn, after m1' })
   await model.reach('done')
   t.same(
     model.events,

@@ -116,7 +116,7 @@ for (const [title, copy, result, unfilled] of [
     for (const { name, definition } of deployer.rows(RUN.name))
       deployer.put(RUN.name, name, { ...definition, ...result })
     t.strictSame((await deployer.order('start', { services: ['db'] })).warnings, [
-      `app cp has not filled these volumes, so they are empty if they are new: ${unfilled}`
+      `app cp has not filled these volumes, so any new ones are empty: ${unfilled}`
     ])
     t.strictSame((await deployer.order('start')).warnings, [])
   })

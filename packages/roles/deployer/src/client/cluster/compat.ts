@@ -135,7 +135,7 @@ export async function askToApply(context: Context, request: ApplyRequest, option
       throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
   }
   const plan = await askDeployer<Plan>(context, 'app-apply', known, options)
-  const warning = 'until all nodes are upgraded, there is no check whether unset variables previously had values'
+  const warning = 'until all nodes are upgraded, unset variables are not checked for values that would be lost'
   return unset.length === 0 ? plan : { ...plan, warnings: [warning] }
 }
 

@@ -76,7 +76,9 @@ export interface Consent {
 export async function enableRoles(context: Context, services: Specs, consent: Consent): Promise<ExitCode> {
   const missing = await findMissingRoles(context, services)
   if (consent['agree-terms'] && !missingRoles(services, []).some(isForHttps))
-    context.progress.hint('note: --agree-terms has no effect, because no route has a name that a public CA accepts')
+    context.progress.hint(
+      'note: --agree-terms has no effect, because no route has a host name that a public CA accepts'
+    )
   if (missing.length === 0) return EXIT.ok
   const client = await context.client()
   const enabled: Array<Pick<Role, 'name' | 'revision'>> = []

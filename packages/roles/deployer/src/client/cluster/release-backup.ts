@@ -42,7 +42,7 @@ export async function chosenBackup(context: Context, name: string, options: Opti
     )
     throwIfInterrupted(context.io.stop, NOT_ORDERED)
     if (!late.aborted) continue
-    const message = `the snapshot before release ${release} is not uploaded after ${formatDuration(wait)}`
+    const message = `the snapshot before release ${release} is still not uploaded after ${formatDuration(wait)}`
     throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint: NOT_ORDERED }))
   }
 }

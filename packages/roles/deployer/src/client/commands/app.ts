@@ -148,7 +148,7 @@ async function awaitEnd(
   { detach = false, wait = Infinity }: FollowOptions,
   pending: (status: AppStatus) => string
 ): Promise<void> {
-  const hint = 'The cluster continues the removal: hivemind app list.'
+  const hint = 'The removal continues in the background: hivemind app list.'
   for (const beganMs = performance.now(); !detach; await pause(POLL_MS, context.io.stop)) {
     throwIfInterrupted(context.io.stop, hint)
     const status = await withRetries(context, hint, async () => await fetchStatus(context, app))

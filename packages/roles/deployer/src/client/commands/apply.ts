@@ -49,7 +49,7 @@ export const applyCommand = (core: CoreServices) =>
     name: 'apply',
     about: 'Deploy the application of a Compose file, or apply the configuration of a cluster.',
     details:
-      'It reads compose.yaml, or the files of -f, builds and pulls the images, and submits a release. The cluster ' +
+      'It reads compose.yaml, or the -f files, builds and pulls the images, and submits a release. The cluster ' +
       'rolls it out, even after Ctrl-C. Exit code 0 means that the release or its canary is serving; 1 means that it ' +
       'failed. With --shadow and without --promote, 0 means the verdict "same". On a new cluster it prompts an admin ' +
       'to enable the required roles. It also accepts a cluster configuration written by hivemind export; without a ' +
@@ -172,7 +172,7 @@ export const planCommand = (core: CoreServices) =>
     name: 'plan',
     about: 'Show what "hivemind apply" would change, and what it would expose.',
     details:
-      'It reads compose.yaml, or the files of -f. Nothing is built, pulled or changed, so it cannot tell whether a ' +
+      'It reads compose.yaml, or the -f files. Nothing is built, pulled or changed, so it cannot tell whether a ' +
       'build gives a new image. Exit code 6 means that the cluster would refuse it. It also accepts a cluster ' +
       'configuration written by hivemind export; without a Compose file it looks for hivemind.yaml.',
     examples: [

@@ -27,7 +27,7 @@ export const composeOptions = {
     value: 'NAME',
     about: 'Name of the application; by default the project name in the file, or the name of its folder.'
   },
-  'env-file': { kind: 'text', value: 'FILE', repeats: true, about: 'File with variables, instead of .env.' },
+  'env-file': { kind: 'text', value: 'FILE', repeats: true, about: 'Env file to use instead of .env.' },
   profile: { kind: 'text', value: 'NAME', repeats: true, about: 'Also run the services of this profile.' },
   'allow-outside': {
     kind: 'flag',

@@ -52,7 +52,7 @@ export const appEnv = defineCommand({
   operands: [
     { name: 'ACTION', about: 'One of set, list and unset.' },
     { name: 'APP', about: 'Name of the application.' },
-    { name: 'NAME', about: 'The variable to set, or those to unset.', optional: true, many: true }
+    { name: 'NAME', about: 'The variable to set, or the variables to unset.', optional: true, many: true }
   ],
   options,
   async run({ operands: [action, app = '', ...names], options }, context) {
@@ -146,7 +146,7 @@ async function readFile(context: Context, app: string, file: string): Promise<En
 }
 
 const formerValueWarning = ({ app, variables }: VariablesPlan): string =>
-  `${app} keeps the former value of ${someOf(variables)}; if you have changed it elsewhere too, such as a password ` +
+  `${app} keeps the previous value of ${someOf(variables)}; if you have changed it elsewhere too, such as a password ` +
   'in a database, change it back there'
 
 async function order(

@@ -53,7 +53,7 @@ export const appForward = defineCommand({
     context.output.show({
       kind: 'ApplicationForward',
       item: { app: name, service, port, address },
-      text: () => `${address} leads to port ${port} of ${service}. Press Ctrl-C to stop.`
+      text: () => `${address} forwards to port ${port} of ${service}. Press Ctrl-C to stop.`
     })
     await serve(context, server, target)
     return EXIT.ok

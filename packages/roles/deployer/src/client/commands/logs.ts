@@ -32,10 +32,10 @@ export const appLogs = defineCommand({
   options: {
     follow: { kind: 'flag', short: 'f', about: 'Keep running and show new lines, including those of new replicas.' },
     tail: { kind: 'count', short: 'n', about: 'Number of lines to show from the end of each log.' },
-    since: { kind: 'text', value: 'TIME', about: 'Only lines from this time on.' },
-    until: { kind: 'text', value: 'TIME', about: 'Only lines before this time.' },
-    release: { kind: 'count', minimum: 1, about: 'Only the replicas and jobs of this release.' },
-    replica: { kind: 'text', value: 'NAME', about: 'Only this replica, or this run of a job.' },
+    since: { kind: 'text', value: 'TIME', about: 'Show only lines since this time.' },
+    until: { kind: 'text', value: 'TIME', about: 'Show only lines before this time.' },
+    release: { kind: 'count', minimum: 1, about: 'Show only the replicas and jobs of this release.' },
+    replica: { kind: 'text', value: 'NAME', about: 'Show only this replica or job run.' },
     timestamps: { kind: 'flag', short: 't', about: 'Show the time of each line, in UTC.' },
     health: {
       kind: 'flag',

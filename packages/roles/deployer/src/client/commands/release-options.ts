@@ -89,7 +89,7 @@ export const shadowOptions = {
     kind: 'text',
     value: 'FIELD',
     repeats: true,
-    about: 'With --shadow: a field that may differ, as the report names it.'
+    about: 'With --shadow: a field that may differ, named as in the report.'
   },
   freeze: {
     kind: 'duration',

@@ -72,7 +72,7 @@ export async function restoreFiles(
     }
     async function* archive(): AsyncGenerator<Buffer> {
       yield* readData(messages, context)
-      if (arrived < entries) throw cutShort(`only ${arrived} of ${entries} files and folders have arrived`)
+      if (arrived < entries) throw cutShort(`only ${arrived} of ${entries} files and folders were received`)
     }
     const unpacked = await unpackArchive(archive(), { root, target, select })
     const leftOut = [...absent, ...unpacked.leftOut].map(one => ({ path: posix.join(path, one.path), why: one.why }))

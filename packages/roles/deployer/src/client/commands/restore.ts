@@ -59,9 +59,10 @@ function sentenceOf({ outcome, reason }: RestoreResult, { app, restore }: Restor
       'mounts them, run: hivemind apply'
     : `${app} is restored${down}${back}`
   return {
-    ordered: `the restore is ordered; follow it with: ${followCommand({ app, restore })}`,
+    ordered: `the restore was requested; follow it with: ${followCommand({ app, restore })}`,
     restored: isCopy ? `${app} runs` : restored,
-    cancelled: reason === '' ? `the restore of ${app} is cancelled` : `the restore of ${app} has not ended: ${reason}`,
+    cancelled:
+      reason === '' ? `the restore of ${app} is cancelled` : `the restore of ${app} has not finished: ${reason}`,
     stalled: `${reason}. The cluster keeps retrying the restore; to cancel it: hivemind app restore ${app} --cancel`,
     unverified: lack,
     failed: LACKS_RESOURCES.test(reason) ? lack : `${app} does not work with that data: ${reason}${back}${spared}`

@@ -169,7 +169,7 @@ export class ProjectImages {
     for (const files of this.#packed.values()) {
       // Upload them even if the name exists, because an operator may have given that name to other files.
       const name = imageNameOf(app, files.sha256)
-      context.progress.step('uploading files of the project')
+      context.progress.step('uploading project files')
       await inWorkDirectory(directory, async work => {
         writeLayout(files, work)
         this.#expect(await uploadLayout(context, name, work))

@@ -89,7 +89,7 @@ const serviceText = ({ service, state, ready, wanted }: ServiceStatus): string =
 /** @param shown - the last line about each service that changes */
 function showProgress({ progress }: Context, { state, services, shadow }: AppStatus, shown: Map<string, string>): void {
   if (state === 'shadow') return progress.step(`shadow: ${shadow?.note || 'it begins'}`)
-  if (state === 'rolling-back' || state === 'failed') return progress.step('the release has failed; going back')
+  if (state === 'rolling-back' || state === 'failed') return progress.step('the release has failed; rolling back')
   for (const one of services) {
     const line = serviceText(one)
     if (one.state === 'unchanged' || (shown.get(one.service) ?? line) === line) continue
@@ -97,5 +97,5 @@ function showProgress({ progress }: Context, { state, services, shadow }: AppSta
     progress.print(`  ${printable(line)}`)
   }
   const notes = services.flatMap(({ service, note }) => (note === '' ? [] : [`${service}: ${note}`]))
-  progress.step(notes.slice(0, 3).join('; ') || 'waiting for the rollout to end')
+  progress.step(notes.slice(0, 3).join('; ') || 'waiting for the rollout to finish')
 }

@@ -171,13 +171,13 @@ export function rolloutText(rollout: Rollout, style: Style): string {
   const { app, release, outcome, serving, reason, replica, seconds, changed, verdict } = rollout
   const { lastLines, checkLines = [], shadows = [] } = rollout
   const sentences: Readonly<Record<RolloutResult['outcome'], string>> = {
-    ordered: `is ordered; follow it with: hivemind app show ${app}`,
+    ordered: `was submitted; follow it with: hivemind app show ${app}`,
     serving: `serves${changed ? `, after ${seconds} s` : ''}${reason && `, but ${reason}`}`,
-    stopped: `waits for: hivemind app start ${app}`,
+    stopped: `is waiting for: hivemind app start ${app}`,
     canary: `is a canary; continue with "hivemind app promote ${app}", or abort with "hivemind app rollback ${app}"`,
     shadowed:
       verdict === 'same'
-        ? `answers the same as release ${serving}${isSlower(rollout) ? ', but is clearly slower' : ''}; ` +
+        ? `responds the same as release ${serving}${isSlower(rollout) ? ', but is clearly slower' : ''}; ` +
           'roll it out with "hivemind apply"'
         : `was stopped by its shadow (${verdict}), and release ${serving} serves: ${reason}`,
     'rolled-back': `was rolled back, and release ${serving} serves: ${reason}`,

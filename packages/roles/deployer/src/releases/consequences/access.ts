@@ -137,15 +137,15 @@ export function forecastAccess(order: Order, next: readonly NamedSpec[], view: V
         .filter(({ isTaken }) => isTaken)
         .flatMap(({ entry, present, ingress: { settings = {} } }) =>
           listed(
-            `drops the settings that the file of ${order.takes?.from} made on ${matchText(entry)}`,
+            `drops the settings that the file of ${order.takes?.from} applied to ${matchText(entry)}`,
             filedSettings(present?.definition ?? {}).filter(name => name !== 'allow' && !(name in settings))
           )
         ),
       ...leaving.flatMap(({ definition }) =>
-        listed(`forgets what "route change" has set on ${matchText(routeEntryOf(definition))}`, optionsIn(definition))
+        listed(`discards the "route change" settings of ${matchText(routeEntryOf(definition))}`, optionsIn(definition))
       ),
       ...listed(
-        'forgets the access rules of these routes, because "hivemind upgrade finish" has not run',
+        'discards the access rules of these routes, because "hivemind upgrade finish" has not run',
         entriesOf(forgotten).map(matchText)
       )
     ],

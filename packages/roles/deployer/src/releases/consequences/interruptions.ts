@@ -82,12 +82,12 @@ export function updateInterruptions(
     .map(({ name }) =>
       [
         `interrupts ${app}/${name}, which stops before it starts again`,
-        ...listed('and what depends on it', namesOf(dependentsOf([name], after)))
+        ...listed('and its dependents', namesOf(dependentsOf([name], after)))
       ].join(', ')
     )
   const outages = [
     ...listed(
-      'may break a quorum, because these services with the same image are down already',
+      'may break a quorum, because these services with the same image are already down',
       missingMembers(new Set(namesOf(updates)), new RolloutState(app, snapshot, new Clock(0)))
     ),
     ...balancerInterruptions(
@@ -109,7 +109,7 @@ export function stopInterruptions(
   return after
     .filter(({ name, replicas }) => replicas === 0 && running.has(name))
     .flatMap(({ name }) =>
-      listed(`stops ${app}/${name}, and so interrupts what depends on it`, namesOf(dependentsOf([name], after)))
+      listed(`stops ${app}/${name}, which interrupts its dependents`, namesOf(dependentsOf([name], after)))
     )
 }
 

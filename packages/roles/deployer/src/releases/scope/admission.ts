@@ -40,7 +40,7 @@ function routeRefusals(scope: TokenScope, app: string, service: NamedSpec, { res
     if (isHttp && !coversHost(scope, host))
       return `the host ${host} is not allowed for this token (${someOf(scope.hosts) || 'it has none'})`
     if (isHttp && isTaken('host', host)) return `the host ${host} has a route outside this token's applications`
-    return isTaken('to', `service:${offer}`) ? `a route outside this token's applications leads to ${offer}` : []
+    return isTaken('to', `service:${offer}`) ? `a route outside this token's applications points to ${offer}` : []
   })
 }
 

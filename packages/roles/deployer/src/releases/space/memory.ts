@@ -62,8 +62,8 @@ export function memoryRefusals(
     nodes.length === 0
       ? []
       : [
-          `${need}, but ${someOf(nodes.map(node => `${node.name} has ${sizeText(roomMiBOf(node))}`))} beside the ` +
-            "limits of other guests. Lower mem_limit, add a node, or lower the hypervisor's reservedMiB setting"
+          `${need}, but ${someOf(nodes.map(node => `${node.name} has ${sizeText(roomMiBOf(node))}`))} left after ` +
+            "the limits of other guests. Lower mem_limit, add a node, or lower the hypervisor's reservedMiB setting"
         ]
 
   for (const service of grown) {
@@ -93,7 +93,7 @@ export function overlapRefusals(app: string, updated: readonly ScaledService[], 
     if (!fitsAlone || fitsOn(service, rooms)) return []
     const left = someOf(nodes.map(({ name }, index) => `${name} has ${sizeText(rooms[index] ?? 0)}`))
     return (
-      `${needOf(service)} while its old replicas still serve, but ${left} beside the limits. Add memory or a ` +
+      `${needOf(service)} while its old replicas still serve, but ${left} left after other limits. Add memory or a ` +
       `node, or ${STOP_FIRST_ADVICE}`
     )
   })

@@ -60,7 +60,7 @@ export function jobRefusals(services: ReadonlyArray<Pick<ServiceVersion, 'name' 
   if (unsupported !== null) return [unsupported]
   const scheduled = services.flatMap(({ name, spec: { schedule } }) => (schedule ? [{ name, ...schedule }] : []))
   if (scheduled.length > SCHEDULED_JOBS_MAX)
-    return [`it has ${scheduled.length} scheduled jobs, and at most ${SCHEDULED_JOBS_MAX} are possible`]
+    return [`it has ${scheduled.length} scheduled jobs, but the limit is ${SCHEDULED_JOBS_MAX}`]
   return scheduled.flatMap(({ name, cron, timeZone }) => {
     try {
       parseSchedule(cron, timeZone)

@@ -136,7 +136,7 @@ export const DATA_LOSS: Cases = {
     web: MOUNT,
     next: { routes: [{ host: 'origin.test', port: 80 }] },
     disturb: addSource,
-    line: /^unprotects: serves these hosts from the copy shop, which lacks/,
+    line: /^unprotects: serves these hosts from the copy shop, which is missing/,
     orders: [...APPLIES, 'rollback']
   },
   liveCopy: {

@@ -20,7 +20,7 @@ export const NOTICES: Cases = {
   stoppedDependencies: {
     next: { replicas: 0 },
     others: CALLER,
-    line: /^interrupts: stops shop\/web, and so interrupts what depends on it: front/,
+    line: /^interrupts: stops shop\/web, which interrupts its dependents: front/,
     orders: ['apply', 'rollback', 'scale to 0', 'stop']
   },
   endedJobs: {
@@ -33,7 +33,7 @@ export const NOTICES: Cases = {
         { replica: { job: true }, wanted: 'running', run: 1 },
         { ...OWN, [TAGS.service]: 'migrate' }
       ),
-    line: /^interrupts: ends these jobs, whose release then fails: migrate/,
+    line: /^interrupts: ends these jobs, which fails their release: migrate/,
     orders: ['stop']
   },
   removedServices: {

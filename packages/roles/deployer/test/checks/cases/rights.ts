@@ -87,7 +87,7 @@ export const RIGHTS: Cases = {
   systemJournalTags: {
     next: { runtime: { journald: { tag: 'sshd' } } },
     terms: OPERATOR,
-    line: /^refusal: service web: the journald tag sshd is that of a system program/,
+    line: /^refusal: service web: the journald tag sshd belongs to a system program/,
     orders: APPLIES,
     spared: ['rollback']
   },
@@ -95,7 +95,7 @@ export const RIGHTS: Cases = {
     web: MOUNT,
     disturb: closeBackups,
     terms: OPERATOR,
-    line: /^refusal: only an admin may change shop: it was admin-only at that backup/,
+    line: /^refusal: only an admin may change shop: it was admin-only when that backup was made/,
     orders: ['restore', 'refresh']
   },
   adminOnlyKeptDisks: {

@@ -163,7 +163,7 @@ export const SERVICES: Cases = {
   },
   variableLimits: {
     options: { 'env-set': { variables: ['A', 'B', 'C'].map(name => ({ name, value: 'x'.repeat(30_000) })) } },
-    line: /^refusal: its stored variables would take more than/,
+    line: /^refusal: its stored variables would exceed/,
     orders: ['env']
   }
 }

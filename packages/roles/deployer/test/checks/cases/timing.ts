@@ -40,7 +40,7 @@ export const TIMING: Cases = {
   },
   startAheadOfRollout: {
     web: SITE,
-    line: /^refusal: web has a route, so its first start must be together with the other services/,
+    line: /^refusal: web has a route, so it must first be started together with the other services/,
     orders: ['early start'],
     spared: ['first start']
   },
@@ -83,7 +83,7 @@ export const TIMING: Cases = {
       const oneOff = { revision: 'shop.web.1', program: {}, readOnly: [] }
       for (let number = 1; number <= 16; number++) addRun(deployer, { number, state: 'running', oneOff })
     },
-    line: /^refusal: (run 1 of report is still running|shop already runs 16 commands)/,
+    line: /^refusal: (run 1 of report is still running|shop is already running the maximum of 16 commands)/,
     orders: RUNS,
     spared: ['cancel']
   }
