@@ -384,7 +384,7 @@ t.test('an application shows its standby, and what promoting it would lose', t =
       .getByText(/^c, \d+ s old$/)
       .waitFor()
     await site.b.kill()
-    await text(page, /lose what was written after .*: hivemind volume promote shop_data/)
+    await text(page, /lose the data written after .*: hivemind volume promote shop_data/)
       .getByRole('button', { name: 'Copy hivemind volume promote shop_data', exact: true })
       .waitFor()
     await text(page, /^c, .* old, behind$/).waitFor()

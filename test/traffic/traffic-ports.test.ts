@@ -102,7 +102,7 @@ await t.test('a session with PostgreSQL outlives changes of routes and of instan
 
 await t.test('a TCP route cannot have the ports of the role, nor options of HTTP', async t => {
   t.match(await refusal('route add tcp:8080 --to service:postgres'), /port 8080 is used by the role itself/)
-  t.match(await refusal('route add tcp:25 --to service:postgres'), /add tcp:25 to the setting "tcpPermitted"/)
+  t.match(await refusal('route add tcp:25 --to service:postgres'), /add tcp:25 to the "tcpPermitted" setting/)
   t.match(await refusal('route change tcp:5432 --cache 1m'), /cache: this option is for HTTP/)
   t.match(await refusal('route purge tcp:5432'), /no route with a cache/)
 })

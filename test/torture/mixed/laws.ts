@@ -154,7 +154,7 @@ const LOSS = new RegExp(`(?:(?:written|writes) (?:after|since|between)|from the 
 /** After a wrong clock, a promotion admits that it cannot date its loss (how-to/standbys.md). */
 const UNDATED_LOSS = /written (?:after|between) (?:the last transfer \(a wrong clock|\S+ \(or earlier:)/
 /** `--salvage` names each file that it leaves out (how-to/restores.md), and this one has all writes. */
-const LOST_FILE = /lacks what was unreadable in its backup:\s+orders\b/
+const LOST_FILE = /is missing the files that were unreadable in its backup:\s+orders\b/
 
 /** From when a text says that writes to the volume are lost. Within its application, `shop_data` is called `data`. */
 function lossFromMs(text: string, volume: string): number {

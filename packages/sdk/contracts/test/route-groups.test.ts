@@ -69,6 +69,6 @@ t.test('an operator cannot take a port of the balancers, nor a low port unless i
   )
   t.match(problem('tcp:80'), /use a route with a host name/)
   t.match(problem('tcp:8443'), /use a route with a host name/)
-  t.match(problem('tcp:22'), /add tcp:22 to the setting "tcpPermitted" of the nginx role/)
+  t.match(problem('tcp:22'), /add tcp:22 to the "tcpPermitted" setting of the nginx role/)
   t.match(problem('shop.test', [member('a', true, [ROUTES.name])]), /upgrade finish/)
 })

@@ -41,7 +41,7 @@ async function plan(
 t.test('low ports and local targets need an entry in tcpPermitted', async t => {
   const problem = (host: string, to: string, tcpPermitted: string[] = []): string | null =>
     permissionProblem(route(host, '/', to), config.parse({ tcpPermitted }))
-  t.match(problem('tcp:1023', 'service:db'), /add tcp:1023 to the setting "tcpPermitted"/)
+  t.match(problem('tcp:1023', 'service:db'), /add tcp:1023 to the "tcpPermitted" setting/)
   for (const host of ['127.1', '0.0.0.0', '169.254.7.7', '[::]', '[::1]', '[fe80::7]', '[::ffff:127.0.0.1]'])
     t.match(problem('tcp:6432', `tcp://${host}:5432`, ['tcp://127.0.0.1:1']), /"tcpPermitted"/, host)
   t.equal(problem('tcp:1024', 'tcp://10.0.0.5:22'), null)

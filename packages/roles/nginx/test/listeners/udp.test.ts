@@ -62,7 +62,7 @@ async function plan(view: View, listeners = new Listeners()) {
 t.test('a low UDP port needs a permit, and the ports of guest networks are never permitted', async t => {
   const problem = (match: string, ...tcpPermitted: string[]): string | null =>
     permissionProblem(route(match, '/', 'service:dns'), config.parse({ tcpPermitted }))
-  t.match(problem('udp:53', 'tcp:53'), /add udp:53 to the setting/)
+  t.match(problem('udp:53', 'tcp:53'), /add udp:53 to the "tcpPermitted" setting/)
   t.equal(problem('udp:53', 'udp:53'), null)
   for (const match of ['udp:4789', 'udp:7457']) t.match(problem(match, match), /reserved/)
 })

@@ -128,7 +128,7 @@ export const runtimeOptions = z
   })
   .refine(
     ({ hostNetwork, sysctls = {} }) => !hostNetwork || !Object.keys(sysctls).some(name => name.startsWith('net.')),
-    'on the host network, net sysctls would change the node'
+    'on the host network, net sysctls would affect the node'
   )
 export type RuntimeOptions = z.output<typeof runtimeOptions>
 

@@ -30,7 +30,7 @@ const port = z
 /** Machines that are needed at a known time. */
 export const announcement = z.object({
   name: z.string().min(1).max(100).describe('What the machines are for; unique in a pool.'),
-  machines: count(1, 1_000, 'Machines that the pool must have at least.'),
+  machines: count(1, 1_000, 'Minimum number of machines in the pool.'),
   at: z.string().max(128).describe('A time such as 2027-01-05T08:00Z, or a cron schedule.'),
   zone: z.string().max(64).describe('Time zone of the cron schedule.'),
   minutes: count(1, 10_080, 'How long the machines are needed.')
@@ -39,18 +39,18 @@ export type Announcement = z.output<typeof announcement>
 
 const refresh = z.object({
   generation: z.int().min(1).describe('Machines of an earlier generation are replaced.'),
-  cancelled: z.boolean().describe('Whether an operator has ended it.').optional(),
-  failure: z.string().max(512).describe('Why it has stopped by itself.').optional()
+  cancelled: z.boolean().describe('Whether an operator has cancelled the refresh.').optional(),
+  failure: z.string().max(512).describe('Why the refresh stopped automatically.').optional()
 })
 
 /** Machines at one provider, and how many of them there may be. */
 export const POOL = defineKind('pool', {
   provider,
-  region: z.string().min(1).max(64).describe('Region, as the provider names it.'),
-  size: z.string().min(1).max(64).describe('Size of a machine, as the provider names it.'),
+  region: z.string().min(1).max(64).describe("The provider's name for the region."),
+  size: z.string().min(1).max(64).describe("The provider's name for the machine size."),
   image: z.string().min(1).max(128).describe('Image or snapshot that machines start from.'),
-  fallbackSizes: fallbacks('Sizes to order, in this order, when the provider refuses the size.'),
-  fallbackRegions: fallbacks('Regions to order in, in this order, when the provider refuses all sizes in the region.'),
+  fallbackSizes: fallbacks('Fallback sizes, tried in order when the provider rejects the size.'),
+  fallbackRegions: fallbacks('Fallback regions, tried in order when the provider rejects all sizes in the region.'),
   sizes: z
     .array(
       z
@@ -59,7 +59,7 @@ export const POOL = defineKind('pool', {
         .regex(/^([^=]+=[1-9]\d?)?$/, 'expected SIZE=NUMBER, such as cx43=4')
     )
     .max(4)
-    .describe('Larger sizes for a service, and how many machines each stands for: cx33=2,cx43=4; "" for none.')
+    .describe('Larger sizes for a service, and how many machines each counts as: cx33=2,cx43=4; "" for none.')
     .optional(),
   sshKeys: z
     .array(providerId)
@@ -71,39 +71,42 @@ export const POOL = defineKind('pool', {
   ports: z
     .array(port)
     .max(32)
-    .describe('Ports to open in ufw beside those of the roles: 2222, 53/udp, 8000-8099.')
+    .describe("Ports to open in ufw in addition to the roles' ports: 2222, 53/udp, 8000-8099.")
     .optional(),
   portCheck: z
     .enum(['on', 'off'])
-    .describe('Whether a voter must reach the ports of a new machine before it gets clients; pool add sets on.')
+    .describe("Whether a voter must reach a new machine's ports before it gets traffic; pool add turns this on.")
     .optional(),
-  bootSeconds: seconds(60, 2, 'Time that a machine has to join, and then to get ready; 15m if absent.').optional(),
+  bootSeconds: seconds(
+    60,
+    2,
+    'Time allowed for a machine to join, and then to become ready; 15m if absent.'
+  ).optional(),
   minimum: count(0, 1_000, 'Minimum number of machines.').default(0),
   maximum: count(0, 1_000, 'Maximum number of machines.'),
-  spares: count(
-    0,
-    100,
-    'Further machines that are ready, and get no traffic until another one is lost or full.'
-  ).optional(),
+  spares: count(0, 100, 'Spare machines that get no traffic until another machine is lost or full.').optional(),
   scaleBy: z
     .enum(['connections', 'cpu', 'none'])
     .describe(
-      'Autoscaling metric, unless the pool has a service; connections if absent. ' + 'With none, it keeps its minimum.'
+      'Autoscaling metric for a pool without a service; connections if absent. With ' +
+        'none, the pool stays at its minimum.'
     )
     .optional(),
-  cpuPercent: count(10, 95, 'With a higher average CPU load, a pool that scales by it grows; 70 if absent.').optional(),
-  connections: count(1, 1_000_000, 'Connections that a machine carries, until it reports its capacity.').default(50),
-  freeLow: count(1, 1_000_000, 'With fewer free connections, the pool grows.').default(25),
+  cpuPercent: count(10, 95, 'Average CPU load above which a pool that scales by CPU grows; 70 if absent.').optional(),
+  connections: count(1, 1_000_000, 'Assumed connections per machine, until the machine reports its capacity.').default(
+    50
+  ),
+  freeLow: count(1, 1_000_000, 'The pool grows when fewer connections than this are free.').default(25),
   freeHigh: count(0, 1_000_000, 'A machine is drained only if this many connections stay free.').default(50),
-  idleSeconds: seconds(0, 24, 'Time without a change in the pool before a machine is drained.').default(300),
-  drainSeconds: seconds(0, 24, 'Shortest drain: clients may still use an old DNS answer.').default(15),
+  idleSeconds: seconds(0, 24, 'How long the pool must be unchanged before a machine is drained.').default(300),
+  drainSeconds: seconds(0, 24, 'Minimum drain time, since clients may still use an old DNS answer.').default(15),
   drainLimitSeconds: seconds(
     0,
     720,
-    'Longest drain, after which connections are cut; 0 or absent for no limit.'
+    'Maximum drain time, after which connections are closed; 0 or absent for no limit.'
   ).optional(),
-  price: count(0, 100_000_000, 'Price of a machine a month, in cents; 0 for the list price.').default(0),
-  budget: count(0, 1_000_000_000, 'Limit for its machines a month, in cents; 0 for none.').default(0),
+  price: count(0, 100_000_000, 'Monthly price per machine, in cents; 0 for the list price.').default(0),
+  budget: count(0, 1_000_000_000, 'Monthly spending limit for the pool, in cents; 0 for none.').default(0),
   service: z
     .string()
     .max(63)
@@ -121,9 +124,9 @@ export const POOL = defineKind('pool', {
     'Also grow while the median of a route is above this time; 0 or absent for none.'
   ).optional(),
   slowSeconds: seconds(1, 1, 'Time that a route must be slow before the pool grows.').default(30),
-  announcements: z.array(announcement).max(32).describe('Machines that are needed at known times.').default([]),
-  paused: z.string().max(256).describe('Why it neither grows nor shrinks now; empty when it does.').default(''),
-  refresh: refresh.describe('The last order to replace its machines.').optional()
+  announcements: z.array(announcement).max(32).describe('Capacity scheduled for known times.').default([]),
+  paused: z.string().max(256).describe('Why scaling is paused; empty if it is not.').default(''),
+  refresh: refresh.describe('The last request to replace its machines.').optional()
 })
 
 /**
@@ -153,39 +156,38 @@ export const isUnreached = ({ reached }: Pick<DefinitionOf<typeof MACHINE>, 'rea
 export const MACHINE = defineKind('machine', {
   pool: z.string().describe('Name of its pool.'),
   provider,
-  state: z.enum(MACHINE_STATES).describe('Step of its life cycle.').default('wanted'),
+  state: z.enum(MACHINE_STATES).describe('Life cycle state.').default('wanted'),
   since: z.int().describe('When it entered the state, in milliseconds since 1970.').default(0),
   reason: z.string().max(512).describe('Why it is in this state.').default(''),
   instance: z.string().max(128).describe('Its ID at the provider; empty while that is not known.').default(''),
-  price: z.int().min(0).describe('Price a month when it was created, in cents.').default(0),
-  ordered: z.int().min(0).describe('When it was ordered, in milliseconds since 1970; 0 before.').default(0),
+  price: z.int().min(0).describe('Monthly price at creation, in cents.').default(0),
+  ordered: z.int().min(0).describe('When it was ordered, in milliseconds since 1970; 0 until then.').default(0),
   retired: z
     .boolean()
     .describe('Whether an operator has deleted it, so that its drain is not cancelled.')
     .default(false),
-  bootKey: z.string().max(64).describe('SHA-256 of the key with which it reports on its first boot.').optional(),
-  reached: z.boolean().describe('Whether another node has reached its ports; absent if none has to.').optional(),
-  unchecked: z
-    .string()
-    .max(400)
-    .describe('Why its ports were not reached, if it gets clients all the same.')
+  bootKey: z.string().max(64).describe('SHA-256 of the key that it uses to report its first boot.').optional(),
+  reached: z
+    .boolean()
+    .describe('Whether another node has reached its ports; absent if no check is required.')
     .optional(),
-  publicAddress: z
-    .string()
-    .max(45)
-    .describe('Its address on the internet, if its node announces a private one.')
-    .optional(),
+  unchecked: z.string().max(400).describe('Why its ports were unreachable, if it gets traffic anyway.').optional(),
+  publicAddress: z.string().max(45).describe('Its public address, if its node advertises a private one.').optional(),
   publicPorts: z
     .array(z.string().max(16))
     .max(256)
     .describe('Ports whose services have that address in DNS.')
     .optional(),
-  forced: z.boolean().describe('Whether it is deleted although people may be connected.').optional(),
+  forced: z.boolean().describe('Whether to delete it even if clients may be connected.').optional(),
   spare: z.boolean().describe('Whether it gets traffic only while no other machine can.').optional(),
-  size: z.string().max(64).describe('The larger size that its pool wants for it.').optional(),
-  weight: count(1, 99, 'How many machines of the size of its pool it stands for; 1 if absent.').optional(),
-  generation: z.int().min(1).describe('That of the last refresh of its pool before it was wanted.').optional(),
-  replaces: z.string().max(63).describe('The machine for which a refresh has ordered it.').optional()
+  size: z.string().max(64).describe('The larger size that its pool requested for it.').optional(),
+  weight: count(1, 99, "How many machines of the pool's size it counts as; 1 if absent.").optional(),
+  generation: z
+    .int()
+    .min(1)
+    .describe("Generation of the pool's last refresh before the machine was requested.")
+    .optional(),
+  replaces: z.string().max(63).describe('The machine that it replaces in a refresh.').optional()
 })
 
 /** Whether a list such as `2222, 53/udp, 8000-8099` has a port. */

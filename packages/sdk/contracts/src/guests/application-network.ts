@@ -110,7 +110,7 @@ export function newNetworkLosses(name: string, definition: Definition, hosts: re
     )
   const hidden = hosts.filter(({ observedAddress }) => observedAddress !== undefined)
   if (encrypted !== true && new Set(hosts.map(({ observedAddress }) => observedAddress)).size > 1)
-    losses.push(`cuts ${namesOf(hidden)} off in the network ${name}, because only encrypted networks cross NAT`)
+    losses.push(`cuts ${namesOf(hidden)} off in the network ${name}, because only encrypted networks can cross NAT`)
   return losses
 }
 

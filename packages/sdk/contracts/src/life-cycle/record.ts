@@ -95,29 +95,31 @@ export const diskFields = {
     .int()
     .min(0)
     .default(0)
-    .describe('Number of the wanted installation, whose disks are made afresh from the image.'),
-  installed: z.boolean().default(false).describe('Whether it has disks. With `false` they are wiped.'),
+    .describe('Number of the requested installation, whose disks are recreated from the image.'),
+  installed: z.boolean().default(false).describe('Whether the guest has disks. `false` wipes them.'),
   placed: z
     .int()
     .min(0)
     .default(0)
     .describe(
-      'Number of the last installation that a node was given: its disks exist somewhere, also if that node has left.'
+      'Number of the last installation assigned to a node. Its disks exist somewhere, even if that node has left.'
     ),
-  moveTo: z.string().default('').describe('Id of the node that it moves to; empty for none.'),
+  moveTo: z.string().default('').describe('ID of the node that it is moving to; empty for none.'),
   move: z.int().min(0).default(0).describe('Number of the last move.'),
   moved: z
     .int()
     .min(0)
     .default(0)
-    .describe('Number of the last move that is complete: the node before it deletes its copy.')
+    .describe('Number of the last completed move, after which the previous node deletes its copy.')
 }
 
 /** The fields that tie a resource to others. */
 export const relationFields = {
-  replaces: addedField(replacesField).describe('During a restore: the resource whose name it takes once it is filled.'),
-  replaced: addedField(replacedField).describe('After a restore: the resources whose place it has taken.'),
-  follows: addedField(followsField).describe('Makes a volume the standby of another, which only `placement` changes.'),
+  replaces: addedField(replacesField).describe(
+    'During a restore: the resource whose name it takes once its data is complete.'
+  ),
+  replaced: addedField(replacedField).describe('After a restore: the resources that it replaced.'),
+  follows: addedField(followsField).describe('Marks a volume as the standby of another. Only `placement` changes it.'),
   resumes: addedField(z.boolean()).describe('Whether it is stopped only until a restore has switched its volumes.'),
   followed: z.int().min(0).optional().describe('Number of the last move that it made to stay with a container.')
 }
@@ -128,18 +130,18 @@ export const keepingFields = {
     .string()
     .max(64)
     .optional()
-    .describe('Random name of the installation: after a restore, its number may be given to another one.'),
+    .describe('Random name of the installation, since its number may be reused after a restore.'),
   made: z
     .int()
     .min(0)
     .optional()
-    .describe('Number of the last installation that was complete. A node that lacks its disks makes no new ones.'),
-  adopted: z.string().max(128).optional().describe('Names its last adoption. Other copies of its disks are kept.'),
+    .describe('Number of the last completed installation. A node does not recreate its disks if they are missing.'),
+  adopted: z.string().max(128).optional().describe('Identifies its last adoption. Other copies of its disks are kept.'),
   removed: z
     .int()
     .min(0)
     .optional()
-    .describe('The version of this resource that `vm undefine` removes: only then its disks expire.')
+    .describe('The version of this resource that `vm undefine` removes. Its disks expire only after that removal.')
 } as const
 
 const count = { type: 'integer', minimum: 0 } as const

@@ -36,7 +36,7 @@ export const CERTIFICATE = defineKind('certificate', {
   expiresAt: textField(32, 'End of its validity.'),
   fingerprint: textField(64, 'SHA-256 of the certificate; empty until it is issued.'),
   secret: textField(63, 'Secret with the key and the certificate chain in PEM.'),
-  account: textField(64, 'Thumbprint of the ACME account (RFC 8555 8.1), with which balancers answer the CA.'),
+  account: textField(64, 'Thumbprint of the ACME account (RFC 8555 8.1), which balancers use to answer challenges.'),
   ordering: z.boolean().describe('Whether there may be an open order.').default(false),
   orderedAt: textField(32, 'When the last order began.'),
   nextAt: textField(32, 'When the next order may begin; empty for now.'),
@@ -46,6 +46,6 @@ export const CERTIFICATE = defineKind('certificate', {
   challenges: z
     .strictObject({ until: z.string().max(32), records: z.array(challengeRecord).max(CERTIFICATE_NAMES_MAX) })
     .optional()
-    .describe('TXT records that the name servers have while the CA checks a wildcard, and until when.')
+    .describe('TXT records served while the CA validates a wildcard, and when they expire.')
 })
 export type CertificateDefinition = DefinitionOf<typeof CERTIFICATE>

@@ -18,7 +18,7 @@ export const DNS_RECORD = defineKind('dns-record', {
     .max(604_800, {
       error: ({ input }) => `expected a TTL of at most 604800 seconds (7 days), found ${input}`
     })
-    .describe('Time to live; by default that of the role.')
+    .describe("Time to live; defaults to the role's setting.")
     .optional()
 })
 

@@ -104,7 +104,7 @@ function remedyFor(volumes: readonly DataSources[], afterForce: readonly Step[] 
   if (volumes.some(({ replacement }) => replacement === 'underway'))
     return [step('Wait for the restore or promotion that is underway.')]
   if (volumes.some(({ disk, standby }) => disk.state === 'removed' && standby?.node.reachable === true))
-    return [step('Wait a minute, until the standby has become a kept disk.')]
+    return [step('Wait about a minute for the standby to be listed as a kept disk.')]
   const ways = volumes.map(volume => bestWay(volume, volumes))
   // A node that is only unreachable still has the data, so it is too early to begin without it.
   const [onlyKeeper] = ways.flatMap(({ by, volume }) => (by === 'empty' ? absentKeepersOf(volume) : []))
@@ -188,7 +188,7 @@ function stepsOf(ways: readonly [Way, ...Way[]], afterForce: readonly Step[] | u
       const newer = volumes.filter(one => !prefersStandby(one)).map(({ name }) => name)
       const note = newer.length === 0 ? '' : ` (the backup of ${newer.join(', ')} is newer)`
       const steps = promotionSteps(first.volume, volumes, afterForce)
-      return encloseSteps(`lose what was written after ${first.standby.atText}${note}: `, steps)
+      return encloseSteps(`lose the data written after ${first.standby.atText}${note}: `, steps)
     }
     default:
       return [restoreStep(ways)]
@@ -233,7 +233,7 @@ function restoreStep(ways: readonly Way[]): Step {
   const names = empty.map(({ name }) => name).join(', ')
   const except = empty.some(({ kept }) => kept.length > 0) ? ' except for earlier copies (hivemind volume disks)' : ''
   const losses = [
-    ...(oldest === undefined ? [] : [`lose what was written after ${oldest.atText}`]),
+    ...(oldest === undefined ? [] : [`lose the data written after ${oldest.atText}`]),
     ...(empty.length === 0 ? [] : [`start over without the data of ${names}, which is lost${except}`])
   ]
   return step(

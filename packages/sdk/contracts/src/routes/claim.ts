@@ -26,7 +26,7 @@ const RESERVED_UDP = [
 ] as const
 
 export const permissionAdvice = (entry: string): string =>
-  `an admin must add ${entry} to the setting "tcpPermitted" of the nginx role`
+  `an admin must add ${entry} to the "tcpPermitted" setting of the nginx role`
 
 /**
  * Why a route of TCP or UDP may not have its port; null when it may.

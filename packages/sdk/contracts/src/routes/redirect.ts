@@ -33,7 +33,7 @@ export function redirectProblems(routes: readonly FiledRoute[]): string[] {
   return routes.flatMap(({ redirect, port, ...match }) => {
     if (redirect === undefined || !URL.canParse(redirect)) return []
     if (!routes.some(one => one.redirect === undefined && one.port === port))
-      return `${matchText(match)} redirects, so the service needs another route that leads to it`
+      return `${matchText(match)} redirects, so the service needs another route that points to it`
     const { hostname: host, pathname } = new URL(redirect)
     const keepsPath = pathname === '/' && !redirect.endsWith('/')
     const next = servingRoute(table, { host, path: keepsPath ? match.path : pathname.replace(/(?<=.)\/$/, '') })

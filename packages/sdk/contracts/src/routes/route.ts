@@ -46,11 +46,16 @@ export const routeSettings = {
     .enum(['none', 'cookie', 'address'])
     .describe('Sticky sessions: keep a client on one instance, by cookie or by address.')
     .default('none'),
-  slots: z.int().min(0).max(10_000).describe('Requests that each instance handles at once; 0 to learn it.').default(0),
-  timeoutSeconds: z.int().min(1).max(86_400).describe('Longest time without data from an instance.').default(60),
+  slots: z
+    .int()
+    .min(0)
+    .max(10_000)
+    .describe('Concurrent requests per instance; 0 to learn the limit automatically.')
+    .default(0),
+  timeoutSeconds: z.int().min(1).max(86_400).describe('Maximum time to wait for data from an instance.').default(60),
   streaming: z
     .boolean()
-    .describe('Pass on data as it comes, and keep connections open for an hour without any.')
+    .describe('Stream data without buffering, and keep idle connections open for an hour.')
     .default(false),
   bodyMiB: z.int().min(1).max(1_048_576).describe('Maximum request body size.').default(100),
   maintenance: line.describe('Answer all requests with this text and status 503.').default(''),
@@ -70,7 +75,7 @@ export const routeSettings = {
     .int()
     .min(0)
     .max(1_000_000)
-    .describe('Requests that may come at once; 0 for as many as the rate names.')
+    .describe('Maximum burst of requests; 0 to use the number in the rate.')
     .default(0),
   cache: z
     .string()
@@ -79,14 +84,16 @@ export const routeSettings = {
     .default(''),
   https: z
     .enum(['redirect', 'on', 'off'])
-    .describe('With a certificate, send clients to HTTPS, or serve HTTP as well; off to order none.')
+    .describe(
+      'Once there is a certificate, redirect clients to HTTPS or also serve HTTP; off to request no certificate.'
+    )
     .default('redirect'),
   tls: z
     .string()
     .max(253)
     .describe(
-      'Encrypt to instances of a service that have a certificate for this name, or ' +
-        '"unchecked" for any certificate; "" for no encryption.'
+      "Use TLS to a service's instances, and verify their certificate against this " +
+        'name; "unchecked" for any certificate, "" for no TLS.'
     )
     .default(''),
   // Fields since 0.1.2 have no default. The log would add it to every route, which 0.1.1 then would not serve.
@@ -95,7 +102,7 @@ export const routeSettings = {
     .array(z.string().max(64))
     .max(256)
     .optional()
-    .describe('Only clients from these addresses or networks, such as 10.0.0.0/8; "" for all.'),
+    .describe('Allow only clients from these addresses or networks, such as 10.0.0.0/8; "" for all.'),
   auth: z
     .string()
     .max(63)
@@ -106,8 +113,8 @@ export const routeSettings = {
     .max(8)
     .optional()
     .describe(
-      'Other clusters that get requests during an overload or outage, as https://HOST; receive-only to take ' +
-        'theirs and send none; "" for neither.'
+      'Other clusters that take requests during an overload or outage, as https://HOST; receive-only to only ' +
+        'accept their requests; "" for neither.'
     ),
   hsts: z
     .string()
@@ -118,20 +125,22 @@ export const routeSettings = {
     .array(line)
     .max(32)
     .optional()
-    .describe('Header that instances get, as "NAME: VALUE"; without a value it is removed.'),
+    .describe('Request header to send to instances, as "NAME: VALUE"; an empty value removes it.'),
   responseHeaders: z
     .array(line)
     .max(32)
     .optional()
-    .describe('Header that clients get, as "NAME: VALUE"; without a value it is removed.'),
+    .describe('Response header to send to clients, as "NAME: VALUE"; an empty value removes it.'),
   spread: z
     .boolean()
     .optional()
-    .describe('Close a few websockets at a time at instances that have too many, so that their clients move.'),
+    .describe('Gradually close websockets on instances that have too many, so that their clients reconnect elsewhere.'),
   slowPaths: z
     .enum(['apart', 'off'])
     .optional()
-    .describe('Find slow paths, and keep them to some instances while they hold up others; by default apart.'),
+    .describe(
+      'Detect slow paths, and confine them to some instances while they delay other requests; by default apart.'
+    ),
   compress: z.boolean().optional().describe('Compress text, such as HTML, CSS, JavaScript and JSON, with gzip.')
 }
 
@@ -160,14 +169,14 @@ export const targetList = (about: string): z.ZodOptional<z.ZodArray<z.ZodString>
   z.array(line).max(72).optional().describe(about)
 
 export const ROUTE = defineKind('route', {
-  host: z.string().min(1).max(253).describe('Host name of the requests.'),
-  path: z.string().max(512).describe('Path of the requests, with all below it.').default('/'),
+  host: z.string().min(1).max(253).describe('Host name to match.'),
+  path: z.string().max(512).describe('Path to match, including its subpaths.').default('/'),
   ...routeSettings,
   limitsLiftedUntil: z
     .string()
     .max(40)
     .refine(text => text === '' || time.safeParse(text).success, 'expected a time such as 2027-01-05T08:00:00Z')
-    .describe('Time until which the rate limit does not apply; empty for none.')
+    .describe('Time until which the rate limit is lifted; empty for none.')
     .default(''),
   limitsLiftedFor: z.string().max(200).describe('Why the rate limit is lifted.').default(''),
   capacity: z
@@ -175,7 +184,7 @@ export const ROUTE = defineKind('route', {
     .min(0.01)
     .max(1_000_000)
     .optional()
-    .describe('Requests a second that one instance carries without getting slow; a pool computes its size from it.'),
+    .describe('Requests per second that one instance handles without slowing down; used to size a pool.'),
   purges: z.array(purge).max(PURGES_MAX).describe('What was purged from the cache.').default([]),
   groups: z
     .array(group)
@@ -185,19 +194,21 @@ export const ROUTE = defineKind('route', {
   hold: z
     .boolean()
     .optional()
-    .describe('The instances that the groups list are being replaced, so requests wait while there is none.'),
+    .describe("Whether the groups' instances are being replaced, so that requests wait while none is available."),
   overridden: z
     .strictObject({ names: z.array(z.string().max(40)).max(32), values: applicationSettings })
     .optional()
-    .describe('The settings that the file of an application has taken over, and the values that they had before.'),
+    .describe("Settings that an application's file has overridden, and their previous values."),
   adminRules: z
     .boolean()
     .optional()
     .describe('An admin has set the access rules or the `return` of this path, which may protect a closed target.'),
   adminTargets: targetList(
-    'Entries of `to` and `clusters` that an admin has chosen, which may lead to any address or service.'
+    'Entries of `to` and `clusters` chosen by an admin, which may point to any address or service.'
   ),
-  inheritedTargets: targetList('Entries at a closed address that no admin has confirmed. They serve, and are reported.')
+  inheritedTargets: targetList(
+    'Entries with a closed address that no admin has confirmed. They still get traffic, but are reported.'
+  )
 })
 export type RouteDefinition = DefinitionOf<typeof ROUTE>
 

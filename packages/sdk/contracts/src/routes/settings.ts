@@ -46,7 +46,7 @@ export function parseRate(text: string): Rate {
   const count = Number(digits)
   if (seconds !== undefined && count >= 1 && count <= COUNT_MAX) return { count, seconds }
   throw new SyntaxError(
-    `rate "${text.slice(0, 80)}": expected requests in a second, minute, hour or day, such as 100/s or 5/m`
+    `rate "${text.slice(0, 80)}": expected requests per second, minute, hour or day, such as 100/s or 5/m`
   )
 }
 

@@ -19,7 +19,7 @@ const headerName = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,63}$/, 'expected
 
 /** What users set on a shadow. */
 export const shadowSettings = {
-  to: z.array(z.string().max(1_024)).min(1).max(64).describe('Where copies go: service:NAME, or a URL.'),
+  to: z.array(z.string().max(1_024)).min(1).max(64).describe('Where to mirror requests: service:NAME, or a URL.'),
   instances: z
     .array(z.string().min(1).max(63))
     .max(400)
@@ -28,19 +28,19 @@ export const shadowSettings = {
   isolated: z
     .boolean()
     .default(false)
-    .describe('The target has its own data and reaches nothing else, so it also gets the requests that write.'),
+    .describe('The target has its own data and no outbound access, so write requests are mirrored too.'),
   credentials: z
     .boolean()
     .optional()
-    .describe('Send the cookies and passwords of users also to a URL; a service always gets them.'),
-  percent: z.number().min(0.01).max(100).default(100).describe('Share of GET and HEAD requests that is copied.'),
+    .describe("Send users' cookies and passwords to a URL target too; a service always gets them."),
+  percent: z.number().min(0.01).max(100).default(100).describe('Share of GET and HEAD requests to mirror.'),
   perSecond: z
     .int()
     .min(1)
     .max(1_000)
     .default(100)
     .describe('Maximum GET and HEAD requests that a balancer mirrors per second.'),
-  answers: z.int().min(1).max(10_000_000).default(3_000).describe('Answers to compare before the verdict is "same".'),
+  answers: z.int().min(1).max(10_000_000).default(3_000).describe('Responses to compare before the verdict is "same".'),
   ignorePaths: z
     .array(z.string().max(512).regex(/^\//, 'expected a path such as /health'))
     .max(64)
@@ -50,8 +50,8 @@ export const shadowSettings = {
     .array(z.string().min(1).max(200))
     .max(64)
     .default([])
-    .describe('Fields that may differ, including nested ones, as the report names them.'),
-  headers: z.array(headerName).max(16).default([]).describe('Headers to compare besides the usual ones.')
+    .describe('Fields that may differ, including nested ones, named as in the report.'),
+  headers: z.array(headerName).max(16).default([]).describe('Headers to compare in addition to the defaults.')
 }
 
 /** Each balancer has a fact for each shadow that it follows. */
@@ -179,14 +179,16 @@ export type ShadowDifference = ShadowReport['differences'][number]
 export const SHADOW = defineKind('hivemind-shadow', {
   route: z.string().min(1).max(253).describe('Name of the route.'),
   ...shadowSettings,
-  adminTargets: targetList('Entries of `to` that an admin has chosen, which may lead to any address.'),
-  until: time.describe('When copying ends. The report stays until the shadow is removed.'),
+  adminTargets: targetList('Entries of `to` chosen by an admin, which may point to any address.'),
+  until: time.describe('When mirroring ends. The report is kept until the shadow is removed.'),
   held: z
     .boolean()
     .default(false)
-    .describe('Send nothing yet, and keep the writes: the data of an isolated target is still to be copied.'),
-  since: time.optional().describe('When the data of an isolated target was copied. It gets no earlier write.'),
-  report: report.optional().describe('The final report. It ends the copying, and balancers forget their tallies.')
+    .describe('Buffer writes and send nothing yet, because the data of an isolated target has not been copied.'),
+  since: time.optional().describe('When the data of an isolated target was copied. Earlier writes are not sent to it.'),
+  report: report
+    .optional()
+    .describe('The final report. Once it is set, mirroring stops and balancers discard their counts.')
 })
 export type ShadowDefinition = DefinitionOf<typeof SHADOW>
 

@@ -96,12 +96,15 @@ export const BACKUP_JOB = defineKind('hivemind-backup-job', {
   run: z
     .object({ name: z.string().max(128), jobs: count, orderedAt: time })
     .default({ name: '', jobs: 1, orderedAt: 0 })
-    .describe('The backup that it is a part of: its name, the number of its jobs, and when they were ordered.'),
-  guests: z.array(z.string()).default([]).describe('Ids of the volumes to save as of one moment, or of one machine.'),
+    .describe('The backup that the job belongs to: its name, its job count, and when the jobs were requested.'),
+  guests: z
+    .array(z.string())
+    .default([])
+    .describe('IDs of the volumes to save at a single point in time, or the ID of one machine.'),
   from: z
     .object({ snapshot: z.string(), takenAt: time })
     .optional()
-    .describe('The id and time of the snapshot before a release, if the volumes are to be saved as they were then.'),
+    .describe('ID and time of a pre-release snapshot, if the volumes are saved from that snapshot.'),
   images: z.array(sha256).default([]).describe('The images to save.'),
   restoreImages: z
     .array(z.object({ sha256, snapshot: sha256 }))
@@ -125,13 +128,15 @@ export type BackupJobFact = z.output<typeof backupJobFact>
 /** A complete backup. It is written after the repository has it, and removed before the repository loses it. */
 export const BACKUP_RECORD = defineKind('hivemind-backup-record', {
   subject: backupSubject.describe('What was backed up.'),
-  at: time.describe('The moment that it shows, in milliseconds since 1970.'),
+  at: time.describe('Point in time that the backup captures, in milliseconds since 1970.'),
   secret: z.string().max(63).describe('Name of the secret that opens the repository.'),
   parts: z.array(backupPart).describe('Its snapshots.'),
-  throughIndex: count.optional().describe('For the cluster: the log index of the last backup or release in it.'),
-  beforeRelease: count.optional().describe('The release of its application before which its snapshot was taken.'),
+  throughIndex: count
+    .optional()
+    .describe('For the cluster: the log index of the last backup or release that it includes.'),
+  beforeRelease: count.optional().describe('The application release that its snapshot precedes.'),
   olderThanIndex: count.optional().describe('If it was uploaded late: the log index of the first newer backup.'),
-  isAdminOnly: z.boolean().default(false).describe('Whether only an admin could change its subject then.')
+  isAdminOnly: z.boolean().default(false).describe('Whether its subject was admin-only at the time.')
 })
 export type BackupRecord = DefinitionOf<typeof BACKUP_RECORD>
 

@@ -31,12 +31,12 @@ export const RELEASE_SNAPSHOT = defineKind('hivemind-release-snapshot', {
   release: z.int().min(1).describe('Number of the release that it precedes.'),
   state: z.enum(['wanted', 'skipped', 'taken', 'dropped', 'saved']).describe('How far it is.'),
   reason: reason.default('').describe('Why it was skipped or dropped.'),
-  at: time.describe('When it was ordered, in milliseconds since 1970. It has all that was written before.'),
-  orderIndex: z.int().min(0).default(0).describe('The log index of that order, once it is taken.'),
+  at: time.describe('When the snapshot was requested, in milliseconds since 1970. It includes all earlier writes.'),
+  orderIndex: z.int().min(0).default(0).describe('Log index of that request, once the snapshot is taken.'),
   volumes: z
     .array(z.object({ id: z.string(), name: z.string(), node: z.string(), takenAt: time.default(0) }))
-    .describe('Its volumes, each with the id of its node and the time at which that node took it.'),
-  isAdminOnly: z.boolean().describe('Whether only an admin could change the application then.'),
+    .describe('Its volumes, each with its node ID and snapshot time.'),
+  isAdminOnly: z.boolean().describe('Whether the application was admin-only at the time.'),
   isPinned: z
     .boolean()
     .default(false)

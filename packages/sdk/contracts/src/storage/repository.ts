@@ -29,7 +29,7 @@ export const BACKUP_REPOSITORY = defineKind('hivemind-backup-repository', {
   subject: backupSubject.describe('Whose backups it holds.'),
   granted: z.string().max(32).describe('Digest of the secret that was last written for hypervisors.'),
   prunedAt: z.int().min(0).describe('When it was last pruned, in milliseconds since 1970.'),
-  health: repositoryHealth.optional().describe('Its generation, when it was read back, and any damage.')
+  health: repositoryHealth.optional().describe('Its generation, the time of its last integrity check, and any damage.')
 })
 
 /** The repositories in which a hypervisor has met damage, each by the name of the secret that opens it. */

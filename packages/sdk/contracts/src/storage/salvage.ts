@@ -32,11 +32,11 @@ export interface Salvaged {
 }
 
 export function salvageLines({ volume, node, unreadable }: Salvaged): readonly string[] {
-  if (unreadable === undefined) return [`${volume} may lack files, but ${node} does not report which`]
+  if (unreadable === undefined) return [`${volume} may be missing files, but ${node} does not report which`]
   const { count, first, file } = unreadable
   if (count === 0) return [`${volume} is complete: all its files were readable`]
   return [
-    `${volume} lacks what was unreadable in its backup:`,
+    `${volume} is missing the files that were unreadable in its backup:`,
     ...first.map(path => `  ${path}`),
     ...(count > first.length ? [`  and ${count - first.length} more; the whole list is on ${node} in ${file}`] : [])
   ]
