@@ -89,7 +89,7 @@ t.test('a release that fails its health check shows the code, the output, and a 
   const healthcheck = { test: ['CMD', ...shell(check)], interval: '1s', retries: 1 }
   const { code, stdout } = await site.try('apply -f', project(3, { healthcheck, deploy: { replicas: 1 } }))
   t.equal(code, 1)
-  t.match(stdout, /its health check fails: it has ended with exit code 7; one of its processes was killed/)
+  t.match(stdout, /its health check fails: it exited with code 7; one of its processes was killed/)
   t.match(stdout, /Health check output:\n.* {2}no database\nThe last lines of shop\.web\.3\.1:\n {2}\w/s)
   t.notMatch(JSON.stringify(await appStatus(site, 'shop')), /no database/, 'viewers do not see the output')
 })

@@ -169,7 +169,7 @@ t.test('a foreign route, lost routes, an emptied image and an emptied volume are
   await problem('guest-impaired', /worker.* has lost its route 0\.0\.0\.0\/0 via/)
   const layers = JSON.parse(readFileSync(join(bundle, 'lower.json'), 'utf8')) as ReadonlyArray<{ path: string }>
   for (const { path } of layers) on('a', `find ${dirname(path)} -type f -delete`)
-  const { remedy } = await problem('disk-deleted', /shop_data has lost the directory of its files/)
+  const { remedy } = await problem('disk-deleted', /shop_data has lost its data directory/)
   await problem('guest-impaired', /worker.* the files of its image were deleted/)
   t.strictSame(
     (await problems()).filter(({ type }) => type === 'tunnel-fails'),

@@ -147,9 +147,9 @@ for (const name of FAKED) {
 
 t.test('a node stays on if a person should decide', async t => {
   const cases: ReadonlyArray<readonly [RegExp, (scene: Scene) => Promise<void>]> = [
-    [/stopped in order/, async scene => await lose(scene, 'b', { isStopped: true })],
+    [/stopped cleanly/, async scene => await lose(scene, 'b', { isStopped: true })],
     [/data was more than 3 intervals behind/, async scene => await pass(scene, 31).then(() => lose(scene, 'b'))],
-    [/a time in the future/, async scene => await pass(scene, -100).then(() => lose(scene, 'b'))],
+    [/a timestamp in the future/, async scene => await pass(scene, -100).then(() => lose(scene, 'b'))],
     [/most hypervisors/, async scene => await lose(scene, 'a').then(() => lose(scene, 'b'))],
     [/10 minutes overdue/, async scene => await lose(scene, 'b').then(() => pass(scene, 661))]
   ]

@@ -227,9 +227,9 @@ t.test('a disk that has its data in a file of the next node does not arrive ther
   runSystem('qemu-img', 'create', '-f', 'qcow2', '-o', `data_file=${marker},data_file_raw=on`, disk, '1M')
   writeFileSync(marker, 'untouched')
   const moved = await site.a.try('vm migrate twin --to', next, '--timeout', '60s')
-  t.match(moved.stderr, /root.qcow2 has its data in another file/)
+  t.match(moved.stderr, /root.qcow2 stores its data in another file/)
   t.equal((await guestOf(site, 'twin')).node, node)
   // A start enlarges the disk to the size of its definition.
-  t.match(await site.a.try('vm start twin --timeout 60s'), { stderr: /has its data in another file/ })
+  t.match(await site.a.try('vm start twin --timeout 60s'), { stderr: /stores its data in another file/ })
   t.ok(readFileSync(marker).equals(Buffer.from('untouched')), 'the file of the node is as it was')
 })

@@ -79,7 +79,7 @@ export const readLargeFiles: Part = async machine => {
 }
 
 const killsByNode = async (machine: Machine): Promise<number> =>
-  (await type(machine, 'role logs hypervisor')).split('stall for lack of memory').length - 1
+  (await type(machine, 'role logs hypervisor')).split('stalled for lack of memory').length - 1
 
 /** The application takes memory until it is killed, while the log takes entries. */
 const exhaust =

@@ -8,27 +8,33 @@ const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,30}$/, 'expected lower-case 
 
 const storage = z.strictObject({
   path: path.describe('Its directory.'),
-  shared: z.boolean().default(false).describe('Whether all nodes have the same files there, as with NFS.')
+  shared: z.boolean().default(false).describe('Whether the directory is shared by all nodes, as with NFS.')
 })
 
 const registry = z.strictObject({
-  caFile: path.optional().describe('File on each hypervisor with the certificate of its private authority.'),
-  plainHttp: z.boolean().optional().describe('Use HTTP: everybody on the way can read its password, and change images.')
+  caFile: path.optional().describe("Path to the registry's private CA certificate on each hypervisor."),
+  plainHttp: z
+    .boolean()
+    .optional()
+    .describe('Use plain HTTP. Anyone on the network path can read the password and modify images.')
 })
 
 export const config = z.strictObject({
   directory: path
     .optional()
     .describe(
-      'Directory of guests, disks and images; by default in the data directory. ' +
-        'A node keeps its present one until it has no guests.'
+      'Directory for guests, disks and images; by default in the data directory. ' +
+        'A node keeps using the old one until it has no guests.'
     ),
-  storages: z.record(name, storage).default({}).describe('More places for disks, by name, for `vm define --storage`.'),
+  storages: z
+    .record(name, storage)
+    .default({})
+    .describe('Additional disk locations, by name, for `vm define --storage`.'),
   drivers: z
     .record(name, path)
     .default({})
-    .describe('Modules with drivers of your own, by name. Each node with such guests needs the file.'),
-  runc: path.optional().describe('The runc that runs containers, on each hypervisor; by default that of the system.'),
+    .describe('Custom driver modules, by name. The file must exist on each node that runs such guests.'),
+  runc: path.optional().describe('Path to runc on each hypervisor; defaults to the system runc.'),
   unknownGuests: z
     .enum(['adopt', 'warn', 'ignore'])
     .default('warn')
@@ -38,7 +44,7 @@ export const config = z.strictObject({
     .min(1)
     .max(3_600)
     .default(60)
-    .describe('Time for a guest that restarts or moves to shut down, before it is stopped.'),
+    .describe('Time that a guest gets to shut down for a restart or move, before it is forcibly stopped.'),
   registries: z
     .record(z.string().regex(REGISTRY, 'expected a host, optionally with a port'), registry)
     .optional()
@@ -47,22 +53,22 @@ export const config = z.strictObject({
     .int()
     .min(1)
     .optional()
-    .describe('Largest image for containers that is pulled or uploaded, without compression; by default 32 GiB.'),
+    .describe('Maximum uncompressed size of a pulled or uploaded container image; by default 32 GiB.'),
   keepRemovedDays: z.number().min(0).max(3_650).default(7).describe('How long disks are kept after `vm undefine`.'),
   exports: z
     .strictObject({
-      directory: path.describe('It must exist on each node.'),
-      keep: z.int().min(1).max(10_000).default(7).describe('How many archives of each guest stay there.')
+      directory: path.describe('The directory must exist on each node.'),
+      keep: z.int().min(1).max(10_000).default(7).describe('Number of archives to keep per guest.')
     })
     .optional()
-    .describe('Where the action `export` writes archives of guests.'),
+    .describe('Where the `export` action writes guest archives.'),
   reservedMiB: z
     .int()
     .min(0)
     .optional()
     .describe(
-      'Memory of a node that guests do not get; by default 512 MiB and ' +
-        'an eighth of its memory, up to 1024. A cluster that first enabled the role before release 0.1.6 has 1024.'
+      'Memory withheld from guests on each node; by default 512 MiB plus ' +
+        'an eighth of its memory, up to 1024. Clusters that first enabled the role before release 0.1.6 use 1024.'
     ),
   lowPorts: z
     .array(z.int().min(1).max(1_023))
@@ -74,6 +80,6 @@ export const config = z.strictObject({
     .min(0)
     .max(65_535)
     .default(7_456)
-    .describe('TCP port at which other hypervisors fetch images and disks; 0 for any free one.')
+    .describe('TCP port from which other hypervisors fetch images and disks; 0 for any free port.')
 })
 export type Config = z.output<typeof config>

@@ -37,7 +37,7 @@ export const replicaMetrics = (replicas: readonly CountedReplica[]): readonly Me
   ),
   gauge(
     'guest_memory_limit_bytes',
-    'The memory limit of a replica that has one.',
+    'Memory limit of a replica, if set.',
     replicas.filter(({ vm }) => hasMemoryLimit(vm.replica)).map(({ vm }) => [{ guest: vm.name }, vm.memoryMiB * MIB])
   )
 ]

@@ -17,7 +17,7 @@ export const config = z.strictObject({
   scorer: path
     .or(z.literal(''))
     .default('')
-    .describe('Module of your own that scores nodes: it exports `score(guest, capacity)`. It must be on all voters.'),
+    .describe('Custom module that scores nodes by exporting `score(guest, capacity)`. It must exist on all voters.'),
   fence: z
     .strictObject({
       command: z
@@ -25,38 +25,40 @@ export const config = z.strictObject({
         .max(64)
         .default([])
         .describe(
-          'Program and arguments, in which {name}, {id} and {address} stand for those of the node; empty for none.'
+          "Program and arguments; {name}, {id} and {address} are replaced with the node's values. Empty for none."
         ),
       seconds: z
         .int()
         .min(10)
         .max(86_400)
         .default(60)
-        .describe('How long a node is unreachable before it is switched off.'),
+        .describe('How long a node must be unreachable before it is powered off.'),
       timeoutSeconds: z
         .int()
         .min(1)
         .max(600)
         .default(30)
-        .describe('How long the command or the provider may take, before it is tried again.'),
+        .describe('How long to wait for the command or the provider before retrying.'),
       // Release 0.1.2 refuses settings that it does not know. A default would reach the log, so these have none.
       promote: z
         .boolean()
         .optional()
-        .describe('Whether a lost node is switched off so that the standbys of its volumes are promoted.'),
-      providers: z.strictObject(powerSettings).optional().describe('Providers that switch machines off.'),
+        .describe('Whether to power off a lost node and promote the standbys of its volumes.'),
+      providers: z.strictObject(powerSettings).optional().describe('Cloud providers used to power off machines.'),
       machines: z
         .record(z.string(), machine)
         .optional()
-        .describe('The machine of each node as PROVIDER:ID, by the ID of the node. Those of pools are known.'),
+        .describe("Each node's machine as PROVIDER:ID, keyed by node ID. Not needed for pool machines."),
       lineage: z
         .int()
         .min(0)
         .optional()
-        .describe('Lets a restored or recovered cluster fence again. The problem `fence-unconfirmed` has the value.')
+        .describe(
+          'Re-enables fencing in a restored or recovered cluster. The `fence-unconfirmed` problem shows the value.'
+        )
     })
     .prefault({})
-    .describe('How unreachable nodes are switched off, so that their guests can start elsewhere.')
+    .describe('How to power off unreachable nodes, so that their guests can start elsewhere.')
 })
 export type Config = z.output<typeof config>
 export type FenceSettings = Config['fence']

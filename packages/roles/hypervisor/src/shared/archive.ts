@@ -61,7 +61,7 @@ export const entriesOf = ({ disks, volumes, parameters, config }: Description): 
 
 /** The field `imported` of a `vm` resource, which names the archive that its first installation comes from. */
 export const importedFrom = z.object({
-  id: z.uuid().describe('Of the unpacked archive on its node.'),
+  id: z.uuid().describe('ID of the unpacked archive on its node.'),
   volume: volumeName.optional().describe('For a volume: its name in the archive.'),
   image: z
     .string()
@@ -70,5 +70,5 @@ export const importedFrom = z.object({
     .describe('For a container: SHA-256 of its files.'),
   instance: instanceId
     .optional()
-    .describe('For a machine that is no clone: its instance ID for cloud-init; empty if the archive does not say.')
+    .describe('For a machine that is not a clone: its cloud-init instance ID; empty if the archive has none.')
 })

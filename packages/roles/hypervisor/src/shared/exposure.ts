@@ -19,7 +19,7 @@ const publishedPort = z.object({
     .ipv4()
     .refine(text => !/^(127|0)\./.test(text), 'expected an address that other machines can reach')
     .optional()
-    .describe('Address of the node; by default all of them.'),
+    .describe('Node address to listen on; by default all.'),
   port: port.describe('Port of the node.'),
   target: port.describe('Port of the guest.'),
   protocol: z.enum(['tcp', 'udp']).describe('Its protocol.')
@@ -27,7 +27,11 @@ const publishedPort = z.object({
 export type PublishedPort = z.output<typeof publishedPort>
 
 export const exposureFields = {
-  aliases: z.array(label).max(16).optional().describe('More names in its networks. Several guests can share one.'),
+  aliases: z
+    .array(label)
+    .max(16)
+    .optional()
+    .describe('Additional names in its networks. Several guests can share a name.'),
   services: z
     .array(
       z.object({
@@ -38,8 +42,8 @@ export const exposureFields = {
     )
     .max(40)
     .optional()
-    .describe('Services of which it is an instance while it runs.'),
-  ports: z.array(publishedPort).max(32).optional().describe('Ports of its node that lead to it.')
+    .describe('Services that the guest is registered under while it runs.'),
+  ports: z.array(publishedPort).max(32).optional().describe('Node ports that are forwarded to the guest.')
 }
 
 /** The same fields as JSON Schema, which the log enforces. */

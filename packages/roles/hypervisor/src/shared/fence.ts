@@ -13,13 +13,13 @@ export const FENCE_KIND = GUEST_KINDS.fence
 
 const fields = z.object({
   node: z.string().min(1).describe('Id of the node.'),
-  isOff: z.boolean().default(false).describe('Whether the node is certainly off.'),
+  isOff: z.boolean().default(false).describe('Whether the node is confirmed to be off.'),
   verified: z
     .int()
     .optional()
     .catch(undefined)
-    .describe('Log index of the failure during which a provider or the fence command has confirmed that it is off.'),
-  reason: z.string().max(500).default('').describe('Why it is switched off, or how somebody knows that it is.')
+    .describe('Log index of the failure during which a provider or the fence command confirmed the power-off.'),
+  reason: z.string().max(500).default('').describe('Why the node is being powered off, or how it is known to be off.')
 })
 
 export interface Fence extends z.output<typeof fields> {

@@ -22,29 +22,29 @@ export const imageFields = {
     .string()
     .regex(/^[0-9a-f]{64}$/)
     .describe('SHA-256 of its file.'),
-  bytes: z.int().min(1).describe('Size of its file, with its layers.'),
+  bytes: z.int().min(1).describe('File size, including layers.'),
   format: z.enum(['qcow2', 'raw', 'rootfs', 'kernel']).describe('`rootfs` is an archive of files for containers.'),
-  sizeMiB: z.int().min(0).default(0).describe('Size of the disk that it becomes.'),
-  parameters: z.string().max(1_024).default('').describe('Kernel parameters, for the format `kernel`.'),
+  sizeMiB: z.int().min(0).default(0).describe('Size of a disk created from the image.'),
+  parameters: z.string().max(1_024).default('').describe('Kernel parameters, for the `kernel` format.'),
   layers: z
     .array(z.string().max(64))
     .max(LAYERS_MAX)
     .optional()
-    .describe('How the SHA-256 of each layer begins, if these are kept apart from its file.'),
+    .describe('SHA-256 prefix of each layer, if layers are stored separately from the image file.'),
   volumes: z
     .array(z.string().max(VOLUME.characters))
     .max(VOLUME.count)
     .optional()
-    .describe('Directories in which its containers keep data, as the image says.'),
+    .describe('Data directories declared by the image.'),
   architecture: architectureName
     .optional()
     .catch(undefined)
-    .describe('The processor that its containers need. Without it, they may get any node.'),
+    .describe('CPU architecture that its containers need. If absent, they can run on any node.'),
   source: z
     .string()
     .max(512)
     .optional()
-    .describe('From where it was pulled, with the digest; or the fingerprint of its build.')
+    .describe('Where the image was pulled from, with its digest, or the fingerprint of its build.')
 } as const
 const fields = z.object(imageFields)
 

@@ -22,7 +22,7 @@ const fields = z.object({
     .transform((text, context): Subnet => {
       const subnet = parseSubnet(text)
       if (subnet !== null) return subnet
-      context.addIssue('expected the first address of an IPv4 network and its prefix of 8 to 30, such as 10.20.0.0/16')
+      context.addIssue('expected an IPv4 network address with a prefix length of 8 to 30, such as 10.20.0.0/16')
       return z.NEVER
     })
     .describe('IPv4 network from which guests get addresses, such as 10.20.0.0/16.'),
@@ -31,28 +31,31 @@ const fields = z.object({
     .min(1)
     .max(16_777_215)
     .default(NETWORK_DEFAULTS.vxlan)
-    .describe('Number of the VXLAN between the hypervisors.'),
+    .describe('ID of the VXLAN between the hypervisors.'),
   bridge: z
     .string()
     .regex(/^[A-Za-z0-9_][\w.-]{0,14}$|^$/, 'expected a bridge name')
     .default(NETWORK_DEFAULTS.bridge)
-    .describe('An existing bridge of each node that is used instead of a VXLAN; empty for none.'),
+    .describe('Existing bridge on each node, used instead of a VXLAN; empty for none.'),
   gateway: address
     .or(z.literal(''))
     .default('')
-    .describe('Address of its gateway; empty for none. In a VXLAN, each hypervisor has it, for its own guests.'),
+    .describe('Gateway address; empty for none. In a VXLAN, each hypervisor serves this address to its own guests.'),
   nameServers: z
     .array(address)
     .max(4)
     .default(NETWORK_DEFAULTS.nameServers)
-    .describe('Name servers for names outside of it; by default those of each node.'),
+    .describe("Name servers for external names; by default each node's own."),
   encrypted: z.boolean().optional().describe('Whether its VXLAN goes through WireGuard.'),
-  isolated: z.boolean().optional().describe('Of an application: it is kept apart, also without encryption.'),
-  sealed: z.boolean().optional().describe('Of a clone: its guests reach no program of a node but their resolver.'),
+  isolated: z.boolean().optional().describe('For an application network: isolate it even without encryption.'),
+  sealed: z
+    .boolean()
+    .optional()
+    .describe("For a clone's network: guests can reach nothing on a node except their resolver."),
   range: z
     .string()
     .default(NETWORK_DEFAULTS.range)
-    .describe('Addresses that guests get by themselves: `10.20.1.0-10.20.1.255`; empty for all.')
+    .describe('Range of automatically assigned addresses, such as `10.20.1.0-10.20.1.255`; empty for all.')
 })
 
 export interface Network extends Omit<z.output<typeof fields>, 'range'> {
@@ -69,7 +72,7 @@ export const isVxlan = ({ bridge }: Pick<Network, 'bridge'>): boolean => bridge 
 export const NETWORK = {
   name: NETWORK_KIND,
   schema: fields.extend({
-    reservations: reservations.optional().describe('Of an application: the addresses of services that have stopped.')
+    reservations: reservations.optional().describe('For an application network: the addresses of stopped services.')
   })
 }
 

@@ -34,9 +34,14 @@ const DAY_SECONDS = 86_400
 export const healthCheck = z.object({
   command: programWords.optional().describe('Program and arguments; empty for no check.'),
   intervalSeconds: z.number().min(1).max(DAY_SECONDS).optional().describe('Time between two checks.'),
-  timeoutSeconds: z.number().positive().max(DAY_SECONDS).optional().describe('A check that takes longer has failed.'),
-  retries: z.int().min(1).max(1_000).optional().describe('Failures in a row that make it unhealthy.'),
-  startSeconds: z.number().min(0).max(DAY_SECONDS).optional().describe('Time after a start in which no failure counts.')
+  timeoutSeconds: z.number().positive().max(DAY_SECONDS).optional().describe('Time limit for each check.'),
+  retries: z.int().min(1).max(1_000).optional().describe('Consecutive failures before the container is unhealthy.'),
+  startSeconds: z
+    .number()
+    .min(0)
+    .max(DAY_SECONDS)
+    .optional()
+    .describe('Grace period after a start, during which failures do not count.')
 })
 export type HealthCheck = z.output<typeof healthCheck>
 
@@ -46,34 +51,39 @@ export const RESTART_POLICIES = ['no', 'on-failure', 'always'] as const
 const containerFields = {
   entrypoint: programWords
     .optional()
-    .describe('For containers: replaces the entry point of the image, whose command is then not used.'),
+    .describe("For containers: overrides the image's entry point and ignores its command."),
   runAs: z
     .string()
     .regex(/^[\w.$@-]{1,64}(:[\w.$@-]{1,64})?$/, 'expected USER or USER:GROUP, as names or numbers')
     .optional()
-    .describe('For containers: USER or USER:GROUP, instead of that of the image.'),
+    .describe("For containers: USER or USER:GROUP, overriding the image's user."),
   workdir: argument
     .startsWith('/', 'expected an absolute path')
     .optional()
-    .describe('For containers: the working directory, instead of that of the image.'),
+    .describe("For containers: the working directory, overriding the image's."),
   stopSignal: z
     .string()
     .max(16)
     .refine(text => signalNumber(text) !== null, 'expected a signal such as SIGQUIT')
     .optional()
-    .describe('For containers: the signal of a shutdown, instead of that of the image.'),
+    .describe("For containers: the stop signal, overriding the image's."),
   restartPolicy: z
     .enum(RESTART_POLICIES)
     .optional()
-    .describe('For containers: when it is started again after its program has ended; by default `on-failure`.'),
-  healthCheck: healthCheck.optional().describe('For containers: each field replaces that of the check of the image.'),
+    .describe('For containers: the restart policy; by default `on-failure`.'),
+  healthCheck: healthCheck.optional().describe("For containers: overrides fields of the image's health check."),
   shmMiB: z.int().min(1).max(67_108_864).optional().describe('For containers: size of /dev/shm; by default 64.')
 }
 export const CONTAINER_FIELDS = Object.keys(containerFields) as ReadonlyArray<keyof typeof containerFields>
 
 export const runFields = {
   ...containerFields,
-  stopSeconds: z.int().min(1).max(3_600).optional().describe('Time to shut down, after which it is stopped.')
+  stopSeconds: z
+    .int()
+    .min(1)
+    .max(3_600)
+    .optional()
+    .describe('Time allowed for a shutdown before the guest is forcibly stopped.')
 }
 export type RunFields = z.output<z.ZodObject<typeof runFields>>
 export const RUN_FIELDS = Object.keys(runFields) as ReadonlyArray<keyof RunFields>

@@ -56,7 +56,7 @@ const disk = z.object({
     .min(0)
     .max(67_108_864)
     .default(0)
-    .describe('0 for the size of the image. The first disk begins as a copy of the image, all others are empty.')
+    .describe('0 for the image size. The first disk starts as a copy of the image; the others start empty.')
 })
 export type Disk = z.output<typeof disk>
 
@@ -65,27 +65,25 @@ export const markName = (name: string): string => `disk-${name}.made`
 
 const networkCard = z.object({
   network: z.string().min(1).max(63).describe('Name of a `network` resource.'),
-  address: z
-    .ipv4()
-    .or(z.literal(''))
-    .default('')
-    .describe('Empty until `placement` has assigned it. It is a unique key.'),
+  address: z.ipv4().or(z.literal('')).default('').describe('Unique key; empty until `placement` assigns it.'),
   mac: z
     .string()
     .regex(/^([0-9a-f]{2}(:[0-9a-f]{2}){5})?$/i, 'expected a MAC such as 02:00:0a:14:00:05')
     .default('')
-    .describe('Empty until `placement` has assigned it. It is a unique key.')
+    .describe('Unique key; empty until `placement` assigns it.')
 })
 export type NetworkCard = z.output<typeof networkCard>
 
 /** The fields that users define. */
 const settings = z.object({
-  driver: word.default('qemu').describe('`qemu`, `container`, or a driver of your own.'),
+  driver: word.default('qemu').describe('`qemu`, `container`, or a custom driver.'),
   image: z.string().max(63).default('').describe('Name of an `image` resource.'),
   cpus: z.int().min(1).max(1_024).default(1).describe('Number of CPUs.'),
   memoryMiB: z.int().min(8).max(67_108_864).default(512).describe('Its memory.'),
-  processor: word.optional().describe('Processor of a virtual machine; by default `best`, for `commonProcessor`.'),
-  firmware: z.enum(['bios', 'uefi']).optional().describe('What boots a virtual machine on x86; by default `bios`.'),
+  processor: word
+    .optional()
+    .describe('CPU model of a virtual machine; by default `best`, which uses `commonProcessor`.'),
+  firmware: z.enum(['bios', 'uefi']).optional().describe('Firmware of an x86 virtual machine; by default `bios`.'),
   disks: z
     .array(disk)
     .max(16)
@@ -96,17 +94,15 @@ const settings = z.object({
   userData: z.string().max(12_000).default('').describe('User data for cloud-init.'),
   command: programWords
     .default([])
-    .describe('For containers: what runs instead of the command of the image, as in `docker run IMAGE COMMAND`.'),
+    .describe("For containers: overrides the image's command, as in `docker run IMAGE COMMAND`."),
   environment: z
     .record(z.string().regex(/^[A-Za-z_][\w.-]{0,127}$/), argument)
     .default({})
-    .describe('For containers: variables besides those of the image.'),
+    .describe("For containers: environment variables added to the image's."),
   volumes: z.array(volumeMount).max(16).optional().describe('For containers: the volumes that they mount.'),
   ...runFields,
   backup: addedField(backupSchedule).describe('For a volume or a virtual machine: how often it is backed up.'),
-  standbySeconds: addedField(standbySeconds).describe(
-    'For a volume: how often a copy on another node gets its changes.'
-  ),
+  standbySeconds: addedField(standbySeconds).describe('For a volume: how often it is replicated to another node.'),
   storage: word.default('local').describe('Storage of its disks.'),
   hint: z.string().max(63).default('').describe('Name or id of the node that `placement` prefers.'),
   nodeTags: z
@@ -114,11 +110,11 @@ const settings = z.object({
     .max(500)
     .refine(isSelector, 'expected a selector such as zone=ams')
     .default('')
-    .describe('Selector: only nodes with these tags can have it.'),
+    .describe('Selector: the guest runs only on nodes with these tags.'),
   whenLost: z
     .enum(['wait', 'restart'])
     .default('wait')
-    .describe('What happens when its node is lost. `restart` needs a shared storage, and a node that is certainly off.')
+    .describe('Action when its node is lost. `restart` needs shared storage, and the node must be confirmed off.')
 })
 export type VmSettings = z.output<typeof settings>
 
@@ -131,40 +127,44 @@ const fields = z.object({
     .int()
     .min(0)
     .default(0)
-    .describe('Number of the wanted start. A guest that runs for an earlier one is restarted.'),
+    .describe('Number of the requested start. A guest still running from an earlier start is restarted.'),
   commonProcessor: z
     .string()
     .max(31)
     .optional()
-    .describe('The best processor that all hypervisors had when that start was ordered; by default a Westmere.'),
-  force: z.boolean().default(false).describe('Whether it is stopped without asking it to shut down.'),
+    .describe('Best CPU model that all hypervisors supported when that start was requested; by default Westmere.'),
+  force: z.boolean().default(false).describe('Whether to stop the guest without a graceful shutdown.'),
   ...diskFields,
   imported: importedFrom.optional().describe('The archive that its first installation comes from.'),
   restored: addedField(restoredFrom).describe('The backup that its first installation comes from.'),
   hostNames: addedField(hostNames).describe('For a volume: the host names of the services that write to it.'),
   ...relationFields,
-  problem: z.string().default('').describe('Why `placement` could not do what was ordered.'),
+  problem: z.string().default('').describe('Why `placement` could not carry out the request.'),
   task: z
     .string()
     .default('')
-    .describe('Id of the task that gave the last order, so that a second attempt does not repeat it.'),
+    .describe('ID of the task that made the last request, so that a retry does not repeat it.'),
   ...keepingFields,
 
   // Fields for applications. They are not part of the definition that a node records at a start or in an archive, so
   // neither a node nor an archive can bring them into the log.
-  replica: replicaFields.optional().describe('Makes it a replica of an application, which only the deployer changes.'),
+  replica: replicaFields
+    .optional()
+    .describe('Marks the guest as an application replica, which only the deployer changes.'),
   secret: z
     .string()
     .max(63)
     .optional()
     .describe('The secret with the environment and secret files of a replica, or with the keys of a backup.'),
-  ready: z.boolean().optional().describe('For a replica: whether the names of its service lead to it.'),
-  exit: programExit.optional().describe('For a replica: how its program has ended for good.'),
+  ready: z.boolean().optional().describe("For a replica: whether its service's names resolve to it."),
+  exit: programExit.optional().describe('For a replica: the final exit status of its program.'),
   grows: z.boolean().optional().describe('For a replica or volume: whether its disk grows before it is full.'),
   architecture: addedField(z.string().max(16)).describe(
-    'For a volume that is being restored: the processor that its replicas need.'
+    'For a volume being restored: the CPU architecture that its replicas need.'
   ),
-  copy: volumeCopy.optional().describe('Makes a volume a copy for the clone of an application, which ends with that.')
+  copy: volumeCopy
+    .optional()
+    .describe('Marks a volume as a copy for an application clone. It is removed with the clone.')
 })
 type VmFields = Omit<z.output<typeof fields>, keyof StateFields>
 

@@ -29,8 +29,8 @@ export const volumeMount = z.object({
     .string()
     .max(255)
     .refine(isMountPath, 'expected an absolute path such as /data, outside /dev, /proc and /sys')
-    .describe('Where the container has it.'),
-  readOnly: z.boolean().default(false).describe('Whether the container can only read it.')
+    .describe('Mount path in the container.'),
+  readOnly: z.boolean().default(false).describe('Whether the mount is read-only.')
 })
 export type VolumeMount = z.output<typeof volumeMount>
 

@@ -75,10 +75,7 @@ t.test('a replica without a node is told what it asks for, and where to change t
 })
 
 t.test('the exit code of a health check whose program is missing is explained', async t => {
-  t.strictSame([1, 127].map(failureOf), [
-    'it has ended with exit code 1',
-    'it has ended with exit code 127 (command not found)'
-  ])
+  t.strictSame([1, 127].map(failureOf), ['it exited with code 1', 'it exited with code 127 (command not found)'])
 })
 
 t.test('a fact has the code of a failure for as long as it has its text', async t => {

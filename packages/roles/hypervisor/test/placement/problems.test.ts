@@ -83,7 +83,7 @@ t.test('the remedy for a machine whose node is away or has left names its backup
     const view = { ...viewOf(vm, {}, { reachable: false }), rows: new Map([[record.id, record]]) }
     return placementProblems(view, NOW)[0]?.remedy
   }
-  t.match(remedyOf({}, 'web'), /^Bring a back, or lose what was written after 1970.*: hivemind vm restore-backup web$/)
+  t.match(remedyOf({}, 'web'), /^Bring a back, or lose the data written after 1970.*: hivemind vm restore-backup web$/)
   t.match(remedyOf({ parent: '', made: 1, placed: 1 }, 'web'), /^Lose what .*: hivemind vm restore-backup web$/)
   t.equal(
     remedyOf({}, 'other'),

@@ -76,7 +76,7 @@ export async function checkDisks(
     await runTool('qemu-img', ['check', '-q', '-f', 'qcow2', path], { signal, good: [0, 3] })
     sizes.set(disk, found.sizeMiB)
   }
-  if (vm.disks[0] !== undefined && !sizes.has(vm.disks[0].name)) throw refusal('it lacks the first disk')
+  if (vm.disks[0] !== undefined && !sizes.has(vm.disks[0].name)) throw refusal('the first disk is missing')
   return vm.disks.map(({ name, sizeMiB }) => ({ name, sizeMiB: Math.max(sizeMiB, sizes.get(name) ?? 0) }))
 }
 

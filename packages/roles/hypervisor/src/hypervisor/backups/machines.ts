@@ -37,7 +37,7 @@ export async function restoreDisks(repository: Repository, snapshot: string, pla
   try {
     await repository.download(snapshot, LIST, join(work, LIST), LIST_BYTES_MAX)
     const disks = description.shape.disks.safeParse(JSON.parse(readFileSync(join(work, LIST), 'utf8'))).data
-    if (disks === undefined) throw new Error(`the snapshot ${snapshot.slice(0, 8)} is no backup of a machine`)
+    if (disks === undefined) throw new Error(`the snapshot ${snapshot.slice(0, 8)} is not a backup of a machine`)
     for (const disk of disks) await repository.download(snapshot, diskEntry(disk), join(work, diskEntry(disk)))
     await checkDisks(place.vm, { disks }, work, repository.use.signal, unusable)
     for (const disk of disks) renameSync(join(work, diskEntry(disk)), diskPath(place.disks, disk))

@@ -76,7 +76,7 @@ export class Repository {
       { ...this.use, cwd: directory, signal }
     )
     const { data } = summary.safeParse(last)
-    if (data === undefined) throw new Error('restic has not said which snapshot it saved')
+    if (data === undefined) throw new Error('restic did not report which snapshot it saved')
     return {
       type,
       name,
@@ -133,7 +133,7 @@ export class Repository {
     } catch (error) {
       this.use.signal.throwIfAborted()
       const { damaged, obstacle } = errors
-      if (obstacle !== undefined) throw new Error(`a file that may be whole could not be restored: ${obstacle}`)
+      if (obstacle !== undefined) throw new Error(`a file that may be intact could not be restored: ${obstacle}`)
       if (damaged === undefined) throw error
       // The objects of a disk that has just been unmounted are absent too.
       await restic(this.#access, ['cat', '--no-lock', 'config'], this.use)
@@ -158,7 +158,7 @@ export async function restoreImage(
   await images.restore(image, repository.use.signal, async ({ sha256, path }) => {
     try {
       const found = await repository.download(snapshot, sha256 === image ? image : `layers/${sha256}`, path)
-      if (found.sha256 !== sha256) throw new Error(`what the backup has is not the file ${sha256}`)
+      if (found.sha256 !== sha256) throw new Error(`the data in the backup does not match the hash ${sha256}`)
     } catch (error) {
       await rm(path, { force: true })
       throw error

@@ -56,9 +56,9 @@ export async function restoreGuest(
 ): Promise<UnreadableFact | undefined> {
   const { vm } = place
   const { snapshot, salvage = false } = from
-  if (!isVolume(vm) && !isQemuMachine(vm)) throw new Error(`guests of the driver ${vm.driver} have no backups`)
+  if (!isVolume(vm) && !isQemuMachine(vm)) throw new Error(`the ${vm.driver} driver does not support backups`)
   const { secret } = vm
-  if (secret === undefined) throw new Error('it names no secret that opens its backup')
+  if (secret === undefined) throw new Error('no secret is specified to open its backup')
   const end = new AbortController()
   const cacheDir = join(place.directory, 'restic')
   let downloaded = 0
@@ -76,7 +76,7 @@ export async function restoreGuest(
   const look = (): void => {
     const now = node.find(vm.id)
     if (now?.parent !== vm.parent || !hasDisks(now) || backupOf(now)?.snapshot !== snapshot)
-      throw new DisksBusyError('its restore was called off')
+      throw new DisksBusyError('its restore was cancelled')
     // The used space would not show progress, because restic allocates a whole file before it downloads any of it.
     const written = writtenBytesAt(pointOf(place))
     writtenBefore ||= written
@@ -85,7 +85,7 @@ export async function restoreGuest(
     const seconds = Math.round((performance.now() - begunMs) / 1_000)
     if (bytes >= SHOWN_BYTES_MIN) say(`${RESTORE_PROGRESS}: ${formatSize(bytes)} in ${seconds} s`)
     if (performance.now() - last.atMs > STALL_MINUTES * 60_000)
-      throw new Error(`nothing of its backup has arrived for ${STALL_MINUTES} minutes`)
+      throw new Error(`no backup data has been received for ${STALL_MINUTES} minutes`)
   }
   const watch = setInterval(() => {
     try {

@@ -57,7 +57,7 @@ export class Survey {
     this.neededBytes += ENTRY_BYTES + (stats.blocks * 512) / stats.nlink
     await this.#options.found(name, await this.#treat(path, stats))
     if (!stats.isDirectory()) return
-    if (stats.ino === SUBVOLUME_STUB) throw new Error(`${JSON.stringify(name)} has just become a subvolume of btrfs`)
+    if (stats.ino === SUBVOLUME_STUB) throw new Error(`${JSON.stringify(name)} has just become a btrfs subvolume`)
     for await (const entry of await opendir(path, { encoding: NAME_ENCODING }))
       await this.visit(`${name}/${entry.name}`)
   }

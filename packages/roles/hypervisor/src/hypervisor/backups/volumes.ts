@@ -134,7 +134,7 @@ async function restoreFiles(
     await repository.restore(snapshot, target, REST)
   }
   if (!exists('directory', contentOf(files)) || !exists('file', join(target, HOLES)))
-    throw new Error(`the snapshot ${snapshot.slice(0, 8)} is no backup of a volume`)
+    throw new Error(`the snapshot ${snapshot.slice(0, 8)} is not a backup of a volume`)
   await forEachListed(join(target, HOLES), DIG_HOLES, files, repository.use.signal)
   renameSync(contentOf(files), contentOf(root))
   await removeTree(target)
@@ -183,6 +183,6 @@ async function forbidLinks(point: string): Promise<void> {
   await run('mount', ['-o', 'remount,bind,nodev,nosymfollow', point])
   const probe = join(point, 'probe')
   symlinkSync('.', probe)
-  if (existsSync(probe)) throw new Error('a restore needs the mount option nosymfollow, which came with Linux 5.10')
+  if (existsSync(probe)) throw new Error('a restore needs the nosymfollow mount option (Linux 5.10 or later)')
   unlinkSync(probe)
 }

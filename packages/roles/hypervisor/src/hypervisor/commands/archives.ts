@@ -60,7 +60,7 @@ const SUFFIX = /^\d{8}T\d{6}Z\.tar\.gz(\.part)?$/
 /** Each node exports the guests that it has, so the job need not know where they are. */
 export const exportAction = (archives: Archives) => ({
   about: 'Export guests to the directory of the setting "exports" on their nodes, and delete their oldest archives.',
-  input: z.object({ name: guestName.describe('Name of the guest; * stands for any characters.') }),
+  input: z.object({ name: guestName.describe('Name of the guest; * is a wildcard.') }),
   needs: 'operator' as const,
   async run({ name }: { readonly name: string }, { config, view, self, signal, log }: ActionContext<Config, View>) {
     if (config.exports === undefined)

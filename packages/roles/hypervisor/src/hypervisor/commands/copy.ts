@@ -25,7 +25,7 @@ export function copyAsk(find: (vm: string) => GuestPlace): Ask<unknown, View> {
       const copy = { owner: place.vm.replica?.application ?? place.vm.name }
       return await offerTunnel(context, async tunnel => {
         if ([...copies].filter(({ owner }) => owner === copy.owner).length >= COPIES_MAX)
-          throw new Error(`${copy.owner} has ${COPIES_MAX} copies under way on this node, the maximum`)
+          throw new Error(`${copy.owner} already has the maximum of ${COPIES_MAX} copies under way on this node`)
         copies.add(copy)
         return await copyFiles(place, request, tunnel).finally(() => copies.delete(copy))
       })

@@ -43,14 +43,14 @@ const architecture = architectureName
 const importInput = z.strictObject({
   name,
   file: z.string().max(4_096).optional().describe('File, directory with an OCI layout, or URL.'),
-  initrd: z.string().max(4_096).optional().describe('For a kernel: file with its initial RAM disk.'),
+  initrd: z.string().max(4_096).optional().describe('For a kernel: its initial RAM disk file.'),
   parameters,
   tag,
   sha256: z
     .string()
     .regex(/^[0-9a-fA-F]{64}$/, 'expected 64 hexadecimal digits')
     .optional()
-    .describe('SHA-256 that the file must have.'),
+    .describe('Expected SHA-256 of the file.'),
   demo: z
     .boolean()
     .default(false)

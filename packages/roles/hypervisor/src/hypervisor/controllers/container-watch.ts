@@ -109,16 +109,16 @@ function confinementProblem(vm: Vm, directory: string, run: RunRecord, node: str
   const lost = lostControllers(cgroupOf({ vm: declared(vm), directory }), run.pid)
   if (lost.length > 0) return impairedGuestProblem(vm, node, `it has lost its limits for ${lost.join(' and ')}`)
   return run.profileFailure !== undefined && appArmor.isUnconfined(run.pid)
-    ? unconfinedGuestProblem(vm, node, run.profileFailure || 'something has unloaded the profile')
+    ? unconfinedGuestProblem(vm, node, run.profileFailure || 'the profile was unloaded')
     : undefined
 }
 
 function processProblem(vm: Vm, directory: string, node: string): Problem | undefined {
   if (isFrozen(cgroupOf({ vm: declared(vm), directory })) && !isPausedByRole({ directory }))
-    return impairedGuestProblem(vm, node, 'it is frozen, because something has paused its control group')
+    return impairedGuestProblem(vm, node, 'it is frozen, because its control group was paused')
   const run = readRun({ directory })
   if (run === null || !isAlive(run)) return undefined
   return isStopped(run.pid)
-    ? impairedGuestProblem(vm, node, 'it is frozen, because a signal has stopped its main process')
+    ? impairedGuestProblem(vm, node, 'it is frozen, because its main process was stopped by a signal')
     : (setupProblem(vm, directory, run, node) ?? confinementProblem(vm, directory, run, node))
 }

@@ -124,7 +124,7 @@ export class GuestNetworks {
     }
     // Without an encrypted network, no problem has this cause.
     const { failure } = this.node.tunnel
-    if (failure !== null && failure !== formerFailure) log('warn', `the tunnel to other hypervisors fails: ${failure}`)
+    if (failure !== null && failure !== formerFailure) log('warn', `the tunnel to other hypervisors failed: ${failure}`)
     this.watch.follow()
   }
 

@@ -27,7 +27,7 @@ export class NodeStorages {
       this.#directories ??= new Directories()
       this.#followsSetting = this.#directories.change(directory)
       if (!this.#followsSetting)
-        report(`the setting "directory" is not used yet: this node has guests in ${this.directory}`)
+        report(`the "directory" setting is not used yet: this node has guests in ${this.directory}`)
     } catch (error) {
       const unknown = { state: 'unknown', problem: (error as Error).message.slice(0, 500) }
       publish(GUESTS, Object.fromEntries([...here.keys()].map(id => [factName(id), unknown])))

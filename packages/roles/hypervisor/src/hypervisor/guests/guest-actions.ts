@@ -163,7 +163,7 @@ export class GuestActions {
       await driver.shutdown(place)
     } else if (next === 'give-up') {
       if (isForced || place.vm.stopSeconds !== undefined) await driver.stop(place)
-      else this.#report.fail(`it does not shut down; stop it with: hivemind vm stop ${vm.name}`)
+      else this.#report.fail(`it is not shutting down; stop it with: hivemind vm stop ${vm.name}`)
     }
     return 'soon'
   }
@@ -255,6 +255,6 @@ export class Restarts {
     const isPresent = vm.run === last && vm.wanted === 'running' && !isMoving(vm) && nowMs - atMs < this.#recoveryMs
     if (!isPresent || restarts < RESTARTS_MIN) return ''
     const how = exit === undefined || exit.outcome === 'interrupted' ? '' : `: ${describeExit(exit)}`
-    return `it keeps crashing, and is started again each time${how}`
+    return `it keeps crashing and being restarted${how}`
   }
 }

@@ -144,8 +144,8 @@ export class SharedMemory {
     this.#mark()
     if (killed === undefined) return
     this.#node.warn(
-      `the services without mem_limit stall for lack of memory, so a replica of ${killed.application}/` +
-        `${killed.service} was killed, which used ${killed.usedMiB} MiB`
+      `the services without mem_limit stalled for lack of memory, so a replica of ${killed.application}/` +
+        `${killed.service} was killed while using ${killed.usedMiB} MiB`
     )
   }
 

@@ -51,10 +51,10 @@ async function run(program: Program, given: readonly string[], input = ''): Prom
 
 function explain(program: Program, { code, stderr, message }: ProgramError): string {
   if (code === 'ENOENT')
-    return `networks of guests need the program ${program}; install it on this node: apt install ${PACKAGES[program]}`
+    return `guest networks need the program ${program}; install it on this node: apt install ${PACKAGES[program]}`
   const text = quoteOutput(stderr) || message
   if (/not permitted|permission denied/i.test(text))
-    return `networks of guests need root; start the agent of this node as root, with CAP_NET_ADMIN (${program}: ${text})`
+    return `guest networks need root; start the agent of this node as root, with CAP_NET_ADMIN (${program}: ${text})`
   if (/unknown device type|not supported/i.test(text))
     return `the kernel of this node lacks a module; try: modprobe -a bridge vxlan veth tun nf_tables (${program}: ${text})`
   return `${program}: ${text}`

@@ -486,7 +486,7 @@ export class NodeNetworks {
       if (problem !== null) throw new Error(`network ${name}: ${problem}`)
       const bridge = links.get(network.bridge)
       if (bridge?.linkinfo?.info_kind === 'bridge') return { network, bridge: network.bridge, mtu: bridge.mtu }
-      throw new Error(`network ${name}: this node has no bridge "${network.bridge}"; make it, as on the other nodes`)
+      throw new Error(`network ${name}: this node has no bridge "${network.bridge}"; create it, as on the other nodes`)
     }
     const found = local.find(one => one.network.id === network.id)
     if (found !== undefined) return { network, bridge: found.devices.bridge, mtu: found.mtu }

@@ -27,7 +27,7 @@ export function planForwards(vms: readonly Declared[], networks: readonly Networ
         to === null
           ? NO_ROUTED_CARD
           : (portProblem(port, node) ??
-            (forwards.some(one => collides(one, port)) ? `another guest has the port ${portText(port)}` : null))
+            (forwards.some(one => collides(one, port)) ? `another guest is using the port ${portText(port)}` : null))
       if (problem !== null) refused.set(vm.name, problem)
       else if (to !== null) forwards.push({ ...port, to })
     }

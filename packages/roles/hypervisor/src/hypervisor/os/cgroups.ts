@@ -191,7 +191,7 @@ export function memberFileOf(pid: number): string {
   const [, group] =
     (isVersion2() ? /(?:^|\n)0::([^\n]+)/ : /(?:^|\n)\d+:memory:([^\n]+)/).exec(readOrEmpty(`/proc/${pid}/cgroup`)) ??
     []
-  if (group === undefined) throw new Error(`process ${pid} has no control group for memory`)
+  if (group === undefined) throw new Error(`process ${pid} has no memory control group`)
   return join(directoryOf(group), 'cgroup.procs')
 }
 

@@ -70,8 +70,8 @@ export class Directories {
     if (marked.includes(path)) {
       if (existsSync(mark)) return
       throw new Error(
-        `${path} had guests, and is empty: is its disk mounted? If its content is lost for good, make the ` +
-          `file ${mark}; then install its guests afresh with hivemind vm provision`
+        `${path} had guests, but is now empty: is its disk mounted? If its content is lost for good, create the ` +
+          `file ${mark}; then reinstall its guests with hivemind vm provision`
       )
     }
     mkdirSync(path, { recursive: true, mode: 0o700 })

@@ -19,8 +19,8 @@ export async function checkSpace(path: string, bytes = 0): Promise<void> {
   const { bavail, bsize } = await statfs(dirname(path))
   if (bavail * bsize - bytes < FREE_MIN_BYTES)
     throw new Error(
-      `the disk with ${dirname(path)} would have less than 1 GiB free; make space, or choose another ` +
-        'place with the setting "directory"'
+      `the disk with ${dirname(path)} would have less than 1 GiB free; free up space, or change the ` +
+        '"directory" setting'
     )
 }
 

@@ -44,7 +44,7 @@ export class StorageWatch {
       Atomics.notify(state, 0)
       awaitIdle(state, ANSWER_MS)
     }
-    if (Atomics.load(state, 0) === BUSY) throw new Error(`${path} does not answer: is its server reachable?`)
+    if (Atomics.load(state, 0) === BUSY) throw new Error(`${path} is not responding: is its server reachable?`)
     probe.answeredMs = performance.now()
   }
 

@@ -33,8 +33,8 @@ export function checkRoomForCopy(directory: string, storage: string, bytes: numb
   const spare = isKept ? SPARE_BYTES : 0
   if (bytes + spare <= free) return
   throw new Error(
-    `the copy of its disks takes ${formatSize(bytes)}, and the storage ${storage} has ${formatSize(free)} ` +
-      `free${isKept ? `, of which ${formatSize(spare)} stay for its guests` : ''}; remove snapshots, or ` +
+    `the copy of its disks takes ${formatSize(bytes)}, but the storage ${storage} has ${formatSize(free)} ` +
+      `free${isKept ? `, of which ${formatSize(spare)} are reserved for its guests` : ''}; remove snapshots, or ` +
       spaceAdvice((bytes + spare - free) / MIB)
   )
 }

@@ -83,7 +83,7 @@ export async function unpackTree(archive: Readable, directory: string, signal: A
 /** @throws also when an attribute is lost, of which tar only warns */
 export async function unpackExactly(archive: Readable, directory: string, signal: AbortSignal): Promise<void> {
   const stderr = await unpack(archive, [...EXACT, '--warning=no-timestamp', `--directory=${directory}`], signal)
-  if (stderr !== '') throw new UnpackError(`cannot unpack all files as they were: ${stderr}`)
+  if (stderr !== '') throw new UnpackError(`cannot unpack all files intact: ${stderr}`)
 }
 
 /** With --ignore-zeros tar reads to the end of the stream, and does not close it while we still write. */

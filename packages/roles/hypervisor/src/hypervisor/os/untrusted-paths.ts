@@ -24,7 +24,7 @@ export function exists(kind: Kind, path: string): boolean {
   if (found === undefined) return false
   if (kind === 'directory' ? found.isDirectory() : found.isFile()) return true
   throw changedDisk(
-    `${path} is ${found.isSymbolicLink() ? 'a link' : `no ${kind}`}, and hivemind has made a ${kind} there`
+    `${path} is ${found.isSymbolicLink() ? 'a link' : `not a ${kind}`}, but hivemind created a ${kind} there`
   )
 }
 
@@ -34,7 +34,7 @@ export function ownEntries(directory: string): readonly Dirent[] {
   const other = entries.find(entry => !entry.isFile() && !entry.isDirectory())
   if (other === undefined) return entries
   const kind = other.isSymbolicLink() ? 'a link' : 'a special file'
-  throw changedDisk(`${join(directory, other.name)} is ${kind}, and hivemind has made none there`)
+  throw changedDisk(`${join(directory, other.name)} is ${kind}, but hivemind did not create one there`)
 }
 
 /** Make what is missing, and follow no link below `base`. @returns the path of the last directory */

@@ -80,7 +80,7 @@ async function visitGuests(
         const seconds = Math.min(vm.stopSeconds ?? settings.shutdownSeconds, secondsMax)
         const problem = await Promise.race([
           visit({ vm, disks, directory: join(guests, id) }, drivers.get(driver), file, seconds),
-          delay(seconds * 1_000 + STOP_MS, 'it could not be stopped: does its storage hang?', { ref: false })
+          delay(seconds * 1_000 + STOP_MS, 'it could not be stopped: is its storage hung?', { ref: false })
         ])
         return problem === null ? [] : [[id, { name, problem }]]
       } catch (error) {

@@ -237,8 +237,8 @@ export const guestProblemTypes = {
       'Bring the voters back. If you know that the standby was not promoted, run `volume confirm` on that ' + 'node.',
     // `status` shows no remedies, so the cause has the command and its risk too.
     cause: ({ volume, node, doubt }: { volume: string; node: string; doubt: Doubt }) =>
-      `the containers of this volume wait, because its node ${DOUBTS[doubt].why} whether the standby has taken its ` +
-      'place. If it has, their writes would be lost. ' +
+      `the containers of this volume are waiting, because its node ${DOUBTS[doubt].why} whether the standby has ` +
+      'taken its place. If it has, their writes would be lost. ' +
       confirmationStep('To start them at that risk', volume, node).text,
     remedy: ({ volume, node, doubt }) => [
       step(`They start automatically when ${DOUBTS[doubt].until}.`),
@@ -258,7 +258,7 @@ export const guestProblemTypes = {
     cause: ({ vm, node, lost }: OnNode & { lost: DeletedFile | { volume: Volume } }) => {
       const why =
         'volume' in lost
-          ? `${titleOf(lost.volume)} has lost the directory of its files`
+          ? `${titleOf(lost.volume)} has lost its data directory`
           : `the file of ${lost.title} was deleted, so that data is lost when the container stops`
       return `${titleOf(vm)} on ${node}: ${why}`
     },
@@ -352,7 +352,7 @@ export const guestProblemTypes = {
     severity: 'warning',
     adminOnly: true,
     meaning: 'A volume cannot be converted for backups and standbys.',
-    advice: 'Remove the cause. The node tries again within an hour.',
+    advice: 'Fix the cause. The node retries within an hour.',
     cause: ({ vm, node, why }: Fault<Volume>) =>
       `${titleOf(vm)} on ${node} gets no backup or standby until it is converted: ${why}`,
     remedy: () => [step('Fix the cause; the node retries within an hour. The volume works, and its data is unchanged.')]

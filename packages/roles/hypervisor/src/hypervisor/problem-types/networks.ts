@@ -22,11 +22,11 @@ export interface BrokenTunnel {
 
 function tunnelCause({ ends, behindNat, isEncrypted, port, mtu }: BrokenTunnel): string {
   const tunnel = `the tunnel between ${ends.join(' and ')}`
-  if (mtu !== null) return `${tunnel} loses large packets, so large answers hang; an MTU of ${mtu} works between them`
+  if (mtu !== null) return `${tunnel} loses large packets, so large responses hang; an MTU of ${mtu} works between them`
   const silence = `no packet passes ${tunnel} on UDP port ${port}`
   if (behindNat.length === 0) return `${silence}, although both nodes are up`
   const nat = `${silence}: ${behindNat.length > 1 ? 'both are' : `${behindNat[0]} is`} behind NAT`
-  if (!isEncrypted) return `${nat}, which only encrypted networks cross`
+  if (!isEncrypted) return `${nat}, which only encrypted networks can cross`
   return `${nat}, and ${behindNat.length > 1 ? 'their routers allow no direct path' : 'gets no answer'}`
 }
 
@@ -77,11 +77,11 @@ export const networkProblemTypes = {
   'network-fails': defineProblem({
     about: ['network'],
     meaning: 'The node cannot set up a guest network, or another route overlaps part of it.',
-    advice: 'Remove the cause. The node tries again every 30 seconds.',
+    advice: 'Fix the cause. The node retries every 30 seconds.',
     cause: (found: OfNetwork & (ForeignRoutes | { why: string })) => {
       const why =
         'routes' in found
-          ? 'a more specific route leads a part of its addresses elsewhere: ' +
+          ? 'a more specific route sends some of its addresses elsewhere: ' +
             found.routes
               .slice(0, 3)
               .map(({ text }) => text)
@@ -108,7 +108,7 @@ export const networkProblemTypes = {
 
   'tunnel-fails': defineProblem({
     about: ['tunnel'],
-    meaning: 'No packets, or only small ones, pass between two hypervisors.',
+    meaning: 'Two hypervisors cannot exchange packets, or can exchange only small ones.',
     advice:
       'Open the reported port in the firewalls between them, forward it on the NAT router, or [set the reported MTU ' +
       'on their interfaces](../how-to/nodes.md#use-a-vpn-or-a-private-network).',
@@ -190,7 +190,7 @@ export const networkProblemTypes = {
     cause: (node: string) =>
       `${node} forwards packets between other hosts, and an earlier release may have turned that on`,
     remedy: () => [
-      step('This ends with its next reboot.'),
+      step('This clears at its next reboot.'),
       step('If the node is not a router, run this on it: ', ['sysctl', '-w', 'net.ipv4.ip_forward=0'], '.'),
       step(
         'Forwarding is turned back on within three seconds, for guests only; until then they have no outbound access.'

@@ -182,7 +182,7 @@ export class Receiver {
     const node = this.#node.others().find(({ id }) => id === volume.parent)
     const source = node && this.#node.sourceOf(node)
     if (node?.reachable !== true || source === undefined || node.port === 0)
-      throw new Error('the node of its volume is unreachable')
+      throw new Error("its volume's node is unreachable")
     return { ...node, ...source }
   }
 

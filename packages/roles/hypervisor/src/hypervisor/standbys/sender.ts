@@ -105,7 +105,7 @@ export class Sender {
       .find(({ id }) => id === standby?.parent)
       ?.tickets.includes(ticketHash(ticket, self))
     if (isItsNode !== true || volume?.parent !== self)
-      throw new Error('the log has no such standby of a volume of this node on the node that asks')
+      throw new Error('the log has no such standby on the requesting node for any volume of this node')
     const { volumeName } = volume
     expectNotKept(volumeName, guests.get(volume.id)?.fact, 'replicate')
     const { file, directory } = this.#node.volume(volumeName)
@@ -119,7 +119,7 @@ export class Sender {
     const standby = this.#node.find(id)
     if (standby === null || handover !== linkOf(standby)?.handover) throw new Error('the log has no such handover')
     if ([...this.#node.guests.all].some(({ leavingVolumes }) => leavingVolumes.includes(volumeName)))
-      throw new Error(`a replica with the volume ${volumeName} still shuts down`)
+      throw new Error(`a replica with the volume ${volumeName} is still shutting down`)
   }
 
   /** Only the mounting locks the file, so a slow standby keeps no container from starting. */
@@ -155,7 +155,7 @@ export class Sender {
     const { id, parent = '' } = source
     await using top = await this.#mount(source, request)
     const pathOf = (transfer: string): string => join(top.path, parentName(id, transfer))
-    if (!existsSync(pathOf(request.transfer))) throw new Error(`its snapshot was given up, because ${SPACE_NEEDED}`)
+    if (!existsSync(pathOf(request.transfer))) throw new Error(`its snapshot was dropped, because ${SPACE_NEEDED}`)
     const end = new AbortController()
     const givenUp = watchParents(source, id).signal
     const signal = AbortSignal.any([closed, end.signal, givenUp])

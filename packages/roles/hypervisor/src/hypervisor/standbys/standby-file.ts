@@ -81,11 +81,11 @@ export class StandbyFile implements AsyncDisposable {
     await receiveWithinLimits(await open(), incoming.path, STREAM_FILES_MAX * statSync(this.#file).size, signal)
     const snapshot = join(this.#top.path, INCOMING, parentName(place.vm.id, transfer))
     if (ownEntries(incoming.path).length > 2 || !isSubvolume(snapshot))
-      throw changedDisk('the stream does not have exactly the snapshot that was asked for')
+      throw changedDisk('the stream does not contain exactly the requested snapshot')
     const copy = join(this.#top.path, copyName(transfer))
     await btrfs('subvolume', 'snapshot', snapshot, copy) // This also puts its data on the disk.
     ownEntries(copy)
-    if (!exists('directory', contentOf(copy))) throw changedDisk('the snapshot lacks the directory of its files')
+    if (!exists('directory', contentOf(copy))) throw changedDisk('the snapshot has no data directory')
     await replaceFile(stagedName(recordFile(place), transfer), JSON.stringify({ transfer, received }))
     return [volumeFile(place), recordFile(place)]
       .map(to => ({ from: stagedName(to, transfer), to }))
@@ -119,7 +119,7 @@ async function receiveWithinLimits(
   signal: AbortSignal
 ): Promise<void> {
   const stalled = new AbortController()
-  const timer = setTimeout(() => stalled.abort(new Error('the transfer makes no progress')), STALL_MS)
+  const timer = setTimeout(() => stalled.abort(new Error('the transfer is making no progress')), STALL_MS)
   const tooLong = (): Error => new UnpackError('the stream is much longer than the volume')
   async function* watched(): AsyncGenerator<Buffer, void, void> {
     for await (const chunk of limitBytes<Buffer>(stream, bytesMax, tooLong)) {

@@ -53,8 +53,8 @@ export async function fetchDisks(
     else if (fileSystem.mayBeWhole) await fetchWholeFileSystem(client, from, target)
     else {
       throw new MoveRefusedError(
-        `the other node sends ${name} as release 0.1.2 did, and not as files. That has ended ` +
-          'with hivemind upgrade finish; upgrade that node'
+        `the other node sends ${name} in the format of release 0.1.2, which is not supported ` +
+          'after hivemind upgrade finish; upgrade that node'
       )
     }
   }

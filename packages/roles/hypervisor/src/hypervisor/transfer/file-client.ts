@@ -26,7 +26,7 @@ export const CONNECTIONS = 2
 const ATTEMPTS = 4
 const RETRY_MS = { first: 100, most: 1_000 } as const
 const ANSWER_MAX = 64 * 1_048_576
-const BROKEN = 'the connection was aborted before all had arrived; the log of the other node may say why'
+const BROKEN = 'the connection was aborted before all data was received; the log of the other node may say why'
 
 /** The other node has refused a request. Unlike with a broken connection, a retry does not help. */
 class RefusedError extends Error {}
@@ -70,7 +70,7 @@ export class FileClient {
   async part(path: string, start: number, end: number): Promise<Buffer> {
     return await this.retry(async () => {
       const part = await this.#read(path, { range: `bytes=${start}-${end - 1}` }, true)
-      if (part.length !== end - start) throw new RefusedError(`${path} has changed while it was read`)
+      if (part.length !== end - start) throw new RefusedError(`${path} changed while it was being read`)
       return part
     })
   }
@@ -137,7 +137,7 @@ async function* hashed(response: IncomingMessage): AsyncGenerator<Buffer, void, 
     const { code } = error as NodeJS.ErrnoException
     throw code === 'ECONNRESET' ? Object.assign(new Error(BROKEN, { cause: error }), { code }) : error
   }
-  if (response.trailers[HASH_TRAILER] !== hash.digest('hex')) throw new Error('what has arrived is damaged')
+  if (response.trailers[HASH_TRAILER] !== hash.digest('hex')) throw new Error('the received data is damaged')
 }
 
 const PART = 4 * MIB
@@ -190,7 +190,7 @@ export async function fetchFile(
     await file.close()
   }
   if (sha256 !== undefined && !(await partial.verify(sha256)).isIntact)
-    throw new Error(`what the other node sent is not the file ${sha256}`)
+    throw new Error(`the data from the other node does not match the hash ${sha256}`)
   await partial.commit({ durable: true })
   progress?.(size, size)
 }

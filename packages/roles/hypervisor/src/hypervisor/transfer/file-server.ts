@@ -163,7 +163,7 @@ function find(pathname: string, isTree: boolean, files: ServedFiles): string | O
   if (file !== null) return file
   if (copy === null) throw new NotHere(`there is no image ${image ?? pathname}`)
   const disks = files.disksOf(copy)
-  if (disks === null) throw new NotHere(`guest ${copy.vm} does not move to ${copy.node} now`)
+  if (disks === null) throw new NotHere(`guest ${copy.vm} is not moving to ${copy.node}`)
   if (name === '') return disks
   if (disks.isRunning && !isTree) throw new NotHere(`guest ${copy.vm} still runs`)
   return join(disks.directory, name)

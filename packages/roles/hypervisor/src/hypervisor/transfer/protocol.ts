@@ -100,6 +100,6 @@ export const clientOptions = (psk: Buffer) => ({
   ...SUITES,
   pskCallback: () => ({ identity: IDENTITY, psk }),
   // Only called when the server has chosen a certificate instead of the key.
-  checkServerIdentity: () => new Error('the other side does not have the key of the hypervisors'),
+  checkServerIdentity: () => new Error("the other side does not have the hypervisors' transfer key"),
   maxCachedSessions: 0 // Each connection proves that both sides have the present key.
 })

@@ -43,11 +43,11 @@ export async function protectionProblem(): Promise<string | null> {
   if (/\bbtrfs$/m.test(readFileSync('/proc/filesystems', 'utf8')))
     return existsSync(SYSFS)
       ? null
-      : `this node does not show ${SYSFS}, as in a container, so no snapshot can be watched`
+      : `${SYSFS} is not visible on this node (as in a container), so snapshots cannot be monitored`
   // The first mount loads the module.
   return await run('modprobe', ['--dry-run', 'btrfs']).then(
     () => null,
-    () => 'the kernel of this node has no btrfs'
+    () => 'the kernel of this node does not support btrfs'
   )
 }
 
@@ -88,8 +88,8 @@ export async function expectNoNested(top: string): Promise<void> {
   const [, nested] = / path (.*)/.exec(await btrfs('subvolume', 'list', '-o', join(top, SUBVOLUME))) ?? []
   if (nested === undefined) return
   throw new Error(
-    `a snapshot would lack ${JSON.stringify(nested)}, which a program has made as a subvolume of ` +
-      'btrfs; replace it with a plain directory'
+    `a snapshot would omit ${JSON.stringify(nested)}, which a program created as a btrfs ` +
+      'subvolume; replace it with a plain directory'
   )
 }
 

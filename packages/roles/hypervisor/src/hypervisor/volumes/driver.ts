@@ -194,7 +194,7 @@ class VolumeDriver implements Driver {
   async shutdown(): Promise<void> {}
   async resume(): Promise<void> {}
   async start(): Promise<never> {
-    throw new Error('a volume does not run; a container mounts it')
+    throw new Error('a volume cannot be run, only mounted by a container')
   }
   async console(): Promise<never> {
     throw new Error('a volume has no console')

@@ -148,8 +148,8 @@ export async function growFileSystem(file: string, sizeMiB: number): Promise<str
       await run('losetup', ['--set-capacity', device])
     } else if (device !== null) {
       return (
-        'on this node it only grows while no container uses it, so restart its containers, ' +
-        'as with: hivemind app restart APP SERVICE'
+        'on this node it can grow only while unused, so restart its containers, for ' +
+        'example: hivemind app restart APP SERVICE'
       )
     }
     await format.grow(file, device)

@@ -71,7 +71,7 @@ export async function whileFrozen(
       for (const [index, file] of [...mounts.keys()].entries()) if (held[index] === true) rmSync(markOf(file))
     }
     if (!isDone || !held.every(Boolean))
-      throw new Error(`it takes longer than the ${seconds} s for which writes may wait`)
+      throw new Error(`it takes longer than the ${seconds} s limit for pausing writes`)
   })
 }
 

@@ -107,7 +107,7 @@ export function cardsProblem(vm: Declared, view: PlacementView): string | null {
     const holder = [...vms.values()].find(
       other => other.id !== vm.id && address !== '' && declared(other).networks.some(card => card.address === address)
     )
-    if (holder !== undefined) return `networks: ${address} is the address of ${holder.name}`
+    if (holder !== undefined) return `networks: ${address} is already used by ${holder.name}`
     const kept = network && reservationsOf(network, view).find(one => one.address === address)
     if (kept) return `networks: ${address} is reserved for the service ${kept.service} of ${kept.application}`
   }

@@ -36,9 +36,9 @@ export function volumeProblem(vm: Vm, view: PlacementView): string | null {
   if (isVolume(vm) && vm.name !== resourceNameOf(vm.volumeName)) return 'make a volume with: hivemind volume define'
   const { volumes = [] } = vm
   if (volumes.length === 0) return null
-  if (!isContainer(vm)) return `only containers have volumes, and ${vm.name} has the driver ${vm.driver}`
+  if (!isContainer(vm)) return `only containers have volumes, but ${vm.name} uses the ${vm.driver} driver`
   const twice = volumes.find(({ path }, index) => volumes.findIndex(one => one.path === path) !== index)
-  if (twice !== undefined) return `two volumes have the path ${twice.path}`
+  if (twice !== undefined) return `two volumes are mounted at ${twice.path}`
   return (
     volumeUpgradeProblem(view.hosts.values()) ??
     volumes.map(({ name }) => mountProblem(vm, name, view)).find(found => found !== null) ??

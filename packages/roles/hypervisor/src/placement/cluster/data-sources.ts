@@ -32,7 +32,7 @@ export function machineRecovery({ name, parent }: Vm, view: PlacementView, now: 
   if (backup === undefined) return undefined
   const node = view.hosts.get(parent)?.name
   const choice = node === undefined ? 'Lose' : `Bring ${node} back, or lose`
-  return [step(`${choice} what was written after ${formatMoment(backup.at)}: `, hivemind`vm restore-backup ${name}`)]
+  return [step(`${choice} the data written after ${formatMoment(backup.at)}: `, hivemind`vm restore-backup ${name}`)]
 }
 
 /** Without a container, nothing tells which volumes of an application run together, so all unmounted ones count. */

@@ -80,7 +80,8 @@ function choose(copies: readonly KeptDisks[], all: readonly KeptDisks[]): KeptDi
   }
   if (!host.reachable) throw new Error(`${host.name}, which keeps ${name}, is unreachable. Nothing was changed`)
   const user = all.find(other => other.id === id && other.host !== host && other.isShared && isInUse(other))
-  if (user !== undefined) throw new Error(`${name} runs with these disks on ${user.host.name}. Nothing was changed`)
+  if (user !== undefined)
+    throw new Error(`${name} is running with these disks on ${user.host.name}. Nothing was changed`)
   return one
 }
 

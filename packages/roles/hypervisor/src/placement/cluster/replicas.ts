@@ -30,7 +30,7 @@ export function expectNoPendingJob(vm: Vm, view: Pick<PlacementView, 'vms'>): vo
   const job = groupOf(vm, view).find(isPendingJob)
   if (job === undefined) return
   throw new Error(
-    `the job ${job.name} would move with ${vm.name}, which ends it for good. Wait until it has ended. ` +
+    `the job ${job.name} would move with ${vm.name}, which ends it for good. Wait for it to finish. ` +
       'Nothing was changed'
   )
 }

@@ -155,9 +155,9 @@ export const definitionOptions = {
     .array(z.string().min(1).max(80))
     .max(8)
     .optional()
-    .describe('Networks that it is connected to; NETWORK:ADDRESS for an address of your choice.'),
+    .describe('Networks to connect to; use NETWORK:ADDRESS to choose the address.'),
   ...exposureOptions,
-  'user-data': z.string().max(12_000).optional().describe('File with user data for cloud-init.'),
+  'user-data': z.string().max(12_000).optional().describe('File with cloud-init user data.'),
   command: z
     .array(z.string().max(4_096))
     .max(256)
@@ -167,16 +167,16 @@ export const definitionOptions = {
     .array(z.string().max(4_224))
     .max(256)
     .optional()
-    .describe('Environment variable of a container; repeat it for each. They replace the existing ones.'),
+    .describe('Environment variable for a container; repeatable. Replaces all existing variables.'),
   driver: word.optional().describe('Driver that runs the guest; qemu for a new guest.'),
-  storage: word.optional().describe('Storage of its disks; local for a new guest.'),
+  storage: word.optional().describe('Storage for its disks; local for a new guest.'),
   tags: z
     .array(z.string().max(200))
     .max(64)
     .optional()
     .describe('Tags, such as service=web. Guests with the same tag are spread over nodes.'),
   hint: word.optional().describe('Preferred node, used if the guest fits there.'),
-  'node-tags': z.string().max(500).optional().describe('Only nodes with these tags, such as zone=ams.'),
+  'node-tags': z.string().max(500).optional().describe('Use only nodes with these tags, such as zone=ams.'),
   'when-lost': z
     .enum(['wait', 'restart'])
     .optional()
@@ -289,9 +289,10 @@ const { intervalSeconds, timeoutSeconds, retries, startSeconds } = healthCheck.s
 
 export const runOptions = {
   entrypoint: runFields.entrypoint.describe(
-    "Program of a container, or JSON with its arguments, overriding the image's entry point and command."
+    "Program to run in a container, or a JSON array of program and arguments. Overrides the image's entry " +
+      'point and command.'
   ),
-  user: runFields.runAs.describe("USER or USER:GROUP of a container, overriding the image's user."),
+  user: runFields.runAs.describe("USER or USER:GROUP to run a container as, overriding the image's user."),
   workdir: runFields.workdir.describe("Working directory of a container, overriding the image's default."),
   stopSignal: runFields.stopSignal.describe("Signal that shuts a container down, overriding the image's stop signal."),
   stopTimeoutSeconds: runFields.stopSeconds,
@@ -314,7 +315,7 @@ export const runOptions = {
   healthStartPeriodSeconds: startSeconds.describe(
     'Grace period after a start, during which failed checks do not count.'
   ),
-  shmSize: z.string().max(32).optional().describe('Size of /dev/shm of a container, such as 1G; 64M for a new guest.'),
+  shmSize: z.string().max(32).optional().describe("Size of a container's /dev/shm, such as 1G; 64M for a new guest."),
   unset: z
     .array(z.enum(Object.keys(UNSET_FIELDS) as [keyof typeof UNSET_FIELDS]))
     .max(8)

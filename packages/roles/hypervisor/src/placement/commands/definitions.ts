@@ -116,7 +116,7 @@ export const definitionAsks: Asks = {
       ...WRITE_ONE,
       stricter: {
         needs: 'admin',
-        about: 'with what runs in the guest, its user, its environment or user data',
+        about: "with the guest's program, its user, its environment or user data",
         when: input => 'command' in input || 'environment' in input || 'user-data' in input || needsAdmin(input)
       }
     }

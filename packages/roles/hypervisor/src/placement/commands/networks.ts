@@ -81,7 +81,7 @@ export const networkAsks: Asks = {
         .optional()
         .describe('Range of automatically assigned addresses: FIRST-LAST. By default all.'),
       bridge: z.string().max(15).optional().describe('Existing bridge on each node, to use instead of a VXLAN.'),
-      vxlan: z.int().min(1).max(16_777_215).optional().describe('Number of the VXLAN; by default a free one.')
+      vxlan: z.int().min(1).max(16_777_215).optional().describe('VXLAN ID; by default an unused one.')
     }),
     async ({ name, subnet, gateway, dns, range, bridge, vxlan, encrypted }, context) => {
       await context.refresh()
@@ -176,7 +176,8 @@ export const networkCommands: Commands = {
     examples: [
       'hivemind network add lan 10.20.0.0/16',
       'hivemind network add shop 10.21.0.0/24 --encrypted',
-      'hivemind network add office 192.168.1.0/24 --bridge br0 --gateway 192.168.1.1 --range 192.168.1.200-192.168.1.250'
+      'hivemind network add office 192.168.1.0/24 --bridge br0 --gateway 192.168.1.1 --range ' +
+        '192.168.1.200-192.168.1.250'
     ]
   },
   'network list': {

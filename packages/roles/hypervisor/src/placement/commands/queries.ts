@@ -47,10 +47,10 @@ const listedGuest = (vm: Vm, context: PlacementAskContext) => ({
 export const queryAsks: Asks = {
   'vm-list': defineAsk(
     z.strictObject({
-      name: guestName.default('*').describe('Only these names; * stands for any characters.'),
-      state: z.enum(STATES).optional().describe('Only guests in this state.'),
-      node: z.string().max(128).optional().describe('Only guests on this node.'),
-      tags: z.string().max(500).default('').describe('Only guests with these tags, such as service=web.')
+      name: guestName.default('*').describe('Show only these names; * is a wildcard.'),
+      state: z.enum(STATES).optional().describe('Show only guests in this state.'),
+      node: z.string().max(128).optional().describe('Show only guests on this node.'),
+      tags: z.string().max(500).default('').describe('Show only guests with these tags, such as service=web.')
     }),
     ({ name, state, node, tags }, context) => {
       const { view } = context
@@ -127,8 +127,8 @@ export const queryAsks: Asks = {
   ),
   'vm-place': defineAsk(
     z.strictObject({
-      name: guestName.describe('Name of a guest, or of one that does not exist yet.'),
-      explain: z.boolean().default(false).describe('Show all nodes, and the reasons.'),
+      name: guestName.describe('Name of a guest, which need not exist yet.'),
+      explain: z.boolean().default(false).describe('Show all nodes, with the reasons for their ranking.'),
       ...definitionOptions
     }),
     ({ name, explain, ...options }, context) => {

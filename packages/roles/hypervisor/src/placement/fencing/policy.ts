@@ -73,12 +73,12 @@ export function planFailover(node: string, view: PlacementView, settings: FenceS
   const restarts = host.fence?.isOff !== true && dependentsIn(view, settings).restarts.has(node)
   const candidates = settings.promote === true ? promotionsFrom(node, view) : []
   if (!restarts && candidates.length === 0) return NOTHING
-  if (isStopped) return { ...NOTHING, obstacles: ['its agent was stopped in order, so its guests may still run'] }
+  if (isStopped) return { ...NOTHING, obstacles: ['its agent was stopped cleanly, so its guests may still be running'] }
   const isOff = isVerifiedOff(host, view)
   const obstacleOf = (promotion: Promotion): string | null => {
     if (now > failedAt + settings.seconds * 1_000 + OVERDUE_MINUTES * 60_000)
       return `the promotion is more than ${OVERDUE_MINUTES} minutes overdue, and its guests may have written since`
-    if (!isOff && hasLostMost(view)) return 'most hypervisors are unreachable, which suggests a fault of the network'
+    if (!isOff && hasLostMost(view)) return 'most hypervisors are unreachable, which suggests a network fault'
     return ageObstacle(promotion, failedAt, now)
   }
   const ready = candidates.filter(one => obstacleOf(one) === null)
@@ -95,7 +95,7 @@ export function planFailover(node: string, view: PlacementView, settings: FenceS
  */
 function ageObstacle({ volumes, receivedAt, everySeconds }: Promotion, failedAt: number, now: number): string | null {
   const standby = `the standby of ${volumes.map(({ volumeName }) => volumeName).join(', ')}`
-  if (receivedAt > now + everySeconds * 1_000) return `${standby} has a time in the future, so its age is unknown`
+  if (receivedAt > now + everySeconds * 1_000) return `${standby} has a timestamp in the future, so its age is unknown`
   if (failedAt - receivedAt <= BEHIND_INTERVALS * everySeconds * 1_000) return null
   return `${standby} was more than ${BEHIND_INTERVALS} intervals behind`
 }

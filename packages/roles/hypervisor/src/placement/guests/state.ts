@@ -59,7 +59,7 @@ export function guestState(vm: Vm, view: PlacementView): GuestState {
     code: 'other',
     isSettled: false
   })
-  if (host === undefined) return unknown('its node does not run the role hypervisor')
+  if (host === undefined) return unknown('its node does not run the hypervisor role')
   if (!host.reachable) return unknown(`${host.name} is unreachable`)
   const fact = host.guests.get(factName(vm.id))
   if (fact === undefined && vm.wanted === 'stopped') return unknown(`${host.name} has not reported it yet`)
@@ -84,7 +84,7 @@ function reasonOf(vm: Vm, view: PlacementView): Reason {
   return reason.code === 'waits-to-leave' ? { ...reason, text: uploadDelay(vm, view) ?? reason.text } : reason
 }
 
-const NO_HOLDER = 'the role placement does not answer'
+const NO_HOLDER = 'the placement role is not responding'
 
 /**
  * The state as told by a process that answers in place of the holder. It has the log, but may lack the nodes' facts.

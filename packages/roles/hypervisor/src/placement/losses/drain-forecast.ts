@@ -126,4 +126,4 @@ function strandedStandbys(node: string, view: PlacementView): Obstacle[] {
 const keptDisks = (node: string, view: PlacementView): Obstacle[] =>
   allKept(view)
     .filter(kept => kept.host.id === node && neverExpires(kept))
-    .map(({ name }) => ({ name, reason: `its kept disks wait for a decision: ${disksLine(name)}` }))
+    .map(({ name }) => ({ name, reason: `its kept disks are waiting for a decision: ${disksLine(name)}` }))

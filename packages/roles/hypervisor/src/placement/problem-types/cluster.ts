@@ -12,7 +12,7 @@ export interface OfNodes {
 export const clusterProblemTypes = {
   'fence-fails': defineProblem({
     about: ['node'],
-    meaning: 'The node cannot be switched off.',
+    meaning: 'The node cannot be powered off.',
     advice: "Correct [the provider's token or the `fence` setting](../how-to/fencing.md).",
     cause: ({ name, reachable, error }: { name: string; reachable: boolean; error: string }) =>
       `${name} ${reachable ? 'could not be switched off if it were lost' : 'cannot be switched off'}: ${error}`,

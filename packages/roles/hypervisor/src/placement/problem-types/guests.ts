@@ -98,7 +98,7 @@ export const guestProblemTypes = {
   'no-node': defineProblem({
     about: ['vm'],
     meaning: 'No node fits, or the node with its disks has left the cluster.',
-    advice: 'Free some capacity, correct the tags or the constraint, or restore the volume.',
+    advice: 'Free up capacity, correct the tags or the constraint, or restore the volume.',
     cause: ({ vm, why }: UnmetOrder) => `${titleOf(vm)} has no node: ${why}`,
     remedy: placingRemedy,
     severity: {
@@ -124,7 +124,7 @@ export const guestProblemTypes = {
     },
     remedy: orderRemedy,
     severity: {
-      rule: 'critical if it should run and does not, info for a move that was safely aborted, otherwise warning',
+      rule: 'critical if the guest is down but should be running, info for a safely aborted move, otherwise warning',
       of: ({ isPast, isDown }) => (isPast ? 'info' : isDown ? 'critical' : 'warning')
     }
   }),
@@ -198,7 +198,7 @@ export const guestProblemTypes = {
       ...(kind === 'restore' ? [step('To cancel it, repeat its command with --cancel.')] : [])
     ],
     severity: {
-      rule: 'critical while it switches, otherwise warning',
+      rule: 'critical during the switchover, otherwise warning',
       of: ({ isSwitching }) => (isSwitching ? 'critical' : 'warning')
     }
   })

@@ -142,7 +142,7 @@ export const standbyProblemTypes = {
     severity: 'info',
     meaning: 'A planned promotion was aborted in the last ten minutes. No data was lost.',
     advice: 'Try again, or drain the node.',
-    cause: ({ volume, why }: Fault) => `the volume ${volume} has lost no data, but ${why}`,
+    cause: ({ volume, why }: Fault) => `the volume ${volume} lost no data, but ${why}`,
     remedy: ({ volume }) => [
       step('A drain moves the volume instead.'),
       step('Otherwise try again: ', hivemind`volume promote ${volume}`)

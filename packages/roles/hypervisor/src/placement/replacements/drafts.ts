@@ -39,7 +39,7 @@ export function strandedContainers(names: ReadonlySet<string>, view: PlacementVi
       const other = mountedBy(vm).find(isAway)
       if (other !== undefined) {
         throw new Error(
-          `${vm.name} also needs the volume ${volumeNameOf({ name: other })}, whose node is away. ` +
+          `${vm.name} also needs the volume ${volumeNameOf({ name: other })}, whose node is unavailable. ` +
             'Restore it in the same command, or name it with --empty. Nothing was changed'
         )
       }

@@ -20,10 +20,9 @@ function fitNodeFor(group: StandbyGroup, view: PlacementView): Host | undefined 
 
 function correctionOf(host: Host, group: StandbyGroup, view: PlacementView): Step {
   const lacked = lackedArchitecture(host, group, view)
-  if (lacked !== undefined)
-    return step(`Add a node with an ${lacked} processor, or make room on one: `, hivemind`node list`)
+  if (lacked !== undefined) return step(`Add a node with an ${lacked} CPU, or make room on one: `, hivemind`node list`)
   return isForbidden(host, group, view)
-    ? step(`Give ${host.name} the tags that the containers ask for, or add a node that has them: `, hivemind`node list`)
+    ? step(`Give ${host.name} the tags that the containers require, or add a node that has them: `, hivemind`node list`)
     : step(`Make room on ${host.name}, or add a node: `, hivemind`node list`)
 }
 

@@ -145,10 +145,10 @@ t.test('the health check of the image says whether a container works, and a gues
   t.equal(readRun(guest)?.health, 'healthy', 'for the next process of the role')
   await shell(guest, 'rm /dev/shm/well')
   await healthIs(guest, 'unhealthy')
-  t.match(await container.status(guest), { problem: 'its health check fails: it has ended with exit code 1' })
+  t.match(await container.status(guest), { problem: 'its health check fails: it exited with code 1' })
   const slow = await started('slow', { healthCheck: { command: [BUSYBOX, 'sleep', '888'], timeoutSeconds: 1 } })
   await healthIs(slow, 'unhealthy')
-  t.match(await container.status(slow), { problem: /did not end in 1 s/ })
+  t.match(await container.status(slow), { problem: /timed out after 1 s/ })
 })
 
 /** Each check notes its parent, which is 0 for runc, and what confines it. Then it runs `/dev/shm/next`. */

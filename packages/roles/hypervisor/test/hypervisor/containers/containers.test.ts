@@ -131,7 +131,7 @@ t.test('the image says what runs, and a container that fails is started again af
   await begin(guest)
   t.match(await reaches(guest, 'none'), { ended: 0 })
   t.equal(await text(await container.console(guest)), 'hello 33 /srv web-shop\r\n')
-  const failure = { message: 'its program has ended with exit code 3, and is started again after 1 s' }
+  const failure = { message: 'its program has ended with exit code 3; restarting in 1 s' }
   await t.rejects(container.start(guest), failure)
   for (;;) {
     await container.define(guest)
@@ -144,7 +144,7 @@ t.test('the image says what runs, and a container that fails is started again af
     await delay(100)
   }
   await reaches(guest, 'none')
-  await t.rejects(container.start(guest), { message: /started again after 2 s/ })
+  await t.rejects(container.start(guest), { message: /restarting in 2 s/ })
   // Another order does not wait.
   const again = { ...guest, vm: { ...guest.vm, run: 2 } }
   await begin(again)

@@ -165,7 +165,7 @@ t.test('a replica gets its secret, also after a reboot, and no disk, fact or mes
 
   define('bad', WAIT, {}, { secret: 'hivemind-deployer.bad' })
   change('bad', startedReplica)
-  await until(() => /its secret is not/.test(status('bad').problem))
+  await until(() => /its secret does not contain/.test(status('bad').problem))
   t.notMatch(JSON.stringify([[...node.published], node.said]), new RegExp(`${PASSWORD}|${KEY}`))
 })
 
@@ -183,7 +183,7 @@ t.test(
     t.match(await inside('two', 'dd if=/dev/zero of=/srv/large bs=1M count=20'), /No space left/)
     define('link', WAIT, { files: [{ source: 'escape', path: '/node' }], filesImage: 'files' })
     change('link', startedReplica)
-    await until(() => /a link that leaves them/.test(status('link').problem))
+    await until(() => /a link that points outside them/.test(status('link').problem))
   }
 )
 
@@ -500,7 +500,7 @@ t.test('a replica waits for the service whose network it uses, and follows it wi
   const spec = { runtime: { networkOf: 'vpn' }, container: BRIEF }
   define('member', `trap exit TERM; hostname > /traces/joined; ${WAIT}`, { ...spec, rights: TRACED })
   change('member', startedReplica)
-  await until(() => /waits for the service vpn/.test(status('member').problem))
+  await until(() => /is waiting for the service vpn/.test(status('member').problem))
   for (const id of ['first', 'second', 'third']) {
     await start(id, { ...spec, container: { ...BRIEF, hostname: id } }, { service: 'vpn' })
     await until(() => trace('joined') === `${id}\n`)
@@ -535,7 +535,10 @@ t.test('lost routes, an emptied image and an emptied volume are named, and the i
   t.equal(await inside('next', 'cat /etc/group'), 'audio:x:29:')
   t.equal((await named(/the files of its image were deleted/)).type, 'guest-impaired')
   rmSync(join(place.directory, 'container/mounts/volume-rows/data'), { recursive: true })
-  t.match(await named(/has lost the directory/), { type: 'disk-deleted', remedy: /volume restore rows --empty rows$/ })
+  t.match(await named(/has lost its data directory/), {
+    type: 'disk-deleted',
+    remedy: /volume restore rows --empty rows$/
+  })
   t.strictSame(
     (await node.problems()).filter(({ object }) => object === 'vm/next'),
     []

@@ -131,7 +131,10 @@ t.test('the other node brings a running guest into no other network, and offers 
   const inLan = { networks: [{ network: 'lan' }] }
   t.match(await arrive('receive', inLan, { ...inLan, memoryMiB: 64 }), { length: 5 })
   await t.rejects(arrive('receive', inLan, { networks: [{ network: 'shop' }] }), /network shop.*vm reboot db/)
-  await t.rejects(arrive('receive', { driver: 'container' }, {}, false), /the driver container moves no such guest/)
+  await t.rejects(
+    arrive('receive', { driver: 'container' }, {}, false),
+    /live migration, which the container driver does not support/
+  )
 })
 
 t.test('a replica with rights on its node takes no files of the other node', async t => {
@@ -173,6 +176,6 @@ t.test('a guest that writes too fast is not sent for ever', async t => {
   t.ok(at(512, 99))
   progress.noteSent(7, 1_000)
   progress.noteSent(7, 16_000)
-  t.throws(() => progress.noteSent(7, 16_001), /taken nothing for 15 seconds/)
+  t.throws(() => progress.noteSent(7, 16_001), /accepted no data for 15 seconds/)
   progress.noteSent(8, 16_002)
 })

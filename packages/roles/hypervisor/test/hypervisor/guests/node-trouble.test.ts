@@ -150,7 +150,7 @@ t.test('the next node is prepared when it has the image, the space and the netwo
   await until(() => move('db')?.prepared === true)
   offer(2, 2 ** 32)
   await until(() => fact('db')?.refused === 2)
-  t.match(fact('db')?.problem, /its disks take 4(\.0)? GiB, and the next node has .* free in the storage local/)
+  t.match(fact('db')?.problem, /its disks take 4(\.0)? GiB, but the target node has .* free in the storage local/)
   offer(3, 1_000, { networks: [{ network: 'nowhere' }] })
   await until(() => fact('db')?.problem.includes('nowhere') === true)
   t.match(move('db'), { move: 3, prepared: false })

@@ -132,7 +132,7 @@ void t.test('a node takes its own platform from an index, and refuses an image f
   const index = layout.tag('both', layout.index([foreign, smallImage]))
   for (const tag of ['foreign', 'both']) await push(`oci:${layout.path}:${tag}`, open, `team/app:${tag}`, '--all')
   t.match(await pull(open, 'team/app:both'), { layers: [digestOf(small).slice(7, 19)], source: index.digest })
-  await t.rejects(pull(open, 'team/app:foreign'), { message: /is for linux\/s390x, and this node is linux/ })
+  await t.rejects(pull(open, 'team/app:foreign'), { message: /is for linux\/s390x, but this node is linux/ })
 })
 
 void t.test('a deployer gets a layer by its hash only from an image of its own applications', async t => {

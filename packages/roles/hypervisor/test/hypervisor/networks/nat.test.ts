@@ -113,7 +113,7 @@ t.test('a missing tunnel names NAT, and is critical only if a guest or a public 
     [end('b', 'shop'), end('c', 'blog'), true, /^warning .*both are behind NAT[^;]*$/],
     [end('b', 'shop'), end('c', 'shop'), true, /^critical .*both are behind NAT.*;critical the network shop/],
     [end('a'), end('b', 'shop'), true, /^critical .*b is behind NAT/],
-    [end('a'), end('b', 'shop'), false, /^critical .*only encrypted networks cross/],
+    [end('a'), end('b', 'shop'), false, /^critical .*only encrypted networks can cross/],
     [end('a', 'shop'), end('b'), false, /^$/]
   ] as const) {
     const problems = tunnelProblems(own, peer, { isEncrypted, passingBytes: 0 })

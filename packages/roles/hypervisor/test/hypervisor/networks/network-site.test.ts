@@ -340,7 +340,7 @@ t.test('without its tunnel, an encrypted network sends nothing and says why, unt
   await a.call('ip', `link delete ${tunnel}`)
   await hideNewPrograms()
   await a.call('repair')
-  t.match(await a.call('failures'), { secret: /lacks the program wg: apt install wireguard-tools/ })
+  t.match(await a.call('failures'), { secret: /wg is not installed on this node: apt install wireguard-tools/ })
   await t.rejects(a.call('attach', db.vm, 'veth'), /network secret: it cannot be encrypted/)
   t.same(await tap(), { plain: true, secret: false })
   await a.call('setPath', process.env['PATH'] ?? '')

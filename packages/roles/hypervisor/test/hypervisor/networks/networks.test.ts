@@ -116,7 +116,7 @@ t.test('guests of three nodes reach each other, the nodes and the outside', { sk
     await t.rejects(attach(), /network lan: this node has 10\.20\.7\.7 on lo, in the same subnet; use another one/)
     await host.call('ip', 'address delete 10.20.7.7/24 dev lo')
     await host.call('dropRights')
-    await t.rejects(attach(), /networks of guests need root; start the agent of this node as root/)
+    await t.rejects(attach(), /guest networks need root; start the agent of this node as root/)
   })
 
   await t.test('a node that hosts no more guests leaves the networks that none of its guests uses', async t => {

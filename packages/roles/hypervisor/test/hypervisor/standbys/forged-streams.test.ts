@@ -166,7 +166,7 @@ const FORGERIES: ReadonlyArray<readonly [string, RegExp, Forgery, AbortSignal?]>
     /is a link/,
     (name, parent) => [begin(name), ROW, rename(`../${parent}`, '../hidden'), symlink(`../${parent}`, root), END]
   ],
-  ['has another snapshot', /exactly the snapshot/, () => [begin('volume'), ROW, END]],
+  ['has another snapshot', /exactly the requested snapshot/, () => [begin('volume'), ROW, END]],
   [
     'breaks after a whole snapshot',
     /damaged/,

@@ -63,7 +63,7 @@ t.test('a stream that has arrived is no failure for its sender', async t => {
 t.test('the receiver of a stream that breaks off says so', async t => {
   const { content, received } = await begin(t)
   content.destroy(new Error('its snapshot was given up'))
-  await t.rejects(text(received), { code: 'ECONNRESET', message: /before all had arrived/ })
+  await t.rejects(text(received), { code: 'ECONNRESET', message: /before all data was received/ })
 })
 
 t.test('idle connections from another address do not keep a node out', async t => {

@@ -144,15 +144,9 @@ t.test('only the directories beside the disks of a running guest are fetched', a
 t.test('only the next node of a stopped guest gets its disks, and only with the key', async t => {
   const path = target('denied')
   const other = transfer('C')
-  await t.rejects(
-    other.fetchDisks(vm, HOST, source.port, { directory: path }, signal),
-    /guest V1 does not move to C now/
-  )
+  await t.rejects(other.fetchDisks(vm, HOST, source.port, { directory: path }, signal), /guest V1 is not moving to C/)
   isStopped = false
-  await t.rejects(
-    next.fetchDisks(vm, HOST, source.port, { directory: path }, signal),
-    /guest V1 does not move to B now/
-  )
+  await t.rejects(next.fetchDisks(vm, HOST, source.port, { directory: path }, signal), /guest V1 is not moving to B/)
   isStopped = true
   const stranger = transfer('B', { secret: async () => Buffer.from('guess') })
   await t.rejects(stranger.fetchDisks(vm, HOST, source.port, { directory: path }, signal), /decrypt error|binder/)
@@ -172,7 +166,7 @@ t.test('an image is fetched from any node that has it, and checked', async t => 
   t.not(liar.port, source.port)
   t.teardown(() => liar.close())
   const deceived = transfer('B', { imageSources: () => [{ name: 'liar', host: HOST, port: liar.port }] })
-  await t.rejects(deceived.fetchImage({ sha256: wrong, path: `${path}2`, signal }), /is not the file a/)
+  await t.rejects(deceived.fetchImage({ sha256: wrong, path: `${path}2`, signal }), /does not match the hash a/)
   t.notOk(existsSync(`${path}2`))
 })
 

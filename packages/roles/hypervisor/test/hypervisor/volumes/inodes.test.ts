@@ -74,5 +74,5 @@ t.test('a volume that grows by itself gets inodes, and names them at the floor',
 t.test('the disk of a container without inodes is advised a size that adds some', { skip }, async t => {
   const guest = guestOf(t, 'box', { driver: 'container', memoryMiB: 64 })
   await mountWithoutInodes(t, join(guest.disks, ROOT_FILE), rootOf(guest))
-  t.match(fullDisk(guest).problem, /vm define box --disk 256m\).* It lacks inodes/)
+  t.match(fullDisk(guest).problem, /vm define box --disk 256m\).* It is short of inodes/)
 })

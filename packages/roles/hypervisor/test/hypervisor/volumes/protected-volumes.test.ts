@@ -287,7 +287,7 @@ t.test('a move does not wait for a backup', async t => {
 t.test('a volume with a subvolume in it gets no snapshot, which would lack those files', async t => {
   const guest = await made(16)
   await inVolume(guest, root => shell('btrfs subvolume create data/nested; echo row > data/nested/table', root))
-  await t.rejects(taken(guest), /would lack "volume\/data\/nested"/)
-  await t.rejects(node.move(guest, node.next(guest), volume), /would lack/)
+  await t.rejects(taken(guest), /would omit "volume\/data\/nested"/)
+  await t.rejects(node.move(guest, node.next(guest), volume), /would omit/)
   await unused(guest)
 })

@@ -105,7 +105,7 @@ for (const [kind, order, remedy] of [
       (error: Error) => error
     )
     const failure = error?.message ?? ''
-    t.match(failure, /is full.* It lacks inodes.* hivemind app restart shop web /)
+    t.match(failure, /is full.* It is short of inodes.* hivemind app restart shop web /)
     const guest = { name: 'one', vm: one.vm, shouldRun: true, failure, code: problemCodeOf(error) }
     t.match(hypervisorProblems([guest], new Map(), 'a'), [{ remedy }])
     t.equal(mayBeMounted(one), false)

@@ -76,7 +76,10 @@ t.test('a whole file system, as release 0.1.2 sends it, is checked, and refused 
   const from = await volumeWith('echo row > table')
   const during = { isOldSender: true, isUpgradeFinished: false }
   const to = node.next(from)
-  await t.rejects(node.move(from, to, volume, { isOldSender: true }), /as release 0.1.2 did.*upgrade that node/)
+  await t.rejects(
+    node.move(from, to, volume, { isOldSender: true }),
+    /in the format of release 0.1.2.*upgrade that node/
+  )
   t.same(readdirSync(to.disks), [])
   await node.move(from, to, volume, during)
   t.equal(await inVolume(to, root => readFileSync(join(root, 'data/table'), 'utf8')), 'row\n')

@@ -291,7 +291,7 @@ t.test('a full volume takes no more of the disk, is reported, and grows', async 
     problem: /it cannot grow: it needs .* more in .*; free or add \d+ GiB on the node/
   })
   const larger = sized(small, 64)
-  t.match((await volume.status(larger)).problem ?? 'grown', canGrowMounted() ? 'grown' : 'while no container uses it')
+  t.match((await volume.status(larger)).problem ?? 'grown', canGrowMounted() ? 'grown' : 'only while unused')
   await container.stop(guest)
   volumes.set('small', larger)
   t.equal(await execute(guest, 'head -c 20000000 /dev/zero > /data/more; ls -1 /data'), 'all\nmore')

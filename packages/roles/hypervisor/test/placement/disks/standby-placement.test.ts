@@ -262,7 +262,7 @@ t.test('a standby leaves a node with another processor, and the advice names the
   cluster.set('a', { isDraining: true })
   await cluster.role.ask('image-add', { name: 'db', sha256, bytes: 1, format: 'rootfs', architecture: 'amd64' })
   await cluster.run('define', { name: 'db', image: 'db' })
-  await t.rejects(cluster.role.ask('volume-promote', { name: 'data' }), /processor is arm64.*node with an amd64 proc/s)
+  await t.rejects(cluster.role.ask('volume-promote', { name: 'data' }), /processor is arm64.*node with an amd64 CPU/s)
   cluster.set('a', { isDraining: false })
   await cluster.until(() => cluster.sites === 'a,a')
 })

@@ -127,7 +127,7 @@ t.test('an invalid mount or disk is refused, and no volume is created', async t 
   await cluster.run('start', { names: ['far'] })
   const before = cluster.rows
   await t.rejects(define('far', 'new:/new', 'files:/srv'), /is on . with next; first run: hivemind vm migrate far/)
-  await t.rejects(define('x', 'new:/srv', 'files:/srv'), /two volumes have the path/)
+  await t.rejects(define('x', 'new:/srv', 'files:/srv'), /two volumes are mounted at/)
   await t.rejects(cluster.run('define', { name: 'x', volume: ['new:/srv'] }), /only containers have volumes/)
   await t.rejects(cluster.role.ask('volume-define', { name: 'files', size: '1G' }), /can only grow/)
   await t.rejects(cluster.role.ask('volume-define', { name: 'new', size: '1M' }), /at least 16M/)

@@ -65,7 +65,7 @@ t.test('errors say what is wrong, and nothing is written', async t => {
   await t.rejects(add('169.254.7.0/24'), /overlaps with 169\.254\.0\.0\/16/)
   await t.rejects(add('10.20.5.0/24'), /overlaps with network lan, 10\.20\.0\.0\/16\. Nothing was changed/)
   await t.rejects(add('192.0.2.0/24'), /contains 192\.0\.2\.7, the address of node-a; guests need a network/)
-  await t.rejects(add('10.30.0.1/16'), /subnet: expected the first address .* such as 10\.20\.0\.0\/16/)
+  await t.rejects(add('10.30.0.1/16'), /subnet: expected an IPv4 network address .* such as 10\.20\.0\.0\/16/)
   await t.rejects(add('10.30.0.0/16', { gateway: '10.31.0.1' }), /gateway: 10\.31\.0\.1 cannot be used/)
   await t.rejects(add('10.30.0.0/16', { vxlan: 1 }), /network lan already uses the number 1/)
   await t.rejects(add('10.30.0.0/16', { bridge: '-x' }), /bridge: expected a bridge name/)

@@ -100,7 +100,7 @@ export class Job {
         throw new Error(refusalText(vm, reasonsAgainst(vm, 'backup')[0] ?? 'no-disk'))
       }
       if (!isVolume(vm) || isProtected(this.#fileOf(vm).file)) return vm
-      const failure = needsProtection(vm) ? this.#node.conversionFailure(vm) : 'it has no schedule for backups'
+      const failure = needsProtection(vm) ? this.#node.conversionFailure(vm) : 'it has no backup schedule'
       if (failure !== '') throw new Error(`the volume ${vm.volumeName} is not converted for backups: ${failure}`)
       advance(1)
     }
@@ -162,7 +162,7 @@ export class Job {
         return await this.#whileFilling([guest.place.disks, work], copyMachine(guest, image, work, signal))
       })
       const now = this.#node.lookup.find(machine.id)
-      if (!keepsDisks(machine, now)) throw new Error(`${machine.name} was wiped while it was copied`)
+      if (!keepsDisks(machine, now)) throw new Error(`${machine.name} was wiped while it was being copied`)
       return { at, parts: [await saveMachine(this.#repository, machine, disks, work)] }
     })
   }

@@ -126,7 +126,7 @@ export class Conversions {
     if (!needsProtection(volume) || isProtected(found.file)) return
     try {
       await prepareConversion(found)
-      this.#node.log('info', `${volume.name}: it is converted to btrfs, for which its replicas stop`)
+      this.#node.log('info', `${volume.name}: stopping its replicas to convert it to btrfs`)
       conversion.isPrepared = true
       this.#wake(volume)
       await this.#convertOnceUnmounted(conversion, find, signal)
@@ -151,7 +151,7 @@ export class Conversions {
       else if (await convertVolume(find, signal)) return
       await delay(POLL_MS, undefined, { signal })
     }
-    throw new Error('it stays mounted although its replicas were stopped')
+    throw new Error('it is still mounted although its replicas were stopped')
   }
 
   #settle(conversion: Conversion, failure: string): void {

@@ -127,7 +127,7 @@ export class NodeVolumes implements Volumes {
       }
     }
     const failure = worker?.report.failure ?? ''
-    throw new DisksBusyError(`it waits for the volume ${name}${failure && `: ${failure}`}`)
+    throw new DisksBusyError(`it is waiting for the volume ${name}${failure && `: ${failure}`}`)
   }
 
   /** Whether this node has a guest's volumes, or has found space for them. A volume without a disk needs none. */

@@ -109,7 +109,7 @@ export const container: Driver = {
   usage: place => cgroupUsage(cgroupOf(place)),
   listeners: place => endpointsOf(readRun(place)?.pid ?? 0),
   resume: async () => {
-    throw new Error('a container does not move while it runs')
+    throw new Error('a running container cannot be moved')
   },
   console: async place => new ContainerConsole(place, readRun(place)?.pid ?? 0)
 }
@@ -156,7 +156,7 @@ async function start(guest: Guest): Promise<void> {
   if (record.systemdGroup !== undefined) limitGroups(record.systemdGroup)
   try {
     // runc has found the namespace by its owner's pid, which another process may have got meanwhile.
-    if (hasLostOwner(record)) throw new Error('the service whose network it uses has just ended')
+    if (hasLostOwner(record)) throw new Error('the service whose network it uses has just exited')
     if (isForClient(guest)) expectProgram(guest, pid)
   } catch (error) {
     await stop(guest)

@@ -42,7 +42,7 @@ export function planRestart(run: number, last: RunRecord | null, exit: Exit | nu
   return {
     failures,
     atMs: exit.atMs + pauseMs,
-    problem: `${describeExit(exitFactOf(last, exit))}, and is started again after ${pauseMs / 1_000} s`
+    problem: `${describeExit(exitFactOf(last, exit))}; restarting in ${pauseMs / 1_000} s`
   }
 }
 

@@ -129,7 +129,7 @@ export async function createContainer(place: GuestPlace): Promise<number> {
   const { data = -1, message = readFileSync(inBundle('conmon.log'), 'utf8') } =
     created.safeParse(parse(answer)).data ?? {}
   if (data <= 0) {
-    const advice = message.includes('error setting rlimit') ? '; its "ulimits" exceed what this node can give' : ''
+    const advice = message.includes('error setting rlimit') ? '; its "ulimits" exceed what this node allows' : ''
     throw new Error(`runc did not create the container: ${lastComplaint(message) || 'conmon has ended'}${advice}`)
   }
   // runc gives the pipes to the initial user, but a server that changes its user may still log to /dev/stdout.

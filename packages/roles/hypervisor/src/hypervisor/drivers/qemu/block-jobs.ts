@@ -60,7 +60,7 @@ export class JobEnds {
   /** @throws when the job has failed */
   async of(job: string): Promise<void> {
     const end = this.#qmp.closed.then(() => {
-      throw new Error('the guest ended before the snapshot was complete')
+      throw new Error('the guest stopped before the snapshot was complete')
     })
     const { event, data } = await Promise.race([this.#get(job).promise, end])
     const problem = data['error'] ?? (event === 'BLOCK_JOB_CANCELLED' ? 'it was cancelled' : undefined)

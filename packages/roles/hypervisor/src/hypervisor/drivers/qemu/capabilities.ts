@@ -25,7 +25,7 @@ function memoize<Result>(find: () => Promise<Result>): () => Promise<Result> {
 
 export function architecture(): Architecture {
   const found = ARCHITECTURES[process.arch]
-  if (found === undefined) throw new Error(`the driver qemu does not know the processor architecture ${process.arch}`)
+  if (found === undefined) throw new Error(`the qemu driver does not support the CPU architecture ${process.arch}`)
   return found
 }
 
@@ -118,7 +118,7 @@ async function boot(accelerator: Accelerator, disk: string, signal: AbortSignal)
     () => 0,
     (error: ProgramError) => error.exitCode
   )
-  if (exitCode !== EXIT_CODE) throw new Error(`QEMU with ${accelerator} ended with code ${exitCode}`)
+  if (exitCode !== EXIT_CODE) throw new Error(`QEMU with ${accelerator} exited with code ${exitCode}`)
   return accelerator
 }
 

@@ -140,7 +140,7 @@ function processorOption(vm: Declared, architecture: Architecture): string {
   const known: Readonly<Record<string, Processor>> = PROCESSORS
   const found = Object.hasOwn(known, name) ? known[name] : undefined
   if (found === undefined)
-    throw new Error(`there is no processor "${name}"; there are: ${Object.keys(known).join(', ')}`)
+    throw new Error(`unknown CPU model "${name}"; expected one of: ${Object.keys(known).join(', ')}`)
   return [found.model, ...found.flags.map(flag => `${flag}=on`), 'enforce=on'].join(',')
 }
 

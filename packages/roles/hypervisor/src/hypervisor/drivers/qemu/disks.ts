@@ -95,7 +95,7 @@ export async function createCopyTarget(disk: z.output<typeof diskInfo>, path: st
  * written any path there.
  */
 export async function attachImage(path: string, image: ImageFile | null, signal: AbortSignal): Promise<void> {
-  if (!isDisk(image)) throw changedDisk(`${path} is said to be made from an image that is no disk`)
+  if (!isDisk(image)) throw changedDisk(`${path} is recorded as created from an image that is not a disk`)
   const found = await inspect(path, 'qcow2', signal)
   if (found['backing-filename'] !== image.path || found['backing-filename-format'] !== image.format)
     await run('qemu-img', ['rebase', '-u', '-f', 'qcow2', '-b', image.path, '-F', image.format, path], {
@@ -113,7 +113,7 @@ export async function updateDisks({ vm, disks, image, signal, log }: Guest): Pro
   if (from !== null && from.sha256 !== image?.sha256)
     throw new Error(
       `${vm.name} was installed from the image ${from.sha256}, and its disk does not work with another ` +
-        `one; set that image again, or install it afresh with: hivemind vm provision ${vm.name}`
+        `one; set that image again, or reinstall it with: hivemind vm provision ${vm.name}`
     )
   expectAllDisks({ vm, disks })
   for (const { name, sizeMiB } of vm.disks) {
@@ -187,6 +187,6 @@ function checkHeader(path: string, isFromImage: boolean): void {
     closeSync(file)
   }
   const { hasBackingFile, hasDataFile } = referencesOf(head)
-  if (hasDataFile) throw changedDisk(`${path} has its data in another file`)
-  if (hasBackingFile && !isFromImage) throw changedDisk(`${path} has a backing file, and was made from no image`)
+  if (hasDataFile) throw changedDisk(`${path} stores its data in another file`)
+  if (hasBackingFile && !isFromImage) throw changedDisk(`${path} has a backing file, but was not created from an image`)
 }

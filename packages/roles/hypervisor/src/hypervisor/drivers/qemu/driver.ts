@@ -77,7 +77,7 @@ const MOVE_STATES: Readonly<Record<string, Process['process']>> = {
 }
 
 async function status(place: GuestPlace): Promise<Process> {
-  if (areDisksBusy(place)) throw new DisksBusyError('waiting until a snapshot is copied')
+  if (areDisksBusy(place)) throw new DisksBusyError('waiting for a snapshot to be copied')
   const found = await findProcess(place)
   const { run, ended, move } = readRun(place)
   const state = await found?.state().catch((error: Error) => {
@@ -95,7 +95,7 @@ async function status(place: GuestPlace): Promise<Process> {
   if (state !== 'io-error') return { ...running, ...faultOfRunning(place, found, run) }
   // The guest retries its write, and pauses again if that fails.
   await found.qmp.execute('cont')
-  return { ...running, problem: 'it waits, because its disks cannot be written: is the storage full?' }
+  return { ...running, problem: 'it is paused, because its disks cannot be written: is the storage full?' }
 }
 
 async function execute(place: GuestPlace, command: string): Promise<void> {

@@ -38,7 +38,7 @@ export function faultOfRunning(place: GuestPlace, qemu: QemuProcess, run: number
 }
 
 function describeHalt(place: GuestPlace, qemu: QemuProcess): string | undefined {
-  if (isStopped(processId(place) ?? 0)) return 'it is frozen, because a signal has stopped QEMU'
+  if (isStopped(processId(place) ?? 0)) return 'it is frozen, because QEMU was stopped by a signal'
   if (endsInPanic(recentOutput(place).toString('latin1'))) return 'it has halted in a kernel panic'
   return loopOf(place, qemu).lasts(performance.now()) ? 'it keeps rebooting after a kernel panic' : undefined
 }

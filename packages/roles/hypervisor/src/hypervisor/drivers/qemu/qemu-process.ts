@@ -145,7 +145,7 @@ export async function endProcess(place: Place): Promise<void> {
   let sent: NodeJS.Signals | null = null
   for (let pid = processId(place); pid !== null; pid = processId(place)) {
     const passedMs = performance.now() - since
-    if (passedMs > KILL_MS) throw new Error(`process ${pid} of QEMU does not end: it waits for a disk`)
+    if (passedMs > KILL_MS) throw new Error(`QEMU process ${pid} does not exit: it is waiting for a disk`)
     const next = passedMs > END_MS ? 'SIGKILL' : 'SIGTERM'
     if (next !== sent) sendSignal(pid, next)
     sent = next

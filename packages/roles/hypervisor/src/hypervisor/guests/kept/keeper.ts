@@ -121,7 +121,9 @@ export class Keeper {
     const verdict = judgeDisks(vm, rows[0]?.version ?? 0, disks, known?.binding ?? null, log)
     this.marks = { lineage: log.lineage }
     if (verdict.action === 'wait')
-      throw new Error(`another node has begun to install it. If that has ended, delete ${found.place.disks}.install`)
+      throw new Error(
+        `another node has started installing it. If that is no longer running, delete ${found.place.disks}.install`
+      )
     if (verdict.action === 'use' || verdict.action === 'bind') {
       this.saved = null
       if (disks.isShared) await this.#dropPaused(found.place, bindingName(log, true, vm))
@@ -304,7 +306,9 @@ export class Keeper {
     const marked = isShared || install === 0 ? readInstallation(place.disks) : { install: 0, node: '' }
     // The disks would count as incomplete, and be deleted.
     if (!isShared && marked.install > 0)
-      throw new Error(`the storage ${storage} was shared: set that again. If it is not, delete ${place.disks}.install`)
+      throw new Error(
+        `the storage ${storage} was shared: mark it as shared again. If it is not, delete ${place.disks}.install`
+      )
     // Without a mark, the guest was installed before its storage was shared.
     const isOwn = !isShared || marked.node === ''
     const path = isShared ? `${place.disks}.json` : join(place.directory, FILE)

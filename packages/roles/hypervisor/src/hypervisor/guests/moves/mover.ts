@@ -281,8 +281,8 @@ export class MoveFailures {
 function checkEmpty({ vm: { storage }, disks }: GuestPlace): void {
   if (readdirSync(disks).length === 0) return
   throw new MoveRefusedError(
-    `${disks} has files that this node did not make. If all nodes have the same ones there, ` +
-      `set "shared": true for the storage ${storage}; if nobody needs them, delete them`
+    `${disks} has files that this node did not create. If all nodes share that directory, ` +
+      `set "shared": true for the storage ${storage}; if nobody needs the files, delete them`
   )
 }
 
@@ -316,14 +316,12 @@ export async function fetchChecked(
  */
 function startedGuest(vm: Declared, driver: Driver, definition: Readonly<Record<string, unknown>>): Declared {
   if (driver.migration === undefined)
-    throw new MoveRefusedError(
-      `the other node offers it while it runs, and the driver ${vm.driver} moves no such guest`
-    )
+    throw new MoveRefusedError(`the other node offers a live migration, which the ${vm.driver} driver does not support`)
   const started = { ...withDefinition(vm, definition), driver: vm.driver, storage: vm.storage }
   const other = started.networks.find(({ network }) => !vm.networks.some(card => card.network === network))
   if (other === undefined) return started
   throw new MoveRefusedError(
-    `it runs in the network ${other.network}, which its definition does not have; ` +
+    `it runs in the network ${other.network}, which is not in its definition; ` +
       `first run: hivemind vm reboot ${vm.name}`
   )
 }

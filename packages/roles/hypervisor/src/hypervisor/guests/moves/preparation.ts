@@ -26,7 +26,7 @@ export async function expectRoomForDisks({ vm, disks }: GuestPlace, bytes: numbe
   const free = bavail * bsize
   if (bytes > free && bytes > free + (await usedBytes(disks)))
     throw new MoveRefusedError(
-      `its disks take ${formatSize(bytes)}, and the next node has ${formatSize(free)} free ` +
+      `its disks take ${formatSize(bytes)}, but the target node has ${formatSize(free)} free ` +
         `in the storage ${vm.storage}`
     )
 }

@@ -61,7 +61,7 @@ export function checkPlatform(config: unknown, asked: string | undefined): void 
     throw unmetInput('architecture', `the image is for ${platform.slice(0, 50)}, not for ${wanted}`)
   throw unmetInput(
     'architecture',
-    `the image is for ${platform.slice(0, 50)}, and this node is ${wanted}; ` +
+    `the image is for ${platform.slice(0, 50)}, but this node is ${wanted}; ` +
       `build it with --platform ${wanted}, or choose another node with --on`
   )
 }

@@ -15,7 +15,7 @@ export interface ToolOptions {
 }
 
 export const missingProgram = (program: keyof typeof PACKAGES): Error =>
-  new Error(`this node lacks the program ${program}; in Debian and Ubuntu: apt install ${PACKAGES[program]}`)
+  new Error(`${program} is not installed on this node; in Debian and Ubuntu: apt install ${PACKAGES[program]}`)
 
 /** @throws with the program's stderr when it fails, or with the package to install when it is missing */
 export async function runTool(

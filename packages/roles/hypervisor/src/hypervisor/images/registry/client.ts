@@ -214,7 +214,7 @@ class RegistryClient {
     const { plainHttp, ca } = this.#access
     for (let [from, left] = [url, REDIRECTS_MAX]; left >= 0; left--) {
       if (from.protocol !== 'https:' && !(plainHttp && from.protocol === 'http:'))
-        throw new Error(`${this.#reference.registry} leads to ${from.protocol}//${from.host}, which is not HTTPS`)
+        throw new Error(`${this.#reference.registry} points to ${from.protocol}//${from.host}, which is not HTTPS`)
       const headers = {
         accept: '*/*',
         ...options.headers,
@@ -253,7 +253,7 @@ class RegistryClient {
     if (statusCode !== 401 && statusCode !== 403) return failure(response, `cannot pull ${image}: ${answer}`)
     const cause = this.#hasCredentials
       ? `the account in ${secret} is wrong or has no read access`
-      : `needs an account in ${secret}, or a credential helper that this node has; a deployer needs --grant registries`
+      : `needs an account in ${secret}, or a credential helper on this node; a deployer needs --grant registries`
     return new Error(`${answer}: ${image} does not exist, or ${cause}`)
   }
 }

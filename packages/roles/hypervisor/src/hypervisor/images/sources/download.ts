@@ -27,7 +27,7 @@ export async function download({ url, isKnown, count }: Download, path: string, 
     const { from, response } = await followRedirects(url, isKnown, signal)
     try {
       if (response.statusCode !== 200)
-        throw failure(response, `cannot download ${nameOf(from)}: the server answers ${response.statusCode}`)
+        throw failure(response, `cannot download ${nameOf(from)}: the server returned ${response.statusCode}`)
       const bytes = Number(response.headers['content-length'] ?? 0)
       await checkSpace(path, bytes)
       return await copyToFile(response, path, count(bytes))

@@ -22,7 +22,7 @@ const GROUP = 'daemon'
 const START_MS = 10_000
 /** The exit code of dnsmasq when it cannot listen. */
 const NETWORK_FAILURE = 2
-const NO_PROGRAM = 'this node lacks the program dnsmasq: apt install dnsmasq-base'
+const NO_PROGRAM = 'dnsmasq is not installed on this node: apt install dnsmasq-base'
 
 export interface Resolver {
   readonly scope: Scope

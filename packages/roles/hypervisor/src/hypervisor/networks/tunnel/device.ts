@@ -43,7 +43,7 @@ const wg = async (...given: readonly string[]): Promise<string> =>
  * @throws an error that names the remedy
  */
 export async function openTunnel(cluster: string, underlayMtu: number, links: Links): Promise<Tunnel> {
-  if (findProgram('wg') === undefined) throw new Error('this node lacks the program wg: apt install wireguard-tools')
+  if (findProgram('wg') === undefined) throw new Error('wg is not installed on this node: apt install wireguard-tools')
   const device = tunnelDevice(cluster, readlinkSync('/proc/self/ns/net'))
   if (!links.has(device)) await createDevice(device)
   const publicKey = await ensureKey(device)
@@ -135,6 +135,6 @@ export async function connectPeers(
 
 async function listen(device: string): Promise<void> {
   await wg('set', device, 'listen-port', String(WIREGUARD_PORT)).catch(({ message }: ProgramError) => {
-    throw new Error(`WireGuard cannot have the UDP port ${WIREGUARD_PORT}: ${message}`)
+    throw new Error(`WireGuard cannot use UDP port ${WIREGUARD_PORT}: ${message}`)
   })
 }

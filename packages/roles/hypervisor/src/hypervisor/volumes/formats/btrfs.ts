@@ -26,7 +26,7 @@ export const BTRFS: Format = {
 
   async measureFile(file) {
     const usage = readBtrfs(file)
-    if (usage === null) throw new Error(`${file} was replaced while it was measured`)
+    if (usage === null) throw new Error(`${file} was replaced while it was being measured`)
     return fillOf(usage)
   },
   // When btrfs has no space for metadata, it has free blocks and no available ones.

@@ -109,7 +109,7 @@ class Parents {
   }
 
   endSends(why: string): void {
-    this.#sends.abort(new Error(`its snapshot was given up, because ${why}`))
+    this.#sends.abort(new Error(`its snapshot was dropped, because ${why}`))
     this.#sends = new AbortController()
   }
 

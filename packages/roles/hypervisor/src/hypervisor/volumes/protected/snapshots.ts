@@ -108,7 +108,7 @@ export class VolumeSnapshot {
   }
 
   giveUp(why: string): void {
-    this.#givenUp.abort(new Error(`its snapshot was given up, because ${why}`))
+    this.#givenUp.abort(new Error(`its snapshot was dropped, because ${why}`))
   }
 
   /** Delete the snapshot. This can be repeated, and never fails: the next status check removes what is left. */
@@ -204,9 +204,9 @@ export async function receiveSnapshot(stream: Readable, root: string, signal: Ab
   await btrfs('subvolume', 'delete', root)
   await receiveAt(stream, top, signal)
   const [first, ...others] = ownEntries(top)
-  if (first === undefined || others.length > 0) throw changedDisk('the stream does not have exactly one snapshot')
+  if (first === undefined || others.length > 0) throw changedDisk('the stream does not contain exactly one snapshot')
   const received = join(top, first.name)
-  if (received === root) throw changedDisk('the snapshot has the name of the volume')
+  if (received === root) throw changedDisk('the snapshot has the same name as the volume')
   await btrfs('subvolume', 'snapshot', received, root)
   await btrfs('subvolume', 'delete', received)
 }

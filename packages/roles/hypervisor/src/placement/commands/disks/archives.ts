@@ -134,7 +134,7 @@ function expectImportable(vm: Vm, rows: readonly ResourceRow[], node: string, vi
   ])
   const present = [...view.rows.values()].find(({ kind, name }) => kind === VM_KIND && names.has(name))
   if (present !== undefined)
-    throw refusal(`${present.name} exists already; give the guest another name, or add --replace`)
+    throw refusal(`${present.name} already exists; give the guest another name, or add --replace`)
   for (const row of rows) {
     const problem = resourceProblem(row, view)
     if (problem !== null) throw refusal(problem)

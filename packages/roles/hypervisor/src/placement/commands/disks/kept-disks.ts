@@ -79,7 +79,7 @@ const listKept = (view: PlacementAskContext['view']) =>
 const adoptInput = z.strictObject({
   names: guestNames,
   node,
-  as: guestName.optional().describe('Another name for the guest.'),
+  as: guestName.optional().describe('New name for the guest.'),
   force: z.boolean().default(false).describe('Adopt shared disks even if another node may still write to them.')
 })
 
@@ -131,7 +131,7 @@ export const keptAsks: Asks = {
       force: z
         .boolean()
         .default(false)
-        .describe('Stop the guest if it runs with these disks, and delete shared disks last used by another node.')
+        .describe('Stop the guest if it is using these disks, and delete shared disks last used by another node.')
     }),
     ({ guest, node, name, force }, { view }: PlacementAskContext) => {
       const [kept, ...others] = findKept([guest], node, view)
@@ -155,7 +155,7 @@ export const keptAsks: Asks = {
   'volume-adopt': defineAsk(
     adoptInput.extend({
       names: z.array(volumeName).min(1).max(256).describe('Names of volumes, or ids of their kept disks.'),
-      as: volumeName.optional().describe('Another name for the volume.')
+      as: volumeName.optional().describe('New name for the volume.')
     }),
     async (input, context: PlacementAskContext) => {
       await context.refresh()
@@ -225,7 +225,7 @@ export const keptCommands: Commands = {
     details: 'A current volume with the same name is not affected. If several disks are kept, give an id or --node.',
     arguments: ['name'],
     columns: ['message'],
-    confirm: 'delete this kept disk for good',
+    confirm: 'permanently delete this kept disk',
     examples: ['hivemind volume discard shop_data'],
     next: { role: 'hypervisor', ask: 'discard' }
   }

@@ -210,13 +210,13 @@ async function runWithRunc(place: Place, check: Check): Promise<Result> {
 const SHELL_CODES: Readonly<Record<number, string>> = { 126: ' (command not executable)', 127: ' (command not found)' }
 
 export const failureOf = (code: number): string =>
-  code === 0 ? '' : `it has ended with exit code ${code}${SHELL_CODES[code] ?? ''}`
+  code === 0 ? '' : `it exited with code ${code}${SHELL_CODES[code] ?? ''}`
 
 /** Kills the program when the check's time is over. `lateness` then says so, and is otherwise empty. */
 async function inTime<Value>(ended: Promise<Value>, { timeoutMs }: Check, program: { kill: () => void }) {
   let lateness = ''
   const timer = setTimeout(() => {
-    lateness = `it did not end in ${timeoutMs / 1_000} s`
+    lateness = `it timed out after ${timeoutMs / 1_000} s`
     program.kill()
   }, timeoutMs).unref()
   const result = await ended

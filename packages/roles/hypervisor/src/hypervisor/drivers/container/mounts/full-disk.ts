@@ -54,7 +54,7 @@ function explain(
   if (problem === '') return {}
   const { vm } = place
   const sentences = [problem]
-  if (fillAt(rootOf(place)).isByInodes === true) sentences.push('It lacks inodes, because it has too many files')
+  if (fillAt(rootOf(place)).isByInodes === true) sentences.push('It is short of inodes, because it has too many files')
   if (isReplica(vm) && isServiceReplica(vm))
     sentences.push(`For a fresh disk, run: hivemind app restart ${vm.replica.application} ${vm.replica.service}`)
   return { problem: sentences.join('. '), problemCode }

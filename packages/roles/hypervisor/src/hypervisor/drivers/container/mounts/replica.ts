@@ -48,7 +48,7 @@ export async function mountProject(guest: Guest, { changes, isCopy }: ContainerF
   return replica.files.map(({ source, path, readOnly }) => {
     const found = findInside(root, source)
     if (found === null)
-      throw new Error(`the files of its project have no ${source}, or that is a link that leaves them`)
+      throw new Error(`${source} is missing from its project files, or is a link that points outside them`)
     return { source: found, path, readOnly }
   })
 }
@@ -105,7 +105,7 @@ function readPrivate(secret: string): PrivatePart {
   try {
     return privatePart.parse(JSON.parse(secret))
   } catch {
-    throw new Error('its secret is not the environment and files of a replica; apply its application again')
+    throw new Error('its secret does not contain the environment and files of a replica; apply its application again')
   }
 }
 

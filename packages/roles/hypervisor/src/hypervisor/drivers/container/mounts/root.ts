@@ -131,7 +131,7 @@ function findOrigin(guest: Guest): ImageFile {
   if (image === null || image.sha256 !== sha256)
     throw new Error(
       `its files belong to the image with SHA-256 ${sha256}, and not to ${image?.sha256 ?? 'none'}; ` +
-        `install it afresh: hivemind vm provision ${name}`
+        `reinstall it: hivemind vm provision ${name}`
     )
   return image
 }

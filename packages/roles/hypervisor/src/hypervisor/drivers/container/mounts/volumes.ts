@@ -59,12 +59,12 @@ export async function mountVolume(
   const { file, advice } = volume
   await withFileLock(file, async () => {
     // The volume may have begun to move while we waited for the lock.
-    if (findVolume(guest, name).file !== file) throw new DisksBusyError(`it waits for the volume ${name}`)
+    if (findVolume(guest, name).file !== file) throw new DisksBusyError(`it is waiting for the volume ${name}`)
     // A failure to grow is ignored here, because the volume's own status reports it.
     await mountFileSystem(file, point, await sizeToMount(volume))
     forgetLastWrite(volume)
     if (!exists('directory', contentOf(point)))
-      throw new Error(`the volume ${name} has lost the directory of its files${advice ? `; ${advice}` : ''}`)
+      throw new Error(`the volume ${name} has lost its data directory${advice ? `; ${advice}` : ''}`)
     await prepare(point).catch(async (error: Error) => {
       if (!/no space left/i.test(error.message) || !(await enlargeSmall(volume))) throw error
       await prepare(point)

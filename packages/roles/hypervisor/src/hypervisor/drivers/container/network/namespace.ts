@@ -34,7 +34,7 @@ export function findNamespace({ vm: { replica }, directory: own }: GuestPlace): 
     if (run?.networkGroup === groupOf(replica) && !run.isAsked && isAlive(run))
       return { type: 'joined', owner: { pid: run.pid, ticks: run.ticks, boot: run.boot }, directory }
   }
-  throw new WaitingError(`it waits for the service ${networkOf}, whose network it uses`)
+  throw new WaitingError(`it is waiting for the service ${networkOf}, whose network it uses`)
 }
 
 export const hasLostOwner = ({ networkOwner }: Supervision): boolean =>

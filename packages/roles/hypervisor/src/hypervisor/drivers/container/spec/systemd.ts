@@ -30,7 +30,7 @@ export function findSystemdGroup(files: string, program: string | undefined, cgr
   const root = [CGROUPS, join(CGROUPS, 'unified')].find(path => existsSync(join(path, 'cgroup.controllers')))
   if (root !== undefined) return join(root, cgroup)
   throw new Error(
-    'systemd in a container needs control groups of version 2, which this node has not mounted; ' +
+    'systemd in a container needs cgroup v2, which is not mounted on this node; ' +
       'boot it with the kernel parameter systemd.unified_cgroup_hierarchy=1'
   )
 }

@@ -182,7 +182,7 @@ async function sendMemory(
     if (status === 'failed' || status === 'cancelled') {
       // If nothing was sent, the target may only be restarting, and another attempt can succeed.
       const Failure = hasBegun ? MoveRefusedError : Error
-      throw new Failure(`the memory did not arrive: ${state['error-desc']}`)
+      throw new Failure(`the memory transfer failed: ${state['error-desc']}`)
     }
     hasBegun ||= (ram?.transferred ?? 0) > 0
     if (status === 'pre-switchover') {
@@ -192,7 +192,7 @@ async function sendMemory(
       const rounds = ram?.['dirty-sync-count'] ?? 0
       const slowedPercent = state['cpu-throttle-percentage']
       if (progress.isHopeless({ rounds, slowedPercent }))
-        throw new MoveRefusedError('it changes its memory faster than the network carries it')
+        throw new MoveRefusedError('its memory changes faster than the network can transfer it')
       if (ram !== undefined) say(`copying its memory: ${formatSize(ram.remaining)} left in round ${rounds}`)
       progress.noteSent(ram?.transferred ?? 0, performance.now())
     }
@@ -267,7 +267,7 @@ export class MigrationProgress {
       this.#sent = sent
       this.#sinceMs = nowMs
     } else if (nowMs - this.#sinceMs > SILENT_MS)
-      throw new Error(`the other node has taken nothing for ${SILENT_MS / 1_000} seconds`)
+      throw new Error(`the other node has accepted no data for ${SILENT_MS / 1_000} seconds`)
   }
 
   /** @returns whether the guest changes its memory faster than the network carries it */
