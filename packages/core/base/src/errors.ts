@@ -26,7 +26,8 @@ export const errors = defineErrors({
   },
   HIVE_LOW_SPACE: {
     about:
-      'No majority of the voters has enough disk space. Events are refused, and so are resources and keys from operators and from nodes that do not vote.',
+      'No majority of the voters has enough disk space. The cluster refuses events, and also resources and keys ' +
+      'written by operators or non-voting nodes.',
     hint: 'Free some space on the disks of these voters, and try again a few seconds later.',
     exit: EXIT.failure,
     status: 507,

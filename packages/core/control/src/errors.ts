@@ -27,24 +27,24 @@ export const errors = defineErrors({
   ),
   HIVE_TOKEN_UNKNOWN: policy(
     'The join token does not exist in this cluster.',
-    'Make a new one on a member: hivemind join-token create.'
+    'Create a new token on a member: hivemind join-token create.'
   ),
   HIVE_TOKEN_NOT_FOUND: missing('No join token has this id.', 'List them: hivemind join-token list.'),
   HIVE_TOKEN_FORGED: policy(
     "The join token's secret is wrong.",
-    'Copy the token again, or make a new one: hivemind join-token create.'
+    'Copy the token again, or create a new one: hivemind join-token create.'
   ),
-  HIVE_TOKEN_EXPIRED: policy('The join token has expired.', 'Make a new one: hivemind join-token create --ttl 1h.'),
-  HIVE_TOKEN_USED: policy('The join token has no uses left.', 'Make a new one: hivemind join-token create.'),
-  HIVE_TOKEN_REVOKED: policy('The join token was revoked.', 'Make a new one: hivemind join-token create.'),
+  HIVE_TOKEN_EXPIRED: policy('The join token has expired.', 'Create a new token: hivemind join-token create --ttl 1h.'),
+  HIVE_TOKEN_USED: policy('The join token has no uses left.', 'Create a new token: hivemind join-token create.'),
+  HIVE_TOKEN_REVOKED: policy('The join token was revoked.', 'Create a new token: hivemind join-token create.'),
   HIVE_TOKEN_NOT_FOR_VOTER: policy(
     'The join token does not admit voters.',
-    'Join without --voter, or make one with: hivemind join-token create --voter.'
+    'Join without --voter, or create a voter token: hivemind join-token create --voter.'
   ),
   HIVE_TOKEN_TAKEN: conflict('A join token with this id already exists.', 'Choose another id.'),
   HIVE_TOKEN_LIMIT: conflict(
     'The cluster has the maximum number of join tokens.',
-    'Remove used and expired ones: hivemind epoch bump.'
+    'Remove used and expired tokens: hivemind epoch bump.'
   ),
   HIVE_JOIN_DENIED: policy('An operator denied the join request.', 'Ask the operators of the cluster.'),
   HIVE_JOIN_EXPIRED: policy('The join request was not approved in time.', 'Join again: hivemind join.'),
@@ -84,7 +84,7 @@ export const errors = defineErrors({
   HIVE_MEMBER_REACHABLE: conflict('The member is not unreachable.', 'See its state: hivemind node show NAME.'),
   HIVE_MEMBER_TAGS: conflict('The member would have too many tags.', 'Remove some: hivemind node tag NAME KEY-.'),
   HIVE_MEMBER_STALE: conflict(
-    "The member's report is older than the one the cluster already has.",
+    "The member's report is older than its last recorded report.",
     'None: the member sends a newer one automatically.'
   ),
   HIVE_MEMBER_KEPT: policy(
@@ -109,7 +109,7 @@ export const errors = defineErrors({
   HIVE_VOTER_NOT: conflict('The member to replace is not a voter.', 'List the voters: hivemind cp peers.'),
   HIVE_VOTER_ALREADY: conflict(
     'The replacement is already a voter, or will be one.',
-    'Choose a member that is not a voter, or only remove the other one: hivemind cp remove NAME.'
+    'Choose a member that is not a voter, or just remove the old voter: hivemind cp remove NAME.'
   ),
   HIVE_VOTER_UNREACHABLE: conflict(
     'The replacement is unreachable.',
@@ -121,7 +121,7 @@ export const errors = defineErrors({
   ),
   HIVE_EPOCH_MISMATCH: conflict(
     'The epoch has changed.',
-    'Check the current one and repeat the command: hivemind epoch show.'
+    'Check the current epoch and repeat the command: hivemind epoch show.'
   ),
   HIVE_EPOCH_QUORUM: conflict(
     'Shutting out the absent voters could leave the cluster without a quorum.',
@@ -140,7 +140,7 @@ export const errors = defineErrors({
   HIVE_ROLE_LIMIT: conflict('The cluster has the maximum number of roles.', 'Disable one: hivemind role disable NAME.'),
   HIVE_ROLE_HOLDER: conflict(
     'The role cannot be assigned to the member.',
-    'None: the leader assigns the role again automatically.'
+    'None: the leader reassigns the role automatically.'
   ),
   HIVE_ROLE_KIND: conflict(
     'The role defines a kind that already has a different schema.',
@@ -156,7 +156,7 @@ export const errors = defineErrors({
   ),
   HIVE_ROLE_TURN: conflict("It is not this member's turn in the rolling update.", 'None: the update continues.'),
   HIVE_ROLE_FENCED: conflict(
-    'The fencing token of the role is no longer valid: another member holds the role, or it has changed.',
+    "The role's fencing token is no longer valid: the role has changed or moved to another member.",
     'None: the current holder does the work.'
   ),
   HIVE_ROLE_UNDECLARED: policy(
@@ -190,8 +190,8 @@ export const errors = defineErrors({
   HIVE_EVENT_TYPE_UNKNOWN: missing('No role has declared this event type.', 'List them: hivemind event-type list.'),
   HIVE_EVENT_TYPE_TAKEN: conflict(
     'Another role has declared this event type.',
-    'Leave it out of "events", and list it only where the role consumes or proposes it. To take the type over, as ' +
-      'when you rename a role, disable the other role first, and keep the schema and "needs".'
+    'Leave it out of "events", and list it only where the role consumes or proposes it. To take over the type, ' +
+      'for example when renaming a role, disable the other role first, and keep the schema and "needs".'
   ),
   HIVE_EVENT_TYPE_NARROWED: conflict(
     'The new schema of an event type rejects payloads that the current one accepts.',
@@ -206,7 +206,7 @@ export const errors = defineErrors({
     'Remove unused ones: hivemind event-type remove TYPE.'
   ),
   HIVE_MEMBER_DRAINING: conflict(
-    'The member is draining and gets no new work.',
+    'The member is draining and accepts no new work.',
     'Choose another member, or cancel the drain: hivemind node drain NAME --undo.'
   ),
   HIVE_PROCESS_UNKNOWN: missing('No process has this id.', 'List them: hivemind process list.'),
@@ -270,7 +270,7 @@ export const errors = defineErrors({
   ),
   HIVE_TASK_LIMIT: conflict(
     'The cluster has the maximum number of tasks.',
-    'Wait until some are finished, or cancel some: hivemind task list.'
+    'Wait for tasks to finish, or cancel some: hivemind task list.'
   ),
   HIVE_TASK_ENDED: conflict('The task is finished.', 'See its result: hivemind task show ID.'),
   HIVE_TASK_OPEN: conflict('The task is not finished yet.', 'Wait for it: hivemind task wait ID.'),
@@ -278,7 +278,10 @@ export const errors = defineErrors({
     "This attempt is not the task's current attempt.",
     'None: the state in the log is correct.'
   ),
-  HIVE_TASK_ORDER: conflict('Another task in the queue must finish first.', 'None: the task starts when it is next.'),
+  HIVE_TASK_ORDER: conflict(
+    'Another task in the queue must finish first.',
+    'None: the task starts when it reaches the front of the queue.'
+  ),
   HIVE_CRON_UNKNOWN: missing('No job has this name.', 'List them: hivemind cron list.'),
   HIVE_CRON_TAKEN: conflict(
     'A job with this name already exists.',
@@ -310,17 +313,17 @@ export const errors = defineErrors({
     'See the schema: hivemind kind show KIND.'
   ),
   HIVE_KIND_SCHEMA: invalid('The schema is invalid.', 'List the supported keywords: hivemind kind define --help.'),
-  HIVE_KIND_UNKNOWN: missing('The kind has no schema.', 'List those that have one: hivemind kind list.'),
+  HIVE_KIND_UNKNOWN: missing('The kind has no schema.', 'List the kinds with a schema: hivemind kind list.'),
   HIVE_KIND_CHANGED: conflict(
     'The kind has changed since the command read it.',
     'Check the schema and repeat the command: hivemind kind show KIND.'
   ),
   HIVE_KIND_IN_USE: conflict(
-    'Existing resources do not match the schema, or hold unique keys because of it.',
+    'Existing resources do not match the schema, or hold unique keys that it defines.',
     'Change or remove them first: hivemind resource list --kind KIND.'
   ),
   HIVE_KIND_OF_ROLE: conflict(
-    'The kind is defined by an enabled role and only changes with it.',
+    'The kind is defined by an enabled role and can only be changed by updating the role.',
     'Update the role, or disable it first: hivemind role show NAME.'
   ),
   HIVE_KIND_LIMIT: conflict(
@@ -334,7 +337,7 @@ export const errors = defineErrors({
     'Check the resource and repeat the command: hivemind resource show NAME.'
   ),
   HIVE_RESOURCE_PARENT: conflict(
-    'The parent is unknown, a child exists, or the tree would have a cycle or too many levels.',
+    'The parent is unknown, the resource has children, or the tree would have a cycle or too many levels.',
     'See the tree: hivemind node tree.'
   ),
   HIVE_RESOURCE_LIMIT: conflict(
@@ -351,7 +354,7 @@ export const errors = defineErrors({
   },
   HIVE_STATE_DAMAGED: {
     about: 'A stored or received snapshot is damaged.',
-    hint: 'None: the agent gets the state again, from the log or from another member.',
+    hint: 'None: the agent rebuilds the state from the log or from another member.',
     exit: 1,
     status: 500,
     changed: 'no',

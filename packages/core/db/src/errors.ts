@@ -28,7 +28,7 @@ export const errors = defineErrors({
   },
   HIVE_DB_FAILED: {
     about: 'Reading or writing the database failed.',
-    hint: 'Check the disk (dmesg, df), then restart the agent. It rebuilds the content of the database.',
+    hint: 'Check the disk (dmesg, df), then restart the agent. The agent rebuilds the database.',
     exit: EXIT.failure,
     status: 500,
     changed: 'unknown',

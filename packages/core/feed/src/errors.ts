@@ -11,7 +11,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_FEED_FULL: {
-    about: 'One node publishes more facts, or more bytes of facts, than the limit.',
+    about: 'A node exceeds the limit on the number or total size of its facts.',
     hint: 'Delete facts that are not needed. Keep larger data in a store, and publish its name as a fact.',
     exit: EXIT.failure,
     status: 413,

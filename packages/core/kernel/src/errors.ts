@@ -11,7 +11,7 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_NOT_LEADER: {
-    about: 'The agent that received the request is not the leader (any more).',
+    about: 'The agent that received the request is not, or is no longer, the leader.',
     hint: 'Try again: the request is forwarded to the new leader.',
     exit: 7,
     status: 503,
@@ -27,7 +27,7 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_NOT_MEMBER: {
-    about: 'This agent is not a member of a cluster (yet).',
+    about: 'This agent has not joined a cluster yet.',
     hint: 'Wait for the join to finish: hivemind status.',
     exit: 6,
     status: 409,
@@ -69,7 +69,9 @@ export const errors = defineErrors({
   HIVE_JOIN_DIVERGED: {
     about:
       'The state that a joining node received differs from the state of the voter that approved it; it is not used.',
-    hint: 'Run hivemind debug state on the members in the message, repair or replace the one that differs, then join again.',
+    hint:
+      'Run hivemind debug state on the members in the message, repair or replace the member whose state differs, ' +
+      'then join again.',
     exit: 79,
     status: 409,
     changed: 'no',
@@ -117,7 +119,10 @@ export const errors = defineErrors({
   },
   HIVE_AGENT_CLONED: {
     about: 'The cluster has accepted another agent with the same identity, so this one stops.',
-    hint: 'If the data directory was copied, run hivemind agent stop --guests and hivemind agent reset on the copy, and join that node as a new one. To keep this agent instead, stop the other one, delete the file refused-copy if this data directory has one, and start this one again.',
+    hint:
+      'If the data directory was copied, run hivemind agent stop --guests and hivemind agent reset on the copy, and ' +
+      'join that node as a new one. To keep this agent instead, stop the other agent, delete any refused-copy file ' +
+      'in this data directory, and restart this agent.',
     exit: 79,
     status: 409,
     changed: 'no',
@@ -125,7 +130,7 @@ export const errors = defineErrors({
   },
   HIVE_RECOVER_SURVIVORS: {
     about: 'The given nodes are not a valid set of survivors of one cluster.',
-    hint: 'Name each surviving node of this cluster once. Inspect one with: hivemind recover inspect DIR.',
+    hint: 'List each surviving node of this cluster once. Inspect one with: hivemind recover inspect DIR.',
     exit: 6,
     status: 409,
     changed: 'no',
@@ -133,7 +138,7 @@ export const errors = defineErrors({
   },
   HIVE_RECOVER_QUORUM: {
     about: 'A majority of the voters survives, so no forced recovery is needed.',
-    hint: 'Start their agents: they elect a leader. Then remove the lost voter: hivemind cp remove NAME.',
+    hint: 'Start their agents so that they can elect a leader. Then remove the lost voter: hivemind cp remove NAME.',
     exit: 6,
     status: 409,
     changed: 'no',
@@ -149,7 +154,7 @@ export const errors = defineErrors({
   },
   HIVE_MEMBER_CUT: {
     about: 'The node was removed from the cluster, which now ignores its identity.',
-    hint: 'To return, run hivemind agent reset, and join with a new token.',
+    hint: 'To rejoin, run hivemind agent reset, and join with a new token.',
     exit: 79,
     status: 409,
     changed: 'no',
@@ -157,7 +162,7 @@ export const errors = defineErrors({
   },
   HIVE_MEMBER_LEFT: {
     about: 'The node has left the cluster.',
-    hint: 'To return, run hivemind agent reset, and join again.',
+    hint: 'To rejoin, run hivemind agent reset, then join the cluster.',
     exit: 79,
     status: 409,
     changed: 'no',

@@ -12,7 +12,7 @@ export const errors = defineErrors({
   },
   HIVE_WIRE_TOO_LARGE: {
     about: 'A message, or a part of it, is too large.',
-    hint: 'Send less at once. The message contains the limit.',
+    hint: 'Send less data at a time. The error message shows the limit.',
     exit: EXIT.failure,
     status: 413,
     changed: 'no',
