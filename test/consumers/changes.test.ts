@@ -159,7 +159,7 @@ t.test('the rename of a stuck consumer names the events that it skips, and its a
   const update = `role update billing ${release('repaired')}`
   t.match(
     (await site.a.try(`${update} --dry-run`)).stderr,
-    `still has ${events} to read, and repaired gets only later ones`
+    `still has ${events} to read, and repaired receives only later events`
   )
   const named = `the consumer bills stopped before ${events}`
   t.match(expectOk(await site.a.try(update)).stderr, named)

@@ -43,7 +43,7 @@ t.test('a store that goes back while idle gets its events again, and no follow-u
   goBack()
   t.match(
     (await problemOf(site, 'a', 'consumer-rewound', 'billing')).cause,
-    /its store went back, so it repeats entr(y|ies \d+ to) \d+/
+    /its store was rolled back, so it repeats entr(y|ies \d+ to) \d+/
   )
   t.equal(await billing.through('2'), 'used 1, used 2')
   await use('3')

@@ -189,11 +189,13 @@ t.test('settings that cannot work are refused, and name servers keep the last go
   const problem = async (agent: string) =>
     (await site.node(agent).client.call('role-show', { params: { name: 'dns' } })).item.here?.problem ?? ''
   await until('the report of both servers', async () =>
-    (await Promise.all(SERVERS.map(problem))).every(text => /the last ones remain.*missing\.key/.test(text))
+    (await Promise.all(SERVERS.map(problem))).every(text =>
+      /the previous settings stay in effect.*missing\.key/.test(text)
+    )
   )
   await until('answers of both servers', () => both('web.service', '127.0.0.21'))
   t.match(await site.node('f').run('role list'), /dns .* ready +HIVE_ROLE_CONFIG/)
-  t.match(await site.node('g').try('role doctor dns'), { code: 1, stdout: /the last ones remain/ })
+  t.match(await site.node('g').try('role doctor dns'), { code: 1, stdout: /the previous settings stay in effect/ })
   expectOk(await enable('f', {}))
   await until('good settings', async () => (await Promise.all(SERVERS.map(problem))).every(text => text === ''))
 })

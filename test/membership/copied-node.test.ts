@@ -128,7 +128,7 @@ t.test('a snapshot replaces a silent original, and a problem names the data that
   const cause = await until('the problem', () => causeOf('disk-rolled-back', 'd'))
   t.equal(
     cause.replace(/\S+Z/g, 'TIME'),
-    'the disk of d went back in time, so what was written from TIME until about TIME may be missing from orders'
+    'the disk of d went back in time, so data written from TIME until about TIME may be missing from orders'
   )
   await until('the snapshot to work', async () => hasRunRole('d4'))
   site.d.thaw()

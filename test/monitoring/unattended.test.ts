@@ -55,7 +55,7 @@ t.test('a process that stops listening is reported, and keeps running until it i
   await until('a restart', async () => /ONLINE .* main:\d+ +1 +-/.test(await site.a.run('process list')))
   const { pid } = await shownProcess()
   process.kill(pid ?? NaN, 'SIGHUP')
-  t.match((await problem('process-failed')).cause, /it runs, but its check fails: port \d+: ECONNREFUSED/)
+  t.match((await problem('process-failed')).cause, /it is running, but its check fails: port \d+: ECONNREFUSED/)
   await site.a.restart()
   await until('its adoption', async () => (await shownProcess()).settled)
   t.has(await shownProcess(), { state: 'FAILED', pid, restarts: 1 })

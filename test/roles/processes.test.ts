@@ -143,7 +143,7 @@ t.test('a process that ignores SIGTERM is FAILED and can be released; an unmanag
     t.match(await site.a.try('process', word, 'b.backup-1'), { code: 6, stderr: /HIVE_PROCESS_UNMANAGED/ })
   t.match(await site.a.try('process remove b.backup-1 --yes'), {
     code: 6,
-    stderr: /process b\.backup-1 is unmanaged and ONLINE since .*stop it on b.*--force --reason/s
+    stderr: /process b\.backup-1 is unmanaged and ONLINE since .*Stop it on b.*--force --reason/s
   })
   const listed = ok(await site.a.try('process list -l template=backup')).stdout
   t.match(listed, /b\.backup-1 +b +site +no +watched +ONLINE/)

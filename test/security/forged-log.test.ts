@@ -79,5 +79,5 @@ t.test('a member refuses a forged entry, and gets true ones through an honest re
     const { stdout } = await site.node('member').try('problems')
     return stdout.includes('no voter signed') && stdout
   })
-  t.match(problems, 'member got a log from liar that no voter signed')
+  t.match(problems, 'member received a log from liar that no voter signed')
 })

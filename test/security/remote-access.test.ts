@@ -230,7 +230,10 @@ t.test('people see what they may do, and why', async t => {
   })
   t.match(await as('otto', ['auth', 'can', 'add', 'person']), { code: 4, stdout: /^no: .* needs admin/ })
   t.match(await as('otto', ['auth', 'can', 'add', 'user']), { code: 0, stdout: /^yes: / })
-  t.match(await as('ann', ['auth', 'can', 'remove', 'node', '--context', 'b']), { code: 0, stdout: /a voter does it/ })
+  t.match(await as('ann', ['auth', 'can', 'remove', 'node', '--context', 'b']), {
+    code: 0,
+    stdout: /the request is forwarded to a voter/
+  })
   t.match(await site.b.try('auth can add user'), {
     code: 4,
     stdout: /b does not vote.*hivemind auth login/

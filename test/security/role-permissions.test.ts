@@ -317,7 +317,7 @@ t.test('audit records name the object, and refusals say what would help', async 
   ])
     await by('operator', 'a', ['route', ...words])
   const removal = { role: 'nginx', ask: 'route-remove', input: { route: 'ok.test' } }
-  await t.rejects(as('viewer at a').askRole(removal), /of a role that changes something needs operator or more/)
+  await t.rejects(as('viewer at a').askRole(removal), /role command that makes changes needs operator or more/)
   const audited = async (node: NodeName, object: string): Promise<unknown> =>
     await until(object, async () =>
       readFileSync(join(site.node(node).dataDir, 'audit.log'), 'utf8').includes(`"object":"${object}"`)

@@ -55,7 +55,7 @@ t.test('updates of balancers', { skip }, async t => {
   await t.test('a node on which the new port is taken keeps the old one, and stops the update', async t => {
     t.match(await site.a.try(`role update nginx --set httpsPort=${httpsPort}`), {
       code: 10,
-      stderr: /failed on b, .*the last ones remain.*role update nginx --abort/s
+      stderr: /failed on b, .*the previous settings stay in effect.*role update nginx --abort/s
     })
     await site.a.run('role update nginx --abort')
   })

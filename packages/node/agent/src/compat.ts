@@ -138,7 +138,7 @@ export function requireMuteSupport(members: readonly MemberView[]): void {
     .map(({ name }) => name)
     .join(', ')
   if (behind === '') return
-  const message = `muting needs release ${release} on all voters, and an older one runs on ${behind}`
+  const message = `muting needs release ${release} on all voters, but an older release is running on ${behind}`
   throw new HivemindError(controlErrorOf('HIVE_UPGRADE_PENDING', message))
 }
 

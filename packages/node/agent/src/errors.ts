@@ -59,15 +59,15 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_PROCESS_ELSEWHERE: {
-    about: "The process's node has not started it yet, or needs an upgrade to send its output to other nodes.",
-    hint: 'Ask the agent of that node with --addr or --data-dir; hivemind process list shows the node.',
+    about: 'The process has not started yet, or its node needs an upgrade to send process output to other nodes.',
+    hint: "Connect to that node's agent with --addr or --data-dir; hivemind process list shows the node.",
     exit: 5,
     status: 404,
     changed: 'no',
     retry: 'no'
   },
   HIVE_MEMBER_DATA: {
-    about: 'The node to be removed has data that no other node has, such as the disks of guests.',
+    about: 'The node to be removed holds the only copy of some data, such as guest disks.',
     hint: 'Move it first: hivemind node drain NAME. If the node is permanently gone, add --force --reason TEXT.',
     exit: 6,
     status: 409,
@@ -155,7 +155,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_RECOVER_ELSEWHERE: {
-    about: 'The plan needs the data of a survivor on another node, but only its report is available here.',
+    about: "The plan needs a survivor's data directory, which is on another node. Only its report is available here.",
     hint: 'Run the same command on that node, with its data directory in place of the report.',
     exit: 6,
     status: 409,
@@ -215,8 +215,8 @@ export const errors = defineErrors({
   HIVE_PULL_FORGED: {
     about: 'A member that relays the log sent data that no voter signed. The data was ignored.',
     hint:
-      'Upgrade that member if it runs an older release. Otherwise it, or a relay behind it, runs a modified ' +
-      'program.',
+      'Upgrade that member if it runs an older release. Otherwise that member or an upstream relay is running ' +
+      'modified software.',
     exit: 1,
     status: 500,
     changed: 'no',

@@ -152,7 +152,7 @@ export class AddressMonitor {
       directory.writeFile(DEVICE_FILE, `${device}\n`)
     } catch (error) {
       // A full disk must not keep the node from listening.
-      log.warn({ device, reason: (error as Error).message }, 'the network interface of the address was not saved')
+      log.warn({ device, reason: (error as Error).message }, "could not save the address's network interface")
     }
   }
 
@@ -229,7 +229,7 @@ export async function listenWhenPossible(
       if (stop.aborted) rmSync(directory.file('last-error.json'), { force: true })
       if (!(error instanceof HivemindError) || !TRANSIENT.test(error.message) || stop.aborted) throw error
       if (error.message !== waitsFor) {
-        log.warn({ code: error.code, hint: error.hint }, `${error.message}; the agent waits until it can`)
+        log.warn({ code: error.code, hint: error.hint }, `${error.message}; the agent is waiting to retry`)
         directory.writeLastError(error.details)
         notifySupervisor(`STATUS=waiting: ${error.message}`)
       }

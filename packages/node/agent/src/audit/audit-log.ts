@@ -100,7 +100,7 @@ export class AuditLog {
     if (isRootActor(caller.actor) || this.#acts.allows(budgetOf(caller), performance.now())) return
     const { burst, perSecond } = RATES.acts
     const message =
-      `${caller.actor} has exceeded its audit log rate limit of ${perSecond} records a second, with bursts of ` +
+      `${caller.actor} has exceeded its audit log rate limit of ${perSecond} records per second, with bursts of ` +
       `${burst}`
     throw new HivemindError({ ...errorFromCode('HIVE_BUSY', message), hint: 'Try again in a moment, at a lower rate.' })
   }

@@ -153,7 +153,7 @@ export async function* sectionsOf(source: AsyncIterable<Uint8Array>): AsyncGener
     const section = await sectionAfter(start, bytes)
     yield section
     if (section.type !== 'DONE') continue
-    if ((await bytes.take(1)) !== null) throw damaged('there are bytes after the last section')
+    if ((await bytes.take(1)) !== null) throw damaged('there is trailing data after the last section')
     return
   }
 }

@@ -115,7 +115,7 @@ class BackupVerifier {
   #addState(payload: Buffer): void {
     if (this.#entries > 0) throw damaged('section STAT is in the wrong place')
     this.#stateBytes += payload.length
-    if (this.#stateBytes > LIMITS.stateBytesMax) throw damaged(`its state has more than ${LIMITS.stateBytesMax} bytes`)
+    if (this.#stateBytes > LIMITS.stateBytesMax) throw damaged(`its state is larger than ${LIMITS.stateBytesMax} bytes`)
     this.#state.push(Buffer.from(payload))
   }
 
@@ -160,7 +160,7 @@ class BackupVerifier {
     const { snapshot, control } = decodeAndCheckState(bytes, meta)
     const rebuilt = this.#replay === null ? meta.stateHash : hashOf(this.#replay)
     if (rebuilt !== meta.stateHash)
-      throw damaged(`replaying its history gives the state ${rebuilt}, expected ${meta.stateHash}`)
+      throw damaged(`replaying its history produces the state ${rebuilt}, expected ${meta.stateHash}`)
     await this.#reader.state(bytes, snapshot, control)
     this.#reader.outcomes(this.#outcomes)
     return { meta, done, bytes: this.#bytes, replayed: this.#replay !== null }

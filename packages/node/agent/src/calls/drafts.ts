@@ -46,7 +46,7 @@ export function entrySize(draft: Draft): number | ErrorDetails {
     if (!(error instanceof HivemindError)) throw error
     return (
       validate(draft) ??
-      errorFromCode('HIVE_FACT_MALFORMED', `the write does not fit into an entry of the log: ${error.message}`)
+      errorFromCode('HIVE_FACT_MALFORMED', `the write does not fit into a log entry: ${error.message}`)
     )
   }
 }

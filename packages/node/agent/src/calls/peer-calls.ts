@@ -266,7 +266,9 @@ export class PeerCalls {
     this.#served++
     try {
       if (this.#served > SERVED_MAX)
-        throw new HivemindError(sharedErrorOf('HIVE_BUSY', `${SERVED_MAX} calls of other agents are in progress`))
+        throw new HivemindError(
+          sharedErrorOf('HIVE_BUSY', `${SERVED_MAX} calls from other agents are already in progress`)
+        )
       await answer(this.#dispatcherFor(name).frames(name, input, from, stream.signal), stream)
     } catch (error) {
       if (stream.signal.aborted || !(error instanceof HivemindError)) throw error

@@ -132,7 +132,7 @@ const WRAPPED = {
   ...ENDLESS,
   output: unknown,
   since: '0.1.5',
-  invalid: badRequest('this call cannot pass through a voter'),
+  invalid: badRequest('this call cannot be forwarded by a voter'),
   input: check<CallMessage & { readonly node: NodeId }>(
     'a forwardable call',
     value => wrapping.holds(value) && isForwardable(value as CallMessage)

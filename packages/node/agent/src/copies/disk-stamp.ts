@@ -62,7 +62,7 @@ export class DiskStamp {
     if (known <= this.#stamp) return
     const period = `${this.#stamp === 0 ? '' : `from ${timeOf(this.#stamp)} `}until about ${timeOf(known + STAMP_MS)}`
     this.#directory.writeFile(RECORD_FILE, `${period}\n`)
-    this.#context.log.warn({ lost: period }, 'the disk of this node went back in time')
+    this.#context.log.warn({ lost: period }, "this node's disk was rolled back to an older copy")
     this.#stamp = known
   }
 
@@ -95,7 +95,7 @@ export class DiskStamp {
       await replaceFile(this.#directory.file(STAMP), value)
       if (this.#timer !== undefined) runtime.feed({ type: 'publish', facts: [{ key: STAMP, value }] })
     } catch (error) {
-      log.warn({ error: String(error) }, 'cannot stamp the disk; trying again later')
+      log.warn({ error: String(error) }, "cannot write the disk's timestamp file; trying again later")
     } finally {
       this.#isWriting = false
     }

@@ -145,6 +145,6 @@ async function hereOrThere<Answer>(
       else if (reply !== 'lacks') return reply
     }
     if (isFinal) throw error
-    throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', `${error.message}, and not every voter answers`))
+    throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', `${error.message}, and some voters are not responding`))
   }
 }

@@ -59,7 +59,7 @@ export class GapFiller {
       if (reply === 'silent') continue
       outcomes.record.fill(reply)
       // The next snapshot saves the record again, and the next start asks again.
-      await outcomes.save().catch(error => log.warn({ error: String(error) }, 'the record of outcomes was not saved'))
+      await outcomes.save().catch(error => log.warn({ error: String(error) }, 'could not save the event outcomes'))
       if (outcomes.record.lastUnknown() < wal.first()) return true
     }
     return haveAllAnswered

@@ -81,7 +81,7 @@ export class VoterLogs {
   async answer(question: Input<'log-history'>): Promise<Place | Outcomes | EventBatch> {
     const { kernel, local, record } = this.#options
     if (question.lineage !== kernel.control.lineage)
-      throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', 'the logs of the two nodes are separated by a recovery'))
+      throw new HivemindError(errorOf('HIVE_API_NOT_KNOWN', "the two nodes' logs are from before and after a recovery"))
     switch (question.type) {
       case 'first':
         return local.first()

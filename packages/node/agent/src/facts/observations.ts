@@ -89,7 +89,7 @@ function limitProblem(all: ReadonlyArray<ReadonlyMap<string, Published>>): strin
   const bytes = all.flatMap(one => [...one.values()]).reduce((sum, { text }) => sum + Buffer.byteLength(text), 0)
   return bytes <= observationsBytesMax
     ? null
-    : `observations of this node would have ${bytes} bytes, at most ${observationsBytesMax} are allowed`
+    : `this node's observations would total ${bytes} bytes, at most ${observationsBytesMax} are allowed`
 }
 
 /** Read observations from the facts of a node; unreadable ones are left out. */

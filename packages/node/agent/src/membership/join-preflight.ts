@@ -23,7 +23,7 @@ export const NO_HANDLERS: NetEvents = {
   onClosed() {},
   onGone() {},
   async onJoinRequest() {
-    throw new Error('this program accepts no join requests')
+    throw new Error('this program does not accept join requests')
   },
   async onPull() {},
   async onCall() {},
@@ -157,7 +157,7 @@ async function measureConnect(host: string, port: number): Promise<number> {
   const fail = (reason: string): void =>
     reject(new HivemindError(errorOf('HIVE_LOOK_CONNECT', `no TCP connection to ${host} port ${port}: ${reason}`)))
   socket.once('connect', () => resolve(performance.now() - startedAt))
-  socket.once('timeout', () => fail(`no answer within ${TIMEOUT_MS / 1_000} s; a firewall may drop the packets`))
+  socket.once('timeout', () => fail(`no answer within ${TIMEOUT_MS / 1_000} s; a firewall may be dropping packets`))
   socket.once('error', error => fail(codeOf(error)))
   try {
     return await promise

@@ -45,7 +45,7 @@ export async function accountFor(user: string, places: Places): Promise<Account 
   const found = { user, uid: await idOf('-u', user), gid: await idOf('-g', user) }
   if (found.uid === agent) return null
   if (agent !== 0)
-    throw accountError(`the agent runs as uid ${agent}, and only one that is root can run ${places.what} as "${user}"`)
+    throw accountError(`the agent runs as uid ${agent}, but only a root agent can run ${places.what} as "${user}"`)
   // Change no permissions for an account that lacks others.
   const reason =
     entryProblem(found, realpathSync(places.dataDirectory)) ??
@@ -99,7 +99,7 @@ function chownDirectory({ what, directory }: Places, { user, uid, gid }: Account
   const { uid: owner } = lstatSync(directory)
   if (owner === uid) return
   if (owner !== agentUid()) {
-    const found = `${directory} belongs to uid ${owner}; move it away, or give it to "${user}"`
+    const found = `${directory} belongs to uid ${owner}; move it away, or change its owner to "${user}"`
     throw accountError(`${what} cannot run as "${user}" here: ${found}`)
   }
   chownTree(directory, uid, gid)

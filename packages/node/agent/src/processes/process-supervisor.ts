@@ -464,7 +464,7 @@ async function checkPidFile(path: string): Promise<CheckResult> {
   const pid = /^\d{1,10}$/.test(text) ? Number(text) : 0
   if (pid === 0) return { verdict: 'down', problem: `${path} contains no pid` }
   if (identityOf(pid) !== null) return UP
-  return { verdict: 'dead', problem: `${path} names process ${pid}, which does not run` }
+  return { verdict: 'dead', problem: `${path} contains pid ${pid}, which is not running` }
 }
 
 /** Read the start of a file without blocking, because the path may be a named pipe that has no writer. */

@@ -167,9 +167,9 @@ function handleExit(lifecycle: Lifecycle, reason: string, nowMs: number): void {
   const problem = `${reason} (${lifecycle.ends} in a row)`
   const hasFailed = lifecycle.ends > lifecycle.desired.restarts
   if (hasFailed && lifecycle.desired.restarts < DEFAULT_RESTARTS)
-    return enter(lifecycle, 'spent', 'FAILED', `${problem}; it is not started again`)
+    return enter(lifecycle, 'spent', 'FAILED', `${problem}; not restarting`)
   lifecycle.deadlineMs = nowMs + restartDelayMs(lifecycle.ends)
-  if (hasFailed) enter(lifecycle, 'pausing', 'FAILED', `${problem}; it is tried again within a minute`)
+  if (hasFailed) enter(lifecycle, 'pausing', 'FAILED', `${problem}; retrying within a minute`)
   else enter(lifecycle, 'pausing', 'STARTING', problem)
 }
 
@@ -185,7 +185,7 @@ function handleCheck(lifecycle: Lifecycle, { verdict, problem }: Input & { type:
   } else if (lifecycle.phase === 'starting') lifecycle.problem = problem
   // It is left running, because its template asks for a restart only after an exit.
   else if (++lifecycle.failedChecks >= FAILED_CHECKS_MAX)
-    enter(lifecycle, 'on', 'FAILED', `it runs, but its check fails: ${problem || 'its pid file is missing'}`)
+    enter(lifecycle, 'on', 'FAILED', `it is running, but its check fails: ${problem || 'its pid file is missing'}`)
 }
 
 function reconcile(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
@@ -293,7 +293,7 @@ function awaitExit(lifecycle: Lifecycle, nowMs: number): readonly Effect[] {
   const problem =
     lifecycle.phase === 'stopping'
       ? `it did not stop within ${ms} ms, and killing it is not allowed`
-      : 'it was killed, and still runs'
+      : 'it was killed, but is still running'
   enter(lifecycle, 'stuck', 'FAILED', problem)
   return []
 }

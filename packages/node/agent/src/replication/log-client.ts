@@ -184,7 +184,7 @@ export class LogClient {
   async #onSnapshotChunk(bytes: Uint8Array): Promise<void> {
     const state = this.#incoming
     if (state === null || state.received + bytes.length > state.bytes)
-      throw this.#protocolError('more bytes of a snapshot than it announced')
+      throw this.#protocolError('a snapshot larger than the announced size')
     state.chunks.push(bytes)
     state.received += bytes.length
     if (state.received < state.bytes) return this.#reportProgress()

@@ -116,7 +116,9 @@ export class RoleReports {
         role,
         valid.map(problem => ({ ...problem, role: name }))
       )
-      return invalid.slice(0, 1).map(entry => unknown(String(Object(entry).unknown ?? 'one of them cannot be read')))
+      return invalid
+        .slice(0, 1)
+        .map(entry => unknown(String(Object(entry).unknown ?? 'a reported problem cannot be read')))
     } catch (error) {
       const code = error instanceof HivemindError ? error.code : ''
       if (code === 'HIVE_ROLE_ELSEWHERE' || code === 'HIVE_ROLE_ENDED') return []

@@ -281,7 +281,7 @@ export class Runtime {
     const full = this.#options.wal.full()
     if (full !== null && index > this.appliedIndex.value) throw full
     if (await this.appliedIndex.waitFor(index, deadlineMs)) return
-    const found = `entry ${index} is not applied on this node yet, which is at ${this.appliedIndex.value}`
+    const found = `entry ${index} is not applied on this node yet; the last applied entry is ${this.appliedIndex.value}`
     throw new HivemindError(errorOf('HIVE_READ_TIMEOUT', found))
   }
 

@@ -77,7 +77,9 @@ function readKeys(path: string): ReadonlyMap<string, Buffer> {
     throw new HivemindError(errorOf('HIVE_AGENT_KEY_OPEN', `${path} has mode 0${mode.toString(8)}, expected 0600`))
   const keys = parseKeys(readFileSync(path, 'utf8'))
   if (keys !== null) return new Map(keys.map(key => [keyId(key), key]))
-  const problem = `${path} is damaged: move it away; other voters send the keys, or use the recovery key: hivemind secret unlock`
+  const problem =
+    `${path} is damaged: move it away, then let other voters resend the keys, or use the recovery key: hivemind ` +
+    'secret unlock'
   throw new HivemindError(errorOf('HIVE_AGENT_SETTINGS', problem))
 }
 

@@ -184,7 +184,7 @@ export class Secrets {
         throw denied(`${name} is unavailable while role ${owner} is disabled: hivemind role enable ${owner}`)
       throw denied(
         placingFields(state, name).length > 0
-          ? `${name} is only for the nodes of the resources that refer to it, and ${from} has none`
+          ? `${name} is only for nodes with a resource that refers to it, and ${from} has none`
           : `role ${role} may not read ${name}: hivemind secret set ${name} --keep-value --add-roles ${role}`
       )
     }
@@ -245,7 +245,7 @@ export class Secrets {
     const kept = (): Buffer | undefined => keyring.get(id === '' ? keyring.oldest : id)
     const unreachable = kept() === undefined ? await this.keys.fetch(id === '' ? [] : [id]) : []
     if (unreachable.length > 0 && id !== '')
-      throw locked(`no voter that can be reached has the key; ${unreachable.join(', ')} may have it`)
+      throw locked(`no reachable voter has the key; ${unreachable.join(', ')} may have it`)
     const staysUnseen = writer === 'role' || (id === '' && !founderAnswers(control(), unreachable))
     const unseen = kept() === undefined ? await this.#unseenKey(note) : undefined
     // Another write has brought a key meanwhile. Replacing that would void the recovery key that it has shown.

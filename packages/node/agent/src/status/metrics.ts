@@ -42,8 +42,8 @@ function ofNode({ node, tickMs }: StatusSource): readonly Family[] {
     ),
     gauge('voters', 'Voters of the cluster.', voters),
     gauge('voters_reachable', 'Voters that this agent can reach, including itself.', reachable),
-    gauge('voters_stalled', 'Reachable voters that store no entries.', stalled.length),
-    gauge('joins_waiting', 'Join requests that wait for approval.', waiting),
+    gauge('voters_stalled', 'Reachable voters that cannot store entries.', stalled.length),
+    gauge('joins_waiting', 'Join requests waiting for approval.', waiting),
     {
       name: 'members',
       type: 'gauge',
@@ -70,10 +70,10 @@ function ofProcess({ node }: StatusSource): readonly Family[] {
       about: 'Version of the agent and of Node.',
       samples: [[{ version, node_version: nodeVersion }, 1]]
     },
-    gauge('feed_origins', 'Nodes whose facts are held here.', factsHeld),
+    gauge('feed_origins', 'Nodes whose facts this node stores.', factsHeld),
     gauge('followers', 'Members that follow the log of this node.', followers),
     gauge('disk_full', 'Whether the log is waiting for disk space.', Number(diskFull !== null)),
-    gauge('log_bytes', 'Bytes of the log on disk.', logBytes, 'bytes'),
+    gauge('log_bytes', 'Size of the log on disk, in bytes.', logBytes, 'bytes'),
     gauge('eventloop_delay_seconds', delay, eventLoopDelayMs / 1_000, 'seconds'),
     gauge('resident_memory_bytes', 'Resident memory of the agent.', rssBytes, 'bytes')
   ]
@@ -130,7 +130,7 @@ function ofConsumers({ node }: StatusSource, roles: readonly string[]): readonly
   return [
     family('up', 'Whether a consumer on this node is running, and is neither failing nor waiting.'),
     family('index', 'The last log entry that a consumer has applied or skipped.'),
-    family('lag', "Entries of any type on this node after the consumer's last entry.")
+    family('lag', 'Consumer lag on this node, in log entries of any type.')
   ]
 }
 

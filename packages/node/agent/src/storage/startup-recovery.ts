@@ -53,7 +53,8 @@ export async function openStorage(directory: DataDirectory, onFull: OnFull = () 
   }
 }
 
-const UNTIL_REPAIRED = 'until it has them again, this node votes only for nodes that have them, and never leads'
+const UNTIL_REPAIRED =
+  'until they are restored, this node votes only for nodes that have them, and cannot become leader'
 
 const latestMark = (known: Repair | null, { index, term }: Repair): Repair => ({
   index: toIndex(Math.max(known?.index ?? 0, index)),

@@ -43,7 +43,8 @@ export async function storiesOf(
   if (isCut && createdAt !== undefined) notes.push(`It has existed since ${clock(createdAt)}.`)
   if (isCut || chains.some(({ end }) => end === 'lost'))
     notes.push(
-      `The log of this node no longer reaches back that far: it begins with entry ${first}. Another node may have more.`
+      `This node's log does not go back that far: it begins with entry ${first}. Another node may have more ` +
+        'history.'
     )
   return { stories, notes: [...new Set(notes)] }
 }

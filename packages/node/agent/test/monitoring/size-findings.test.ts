@@ -31,7 +31,7 @@ t.test('a voter warns when its limit of open files is too low for its members', 
     readFileSync('/proc/self/limits', 'utf8').replace(/^(Max open files\s+)\d+/m, `$1${files}`)
   t.same(openFileFindings('a', 5, limits(1_024)), [])
   t.match(openFileFindings('a', 500, limits(1_024)), [
-    { type: 'open-files', cause: /1024 files, and needs up to 1756/ }
+    { type: 'open-files', cause: /1024 open files, but needs up to 1756/ }
   ])
   t.same(openFileFindings('a', LIMITS.membersSupported, limits(4_096)), [], "the kernel's default hard limit is enough")
   t.same(openFileFindings('a', 500, ''), [], 'an unknown limit is no problem')

@@ -37,7 +37,7 @@ t.test('a fact that is invalid, or huge when unpacked, leaves the problems of it
 t.test('an invalid entry in the answer of a role erases no other', async t => {
   for (const [entry, why] of [
     [{ unknown: 'no severity' }, 'no severity'],
-    [null, 'one of them cannot be read']
+    [null, 'a reported problem cannot be read']
   ]) {
     const role = {
       manifest: null,

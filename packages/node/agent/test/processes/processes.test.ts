@@ -363,7 +363,7 @@ t.test('an unmanaged process is watched by its pid file, and never started or si
   node.put('p1', own)
   await node.becomes('p1', 'ONLINE')
   writeFileSync(path, '4194305\n') // Beyond the highest pid there is (proc_sys_kernel(5)).
-  t.match(await node.becomes('p1', 'FAILED'), { problem: /names process 4194305, which does not run/ })
+  t.match(await node.becomes('p1', 'FAILED'), { problem: /contains pid 4194305, which is not running/ })
   await stopLeftovers(node.directory, log)
 })
 

@@ -205,7 +205,7 @@ t.test('a process that ignores its signal is killed, or is FAILED where killing 
   gone.do({ type: 'desired', desired: desired({ wanted: 'offline', version: 2 }) })
   gone.tick(1_000)
   gone.tick(KILL_MS)
-  t.match(gone.lifecycle, { state: 'FAILED', problem: 'it was killed, and still runs' })
+  t.match(gone.lifecycle, { state: 'FAILED', problem: 'it was killed, but is still running' })
 })
 
 t.test('a restart stops the process first, in whatever phase it is, and starts it once', async t => {

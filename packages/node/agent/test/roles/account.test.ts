@@ -240,6 +240,6 @@ const say = user => accountFor(user, places).then(found => String(found), error 
 process.stdout.write([await say('nobody'), await say('root')].join('\\n'))`
   const words = ['--conditions=hivemind-src', '--input-type=module', '-e', program]
   const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8', uid: 65_534, gid: 65_534 })
-  t.match(stdout, /^null\nHIVE_ROLE_USER the agent runs as uid 65534, and only one that is root/, stderr)
+  t.match(stdout, /^null\nHIVE_ROLE_USER the agent runs as uid 65534, but only a root agent/, stderr)
   t.equal(statSync(home).mode, before)
 })

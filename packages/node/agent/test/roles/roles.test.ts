@@ -189,7 +189,7 @@ t.test('a role is sent the whole state, then changes; code of another major vers
     const found = roles.localStatus('rows')
     return found?.state === 'refused' && found
   })
-  t.match(status, { problem: /HIVE_ROLE_VERSION: this node has rows 1\.3\.0, enabled is rows 2\.0\.0/ })
+  t.match(status, { problem: /HIVE_ROLE_VERSION: this node has rows 1\.3\.0, but the enabled version is rows 2\.0\.0/ })
   await roles.stop()
 })
 

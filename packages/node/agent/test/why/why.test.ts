@@ -120,7 +120,7 @@ t.test('a reason is no measurement if its cause is not found, or its writer is u
   cluster.remove('mall/west')
   await cluster.compact()
   cluster.create('till/t3', {}, grounds)
-  t.match((await cluster.why('t3')).slice(2), ['= unknown role:shop', /no longer reaches back/])
+  t.match((await cluster.why('t3')).slice(2), ['= unknown role:shop', /does not go back/])
 })
 
 t.test('many long chains to one origin are not all followed', async t => {
@@ -186,7 +186,7 @@ t.test('a note says when the log no longer reaches back far enough', async t => 
   await cluster.compact()
   cluster.create('till/new', {}, { ...ROLE, cause, reason: 'the mall needs it' })
   cluster.remove('till/old')
-  const cut = /^The log of this node no longer reaches back that far: it begins with entry \d\d+\./
+  const cut = /^This node's log does not go back that far: it begins with entry \d\d+\./
   t.match(await cluster.why('west'), ['mall/west', 'It has existed since 12:04:00.', cut])
   t.match(await cluster.why('new'), ['till/new', /created till\/new: the mall needs it/, '= unknown role:shop', cut])
   t.match(await cluster.why('old'), ['till/old (gone)', /ann removed till\/old/, '= person person:ann', cut])

@@ -26,7 +26,7 @@ const OTHER_SITES: ReadonlySet<string> = new Set(['cross-site', 'same-site'])
 export const CUT_OFF = 'without a quorum, tokens are limited to viewer access'
 const DEPLOYER_HINT =
   'A deployer can use plan, apply, why, problems and most app commands. Its scope: hivemind auth whoami.'
-const OTHER_SITE_HINT = 'Open the console at the address of the agent.'
+const OTHER_SITE_HINT = "Open the console at the agent's own address."
 
 export function authorise(app: FastifyInstance): void {
   app.addHook('onRequest', async ({ caller, routeOptions, method, headers }) => {
@@ -54,7 +54,7 @@ export function checkAccess(caller: Caller, route: RouteName | undefined): void 
   }
   if (caller.permission === 'deployer') return
   // Only the role knows the exact permission of an ask. A viewer is refused before that, so the error says "or more".
-  const what = route === 'role-ask' ? 'each command of a role that changes something' : (route ?? 'this path')
+  const what = route === 'role-ask' ? 'any role command that makes changes' : (route ?? 'this path')
   requirePermission(caller, needed, what, route === 'role-ask' ? `${needed} or more` : needed)
 }
 

@@ -57,7 +57,7 @@ export async function delegate(
 async function answerIn(values: Values<'api'>, ended: AbortController): Promise<unknown> {
   const { value: first, done } = await values.next()
   if (done === true)
-    throw new HivemindError(errorOf('HIVE_TIMEOUT', 'the voter gave no answer', { changed: 'unknown' }))
+    throw new HivemindError(errorOf('HIVE_TIMEOUT', 'the voter did not respond', { changed: 'unknown' }))
   const { streamed } = Object(first) as StreamHead
   if (streamed === undefined) {
     await values.return()

@@ -51,7 +51,7 @@ async function compare({ node }: AnyCall, draft: Draft, result: Applied, endMs: 
   if (index < node.firstIndex()) return { ...result, unverified: true }
   const [row] = await node.readLog(index, 1)
   if (row?.envelope?.type === draft.type && isDeepStrictEqual(contentOf(row.envelope), contentOf(draft))) return result
-  return { type: 'refused', error: errorOf('HIVE_SESSION_REUSED', `${used}, which has another type or payload`) }
+  return { type: 'refused', error: errorOf('HIVE_SESSION_REUSED', `${used}, which has a different type or payload`) }
 }
 
 /** An entry has passed through JSON, which turns -0 into 0. */

@@ -83,7 +83,7 @@ function sendFile(name: string, { headers }: IncomingMessage, response: ServerRe
   try {
     files ??= readFiles()
   } catch (error) {
-    log.error({ error: String(error) }, 'the files of the console cannot be read; install hivemind again')
+    log.error({ error: String(error) }, "cannot read the console's files; reinstall hivemind")
     return sendText(response, 500, "The agent cannot read the console's files. See its log for the reason.")
   }
   const file = files.get(name)

@@ -19,7 +19,7 @@ const PATH_BYTES_MAX = 107
 export async function listenUnix(server: Server, path: string): Promise<void> {
   if (Buffer.byteLength(path) > PATH_BYTES_MAX) {
     throw listenError(
-      `the socket path has ${Buffer.byteLength(path)} bytes, at most ${PATH_BYTES_MAX} are allowed: ${path}`,
+      `the socket path is ${Buffer.byteLength(path)} bytes long, at most ${PATH_BYTES_MAX} are allowed: ${path}`,
       'Choose a data directory with a shorter path.'
     )
   }

@@ -17,7 +17,7 @@ export function detailsOf(error: unknown): ErrorDetails {
   if (typeof statusCode === 'number' && statusCode >= 400 && statusCode < 500) {
     return errorOf('HIVE_API_BAD_REQUEST', text)
   }
-  return errorOf('HIVE_API_INTERNAL', 'the agent failed to answer; its log has the error under this request id')
+  return errorOf('HIVE_API_INTERNAL', 'the agent failed to answer; search its log for this request id')
 }
 
 /** The codes of errors that mean a missing permission. */

@@ -44,8 +44,8 @@ export const CLUSTER_TYPES = {
     severity: 'warning',
     hidesOthers: true,
     meaning:
-      'A role does not report its problems, a node check fails or hangs, or a report cannot be read. Problems may ' +
-      'be [missing from the list](evidence.md#unknown-results).',
+      'A role is not reporting its problems, a node check is failing or hanging, or a report cannot be read. ' +
+      'Problems may be [missing from the list](evidence.md#unknown-results).',
     advice: "Fix the role, or check `role logs` or the agent's log on the node.",
     cause: ({ node, role, why }: UnknownProblems) =>
       role === undefined
@@ -53,7 +53,7 @@ export const CLUSTER_TYPES = {
         : `role ${role} does not report its problems: ${why}`,
     remedy: ({ node, role, isMistake }) =>
       role === undefined
-        ? [step(`Read the agent's log on ${node}, and run there: `, hivemind`doctor`)]
+        ? [step(`Read the agent's log on ${node}, and run this on that node: `, hivemind`doctor`)]
         : isMistake
           ? [step("Fix the role's code, and run: ", hivemind`role update ${role}`)]
           : [step('See ', hivemind`role logs ${role} --on ${node}`)]
@@ -99,14 +99,14 @@ export const CLUSTER_TYPES = {
       'connection](../internals/membership.md#broken-links).',
     advice: 'Repair the network between them. If a voter is behind NAT, make another node a voter instead.',
     cause: ({ voter, others }: BrokenLinks) =>
-      `voter ${voter} has no connection to ${someNames(others)}: while one of them is the leader, the other cannot ` +
-      'write',
+      `voter ${voter} has no connection to ${someNames(others)}: when the leader is at one end of a broken link, ` +
+      'the other end cannot write',
     remedy: ({ voter, addresses, others }) => [
       step(
-        `Let ${someNames(others)} reach ${voter} at ${addresses[0] ?? 'its address'}: check the firewalls and ` +
-          'routes in both directions.'
+        `Make sure that ${someNames(others)} can reach ${voter} at ${addresses[0] ?? 'its address'}: check the ` +
+          'firewalls and routes in both directions.'
       ),
-      step(`If ${voter} is behind NAT, move its vote: `, hivemind`cp replace ${voter} NEW`)
+      step(`If ${voter} is behind NAT, replace it as a voter: `, hivemind`cp replace ${voter} NEW`)
     ]
   }),
 
@@ -126,7 +126,7 @@ export const CLUSTER_TYPES = {
     },
     remedy: ({ unreachable: [node] }) =>
       node === undefined
-        ? [step('Start an instance. To see why their checks fail: ', hivemind`service list --on all`)]
+        ? [step('Start an instance. To see why the checks are failing: ', hivemind`service list --on all`)]
         : [
             step(`Start ${node} again, or register the service on another node.`),
             step('If the service is no longer needed there: ', hivemind`node drain ${node}`)
@@ -141,7 +141,7 @@ export const CLUSTER_TYPES = {
     meaning:
       'No majority of the voters has enough disk space, so the log [reserves the remaining space for ' +
       'admins](../how-to/disk-space.md#the-voters-are-nearly-full).',
-    advice: 'Free some space on the named voters, or enlarge their disks.',
+    advice: 'Free some space on the listed voters, or enlarge their disks.',
     cause: ({ voters }: { voters: readonly string[] }) =>
       `${shortageText(voters)}, so the cluster refuses events, and keeps the remaining space for admins`,
     remedy: ({ voters }) => [
@@ -150,7 +150,7 @@ export const CLUSTER_TYPES = {
           'free.'
       ),
       step(
-        'If a producer has filled the log, stop it first. It appears as the actor in: ',
+        'If a producer has filled the log, stop it first. To identify it, look at the actors in: ',
         hivemind`log tail -o ndjson`
       )
     ]
@@ -168,8 +168,8 @@ export const CLUSTER_TYPES = {
     remedy: () => [
       step('Remove members that are permanently gone (', hivemind`node remove NODE`, '), or split the cluster.'),
       step(
-        `The cluster works until a voter has ${LIMITS.connectionsMax} connections, up to ` +
-          `${LIMITS.connectionsPerMember} for each member: monitor the voters' memory and CPU usage`
+        `The cluster works until a voter reaches ${LIMITS.connectionsMax} connections (up to ` +
+          `${LIMITS.connectionsPerMember} per member). Monitor the voters' memory and CPU usage`
       )
     ]
   }),
@@ -183,7 +183,7 @@ export const CLUSTER_TYPES = {
     advice: 'Remove spent tokens with `epoch bump`.',
     cause: ({ size }: { size: number }) =>
       `the cluster has ${size} join tokens, and can create no more than ${LIMITS.tokensMax}`,
-    remedy: () => [step('Remove those that are used, revoked or expired: ', hivemind`epoch bump`)]
+    remedy: () => [step('Remove used, revoked and expired tokens: ', hivemind`epoch bump`)]
   }),
 
   'rotation-unfinished': defineProblem({
@@ -194,7 +194,7 @@ export const CLUSTER_TYPES = {
     meaning: 'Some secrets still need an older key.',
     advice: 'Run `secret rotate`.',
     cause: ({ old, size }: { old: number; size: number }) =>
-      `a rotation is unfinished: ${old} of ${size} secrets still need an older key, as do backups`,
+      `a rotation is unfinished: ${old} of ${size} secrets still need an older key, and so do backups`,
     remedy: () => [
       step('Run ', hivemind`secret rotate`, '.'),
       step('If a key is lost (', hivemind`secret list`, '),'),

@@ -60,12 +60,15 @@ function stopSteps(stop: Stop): readonly Step[] {
       ]
     case 'compacted':
       return [
-        step("The missing events cannot be delivered, so update the consumer's data in another way."),
+        step("The missing events cannot be delivered, so update the consumer's data by other means."),
         seekStep('Then continue after the gap: ', stop, 'oldest')
       ]
     case 'lost':
       return [
-        step('Its store contains results of events that are not in this log. Check that it is the right store.'),
+        step(
+          "The consumer's store contains results of events that are not in this log. Check that it is the right " +
+            'store.'
+        ),
         stop.canSkip
           ? seekStep('To keep those results, and continue with the events since the restore: ', stop, 'next')
           : seekStep('To keep those results, and add all events of this log: ', stop, 'oldest')
@@ -86,7 +89,9 @@ function returnSteps(fault: ConsumerFault): readonly Step[] {
   if (offer === undefined) return [seekStep('Continue where it stopped: ', fault, 'next')]
   const continuation = seekStep('Continue where its replacement stopped: ', fault, offer)
   if (unreadFrom === undefined) return [continuation]
-  const text = 'Unless you have already handled the events that it left unread, apply them first. It then waits again: '
+  const text =
+    'Unless you have already handled the events that it left unread, apply them first. The consumer then pauses ' +
+    'again: '
   return [seekStep(text, fault, unreadFrom), continuation]
 }
 
@@ -95,7 +100,8 @@ export const CONSUMER_TYPES = {
     about: ['role'],
     reporter: 'own-node',
     severity: 'warning',
-    meaning: 'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) fails or hangs, and blocks later events.',
+    meaning:
+      'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) is failing or hanging, which blocks later events.',
     advice: 'Fix the cause, or skip the event with `role seek`.',
     cause: (fault: ConsumerFault & { readonly hangs: boolean }) => faultText(fault, fault.hangs ? 'hangs' : 'fails'),
     remedy: failureSteps
@@ -136,8 +142,8 @@ export const CONSUMER_TYPES = {
     severity: 'critical',
     afterMs: 0,
     meaning:
-      'A consumer [has come back](../how-to/events.md#rename-or-roll-back-a-consumer) after another consumer has ' +
-      'applied its events, for example in the rollback of a rename. It is paused to avoid applying them twice.',
+      'A consumer [was added back](../how-to/events.md#rename-or-roll-back-a-consumer) after another consumer ' +
+      'applied its events, for example when a rename was rolled back. It is paused to avoid applying them twice.',
     advice: 'Run the `role seek` command that the problem shows.',
     cause: (fault: ConsumerFault) => faultText(fault, 'waits for an admin'),
     remedy: returnSteps

@@ -82,7 +82,7 @@ function renewalSteps({ kind, name, owner, isOfSetup }: Expiry): readonly Step[]
   }
   if (kind === 'join-token') {
     return [
-      step('If machines still join with it, give them a new one (', hivemind`join-token create OPTIONS`, ').'),
+      step('If machines still use this token to join, create a new one (', hivemind`join-token create OPTIONS`, ').'),
       step('Then: ', hivemind`join-token revoke ${name}`)
     ]
   }
@@ -90,7 +90,10 @@ function renewalSteps({ kind, name, owner, isOfSetup }: Expiry): readonly Step[]
   if (owner)
     return [step(`Have ${owner} sign in with a new link (`, hivemind`person link ${owner}`, ').'), revoke('Then')]
   return isOfSetup
-    ? [step('Renew it on the computer that has it (', hivemind`setup MACHINE`, ').'), revoke('If nobody needs it')]
+    ? [
+        step('Renew it on the computer where it is stored (', hivemind`setup MACHINE`, ').'),
+        revoke('If nobody needs it')
+      ]
     : [
         step('Give the program that uses it a new token (', hivemind`access-token create NAME OPTIONS`, ').'),
         revoke('Then')
@@ -102,7 +105,7 @@ export const HOST_TYPES = {
     about: ['node'],
     reporter: 'own-node',
     severity: 'critical',
-    meaning: "The data directory is gone, replaced or read-only, or has lost the node's settings, key or log.",
+    meaning: "The data directory was deleted or replaced, is read-only, or is missing the node's settings, key or log.",
     advice: 'Restore it before the agent restarts, or replace the node.',
     cause: ({ node, fault }: { node: string; fault: string }) =>
       `the data directory of ${node} cannot be used: ${fault}`,
@@ -168,7 +171,8 @@ export const HOST_TYPES = {
       'Restore the address, or [start the agent with another ' +
       '`--listen`](../how-to/nodes.md#use-nat-or-change-an-address).',
     cause: ({ node, lost }: { node: string; lost: readonly string[] }) =>
-      `${node} listens on ${lost.join(', ')}, which its machine no longer has, so no node can connect there`,
+      `${node} listens on ${lost.join(', ')}, which is no longer assigned to the machine, so other nodes cannot ` +
+      'connect there',
     remedy: ({ node }) => [
       step('Restore that address on the machine.'),
       step(`Or run on ${node}: `, hivemind`agent stop`, ','),

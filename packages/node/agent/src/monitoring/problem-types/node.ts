@@ -19,7 +19,7 @@ const LAG_CAUSES = {
   'disk-hangs': { text: 'its disk hangs', advice: 'look for disk errors in dmesg, and repair the disk' },
   'disk-full': { text: 'its disk is full', advice: 'free some space' },
   backlog: { text: 'it has a backlog', advice: "check the load and the network, or reduce the cluster's write rate" },
-  unknown: { text: 'it stores no entries', advice: 'check whether the disk hangs or is full' }
+  unknown: { text: 'it stores no entries', advice: 'check whether the disk is hung or full' }
 } as const satisfies Record<LaggingNode['cause'], object>
 
 export const NODE_TYPES = {
@@ -31,8 +31,8 @@ export const NODE_TYPES = {
       of: ({ isVoter }) => (isVoter ? 'critical' : 'warning')
     },
     meaning:
-      'The node runs, but has been [behind the leader](../concepts/cluster.md#a-node-that-is-behind) for half a ' +
-      'minute, because its disk hangs or is full, or because it has a backlog.',
+      'The node is running, but has been [behind the leader](../concepts/cluster.md#a-node-that-is-behind) for ' +
+      'half a minute, because its disk is hung or full, or because it has a backlog.',
     advice: 'Repair its disk, or free some space. The node then catches up automatically.',
     cause: ({ node, isVoter, cause }: LaggingNode) =>
       `${isVoter ? 'voter' : 'node'} ${node} is behind the leader, because ${LAG_CAUSES[cause].text}`,
@@ -49,7 +49,7 @@ export const NODE_TYPES = {
     meaning: 'The node receives the log through another node, and cannot write.',
     advice: 'Repair its connection to the voters.',
     cause: ({ node, leader, relay }: { node: string; leader: string; relay: string }) =>
-      `${node} does not reach the leader ${leader}, and gets the log through ${relay}: it cannot write`,
+      `${node} cannot reach the leader ${leader}, so it receives the log through ${relay} and cannot write`,
     remedy: ({ node }) => [
       step(`Repair the network between ${node} and the voters.`),
       step('Until then, make changes on another node')
@@ -81,7 +81,7 @@ export const NODE_TYPES = {
       'The node started from an older copy of its disk, so the named volumes and guests may have lost ' + 'writes.',
     advice: 'Restore newer data if there is any, then delete the file shown.',
     cause: ({ node, names, period }: { node: string; names: readonly string[]; period: string; record: string }) =>
-      `the disk of ${node} went back in time, so what was written ${period} may be missing from ` +
+      `the disk of ${node} went back in time, so data written ${period} may be missing from ` +
       names.toSorted().slice(0, NAMES_MAX).join(', ') +
       (names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''),
     remedy: ({ node, record }) => [
@@ -124,7 +124,8 @@ export const NODE_TYPES = {
     meaning: "The agent's open file limit is too low for its connections.",
     advice: 'Raise the hard limit, which is `LimitNOFILE` in a systemd unit, and restart the agent.',
     cause: ({ node, allowed, needed, members }: { node: string; allowed: number; needed: number; members: number }) =>
-      `${node} may open ${allowed} files, and needs up to ${needed} for connections to ${members} members`,
+      `${node} is limited to ${allowed} open files, but needs up to ${needed} for connections to ${members} ` +
+      'members',
     remedy: ({ node }) => [
       step(`Raise the hard limit on ${node} (LimitNOFILE of its unit, or ulimit -Hn), and restart its agent`)
     ]
@@ -158,11 +159,11 @@ export const NODE_TYPES = {
     adminOnly: true,
     afterMs: 0,
     meaning: 'The node received log entries that no voter signed.',
-    advice: 'Find and remove the node that runs a modified program.',
+    advice: 'Find and remove the node that is running modified software.',
     cause: ({ node, relays }: { node: string; relays: readonly string[] }) =>
-      `${node} got a log from ${relays.join(', ')} that no voter signed, and did not use it`,
+      `${node} received a log from ${relays.join(', ')} that no voter signed, and did not use it`,
     remedy: () => [
-      step('One of these nodes, or a relay behind it, runs a modified program.'),
+      step('One of these nodes, or an upstream relay, is running modified software.'),
       step('Find it, then: ', hivemind`node remove NODE`)
     ]
   }),
@@ -173,11 +174,14 @@ export const NODE_TYPES = {
     severity: 'warning',
     adminOnly: true,
     meaning: 'A single member reports voters that this node does not know.',
-    advice: 'If you changed them, run `agent start --peer` there.',
+    advice: 'If you changed the voters, run `agent start --peer` on the node.',
     cause: ({ node, witness }: { node: string; witness: string; address: string }) =>
       `${witness} reports different voters than ${node} knows, but no other member confirms this`,
     remedy: ({ node, address }) => [
-      step(`If you changed the voters while ${node} was away, run there: `, hivemind`agent start --peer ${address}`)
+      step(
+        `If you changed the voters while ${node} was offline, run this on that node: `,
+        hivemind`agent start --peer ${address}`
+      )
     ]
   }),
 
@@ -206,7 +210,8 @@ export const NODE_TYPES = {
       'witness' in split
         ? `${split.witness} says that the cluster went on without ${split.node}, but no other member confirms ` +
           'this; writes on this node may be lost'
-        : 'nodes that a recovery removed run with the old log, and may accept writes as a second cluster: ' +
+        : 'nodes removed by a recovery are still running with the old log, and may accept writes as a second ' +
+          'cluster: ' +
           split.returned.join(', '),
     remedy: split =>
       'witness' in split
@@ -216,7 +221,7 @@ export const NODE_TYPES = {
           ]
         : [
             step(`On ${split.returned.join(', ')}: `, hivemind`agent stop`, '.'),
-            step('Keep the data directories if you need what was written there')
+            step('Keep the data directories if you need the writes that those nodes accepted')
           ]
   }),
 

@@ -77,7 +77,7 @@ const unservedText = ({ role, isDisabled, verb, count, noun }: Unserved): string
 const removalSteps = ({ noun, list, secrets }: Unserved): readonly Step[] =>
   secrets?.map((name, at) => step(at > 0 ? 'and ' : 'To do without it: ', hivemind`secret remove ${name}`)) ?? [
     step(
-      `If you do not need it, then remove the ${noun}s (`,
+      `If you do not need the role, remove the ${noun}s (`,
       ['hivemind', ...list.split(' ')],
       ') before you disable it'
     )
@@ -169,8 +169,8 @@ export const ROLE_TYPES = {
       of: ({ fault }) => (fault === 'refused' || fault === 'exits' ? 'critical' : 'warning')
     },
     meaning:
-      'The role cannot start, [makes no progress](../how-to/roles.md#a-role-that-hangs) or fails at its ' +
-      'work, or the role or one of its programs keeps exiting.',
+      'The role cannot start, [makes no progress](../how-to/roles.md#a-role-that-hangs) or reports errors, or the ' +
+      'role or one of its programs keeps exiting.',
     advice: 'Read `role doctor` and `role logs`. If it hangs, run `role restart`.',
     cause: faultText,
     remedy: faultSteps

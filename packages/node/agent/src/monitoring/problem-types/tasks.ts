@@ -57,10 +57,11 @@ export const TASK_TYPES = {
     reporter: 'voter',
     severity: 'warning',
     meaning:
-      'A run is still in progress, so the cron job has skipped three runs, or one if the run started an hour ago.',
+      'The cron job has skipped three runs because an earlier run is still in progress. After an hour, one ' +
+      'skipped run is enough.',
     advice: 'Read `task show`. If the task hangs, run `task cancel`.',
     cause: ({ job, task }: { job: string; task: string }) =>
-      `cron job ${job} skips its runs, because task ${task} has not finished`,
+      `cron job ${job} is skipping runs, because task ${task} has not finished`,
     remedy: ({ task }) => [showStep(task), cancelStep(task)]
   }),
 
@@ -84,7 +85,7 @@ export const TASK_TYPES = {
     severity: 'warning',
     afterMs: 0,
     meaning: 'A task has ended without a result, because its nodes lost the role or its last attempt was interrupted.',
-    advice: 'If it had started, check what it has done. Then run `task retry` or `task cancel`.',
+    advice: 'If it had started, check how far it got. Then run `task retry` or `task cancel`.',
     cause: ({ task, action, why, hasBegun, others }: LostTask) =>
       `task ${task} (${action}) ${hasBegun ? 'has no result, but may have had an effect' : 'never ran'}: ${why}` +
       (others === 0 ? '' : `; ${others + 1} tasks of this action are lost`),

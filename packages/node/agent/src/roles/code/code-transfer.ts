@@ -110,7 +110,7 @@ export class CodeTransfer {
   /** Answer `role-code-read`: the size of an archive, and its bytes. */
   async *send({ sha256, from }: Input<'role-code-read'>): Values<'role-code-read'> {
     const total = this.#store.bytesOf(sha256)
-    if (total === 0) throw codeError('it does not have it')
+    if (total === 0) throw codeError('it does not have the archive')
     if (this.#sent >= SENT_MAX) throw codeError('it is busy')
     this.#sent++
     try {

@@ -74,13 +74,13 @@ function consumerChanges(role: string, present: ConsumerSpec | undefined, next: 
       ? ''
       : `, or replay all its types with: hivemind role seek ${role} ${next.name} --to INDEX`
     warnings.push(
-      `adds ${gained.join(', ')} to the consumer ${next.name} of ${role}, which has skipped such events so far; to ` +
-        `receive the earlier ones, add a consumer with from: 'oldest'${replay}`
+      `adds ${gained.join(', ')} to the consumer ${next.name} of ${role}, which has skipped such events so far; ` +
+        `to receive past events, add a consumer with from: 'oldest'${replay}`
     )
   }
   if (present.startsEmpty !== undefined && next.startsEmpty === undefined) {
     warnings.push(
-      `takes the consumer ${next.name} of ${role} off its store, so it continues from ` +
+      `detaches the consumer ${next.name} of ${role} from its store, so it continues from ` +
         `${next.resumes ? 'the position that its own resume returns' : 'its last checkpoint'}, and may apply events again`
     )
   }

@@ -62,8 +62,9 @@ function undeclaredWarnings({ eventTypes }: Tables, present: RoleSpec | undefine
     .filter(type => !eventTypes.has(type) && !known.includes(type))
     .map(
       type =>
-        `uses ${type}, which no role has declared yet, so a wrong payload is accepted and stops its consumers; ` +
-        'define the type with defineEvent and list it in the role\'s "events", or enable the role that declares it'
+        `uses ${type}, which no role has declared yet, so an invalid payload would be accepted and stop its ` +
+        'consumers; define the type with defineEvent and list it in the role\'s "events", or enable the role that ' +
+        'declares it'
     )
 }
 
@@ -113,7 +114,7 @@ function schemaRisks({ roles, eventTypes }: Tables, { role }: NextRole, spec: Ev
   if (added.length === 0) return []
   return [
     `adds ${added.join(', ')} to ${spec.type}; if producers already send such a field with other values, choose ` +
-      'another name, or consumers stop at those events'
+      'another name, or those events will block consumers'
   ]
 }
 
@@ -134,7 +135,7 @@ function tightening(control: Tables, { role, consumes = [] }: NextRole, { type, 
   if (readers.length === 0) return []
   return [
     `restricts ${type} to ${authorsText(needs)}; if a consumer of ${readers.join(', ')} still has earlier events ` +
-      'of that type to read, it stops at them, because their authors were not checked'
+      'of that type to read, they will block it, because their authors were not checked'
   ]
 }
 

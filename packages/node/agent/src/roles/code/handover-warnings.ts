@@ -75,8 +75,8 @@ export function waitingError(control: Tables, next: NextRole): ErrorDetails | nu
   const waiting = abandoned.find(spec => namesSharing(fresh, spec) !== '')
   if (waiting === undefined) return null
   const message =
-    `consumer ${waiting.name} of ${next.role} waits for an admin, and ${namesSharing(fresh, waiting)} would skip ` +
-    'the events that have come meanwhile'
+    `consumer ${waiting.name} of ${next.role} is waiting for an admin, and ${namesSharing(fresh, waiting)} would ` +
+    'skip the events that have arrived since'
   const hint = `Let ${waiting.name} continue first, as hivemind problems advises, and rename it afterwards.`
   return errorOf('HIVE_CONSUMER_POSITION', message, { hint })
 }
@@ -102,14 +102,14 @@ export function backlogWarnings(control: Tables, next: NextRole, unread: Readonl
     ...warnOf(
       diff.stopped,
       (spec, events) =>
-        `starts ${heirsOf(spec)} after ${events} that the consumer ${spec.name} has left unread; to skip none, ` +
-        `bring ${spec.name} back first`
+        `starts ${heirsOf(spec)} after ${events} that the consumer ${spec.name} has left unread; to avoid ` +
+        `skipping them, bring ${spec.name} back first`
     ),
     ...warnOf(
       diff.kept,
       (spec, events) =>
-        `starts ${heirsOf(spec)} while ${spec.name} still has ${events} to read; if work moves from one to the ` +
-        `other, it is skipped for events that ${spec.name} has not read within ten seconds`
+        `starts ${heirsOf(spec)} while ${spec.name} still has ${events} to read; if the new consumer takes over ` +
+        `its work, events that ${spec.name} has not read within ten seconds are skipped`
     ),
     ...diff.leaving.filter(spec => heirsOf(spec) !== '').flatMap(spec => absenceWarning(control, next, spec)),
     ...diff.returning.flatMap(spec => returningWarning(diff, spec, unread.get(spec.name), recordsHandovers(control)))
@@ -120,8 +120,8 @@ function leavingText({ name }: Subscriber, events: string, heirs: string): strin
   const found = `removes the consumer ${name} while it still has ${events} to read`
   if (heirs === '') return found
   return (
-    `${found}, and ${heirs} gets only later ones; if ${name} is stuck or needs more than ten seconds for them, keep ` +
-    'its name until it has caught up'
+    `${found}, and ${heirs} receives only later events; if ${name} is stuck or needs more than ten seconds to ` +
+    'read them, keep its name until it has caught up'
   )
 }
 
@@ -133,7 +133,8 @@ function absenceWarning(control: Tables, next: NextRole, { name }: Subscriber): 
   if (absent.length === 0) return []
   const nodes = absent.length > 1 ? `${absent[0]?.name} and ${absent.length - 1} more` : absent[0]?.name
   return [
-    `skips the events that the consumer ${name} has not read on unreachable nodes (${nodes}); wait for their return`
+    `skips the events that the consumer ${name} has not read on unreachable nodes (${nodes}); wait until they are ` +
+      'back'
   ]
 }
 

@@ -239,7 +239,10 @@ export class RoleCode {
     const others = this.#store.list().filter(({ sha256 }) => sha256 !== archive.sha256)
     const counted = [...others, archive].map(({ bytes }) => ({ bytes: Math.max(bytes, COUNTED_BYTES_MIN) }))
     if (sumOf(counted) > LIMITS.codeStoredBytesMax)
-      return `this node stores ${sumOf(others)} bytes of role code, at most ${LIMITS.codeStoredBytesMax}; disable other roles first`
+      return (
+        `this node stores ${sumOf(others)} bytes of role code, and the limit is ${LIMITS.codeStoredBytesMax}; ` +
+        'disable other roles first'
+      )
     const missing = Math.max(0, archive.bytes - this.#store.received(archive.sha256))
     return lacksLogSpace(statfsSync(dataDirectory), missing, factor)
       ? `${formatSize(missing)} more would leave too little space for the log on the disk of ${self.name}; free ` +

@@ -53,6 +53,9 @@ function liftedText({ eventTypes }: Tables, next: Version): string[] {
     const kept = textFields(withFormatsOf(inForce, schema as unknown as Schema), type)
     const lifted = textFields(inForce, type).filter(path => !kept.includes(path))
     if (lifted.length === 0) return []
-    return `lets new events have NUL characters and lone surrogates in ${lifted.join(', ')} again; to exclude them, use text()`
+    return (
+      `allows new events to contain NUL characters and lone surrogates in ${lifted.join(', ')} again; to exclude ` +
+      'them, use text()'
+    )
   })
 }

@@ -31,8 +31,7 @@ export async function unpack(file: string, directory: string): Promise<void> {
     preserveOwner: false,
     filter: (_path, entry) => isWithinLimits(entry.size ?? 0)
   })
-  if (!isWithinLimits(0))
-    throw new Error(`it has more than ${LIMITS.codeFilesMax} files or ${LIMITS.codeBytesMax} bytes`)
+  if (!isWithinLimits(0)) throw new Error(`it exceeds ${LIMITS.codeFilesMax} files or ${LIMITS.codeBytesMax} bytes`)
   await settleModes(await realpath(directory))
 }
 
@@ -63,7 +62,7 @@ async function settleModes(directory: string): Promise<void> {
     if (entry.isDirectory()) await chmod(path, 0o755)
     else if (entry.isFile()) await chmod(path, ((await lstat(path)).mode & 0o100) === 0 ? 0o644 : 0o755)
     else if (!entry.isSymbolicLink() || !`${await realpath(path)}${sep}`.startsWith(directory + sep))
-      throw new Error(`${relative(directory, path)} leads out of the archive`)
+      throw new Error(`${relative(directory, path)} points outside the archive`)
   }
   await chmod(directory, 0o755)
 }

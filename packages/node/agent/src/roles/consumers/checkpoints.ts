@@ -140,7 +140,7 @@ export class CheckpointWriter {
     if (delayMs === null || this.#writing !== null) return
     this.#dueAtMs = Math.min(this.#dueAtMs, nowMs + delayMs)
     if (nowMs < Math.max(this.#dueAtMs, this.#retryAtMs)) return
-    this.#pending ??= { sinceMs: nowMs, error: 'the write does not end' }
+    this.#pending ??= { sinceMs: nowMs, error: 'the write has not completed' }
     this.#writing = this.#write(record, present).then(() => {
       this.#writing = null
       this.#dueAtMs = Infinity

@@ -119,7 +119,10 @@ export function rewindOf(positions: ConsumerPositions, after: number): string | 
   const { applied, checkpoint } = positions
   const [stored = 0, reached = 0] = [applied, checkpoint.applied].map(position => readPosition(position ?? '')?.index)
   if (!reliesOnStore(positions) || stored >= reached) return null
-  return `its store went back, so it repeats ${after + 1 >= reached ? 'entry' : `entries ${after + 1} to`} ${reached}`
+  return (
+    `its store was rolled back, so it repeats ${after + 1 >= reached ? 'entry' : `entries ${after + 1} to`} ` +
+    `${reached}`
+  )
 }
 
 /**
@@ -133,7 +136,7 @@ export function startAtOldest({ checkpoint }: ConsumerPositions, first: Index, i
   const isFirstStart = !isLatecomer && checkpoint.applied === null && first <= checkpoint.movedIndex
   if (first === 0 || isFirstStart) return first
   const missed = isLatecomer ? 'that other nodes have applied' : 'that it needs'
-  const error = `the log now begins at entry ${first + 1}, so it may lack events ${missed}`
+  const error = `the log now begins at entry ${first + 1}, so the consumer may be missing events ${missed}`
   return { state: 'compacted', entry: null, skipTo: null, error }
 }
 

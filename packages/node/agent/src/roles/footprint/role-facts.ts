@@ -101,7 +101,7 @@ export class RoleFacts {
     }
     const owner = instance?.yields === true ? this.#served.get(service)?.role : this.#ownerOf(service)
     if (owner !== undefined && owner !== role.id) {
-      const message = `role ${owner} of this node offers service ${service} already; choose another name`
+      const message = `role ${owner} already offers service ${service} on this node; choose another name`
       throw new HivemindError(roleErrorOf('HIVE_ROLE_FACTS', message))
     }
     const before = this.#served.get(service)

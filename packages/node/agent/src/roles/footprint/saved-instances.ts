@@ -18,7 +18,7 @@ export interface Instances {
   readonly published: Readonly<Record<string, Facts>>
 }
 
-export const NOT_CHECKED = 'not checked since the boot'
+export const NOT_CHECKED = 'not checked since boot'
 const RETRY_MS = 5_000
 
 const mapValues = <From, To>(record: Readonly<Record<string, From>>, map: (value: From) => To): Record<string, To> =>

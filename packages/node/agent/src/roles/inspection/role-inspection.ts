@@ -220,11 +220,14 @@ export function versionProblem({ manifest, protocol }: Hello, role: Role): strin
   if (mismatch !== null) return `HIVE_ROLE_VERSION: ${mismatch}`
   if (manifest.name === role.id && isCompatible(manifest.version, role.version)) return consumerProblem(manifest, role)
   const found = `${manifest.name} ${manifest.version}`
-  return `HIVE_ROLE_VERSION: this node has ${found}, enabled is ${role.id} ${role.version}`
+  return `HIVE_ROLE_VERSION: this node has ${found}, but the enabled version is ${role.id} ${role.version}`
 }
 
 /** Code at a path can change in place. The agent filters by what the log says, so that code would miss events. */
 function consumerProblem({ consumes = [] }: Hello['manifest'], role: Role): string | null {
   if (canonical(consumes) === canonical(role.consumes ?? [])) return null
-  return `HIVE_ROLE_VERSION: its code has other consumers than the enabled version; run: hivemind role update ${role.id}`
+  return (
+    'HIVE_ROLE_VERSION: its code declares different consumers than the enabled version; run: hivemind role update ' +
+    `${role.id}`
+  )
 }

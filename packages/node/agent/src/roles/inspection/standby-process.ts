@@ -145,7 +145,7 @@ class StandbyProcess {
 
   stop(): void {
     void this.#process.then(
-      process => process.kill('nobody asks it any more'),
+      process => process.kill('it is idle'),
       () => {}
     )
   }

@@ -60,9 +60,8 @@ export class HangDetector {
     const silent = `it did not respond for ${Math.round((nowMs - this.#heardAt) / 1_000)} s`
     const { blockedMs, startMs, cpuMs: cpuMsMax, totalMs } = SILENCE_LIMITS
     if (nowMs - this.#activeAt > (this.#hasStarted ? blockedMs : startMs)) return `${silent}, and was blocked`
-    if (cpuMs - this.#firstCpuMs > cpuMsMax)
-      return `${silent}, and computed for more than ${cpuMsMax / 1_000} s of them`
-    return nowMs - this.#heardAt > totalMs ? `${silent}, and waited for a processor or a disk` : null
+    if (cpuMs - this.#firstCpuMs > cpuMsMax) return `${silent}, and used more than ${cpuMsMax / 1_000} s of CPU time`
+    return nowMs - this.#heardAt > totalMs ? `${silent}, and was waiting for CPU or disk` : null
   }
 }
 

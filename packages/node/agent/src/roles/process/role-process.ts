@@ -86,9 +86,11 @@ const MIB = 1024 * 1024
 const MESSAGES_PER_SECOND = 2_000
 
 const KILL_REASONS: Readonly<Record<WatchdogOutcome, string>> = {
-  expired: 'its lease expired: the agent did not confirm it with a quorum in time, since it is cut off or overloaded',
-  failed: 'its watchdog was killed or could not be started; that needs bash or BusyBox',
-  closed: 'it was ended by SIGKILL, and not by the agent; the kernel does that when memory runs out'
+  expired:
+    'its lease expired: the agent did not confirm it with a quorum in time, because the node is cut off or ' +
+    'overloaded',
+  failed: 'its watchdog was killed or could not be started; the watchdog needs bash or BusyBox',
+  closed: 'it was ended by SIGKILL, and not by the agent; the kernel may have run out of memory'
 }
 
 export class RoleProcess {
@@ -389,7 +391,7 @@ export class Output {
     const now = performance.now()
     if (now - this.#secondAt >= 1_000) {
       const over = this.#count - LINES_PER_SECOND
-      if (over > 0) this.#write(name, `(${over} more lines were dropped in this second)`)
+      if (over > 0) this.#write(name, `(${over} more lines were dropped in the same second)`)
       ;[this.#secondAt, this.#count] = [now, 0]
     }
     const text = line.slice(0, LINE_MAX)

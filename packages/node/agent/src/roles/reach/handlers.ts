@@ -202,7 +202,7 @@ async function* answerWithinRights(
     await (await roles()).ask(role, ask, input, terms.readsOnly, deadlineMs, terms)
   const isOwn = from === self // What a role on this node writes for its own callers is checked by the leader.
   const denied = isOwn || request.readsOnly ? null : checkRemoteAsker(control(), from, request.role)
-  const untrusted = checkVoterOnly(control(), from, 'ask for that without a token')
+  const untrusted = checkVoterOnly(control(), from, 'make this request without a token')
   // Root on another node is not root here, and only a voter is trusted to state the permission of its caller.
   const { permission, scope } = request.asker
   const asker = isOwn ? request.asker : { permission: untrusted === null ? permission : 'viewer', scope }

@@ -102,7 +102,7 @@ export class Proposals {
     const error = result?.error ?? (answer.type === 'refused' ? answer.error : null)
     refuse(
       error?.code ?? 'HIVE_ROLE_PROTOCOL',
-      error?.message ?? 'the leader gave no answer',
+      error?.message ?? 'the leader did not respond',
       error?.changed ?? 'unknown'
     )
   }
@@ -232,7 +232,7 @@ export class Proposals {
     this.#sentIndex = index
     for (const one of this.#unseen) {
       if (one.index <= index) one.end(null)
-      else if (degraded) one.end(`it is entry ${one.index}, and this node lost the quorum at entry ${index}`)
+      else if (degraded) one.end(`the write is entry ${one.index}, but this node lost the quorum at entry ${index}`)
     }
   }
 
@@ -247,7 +247,7 @@ export class Proposals {
       }
       const one = { index, end }
       const timer = setTimeout(
-        () => end(`it is entry ${index}, and the role has only seen entry ${this.#sentIndex}`),
+        () => end(`the write is entry ${index}, but the role has only seen entry ${this.#sentIndex}`),
         VIEW_MS
       ).unref()
       this.#unseen.add(one)

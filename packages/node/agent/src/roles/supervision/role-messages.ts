@@ -125,7 +125,7 @@ export class RoleMessages {
 
   #observe({ seen }: FromRole & { type: 'observe' }, { role, control, isWorking }: Caller): string | null {
     const { observes = [] } = role
-    if (observes.length === 0) return 'it sent observations, and its manifest declares none'
+    if (observes.length === 0) return 'it sent observations, but its manifest declares none'
     if (!isWorking) return null
     const problem = this.#options.observe(declaredObservations(control, observes, seen, this.#options.self.id))
     if (problem !== null) this.#options.log.warn({ role: role.id }, problem)

@@ -65,7 +65,7 @@ export class RoleRestarts {
       this.#timer = null
       this.#restart()
     }, ms).unref()
-    return `role process exited (${this.#exits} in a row), restart in ${ms} ms: ${this.#lastExit}`
+    return `role process exited (${this.#exits} in a row), restarting in ${ms} ms: ${this.#lastExit}`
   }
 
   /** Failures of one revision of the role say nothing about the next one, which starts at once. */

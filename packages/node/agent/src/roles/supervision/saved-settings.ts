@@ -68,7 +68,7 @@ export class LastGoodSettings {
   refuse({ code, message }: NonNullable<(FromRole & { readonly type: 'hello' })['unusable']>): string {
     this.#refusals++
     this.#used = this.#good?.config ?? {}
-    this.#problem = `${code}: the new settings cannot be used, and the last ones remain: ${message}`
+    this.#problem = `${code}: the new settings cannot be used, so the previous settings stay in effect: ${message}`
     return this.#problem
   }
 

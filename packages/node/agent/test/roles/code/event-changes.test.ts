@@ -84,7 +84,7 @@ const CASES: Readonly<Record<string, readonly [NextRole[], NextRole, ...RegExp[]
     /^uses paid/,
     /^adds paid .* role seek shop sales/
   ],
-  'a dropped store': [[consuming(STORE)], consuming({ resumes: true }), /off its store/]
+  'a dropped store': [[consuming(STORE)], consuming({ resumes: true }), /detaches .* from its store/]
 }
 
 t.test('a change gives its warnings once', async t => {

@@ -67,6 +67,6 @@ t.test('only a version that turns text() back into a string is warned of that', 
   declare(control, text)
   t.strictSame(reviewSchemas(control, shop(text), []), [])
   t.strictSame(reviewSchemas(control, shop(), []), [
-    'lets new events have NUL characters and lone surrogates in sold.name again; to exclude them, use text()'
+    'allows new events to contain NUL characters and lone surrogates in sold.name again; to exclude them, use text()'
   ])
 })

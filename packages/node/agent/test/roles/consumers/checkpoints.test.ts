@@ -33,7 +33,7 @@ t.test('writes that hang or fail for a minute are reported until one succeeds', 
   const moved = { ...(await writer.load(record)), movedIndex: index(9) }
   writer.update(record, moved, 0)
   t.equal(writer.lastingError(59_999), '')
-  t.equal(writer.lastingError(60_000), 'the write does not end')
+  t.equal(writer.lastingError(60_000), 'the write has not completed')
   write.reject(new Error('no space'))
   await settle()
   write = Promise.withResolvers()

@@ -30,16 +30,16 @@ t.test('how long a process may be silent depends on whether it computes or is bl
   )
   t.match(
     verdictOf(ms => ({ cpuMs: ms, isActive: true })),
-    /for 34 s, and computed/
+    /for 34 s, and used more than .* of CPU time/
   )
   t.match(
     verdictOf(ms => ({ cpuMs: ms / 4, isActive: false })),
-    /for 124 s, and computed/,
+    /for 124 s, and used more than .* of CPU time/,
     'between reads'
   )
   t.match(
     verdictOf(ms => ({ cpuMs: ms / 100, isActive: true })),
-    /for 302 s, and waited for a processor/
+    /for 302 s, and was waiting for CPU/
   )
   t.match(
     verdictOf(ms => ({ cpuMs: Math.min(ms, 20_000), isActive: ms <= 20_000 })),

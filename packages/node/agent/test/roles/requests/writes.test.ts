@@ -35,7 +35,7 @@ t.test('a write that this node cannot see without a quorum is reported as writte
   roles.reconcile()
   t.match(
     await until('the error', () => lines.find(line => line.startsWith('HIVE_'))),
-    /^HIVE_ROLE_BEHIND: it is entry 9, .* lost the quorum/
+    /^HIVE_ROLE_BEHIND: the write is entry 9, .* lost the quorum/
   )
   await roles.stop()
 })

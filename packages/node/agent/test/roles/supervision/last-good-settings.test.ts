@@ -27,7 +27,10 @@ t.test('a role keeps its last good settings, also after a restart of the agent, 
     const now = roles.localStatus('picky', true)
     return now?.state === 'ready' ? now : null
   })
-  t.match(status, { report: 'key ', problem: /^HIVE_ROLE_CONFIG: .*the last ones remain: picky on a: there is no key/ })
+  t.match(status, {
+    report: 'key ',
+    problem: /^HIVE_ROLE_CONFIG: .*the previous settings stay in effect: picky on a: there is no key/
+  })
   writeFileSync(key, '')
   await until('the new settings', () => roles.localStatus('picky')?.report === `key ${key}`)
   t.equal(roles.localStatus('picky')?.crashes, 0, 'its restart is no crash')

@@ -109,7 +109,10 @@ function decide(call: AccessCall, route: RouteName): NonNullable<CallerAccess['d
     const holder = localTokenHolder(node, caller.token)
     if (caller.token === '') return { allowed: false, reason: `${denied}; sign in with: hivemind auth login` }
     checkRoute(call, holder, route)
-    return { allowed: true, reason: `${holder.actor} has the ${holder.permission} permission, and a voter does it` }
+    return {
+      allowed: true,
+      reason: `${holder.actor} has the ${holder.permission} permission, and the request is forwarded to a voter`
+    }
   } catch (error) {
     if (error instanceof HivemindError) return { allowed: false, reason: error.message }
     throw error

@@ -126,8 +126,8 @@ async function voterWarnings(
   const warnings: string[] = []
   if (missed.length > 0)
     warnings.push(
-      `${name} has no connection to ${missed.join(', ')}. Until all voters reach each other, the cluster ` +
-        'may tolerate fewer failures than their number suggests.'
+      `${name} has no connection to ${missed.join(', ')}. Until all voters can reach each other, the cluster may ` +
+        'tolerate fewer failures than expected.'
     )
   if (call.node.behindNat().has(id))
     warnings.push(

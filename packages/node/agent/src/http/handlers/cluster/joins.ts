@@ -87,7 +87,9 @@ export const handlers: HandlersOf<'joins'> = {
     const { id: request } = call.params
     const { reason } = call.body
     if (readmissionOf(call, request) !== undefined) {
-      const found = `${request} is for a member that is shut out; it stays shut out without being denied`
+      const found =
+        `${request} is for a member that is shut out; it stays shut out unless approved, so there is no need to ` +
+        'deny it'
       throw new HivemindError(errorFromCode('HIVE_MEMBER_SHUT_OUT', found))
     }
     const entry = draft(call, 'join-denied', { request, code: DENIED, message: reason }, { reason })

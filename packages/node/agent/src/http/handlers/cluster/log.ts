@@ -86,7 +86,7 @@ export const handlers: HandlersOf<'log'> = {
     const end = call.node.readableIndex()
     const [stored] = at <= end ? await call.node.readLog(index(at), 1) : []
     if (stored === undefined) {
-      throw new HivemindError(errorOf('HIVE_NOT_FOUND', `the log has no entry ${at}; its last applied one is ${end}`))
+      throw new HivemindError(errorOf('HIVE_NOT_FOUND', `the log has no entry ${at}; the last applied entry is ${end}`))
     }
     const item = rowWithOutcome(stored, call.node.events)
     return { apiVersion: API_VERSION, kind: 'LogRow', item, meta: metaOf(call, consistency) }

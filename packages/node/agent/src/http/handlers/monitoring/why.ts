@@ -20,7 +20,7 @@ const INDEX_WAIT_MS = 2_000
 /** Names that are compared with a mistyped one. */
 const NAMES_MAX = 200
 const ENDED_MS = 86_400_000
-const NO_VOTER = 'No voter answers, so the problems of other nodes are missing.'
+const NO_VOTER = 'No voter is responding, so problems on other nodes are not shown.'
 const INDEXING = 'This agent is still reading its log, so changes may be missing.'
 const SCOPED = 'This token sees only its own applications. For causes in nodes and roles, ask an operator.'
 /** The kinds of subjects that belong to no application. */

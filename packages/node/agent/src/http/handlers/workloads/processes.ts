@@ -182,10 +182,12 @@ function checkStopped({ name, node, managed, wanted, state, last, since, settled
   const force = `hivemind process remove ${name} --force --reason TEXT`
   if (state === 'UNKNOWN') {
     const message = `${what}: ${node} cannot be reached; its last known state is ${last}`
-    return controlErrorOf('HIVE_PROCESS_ONLINE', message, { hint: `Try again when the node is back; or: ${force}.` })
+    return controlErrorOf('HIVE_PROCESS_ONLINE', message, {
+      hint: `Try again when the node is back, or run: ${force}.`
+    })
   }
   if (!managed) {
-    const hint = `hivemind never stops what it does not manage: stop it on ${node}, then try again; or: ${force}.`
+    const hint = `hivemind never stops an unmanaged process. Stop it on ${node} and try again, or run: ${force}.`
     return controlErrorOf('HIVE_PROCESS_ONLINE', `${what}${when}`, { hint })
   }
   return controlErrorOf('HIVE_PROCESS_ONLINE', `${what}${when}, and its desired state is ${wanted}`, {

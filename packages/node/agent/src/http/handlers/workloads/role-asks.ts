@@ -67,7 +67,7 @@ async function forwardAsk(call: AskCall, request: AskRequest) {
   const isAll = request.on === 'all'
   try {
     const { value: first } = await parts.next()
-    if (first === undefined) throw new TypeError(`role ${role} gave no answer to ${ask}`)
+    if (first === undefined) throw new TypeError(`role ${role} did not respond to ${ask}`)
     delegateIfDenied(call, request, first.error)
     const isStream = isAll || (first.part !== undefined && 'values' in first.part && first.part.isList !== true)
     if (isStream && accepts(call, NDJSON))
@@ -111,7 +111,7 @@ function withLostQuorum(error: unknown, node: AskCall['node']): unknown {
   if (!degraded) return error
   const hint =
     node.clusterStatus().shutOut === true
-      ? 'Until it is approved, run the command on another node.'
+      ? 'Until this node is approved, run the command on another node.'
       : kernelErrors.HIVE_DEGRADED.hint
   return new HivemindError({ ...error.details, message: `${error.message}, and ${degradedReason}`, hint })
 }

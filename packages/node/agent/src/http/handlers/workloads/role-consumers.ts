@@ -211,5 +211,9 @@ async function whenFollowed(call: Seek, { id, name }: Holder, movedIndex: number
     }
     await delay(POLL_MS)
   }
-  return { from: null, problem: 'the move takes effect as soon as the role can process events there', remedy: '' }
+  return {
+    from: null,
+    problem: 'the new position takes effect as soon as the role can process events on that node',
+    remedy: ''
+  }
 }

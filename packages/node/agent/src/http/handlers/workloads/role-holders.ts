@@ -74,7 +74,7 @@ async function grant(call: Call<'role-move'>, role: Role, target: Named): Promis
   if (fence !== null) {
     const source = from === undefined ? null : await memberNamed(call, from)
     if (source === null || fenceOf(node.control(), name, source.id) === null) return await earlierPosition(call, fence)
-    throw badRequest(`${target.name} holds role ${name} already`, 'Choose a node that does not hold it.')
+    throw badRequest(`${target.name} holds role ${name} already`, 'Choose a node that does not already hold the role.')
   }
   if (update?.failed === null)
     throw new HivemindError(

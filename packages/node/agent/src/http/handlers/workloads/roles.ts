@@ -270,7 +270,7 @@ export function requireRole({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, 
   if (problem === '') throw unknownRole(node.control(), name)
   throw new HivemindError(
     errorOf('HIVE_NOT_FOUND', `no role "${name}" is enabled, and it could not clean up on this node: ${problem}`, {
-      hint: 'Restore its code, and the agent retries automatically. Or clean up manually.'
+      hint: "Restore the role's code so that the agent can retry, or clean up manually."
     })
   )
 }

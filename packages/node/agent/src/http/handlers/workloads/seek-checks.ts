@@ -53,9 +53,9 @@ export async function staysWaiting(terms: SeekTerms, after: Index): Promise<bool
 
 function unanswered({ spec }: SeekTerms, node: string): HivemindError {
   const message =
-    `consumer ${spec.name} waits for an admin, and ${node || 'this node'} has not reported how far its replacement ` +
-    'got'
-  const hint = 'Try again when that node answers, or choose another one with --node.'
+    `consumer ${spec.name} is waiting for an admin, and ${node || 'this node'} has not reported how far its ` +
+    'replacement got'
+  const hint = 'Try again when that node responds, or choose another node with --node.'
   return new HivemindError(errorOf('HIVE_CONSUMER_POSITION', message, { hint }))
 }
 
