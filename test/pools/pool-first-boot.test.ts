@@ -16,12 +16,12 @@ const machineIn = ({ cluster }: CloudWorld) => cluster.resources.find(({ kind })
 for (const provider of FAKED) {
   t.test(`${provider}: a machine gets keys, firewall and network, and is ready with its public address`, async t => {
     await using world = await CloudWorld.start(provider)
-    await t.rejects(world.addPool({ sshKeys: ['71', '9'] }), /has no ssh key with the ID "9"; it has: 71 \(admin\)/)
+    await t.rejects(world.addPool({ sshKeys: ['71', '9'] }), /has no ssh key with the ID "9"; available: 71 \(admin\)/)
     await t.rejects(
       world.addPool({ firewall: 'proxies' }),
-      /has no firewall with the ID "proxies"; it has: 72 \(proxies\)/
+      /has no firewall with the ID "proxies"; available: 72 \(proxies\)/
     )
-    await t.rejects(world.addPool({ network: '9' }), /has no network with the ID "9"; it has: 73 \(inner\)/)
+    await t.rejects(world.addPool({ network: '9' }), /has no network with the ID "9"; available: 73 \(inner\)/)
     const ports = [String(await freePort())]
     t.match(await world.addPool({ ...ATTACHED, ports }), { notes: { length: 0 } })
     const [machine] = world.fake.machines.values()

@@ -15,10 +15,10 @@ for (const provider of FAKED) {
   t.test(`${provider}: a pool with what the provider lacks is refused`, async t => {
     await using world = await CloudWorld.start(provider)
     const table = [
-      [{ size: 'retired' }, /has no size "retired"; in ams3 it has: .*small/],
+      [{ size: 'retired' }, /has no size "retired"; available in ams3: .*small/],
       [{ fallbackSizes: ['retired'] }, /has no size "retired"/],
-      [{ fallbackRegions: ['moon'] }, /has no region "moon"; it has: .*fsn1/],
-      [{ size: 'large', region: 'fsn1' }, /does not sell large in fsn1; there it has: small/],
+      [{ fallbackRegions: ['moon'] }, /has no region "moon"; available: .*fsn1/],
+      [{ size: 'large', region: 'fsn1' }, /does not sell large in fsn1; available there: small/],
       [{ image: 'debian-7' }, /has no image "debian-7"/]
     ] as const
     for (const [settings, error] of table) await t.rejects(world.addPool(settings), error)

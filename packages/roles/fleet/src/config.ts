@@ -11,20 +11,25 @@ const localProvider = z.strictObject({
     .string()
     .max(80)
     .refine(isAbsolute, 'expected an absolute path')
-    .describe('Directory with the data of the machines.'),
+    .describe("Directory for the machines' data."),
   command: z
     .array(z.string().max(1_024))
     .min(1)
     .max(16)
     .default(['hivemind'])
     .describe(
-      'Program of the machines with its first arguments. If hivemind is not on the PATH, it is this installation.'
+      'Command that the machines run, with initial arguments. If hivemind is not on the PATH, this installation ' +
+        'is used.'
     ),
   isolation: isolationSetting.describe(
-    'Whether each machine has a network, an /etc and a host name of its own; auto for where that works.'
+    'Whether each machine gets its own network, /etc and host name; auto isolates machines where supported.'
   ),
-  soldOut: z.array(z.string().max(64)).max(16).optional().describe('Sizes that it refuses, to try fallbacks.'),
-  failEvery: z.int().min(2).max(1_000).optional().describe('Of so many calls, one is answered with 429 or 500.')
+  soldOut: z
+    .array(z.string().max(64))
+    .max(16)
+    .optional()
+    .describe('Sizes to treat as sold out, for testing fallbacks.'),
+  failEvery: z.int().min(2).max(1_000).optional().describe('Fail one in this many calls with status 429 or 500.')
 })
 
 export const config = z.strictObject({
@@ -35,7 +40,7 @@ export const config = z.strictObject({
     })
     .catchall(moduleSetting)
     .default({})
-    .describe('Providers that pools may use. Any other name is one of your own, with the path of its `module`.'),
+    .describe('Providers that pools may use. Any other name defines a custom provider, loaded from its `module` path.'),
   package: z
     .strictObject({
       url: z
@@ -43,33 +48,35 @@ export const config = z.strictObject({
         .max(512)
         .regex(/^https?:\/\/[A-Za-z0-9._:[\]/@%+-]+$/, 'expected a URL of letters, digits and ._:/@%+-')
         .optional()
-        .describe('Where machines download it; by default from nodes with the role package-server.'),
+        .describe('Download URL. Defaults to nodes with the package-server role.'),
       sha256: z
         .string()
         .regex(/^[0-9a-f]{64}$/, 'expected 64 hexadecimal digits')
         .describe('SHA-256 of the file.')
     })
     .optional()
-    .describe('Debian package that new machines install; by default that of hivemind package add.'),
+    .describe('Debian package that new machines install. Defaults to the one added with hivemind package add.'),
   budget: z
     .int()
     .min(0)
     .max(1_000_000_000)
     .default(0)
-    .describe('Limit for the machines of all pools a month, in cents; 0 for none.'),
+    .describe('Monthly budget for all pools, in cents; 0 for no limit.'),
   mail: z
     .strictObject({
       from: z.email().describe('Sender.'),
       to: z.array(z.email()).min(1).max(16).describe('Recipients.')
     })
     .optional()
-    .describe('E-mail with notices about budgets. The server is in the secret fleet-smtp.'),
+    .describe('Send budget alerts by email. Store the server URL in the fleet-smtp secret.'),
   lineage: z
     .int()
     .min(0)
     .optional()
-    .describe('Lets a restored cluster create and delete machines. The problem `fleet-unconfirmed` has the value.'),
-  reportSeconds: z.int().min(1).max(300).default(5).describe('Seconds between the reports of connections of a node.')
+    .describe(
+      'Lets a restored cluster create and delete machines. The `fleet-unconfirmed` problem shows the value to set.'
+    ),
+  reportSeconds: z.int().min(1).max(300).default(5).describe('How often a node reports its connections, in seconds.')
 })
 export type Config = z.output<typeof config>
 

@@ -120,7 +120,7 @@ export class Fleet {
     this.#waits.update(view, now)
     const reports = this.#presence.addTo({ ...view, reports: this.#waits.addRequests(view, now) }, now)
     this.#reports.update({ ...view, reports }, now)
-    if (needsConfirmation(view, context.config)) return context.report('it waits for an admin: hivemind problems')
+    if (needsConfirmation(view, context.config)) return context.report('waiting for an admin: hivemind problems')
     await recordLineage(context)
     await updateMarks(context)
     for (const pool of view.pools.filter(followsConnections)) this.#recordConnections(pool, view, now)
@@ -158,7 +158,7 @@ export class Fleet {
     const list = async () => await (await this.#environment.openProvider(name, context)).list(context.cluster.id)
     await orphans
       .searchUnused(list, context.view.machines, this.#environment.now())
-      .catch((error: Error) => context.log('debug', `${name} cannot be searched for orphans: ${error.message}`))
+      .catch((error: Error) => context.log('debug', `cannot list orphaned machines at ${name}: ${error.message}`))
   }
 
   async #provision(name: ProviderName, state: ProviderState, context: FleetContext): Promise<void> {
@@ -305,7 +305,7 @@ function summaryOf(states: ReadonlyArray<Condition['state']>, { view, config }: 
     .filter(name => !hasProvider(config, name))
     .map(name => {
       const [left, idle] = [machines, pools].map(some => some.filter(({ provider }) => provider === name).length)
-      return `the settings have no provider ${name}, so ${left} machines and ${idle} pools there are left alone`
+      return `provider ${name} is not configured, so ${left} machines and ${idle} pools there are left alone`
     })
   return [counts, ...missing, ...invalid.map(({ name, problem }) => `pool ${name}: ${problem}`)].join('; ')
 }

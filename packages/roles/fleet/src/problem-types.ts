@@ -75,7 +75,7 @@ export const problemTypes = {
       rule: 'critical while a machine is needed, otherwise warning',
       of: ({ needsMachine }) => (needsMachine ? 'critical' : 'warning')
     },
-    meaning: 'Requests to the provider fail.',
+    meaning: 'Requests to the provider are failing.',
     advice: 'Check the account, the token and the pool.',
     cause: ({ provider, why }: OfPool & { provider: string; needsMachine: boolean; isLeftover?: boolean }) =>
       `requests to ${provider} fail: ${why}`,
@@ -148,7 +148,8 @@ export const problemTypes = {
     severity: 'warning',
     meaning: 'A machine receives clients, although no voter could reach its ports.',
     advice: 'Open the ports, or run `pool change` with `--port-check off`.',
-    cause: ({ machine, why }: OfPool & OfMachine) => `machine ${machine} gets clients, who may not get through: ${why}`,
+    cause: ({ machine, why }: OfPool & OfMachine) =>
+      `machine ${machine} receives clients, but they may be unable to connect: ${why}`,
     remedy: ({ pool }) => [
       step('If your firewall allows clients but not the voters, set --port-check off for the pool.'),
       step('Otherwise remove the cause, set --port-check on,'),
@@ -159,10 +160,10 @@ export const problemTypes = {
   'machine-unreachable': defineProblem({
     about: ['pool'],
     severity: 'warning',
-    meaning: 'Machines do not answer, and still cost money.',
+    meaning: 'Machines are not responding, but still cost money.',
     advice: 'Start or delete them.',
     cause: (machines: readonly [string, ...string[]]) =>
-      `these machines do not answer, and still cost money: ${machines.join(', ')}`,
+      `these machines are not responding, but still cost money: ${machines.join(', ')}`,
     remedy: machines => [step('Start them at the provider, or delete them: ', hivemind`fleet delete ${machines[0]}`)]
   }),
 
@@ -170,9 +171,10 @@ export const problemTypes = {
     about: ['pool'],
     severity: 'warning',
     meaning: 'A machine still exists five minutes after its deletion started.',
-    advice: 'See whether it is locked at the provider.',
+    advice: 'Check whether the machine is locked at the provider.',
     cause: ({ machine }: AtProvider) =>
-      `machine ${machine} is still there ${LATE_MINUTES} minutes after its deletion began, and keeps its place`,
+      `machine ${machine} still exists ${LATE_MINUTES} minutes after its deletion began, and still counts towards ` +
+      'its pool',
     remedy: ({ provider }) => [
       step(`Unless its node has guest data, check whether the machine is locked at ${provider}, and delete it there.`)
     ]
@@ -239,14 +241,14 @@ export const problemTypes = {
     meaning: "A deletion or a refresh has waited an hour for a machine's last connection to close.",
     advice: 'Wait, or delete it with `--force`.',
     cause: ({ machine, why }: OfMachine) =>
-      `machine ${machine} has waited for its last connection for over an hour (${why}), and still costs money`,
+      `machine ${machine} has waited over an hour for its last connection to close (${why}), and still costs money`,
     remedy: ({ machine }) => [step('Wait, or close its connections: ', hivemind`fleet delete ${machine} --force`)]
   }),
 
   'spares-missing': defineProblem({
     about: ['pool'],
     severity: 'warning',
-    meaning: 'The maximum or the budget does not allow all spares.',
+    meaning: 'The maximum or the budget leaves no room for all spare machines.',
     advice: 'Raise it, or lower `--spares`.',
     cause: ({ pool, why }: OfPool) => `pool ${pool} has ${why}`,
     remedy: ({ pool }) => [raiseLimits(pool), step('or lower --spares.')]

@@ -32,7 +32,7 @@ const POOLS: ReadonlyArray<readonly [string, Partial<PoolStatus>, RegExp]> = [
   [
     'a machine that the provider does not delete',
     { machines: [machine('deleting', 6)] },
-    /^warning machine-not-deleted .*\ncritical below-minimum .*px-deleting is still there/
+    /^warning machine-not-deleted .*\ncritical below-minimum .*px-deleting still exists/
   ],
   ['a machine that boots', { machines: [machine('booting')] }, /^$/],
   [

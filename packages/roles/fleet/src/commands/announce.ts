@@ -12,14 +12,14 @@ import { type CommandContext, type FleetAsks, findPool, poolName } from './share
 const ANNOUNCEMENTS_MAX = 32
 const announcementList = z.array(announcement).default([])
 const { name, at, zone, machines, minutes } = announcement.shape
-const what = name.describe('What the machines are for.')
+const what = name.describe('Name of the announcement.')
 
 const announceInput = z.strictObject({
   pool: poolName,
   name: what,
   at: at.describe('A time such as 2027-01-05T08:00Z, or a cron schedule.'),
-  minutes: minutes.default(60).describe('How long they are needed.'),
-  machines: machines.describe('Machines that the pool must have then.'),
+  minutes: minutes.default(60).describe('How long the machines are needed.'),
+  machines: machines.describe('Number of machines needed at that time.'),
   zone: zone.default('UTC').describe('Time zone of the schedule, such as Europe/Amsterdam.')
 })
 
@@ -112,7 +112,7 @@ const columns = ['pool', 'name', 'machines', 'next', 'minutes', 'creates']
 
 export const announceCommands: Readonly<Record<string, CommandInput>> = {
   'scale announce': {
-    about: 'Schedule machines to be ready at a known time, once or by a cron schedule.',
+    about: 'Schedule machines to be ready at a known time, once or on a cron schedule.',
     details:
       "Machines are created early enough to cover the pool's startup time. Reusing a name replaces that " +
       'announcement. The budget still applies.',

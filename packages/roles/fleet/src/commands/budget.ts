@@ -32,7 +32,7 @@ export const budgetCommand: CommandInput = {
   about: 'Show what each pool has spent in a month, and the budgets.',
   details:
     'The forecast includes what the current machines cost until the end of the month. A machine is created only if ' +
-    'the budget can pay for it until then, however briefly it is needed.',
+    'the budget can pay for it until then, even if it is needed only briefly.',
   examples: ['hivemind scale budget', 'hivemind scale budget --month 2030-01 -o csv'],
   columns: ['pool', 'budget', 'spent', 'percent', 'forecast', 'allows']
 }

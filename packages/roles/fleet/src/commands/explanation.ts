@@ -74,7 +74,7 @@ function ownNumbers(pool: Pool, { machines }: Inputs): readonly ExplainedNumber[
   if (followsConnections(pool)) {
     return [
       number('measured', 'load', sum('active'), 'connections'),
-      number('measured', 'capacity', sum('capacity'), 'connections', 'as the machines report it'),
+      number('measured', 'capacity', sum('capacity'), 'connections', 'as reported by the machines'),
       setting(pool, 'connections', 'connections'),
       setting(pool, 'freeLow', 'free-low'),
       setting(pool, 'freeHigh', 'free-high')

@@ -15,10 +15,10 @@ import type { FleetView } from '../view.ts'
 import { forcedLosses } from './losses.ts'
 import { type CommandContext, type FleetAsks, findPool, poolName, simulatedPool } from './shared.ts'
 
-const listInput = z.strictObject({ pool: z.string().optional().describe('Only machines of this pool.') })
+const listInput = z.strictObject({ pool: z.string().optional().describe('Show only machines in this pool.') })
 const deleteInput = z.strictObject({
   machine: z.string().describe('Name of the machine.'),
-  force: z.boolean().default(false).describe('Delete it now, and cut its connections.')
+  force: z.boolean().default(false).describe('Delete the machine now, closing its connections.')
 })
 const simulateInput = z.strictObject({
   pool: poolName,
@@ -26,7 +26,7 @@ const simulateInput = z.strictObject({
     .array(z.string().regex(/^\d{1,9}$/))
     .min(1)
     .max(100)
-    .describe('Numbers of connections, one after another.')
+    .describe('Sequence of connection counts to simulate.')
 })
 
 export const fleetAsks = (holder: FleetHolder): FleetAsks => ({
@@ -177,7 +177,8 @@ async function createMachine(fleet: Fleet, name: string, context: CommandContext
   const living = machines.filter(machine => !isLost(machine, machine.statistic, at)).length
   if (roomOf(maximum, { all: machines.length, living }) < 1)
     throw new Error(`pool ${name} already has its maximum of ${machines.length} machines`)
-  if (affordable < 1) throw new Error(`the budget allows no further machine in pool ${name}: hivemind scale budget`)
+  if (affordable < 1)
+    throw new Error(`the budget does not allow another machine in pool ${name}: hivemind scale budget`)
   const reason = 'an operator wants it'
   return {
     name: await fleet.scaler.createMachine(pool, reason, writerOf(context)),

@@ -96,7 +96,7 @@ async function attachmentProblem(added: readonly Attached[], { attachments }: Pr
     const known = await attachments(kind)
     const unknown = wanted.find(({ id }) => !known.some(one => one.id === id))
     const names = listOf(known.map(({ id, name }) => `${id} (${name})`)) || 'none'
-    if (unknown !== undefined) return `has no ${kind} with the ID "${unknown.id}"; it has: ${names}`
+    if (unknown !== undefined) return `has no ${kind} with the ID "${unknown.id}"; available: ${names}`
   }
   return null
 }
@@ -122,11 +122,11 @@ function offerProblem(pool: Pool, added: Additions, sizes: readonly Size[]): str
   const regions = sizes.flatMap(({ regions }) => regions)
   const soldHere = sizes.filter(({ regions }) => regions.includes(pool.region)).map(({ name }) => name)
   const unknownRegion = added.regions.find(region => !regions.includes(region))
-  if (unknownRegion !== undefined) return `has no region "${unknownRegion}"; it has: ${listOf(regions)}`
+  if (unknownRegion !== undefined) return `has no region "${unknownRegion}"; available: ${listOf(regions)}`
   const unknownSize = added.sizes.find(size => !sizes.some(({ name }) => name === size))
-  if (unknownSize !== undefined) return `has no size "${unknownSize}"; in ${pool.region} it has: ${listOf(soldHere)}`
+  if (unknownSize !== undefined) return `has no size "${unknownSize}"; available in ${pool.region}: ${listOf(soldHere)}`
   const isSold = offers.some(({ size, region }) => sizes.some(one => one.name === size && one.regions.includes(region)))
-  return isSold ? null : `does not sell ${pool.size} in ${pool.region}; there it has: ${listOf(soldHere)}`
+  return isSold ? null : `does not sell ${pool.size} in ${pool.region}; available there: ${listOf(soldHere)}`
 }
 
 function listOf(names: readonly string[]): string {

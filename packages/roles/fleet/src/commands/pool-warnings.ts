@@ -24,7 +24,7 @@ export function targetWarnings(
         ]
       : []),
     ...(ceilingMs > 0 && baselineMs !== null && ceilingMs < baselineMs * MULTIPLIER_LOW
-      ? [`--ceiling is ${ceilingMs} ms, and a route takes ${baselineMs} ms without any load: machines will not help`]
+      ? [`--ceiling is ${ceilingMs} ms, but a route takes ${baselineMs} ms without any load: machines will not help`]
       : [])
   ].map(text => `warning: ${text}`)
 }

@@ -110,7 +110,7 @@ export const poolCommands: Readonly<Record<string, CommandInput>> = {
   'pool add': {
     about: 'Add an autoscaling pool, which creates and deletes machines as the load changes.',
     details:
-      'Its machines get the tag pool=NAME, and run the roles that are enabled for it. A cloud provider needs ' +
+      'Its machines get the tag pool=NAME, and run the roles enabled for that tag. A cloud provider needs ' +
       "--region, --size and --image, which are checked with the provider. Amounts are in the provider's currency.",
     examples: [
       'hivemind pool add px --provider local --minimum 1 --maximum 5',
@@ -132,9 +132,9 @@ export const poolCommands: Readonly<Record<string, CommandInput>> = {
     about: 'List the pools, with their current autoscaling decisions and reasons.',
     details:
       'With -o json, "inputs" contains the policy, and each machine\'s report and its age. Free connections are ' +
-      'counted on machines that are ready or starting, unless they are drained or report "accepting: false". Nodes ' +
-      'outside the pool count only for growth, and only if they report "accepting: true" and a single pool follows ' +
-      'connections. The log records a spare as ready.',
+      'counted on machines that are ready or starting, unless they are drained or report "accepting: false". ' +
+      'Nodes outside the pool count only for growth, and only if they report "accepting: true" and only one pool ' +
+      'scales by connections. The log records a spare as ready.',
     examples: ['hivemind pool list', 'hivemind pool list --explain'],
     columns: [...columns, 'change', 'reason', 'problem'],
     notes: 'notes'
@@ -352,7 +352,7 @@ async function removePool({ name }: z.output<typeof nameInput>, context: Command
   await context.resources.remove(row)
   const groups = Map.groupBy(machines, ({ name, provider, state }) =>
     context.config.providers[provider] === undefined
-      ? `are left alone, as the settings have no provider ${provider}`
+      ? `are left alone, because provider ${provider} is not configured`
       : context.view.nodes.some(node => node.name === name && node.contents !== '')
         ? 'are kept while they hold data'
         : state === 'wanted'

@@ -50,8 +50,8 @@ export const statusInput = z.strictObject({
 })
 
 const historyInput = z.strictObject({
-  pool: z.string().optional().describe('Only decisions about this pool.'),
-  count: z.int().min(1).max(HISTORY_MAX).default(20).describe('Number of decisions, the newest ones.')
+  pool: z.string().optional().describe('Show only decisions for this pool.'),
+  count: z.int().min(1).max(HISTORY_MAX).default(20).describe('Number of recent decisions to show.')
 })
 
 const simulationInput = z.strictObject({
@@ -61,22 +61,19 @@ const simulationInput = z.strictObject({
     .min(1)
     .max(LOADS_MAX)
     .optional()
-    .describe('Numbers of connections, or of requests a second; by default those of the recorded decisions.'),
-  capacity: limit
-    .min(1)
-    .optional()
-    .describe('Connections that a machine carries, or requests that it answers a second.'),
+    .describe('Connection counts or requests per second. Defaults to the values in recorded decisions.'),
+  capacity: limit.min(1).optional().describe('Capacity of one machine, in connections or requests per second.'),
   everySeconds: z
     .int()
     .min(TICK_SECONDS)
     .max(3_600)
     .optional()
-    .describe('Replay the requests to a service over time, with this duration for each number.'),
+    .describe("Replay a service's load over time, holding each value for this long."),
   startSeconds: z.int().min(0).max(7_200).optional().describe('With --every: override the startup time of a machine.'),
   minimum: machineLimit.optional().describe('Override the minimum number of machines.'),
   maximum: machineLimit.optional().describe('Override the maximum number of machines.'),
   freeLow: limit.min(1).optional().describe('Override the number of free connections below which the pool grows.'),
-  freeHigh: limit.optional().describe('Override the number of free connections that must stay.')
+  freeHigh: limit.optional().describe('Override the number of free connections to keep when shrinking.')
 })
 
 export const scaleAsks = (holder: FleetHolder): FleetAsks => ({
@@ -129,12 +126,12 @@ export const scaleCommands: Readonly<Record<string, CommandInput>> = {
     about: 'Simulate the autoscaling of a pool, optionally with other limits. Nothing is changed.',
     details:
       'New connections go to the machine with the most free capacity. The simulation starts with no machines. For ' +
-      'a pool with a service, the numbers are requests a second. With --every, machines take time to start, the ' +
-      'pool learns their capacity and forecasts, and the notes have the time above the target and the cost. That ' +
-      'replays up to 12,096 numbers, which are six weeks with --every 5m, and computes for at most 20 seconds. ' +
-      'With more than 1,000 numbers, a row shows the busiest of several. Each machine is a queue with four servers ' +
-      'that answers at most --capacity requests a second, and takes twice its baseline at 83 % of that. Clients ' +
-      'give up after 30 seconds.',
+      'a pool with a service, the numbers are requests per second. With --every, machines take time to start, the ' +
+      'pool learns their capacity and forecasts, and the output shows the cost and the time spent above the ' +
+      'target. A replay is limited to 12,096 numbers (six weeks with --every 5m) and 20 seconds of computation. ' +
+      'Above 1,000 numbers, each row shows the busiest of several steps. Each machine is a queue with four ' +
+      'servers that answers at most --capacity requests per second. Its latency doubles at 83 % of that rate. ' +
+      'Clients give up after 30 seconds.',
     examples: [
       'hivemind scale simulate web 10,60,200,20',
       'hivemind scale simulate web --capacity 60',
@@ -146,7 +143,7 @@ export const scaleCommands: Readonly<Record<string, CommandInput>> = {
   },
   'scale pause': {
     about: 'Pause the autoscaling of a pool.',
-    details: 'Machine creations and deletions in progress still complete.',
+    details: 'Machines that are already being created or deleted are not affected.',
     examples: ['hivemind scale pause web --reason "load test"'],
     arguments: ['pool'],
     columns: ['pool', 'paused']
@@ -212,7 +209,7 @@ async function simulateChanged(
   const given =
     connections?.map(Number) ??
     history.map(record => (typeof record.waits === 'object' ? record.waits.perSecond : connectionsIn(record)))
-  if (given.length === 0) throw new Error(`no decision about pool ${name} is recorded yet; give numbers of connections`)
+  if (given.length === 0) throw new Error(`no decision about pool ${name} is recorded yet; specify connection counts`)
   const changed = { ...pool, paused: '', connections: capacity ?? pool.connections, ...defined(changes) }
   const problem = poolProblem(changed)
   if (problem !== null) throw new Error(`these pool settings are invalid: ${problem}`)
@@ -344,7 +341,7 @@ export const loadCommands: Readonly<Record<string, CommandInput>> = {
   'scale load': {
     about: "Show a pool's load, capacity, forecast and scaling changes in five-minute intervals.",
     details:
-      'The load is requests a second for a pool with a service, and connections otherwise. With -o json, ' +
+      'The load is requests per second for a pool with a service, and connections otherwise. With -o json, ' +
       '"decisions" contains the time and reason for each change.',
     examples: ['hivemind scale load web', 'hivemind scale load web --last 2h'],
     arguments: ['pool'],

@@ -76,7 +76,7 @@ export class LoadLog {
       if (pool?.service !== load.service) this.#pools.delete(id)
       else if (now - load.savedAt >= (capacityVersionOf(load.meter) === load.savedVersion ? SAVE_MS : SLOT_MS)) {
         await saveDays(pool, load, now, context).catch((error: Error) =>
-          log('warn', `the load of pool ${pool.name} cannot be saved: ${error.message}`)
+          log('warn', `the load history of pool ${pool.name} cannot be saved: ${error.message}`)
         )
       }
     }

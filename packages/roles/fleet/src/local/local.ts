@@ -53,7 +53,7 @@ function machinesIn({ directory, command, isolation: setting = 'auto' }: LocalOp
       const join = joinIn(userData, loopbackAddresses())
       if (typeof join === 'string') throw refuse(join)
       const present = machines.read()
-      if (present.length >= MACHINES_MAX) throw refuse(`there are ${present.length} machines, the most that it creates`)
+      if (present.length >= MACHINES_MAX) throw refuse(`the limit of ${present.length} machines is reached`)
       let record: MachineRecord | undefined
       try {
         const { kind, reason } = chooseIsolation(setting, join)
@@ -167,7 +167,7 @@ export class MachineDirectory {
   }
 
   add(record: MachineRecord): void {
-    if (!NAME.test(record.machine)) throw new Error(`"${record.machine}" is no name of a machine`)
+    if (!NAME.test(record.machine)) throw new Error(`"${record.machine}" is not a valid machine name`)
     replaceFileSync(this.#fileOf(record.machine), JSON.stringify(record))
   }
 

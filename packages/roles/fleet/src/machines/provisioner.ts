@@ -206,7 +206,7 @@ export class Provisioner {
     if (state === 'failed' && before !== 'ready') this.startFailures.note(pool, name, reason, this.#now())
     if (state !== 'failed' || !STARTING.has(before)) return
     const delayMs = this.#backoff.failed(backoffKeyOf(pool), ordered, this.#now())
-    context.log('warn', `machine ${name} did not start; pool ${poolName} waits for ${delayMs / 60_000} minutes`)
+    context.log('warn', `machine ${name} did not start; pool ${poolName} will retry in ${delayMs / 60_000} minutes`)
   }
 
   /** Ask the provider for a machine, once: if the answer is lost, the machine is found by its label. */
@@ -219,7 +219,7 @@ export class Provisioner {
     }
     if (hasBudget(pool, context) && (this.#prices.highest(pool, machine.size) ?? 0) > machine.price) {
       // The budgets have allowed it at a lower price. The policy wants another one if they allow that.
-      context.log('info', `machine ${machine.name} is not ordered, as the price of pool ${pool.name} has risen`)
+      context.log('info', `machine ${machine.name} was not ordered, because the price of pool ${pool.name} has risen`)
       return await removeMachine(machine, this.#now(), context, { reason: 'its price has risen before it was ordered' })
     }
     const offer =

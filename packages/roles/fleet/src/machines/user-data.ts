@@ -58,8 +58,8 @@ export async function userDataOf(
     config.package?.url === undefined ? view.packages.filter(url => url.endsWith(`/${sha256}`)) : [config.package.url]
   if (urls.length === 0 && /\{\{package\}\}/.test(template))
     throw new Error(
-      'new machines do not know where to get hivemind: add its package on a node with the role ' +
-        'package-server (hivemind package add FILE), or set "package" in the settings of the role fleet'
+      'new machines do not know where to get hivemind: add its package on a node with the package-server role ' +
+        '(hivemind package add FILE), or set "package" in the fleet role\'s settings'
     )
   const settings = view.pools.find(({ name }) => name === pool)
   const booturls = [...new Set(view.packages.map(url => new URL(`/boot/${name}`, url).href))].slice(0, REPORT_URLS_MAX)
@@ -88,9 +88,9 @@ async function needsOf(
   { membership, log }: FleetContext
 ): Promise<Readonly<Record<'ports' | 'rolepackages', string>>> {
   const { packages, ports, problems } = await membership.needsOf({ pool })
-  const invalid = packages.filter(name => !PACKAGE_NAME.test(name)).map(name => `"${name}" is no name of a package`)
+  const invalid = packages.filter(name => !PACKAGE_NAME.test(name)).map(name => `"${name}" is not a valid package name`)
   for (const problem of [...problems, ...invalid])
-    log('warn', `machines of pool ${pool} may lack something: ${problem}`)
+    log('warn', `machines of pool ${pool} may be missing packages or ports: ${problem}`)
   const rules = [AGENT_PORT, ...ports.map(portText), ...(settings?.ports ?? [])].map(ruleOf)
   return {
     ports: [...new Set(rules)].join(' '),

@@ -131,7 +131,7 @@ t.test('the price comes from the provider, and the budget limits machines and is
   const machines = (await cluster.ask('list')) as Rows
   t.equal(machines.length, 2, 'a third one would cost 12.00')
   t.match(await cluster.ask('pool'), [{ price: 400, limit: 2 }])
-  await t.rejects(cluster.ask('create', { pool: 'px' }), /the budget allows no further machine in pool px/)
+  await t.rejects(cluster.ask('create', { pool: 'px' }), /the budget does not allow another machine in pool px/)
   t.match(
     notices.map(({ percent, pool }) => `${pool} ${percent}`),
     ['px 100']
@@ -264,7 +264,7 @@ t.test('machines at a provider that the settings lack are reported', async t => 
   cluster.apply({ resources: [rowOf('machine', 'old-1', definition)] })
   await cluster.settled()
   const report = cluster.said.findLast(({ type }) => type === 'report')
-  t.match(report, { text: /no provider vultr, so 1 machines and 0 pools/ })
+  t.match(report, { text: /provider vultr is not configured, so 1 machines and 0 pools/ })
 })
 
 t.test('machines that are created at once do not exceed the maximum', async t => {

@@ -194,7 +194,7 @@ t.test('without a URL, a machine asks the nodes that serve the package', async t
   t.match(script, `for url in ${SERVED[1]} ${SERVED[3]}; do`)
   t.equal(await scriptOf(machineOf(), contextOf(null, {}, 'b'.repeat(64)).context), script, 'one that was added')
   const none = contextOf(null, { package: { sha256: 'c'.repeat(64) } })
-  await t.rejects(scriptOf(machineOf(), none.context), /role package-server/)
+  await t.rejects(scriptOf(machineOf(), none.context), /package-server role/)
 })
 
 t.test('custom user data gets the same values, and a token only if it uses one', async t => {

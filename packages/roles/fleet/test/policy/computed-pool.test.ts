@@ -130,7 +130,7 @@ t.test('settings that make no sense get a warning, and sizes that cannot work an
   t.match(await change({ waitMultiplier: 1.1 }), /warning: --wait-multiplier is only 1.1/)
   t.match(
     await change({ waitMultiplier: 2, ceilingMs: 40 }),
-    /and is 40ms; warning: --ceiling is 40 ms, and a route takes 50/
+    /and is 40ms; warning: --ceiling is 40 ms, but a route takes 50/
   )
   t.notMatch(await change({ waitMultiplier: 20, ceilingMs: 400 }), /warning/)
   t.match(await change({ budget: 3 }), /warning: its budget, 3.00 a month, cannot pay for one machine at 4.00/)
