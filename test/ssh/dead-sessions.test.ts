@@ -23,7 +23,7 @@ if (skip !== false) {
 enterOwnNetwork({ hidesMounts: true })
 
 const USERS = ['ada', 'bob', 'cyd', 'dan', 'eve', 'fay', 'gus', 'hal']
-const REFUSAL = 'Access refused: a user may have 1 session on this proxy.'
+const REFUSAL = 'Access refused: a user may have at most 1 session on this proxy.'
 const PAM_FILE = '/etc/pam.d/hm-sshd-shared'
 const site = new Site({
   t,
@@ -175,7 +175,7 @@ await t.test('a live session keeps a second login out, however idle, slow or sta
   t.strictSame(users.map(pidsOf), before)
   await idle.echo('still in')
   await until('the end of the probes', () => /timer:\(keepalive,\d+min/.test(socketOf('ada')))
-  const line = `${network.publicIp('laptop')}: user ada: a user may have 1 session on this proxy`
+  const line = `${network.publicIp('laptop')}: user ada: a user may have at most 1 session on this proxy`
   t.match(read('logins.log'), `refused ${line}\n`)
   await until('the refusal in the log', async () => (await site.a.run('role logs ssh-proxy')).includes(line))
   for (const { child } of [slow, stalled]) child.kill('SIGKILL')

@@ -118,7 +118,7 @@ t.test('two proxies and one voter', { skip }, async t => {
       }
       const [b, c] = await Promise.all(['b', 'c'].map(statusOn))
       t.same([await send('kim', 'b', 1), await send('kim', 'c', 1)], [true, false])
-      t.match([b, c], [/admits those that it last knew/, /admits nobody/])
+      t.match([b, c], [/admitting the last known users/, /admitting nobody/])
       await site.a.start()
       await until('the confirmation', async () => await send('kim', 'c', 1))
       await synced()

@@ -174,8 +174,11 @@ await t.test('a user and a source have a number of sessions', async t => {
   await applied('authorized_keys', / cyd /)
   const open = [ssh('ada'), ssh('bob')]
   for (const client of open) await client.echo('in')
-  t.match(await attempt('ada', ['-b', '127.0.0.12']), 'Access refused: a user may have 1 session on this proxy.')
-  t.match(await attempt('cyd'), 'Access refused: an address may have 2 sessions on this proxy.')
+  t.match(
+    await attempt('ada', ['-b', '127.0.0.12']),
+    'Access refused: a user may have at most 1 session on this proxy.'
+  )
+  t.match(await attempt('cyd'), 'Access refused: an address may have at most 2 sessions on this proxy.')
   t.equal(await attempt('cyd', ['-b', '127.0.0.12']), 'in')
   for (const { child } of open) child.kill()
 })

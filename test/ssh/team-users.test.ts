@@ -84,8 +84,8 @@ t.test('every invalid user is refused for good, and changes nothing', async t =>
     ['ada', { keys: ['hello'] }, /is not a public key/],
     ['ada', { keys: [`command="sh" ${newKey()}`] }, /options other than from=/],
     ['ada', { keys: 7 }, /keys of user\/ada/],
-    ['ada', { quota: 'much' }, /expected one such as 50GB/],
-    ['ada', { quota: ' ' }, /expected one such as 50GB/],
+    ['ada', { quota: 'much' }, /expected a value such as 50GB/],
+    ['ada', { quota: ' ' }, /expected a value such as 50GB/],
     ['ada', { suspended: 'unpaid' }, /set "enabled" to false/]
   ]
   for (const node of ['a', 'b']) {

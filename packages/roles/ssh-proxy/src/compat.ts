@@ -19,7 +19,7 @@ export const upgradeProblem = (
 ): string | null =>
   capabilities.includes(OWN_PERIODS) || !users.some(user => namesFirstDay(user?.quota ?? ''))
     ? null
-    : 'a quota with "from" needs the role accounts of this release; after an upgrade, run: hivemind upgrade finish'
+    : 'a quota with "from" needs this release\'s accounts role; after an upgrade, run: hivemind upgrade finish'
 
 /** A proxy of release 0.1.4 does not say which months it reports. Its 35 days reach the end of the previous one. */
 export const assumedWholeMonths = (countedAt: number): readonly [first: string, next: string] => [

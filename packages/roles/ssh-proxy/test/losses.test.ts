@@ -36,7 +36,7 @@ t.test('a replaced user announces each limit that is lifted', async t => {
   t.same(lost(undefined, {}), [])
   t.same(lost({ enabled: false, quota: '1GB/day' }, { enabled: false }), [])
   t.same(lost({ enabled: false }, {}), ['enables the disabled user ada'])
-  t.same(lost({ expires: '2029-01-31' }, {}), ['admits the user ada again, whose access ended on 2029-01-31'])
+  t.same(lost({ expires: '2029-01-31' }, {}), ['restores access for the user ada, whose access ended on 2029-01-31'])
   t.same(lost({ expires: '2031-01-31', quota: '1GB/day' }, {}), [
     'removes the expiry date of the user ada',
     'removes the quota of the user ada'

@@ -21,13 +21,13 @@ export const config = z.strictObject({
     .max(1_000_000)
     .optional()
     .describe(
-      `Megabits a second that one node can carry; by default ${MEGABITS_MAX}. What it reports beyond that ` +
-        'counts later.'
+      `Maximum throughput of one node, in Mbit/s. Defaults to ${MEGABITS_MAX}. Reported traffic above this rate ` +
+        'is counted later.'
     ),
   usageEvents: interval
     .optional()
     .describe(
-      'How often the monthly totals that have changed are appended as `hivemind.ssh-usage` events, such as `1h`; ' +
+      'How often to append changed monthly totals as `hivemind.ssh-usage` events, such as `1h`; ' +
         'at least `1s`. Off by default, because every viewer can read events.'
     )
 })

@@ -29,7 +29,7 @@ export function* lostByUser(name: string, present: unknown, wanted: unknown, now
   if (before === undefined || after?.enabled !== true) return
   if (!before.enabled) yield `enables the disabled user ${name}`
   if (expiryTime(before.expires) <= now && now < expiryTime(after.expires))
-    yield `admits the user ${name} again, whose access ended on ${before.expires}`
+    yield `restores access for the user ${name}, whose access ended on ${before.expires}`
   else if (before.expires !== '' && after.expires === '') yield `removes the expiry date of the user ${name}`
   if (before.quota !== '' && after.quota === '') yield `removes the quota of the user ${name}`
   const groups = before.groups.filter(group => !after.groups.includes(group))

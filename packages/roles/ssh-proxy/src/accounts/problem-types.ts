@@ -19,7 +19,8 @@ export const problemTypes = {
     meaning: 'A proxy reports more traffic than it can carry.',
     advice: 'Raise `megabitsMax`, or examine the node.',
     cause: ({ node, megabits }: { node: string; megabits: number }) =>
-      `node ${node} reports more traffic than ${megabits} megabits a second can carry; its report does not count yet`,
+      `node ${node} reports more traffic than ${megabits} megabits a second can carry; its report is not counted ` +
+      'yet',
     remedy: ({ node }) => [
       step('If the node really is that fast, raise the accounts role\'s "megabitsMax" setting.'),
       step('Otherwise it may be compromised. Examine it, or remove it: ', hivemind`node remove ${node}`)

@@ -38,7 +38,7 @@ export function decideAdmission(
   if (expiry <= now) return refuse('expiry', `expired on ${expires}`)
   if (usage === null || quota === '') return { admitted: true }
   const limit = quotaOf(quota)
-  if (limit === 'invalid') return refuse('quota', `quota is "${quota}", expected one such as 50GB/month`)
+  if (limit === 'invalid') return refuse('quota', `quota is "${quota}", expected a value such as 50GB/month`)
   const used = limit === null ? 0 : bytesIn(limit.period, usage, now)
   if (limit === null || used < limit.bytes) return { admitted: true }
   return refuse('quota', `quota of ${quota} used up: ${formatDecimalSize(used)}`, periodAt(limit.period, now).end)

@@ -55,7 +55,7 @@ export function quotaText(quota: Quota | null): string {
 
 /** Spaces alone are probably an unfilled field of a form. Where they are stored already, they mean no limit. */
 export const isBlank = (quota: string): boolean => quota !== '' && quota.trim() === ''
-export const NOT_BLANK = 'one such as 50GB/month, or "none" for no limit; found only spaces'
+export const NOT_BLANK = 'a value such as 50GB/month, or "none" for no limit; found only spaces'
 
 /** What to store for a quota that somebody has typed. @throws {SyntaxError} whose message completes "expected" */
 export function typedQuota(text: string): string {

@@ -28,7 +28,10 @@ export async function announceWithdrawn(
         users.slice(from, from + USERS_MAX).map(({ id, version }) => ({ id, version }))
       )
     } catch (error) {
-      return log('debug', `the log alone tells other nodes who is disabled: ${(error as Error).message}`)
+      return log(
+        'debug',
+        `cannot broadcast disabled users; other nodes will learn of them from the log: ${(error as Error).message}`
+      )
     }
   }
 }

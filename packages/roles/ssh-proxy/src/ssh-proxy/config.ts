@@ -34,31 +34,29 @@ export const config = z.strictObject({
     .union([address, z.record(z.string(), address)])
     .optional()
     .describe(
-      'Address to listen on, or one for each node by name, `*` for the others; by default all addresses ' +
-        'of a node. With `node`, it is the first one that the node advertises.'
+      'Listen address, or a map of node names to addresses, with `*` as the fallback. Defaults to all addresses. ' +
+        "`node` means the node's first advertised address."
     ),
   targets: targets.describe(
     '`HOST:PORT` that every user may connect to. The host may be a range such as ' +
-      '`10.0.0.0/8`, and the port one such as `8000-8099`. `*` stands for any public address, or any port.'
+      '`10.0.0.0/8`, and the port a range such as `8000-8099`. `*` stands for any public address, or any port.'
   ),
   groups: z
     .record(z.string().regex(GROUP, 'expected a name such as dba'), targets)
     .default({})
-    .describe('Where the users of a group may connect to as well.'),
+    .describe('Additional targets for the users in each group.'),
   admitUnconfirmed: z
     .boolean()
     .default(false)
     .describe(
-      'Whether a proxy starts its sshd without a quorum, for the users that it last knew. An sshd that has outlived ' +
-        'its agent admits them in any case.'
+      'Start sshd without a quorum, using the last known user list. An sshd that outlives its agent always admits ' +
+        'those users.'
     ),
   login: z
     .string()
     .regex(NAMES.account.pattern, 'expected the name of an account')
     .optional()
-    .describe(
-      'System account with which all users log in; by default that of the role, or `nobody` instead of ' + 'root.'
-    ),
+    .describe("System account that all users log in as. Defaults to the role's account, or `nobody` if that is root."),
   accounts: z
     .enum(['shared', 'system'])
     .default('shared')
@@ -67,52 +65,54 @@ export const config = z.strictObject({
     .union([connections, z.record(z.string(), connections)])
     .optional()
     .describe(
-      'Sessions with which a node is full; or a number for each node by name, `*` for the others. By ' +
-        'default, a machine of the role `fleet` has what its pool says.'
+      'Number of sessions at which a node is full, or a map of node names to numbers, with `*` as the fallback. A ' +
+        "`fleet` machine defaults to its pool's value."
     ),
   hysteresis: z
     .int()
     .min(0)
     .max(100_000)
     .default(5)
-    .describe('A full node takes new clients again when it is this many sessions below its capacity.'),
+    .describe('A full node accepts new clients again when it is this many sessions below its capacity.'),
   bandwidth: z
     .union([megabits, z.record(z.string(), megabits)])
     .optional()
     .describe(
-      'Megabits a second with which a node is full, in both directions together, or an object like that ' +
-        'of `capacity`; by default any number.'
+      'Combined inbound and outbound Mbit/s at which a node is full, or a per-node map as for `capacity`. ' +
+        'Unlimited by default.'
     ),
   order: z
     .enum(['any', 'newest-first', 'least-used', 'fill-first'])
     .default('any')
     .describe(
-      'Which nodes with room are in DNS: all, or the first ones in an order, as many as `room` new ' + 'clients need.'
+      'Which nodes with free capacity DNS returns: all, or just enough for `room` new clients, picked in this ' +
+        'order.'
     ),
   room: connections
     .default(10)
-    .describe('New clients that the nodes in DNS must have room for; in a pool, at least its freeLow.'),
-  connectionsMax: connections.default(1_000).describe('Most connections of a node; further ones are closed at once.'),
+    .describe(
+      "Number of new clients that the nodes in DNS must have room for. In a pool, at least the pool's freeLow."
+    ),
+  connectionsMax: connections
+    .default(1_000)
+    .describe('Maximum connections per node. Further connections are closed immediately.'),
   // These have no defaults here, because nodes of earlier releases refuse settings that they do not know.
   deny: z
     .array(denied)
     .max(256)
     .optional()
-    .describe('`ADDRESS:PORT` that nobody may connect to, whatever the targets say. Both may be a range or `*`.'),
+    .describe('`ADDRESS:PORT` that nobody may connect to, even if a target allows it. Both may be a range or `*`.'),
   forwardLogDays: z
     .int()
     .min(1)
     .max(3_650)
     .optional()
-    .describe(
-      'Log the time, user and target of each forward, and keep that for so many days; by default there is no log.'
-    ),
-  sessionsPerUser: connections.optional().describe('Most sessions of one user on a node; by default any number.'),
+    .describe('Log the time, user and target of each forward, and keep the log for this many days. Off by default.'),
+  sessionsPerUser: connections.optional().describe('Maximum sessions per user on a node. Unlimited by default.'),
   sessionsPerSource: connections
     .optional()
     .describe(
-      'Most sessions from one IPv4 address, or one /64 of IPv6, on a node; by default ' +
-        `${DEFAULT_LIMITS.sessionsPerSource}.`
+      `Maximum sessions per IPv4 address or IPv6 /64 on a node. Defaults to ${DEFAULT_LIMITS.sessionsPerSource}.`
     ),
   pendingPerSource: z
     .int()
@@ -120,14 +120,10 @@ export const config = z.strictObject({
     .max(PENDING_MAX)
     .optional()
     .describe(
-      `Most connections of such a source that have not logged in yet; by default ${DEFAULT_LIMITS.pendingPerSource}.`
+      'Maximum unauthenticated connections per IPv4 address or IPv6 /64. Defaults to ' +
+        `${DEFAULT_LIMITS.pendingPerSource}.`
     ),
-  loginSeconds: z
-    .int()
-    .min(1)
-    .max(600)
-    .optional()
-    .describe(`Time that a client has to log in; by default ${LOGIN_SECONDS}.`),
+  loginSeconds: z.int().min(1).max(600).optional().describe(`Login timeout in seconds. Defaults to ${LOGIN_SECONDS}.`),
   service: z
     .string()
     .regex(NAMES.label.pattern, 'expected a name such as ssh-proxy')

@@ -61,8 +61,8 @@ const sessionsText = (count: number): string => (count === 1 ? '1 session' : `${
 export function sessionRefusal({ source, user }: Client, clients: readonly Client[], limits: Limits): string | null {
   const sessions = clients.filter(isLoggedIn)
   if (sessions.filter(client => client.user === user).length >= limits.sessionsPerUser)
-    return `a user may have ${sessionsText(limits.sessionsPerUser)} on this proxy`
+    return `a user may have at most ${sessionsText(limits.sessionsPerUser)} on this proxy`
   if (sessions.filter(client => client.source === source).length >= limits.sessionsPerSource)
-    return `an address may have ${sessionsText(limits.sessionsPerSource)} on this proxy`
+    return `an address may have at most ${sessionsText(limits.sessionsPerSource)} on this proxy`
   return null
 }

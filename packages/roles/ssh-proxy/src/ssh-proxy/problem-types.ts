@@ -23,7 +23,7 @@ export const problemTypes = {
     meaning: 'A proxy does not have the current user list.',
     advice: 'Read `role logs`.',
     cause: ({ node, why }: Failure) =>
-      `the proxy on ${node} does not have the current users: ${why || 'it waits for a quorum to confirm them'}`,
+      `the proxy on ${node} does not have the current users: ${why || 'it is waiting for a quorum to confirm them'}`,
     remedy: ({ node }) => [step('See ', hivemind`role logs ssh-proxy --on ${node}`)]
   }),
 
@@ -64,7 +64,7 @@ export const problemTypes = {
     meaning: 'The proxy cannot check wildcard or range targets, so it blocks them.',
     advice: 'List individual targets, or use Linux 5.6 or later.',
     cause: ({ node, why }: Failure) =>
-      `the proxy on ${node} keeps targets closed that have * as their host or a range, and all targets if ` +
+      `the proxy on ${node} blocks targets whose host is * or a range, and blocks all targets if ` +
       `deny or forwardLogDays is set: ${why}`,
     remedy: () => [
       step('List individual hosts and ports.'),
@@ -82,7 +82,8 @@ export const problemTypes = {
     advice: 'Run a proxy on a public node, or forward its ports and advertise the address of its router.',
     cause: ({ node, address, isOffered }: HiddenProxy & { node: string }) =>
       isOffered
-        ? `clients outside the network of ${node} reach no proxy: it is behind NAT at ${address}, and no public one works`
+        ? `clients outside the network of ${node} cannot reach any proxy: the node is behind NAT at ${address}, and ` +
+          'no public proxy is working'
         : `DNS sends no clients to the proxy on ${node}, because it is behind NAT at ${address}`,
     remedy: ({ node, address, port, isOffered, isChosen }) => [
       ...(isOffered ? [step('Run a proxy on a public node (', hivemind`node add NODE --role ssh-proxy`, ').')] : []),
@@ -120,7 +121,7 @@ export const problemTypes = {
     meaning: 'A range of targets includes closed addresses.',
     advice: 'If users need one, add it as a separate target.',
     cause: (targets: readonly string[]) =>
-      'users reach no loopback, link-local or metadata address, and no admin-only application, through ' +
+      'users cannot reach loopback, link-local or metadata addresses, or admin-only applications, through ' +
       targets.slice(0, 5).join(', '),
     remedy: () => [step('If they need such an address, add it as a separate target, such as 127.0.0.1:5432.')]
   }),
@@ -129,7 +130,7 @@ export const problemTypes = {
     about: ['role'],
     severity: 'warning',
     meaning: 'Every proxy that DNS can return is full or drained.',
-    advice: 'Add a proxy or let their pool grow, end the drain, or raise `capacity` or `bandwidth`.',
+    advice: 'Add a proxy, let the pool grow, end the drain, or raise `capacity` or `bandwidth`.',
     cause: (_: { node: string; isDraining: boolean; pool: string | undefined }) =>
       'no proxy has room for new clients: each is full or drained',
     remedy: ({ node, isDraining, pool }) => [
@@ -137,7 +138,7 @@ export const problemTypes = {
         ? [step('Add a proxy (', hivemind`node add NODE --role ssh-proxy`, '),')]
         : [
             step(`See whether the pool ${pool} grows (`, hivemind`scale status`, ').'),
-            step('If it is at its maximum, raise that (', hivemind`pool change ${pool} --maximum NUMBER`, '),')
+            step('If it is at its maximum, raise the maximum (', hivemind`pool change ${pool} --maximum NUMBER`, '),')
           ]),
       isDraining
         ? step('or end the drain: ', hivemind`node drain ${node} --undo`)

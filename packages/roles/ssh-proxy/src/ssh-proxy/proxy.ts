@@ -135,7 +135,7 @@ export class SshProxy {
   async #awaitQuorum(users: readonly User[], now: number, context: ProxyContext): Promise<void> {
     const isRunning = (await context.process(PROGRAM).status()).pid !== null
     context.report(
-      `waits for a quorum to confirm the users, and admits ${isRunning ? 'those that it last knew' : 'nobody'}`
+      `waiting for a quorum to confirm the users; admitting ${isRunning ? 'the last known users' : 'nobody'}`
     )
     const refused = new Set(users.filter(user => !decideAdmission(user, null, now).admitted).map(({ name }) => name))
     const present = splitLines(readIfAny(FILES.authorizedKeys) ?? '')

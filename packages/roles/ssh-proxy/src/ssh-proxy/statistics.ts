@@ -150,7 +150,7 @@ export class Statistics {
     if (counts.length === 0) return
     const bytes = this.#accounting.restore(counts, steadyNow(), ownPeriodsOf(view.users))
     if (bytes === 0) return
-    log('warn', `the saved usage lacked ${bytes} bytes that this node had reported; they are counted again`)
+    log('warn', `the saved usage was missing ${bytes} bytes that this node had reported; they are counted again`)
     this.#countedMs = -Infinity
     // This is no present traffic, and must not use up the bandwidth.
     this.#totals = this.#totals.map(total => ({ ...total, bytes: total.bytes + bytes }))

@@ -318,7 +318,7 @@ t.test('the report says how much waits for the budget, and how old that is', asy
   await site.on('01-10T01:00Z', { a: 2_000 })
   t.same(await site.notes(), [], 'an hour is normal')
   await site.on('01-10T02:30Z')
-  const note = /^unsaved: 2KB of all users' traffic, up to 3 hours old, .* 20MB of the log a day$/i
+  const note = /^unsaved: 2KB of all users' traffic, up to 3 hours old, .* 20MB of the log per day$/i
   t.match([await site.notes(), await site.report('2030-01')], [[note], { bytes: 2_100, notes: [note] }])
   await site.on('01-10T05:05Z')
   t.same(await site.notes(), [])

@@ -53,7 +53,7 @@ t.test('nobody is admitted before a quorum has confirmed the users, unless the s
   }
   t.equal(await start(false), 'no quorum to ask', 'a node that has just started does not know yet that it has none')
   t.equal(await start(true), undefined)
-  t.same(calls, ['waits for a quorum to confirm the users, and admits nobody'])
+  t.same(calls, ['waiting for a quorum to confirm the users; admitting nobody'])
   t.equal(await start(true, { admitUnconfirmed: true }), 'sshd starts')
   t.match(
     await start(true, { admitUnconfirmed: true, address: 'node' }),
@@ -97,7 +97,7 @@ t.test('an sshd that has outlived its agent keeps its users without a quorum, un
   await new SshProxy().reconcile(view, context)
   t.equal(keys(), lineOf('ada') + lineOf('new'), 'a user whom the state on the disk lacks stays too')
   t.equal(times.length, 1, 'it returns when the next user expires')
-  t.same(reports, ['waits for a quorum to confirm the users, and admits those that it last knew'])
+  t.same(reports, ['waiting for a quorum to confirm the users; admitting the last known users'])
 })
 
 t.test('a broadcast takes access away until the log contains the change', t => {

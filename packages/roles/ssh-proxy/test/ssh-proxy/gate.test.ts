@@ -41,7 +41,7 @@ t.test('the question of another proxy is logged, and is a failed login unless it
   let now = Date.now()
   t.capture(Date, 'now', () => now)
   for (const [waitMs, logged] of [
-    [0, /refused .*only asked whether this proxy is current\n$/],
+    [0, /refused .*only checked whether this proxy is up to date\n$/],
     [2_001, /failed .*closed without a login\n$/]
   ] as const) {
     rmSync(FILES.log, { force: true })
@@ -112,7 +112,7 @@ for (const limit of ['sessionsPerUser', 'sessionsPerSource']) {
     const first = await visit(t, gate)
     const second = await visit(t, gate)
     t.match(await first.claim('ada'), /accepted .*ada/)
-    t.match(await second.claim('ada'), /refused .*may have 1 session on/)
+    t.match(await second.claim('ada'), /refused .*may have at most 1 session on/)
     second.client.write(`${(target.address() as AddressInfo).port}\n`)
     await until(() => !gate.connections.some(({ pid }) => pid === second.pid))
     t.notOk(existsSync(`forwarded-${second.pid}`))

@@ -98,7 +98,7 @@ if (directory === undefined) {
     const bob = await visit(t, gate)
     await gate.login(ada.pid)
     t.match(await ada.claim('ada'), /accepted .*ada/)
-    t.match(await forger.claim('ada'), /refused .*PAM has not seen/)
+    t.match(await forger.claim('ada'), /refused .*did not go through PAM/)
     await removePamService()
     t.match(await bob.claim('bob'), /accepted .*bob/, 'without the rule, nobody is locked out')
   })

@@ -13,7 +13,7 @@ import { confirmBatch } from './withdrawal.ts'
 
 const order = z.strictObject({
   name: userName,
-  version: z.int().min(0).describe('The version that the caller has seen; 0 for a new user.'),
+  version: z.int().min(0).describe('Version that the caller last read; 0 for a new user.'),
   settings: userSettings.nullable().describe('Null to remove the user.')
 })
 const input = z.strictObject({

@@ -23,13 +23,13 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(
       .string()
       .max(63)
       .optional()
-      .describe('User of all keys in authorized_keys; by default taken from their comments.'),
+      .describe("User who owns all keys in authorized_keys. Defaults to each key's comment."),
     ignore: z
       .array(z.string().max(200))
       .max(64)
       .default([])
-      .describe('Unknown columns to skip: the heading, or the number if it has none.'),
-    'dry-run': z.boolean().default(false).describe('Show what would change, and change nothing.')
+      .describe('Unknown columns to skip, by heading, or by number if they have no heading.'),
+    'dry-run': z.boolean().default(false).describe('Show the changes without applying them.')
   }),
   async ({ file, name, ignore, 'dry-run': isTrial }, context) => {
     const dryRun = isTrial || context.dryRun
@@ -88,13 +88,13 @@ function userWriteOf({ name, user, fields }: ImportStep, rows: AccountsView['row
 export const importCommand: CommandInput = {
   about: 'Import users from a table (CSV) or from authorized_keys.',
   details:
-    'A table has the columns name, key, groups (or teams, or roles), expires, quota, and enabled or disabled; only ' +
-    'the name is required. Missing columns and empty cells change nothing: write "none" to clear a field. Users ' +
-    "that are not in the file stay, and a repeated import changes nothing. A table replaces its users' keys, while " +
-    'authorized_keys files add keys. Lines that cannot be used are listed, and the rest are imported. One bad row ' +
-    'leaves its user unchanged, and if any row lacks a valid name, no key is removed. Ambiguous names and numbers, ' +
-    'such as 1,000, are refused. An unknown column is skipped, unless it has dates or amounts, or seems to be ' +
-    'about access: then nothing is imported until you rename or --ignore it.',
+    'A table has the columns name, key, groups (or teams, or roles), expires, quota, and enabled or disabled; ' +
+    'only the name is required. Missing columns and empty cells change nothing: write "none" to clear a field. ' +
+    "Users that are not in the file are kept, and a repeated import changes nothing. A table replaces its users' " +
+    'keys, while authorized_keys files add keys. Lines that cannot be used are listed, and the rest are imported. ' +
+    'One bad row leaves its user unchanged, and if any row lacks a valid name, no key is removed. Ambiguous names ' +
+    'and numbers, such as 1,000, are refused. An unknown column is skipped, unless it has dates or amounts, or ' +
+    'seems to be about access: then nothing is imported until you rename or --ignore it.',
   arguments: ['file'],
   files: ['file'],
   columns: ['created', 'changed', 'unchanged', 'refused'],

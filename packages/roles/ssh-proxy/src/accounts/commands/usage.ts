@@ -70,8 +70,9 @@ function backlogNotes({ writer }: AccountsView, now: number): readonly string[] 
   if (backlog === null) return []
   const hours = Math.ceil((now - backlog.since) / HOUR_MS)
   return [
-    `unsaved: ${formatDecimalSize(backlog.bytes)} of all users' traffic, up to ${hours} hours old, can still be lost ` +
-      `with its proxy, because counts take at most ${formatDecimalSize(DAY_BYTES_MAX)} of the log a day`
+    `unsaved: ${formatDecimalSize(backlog.bytes)} of all users' traffic, up to ${hours} hours old, would go ` +
+      `uncounted if its proxy were lost, because counts may use at most ${formatDecimalSize(DAY_BYTES_MAX)} of the ` +
+      'log per day'
   ]
 }
 
@@ -125,7 +126,7 @@ function monthReport(month: string, wanted: string | undefined, view: AccountsVi
 
 export const usageAsk: Ask<unknown, AccountsView> = defineAsk(
   z.strictObject({
-    name: z.string().max(63).optional().describe('Name of the user; by default all.'),
+    name: z.string().max(63).optional().describe('User name. Defaults to all users.'),
     month: z
       .string()
       .regex(MONTH_PATTERN, 'expected a month such as 2030-01')

@@ -28,14 +28,16 @@ import { importAsk, importCommand } from './import.ts'
 import { resetWarnings, usageAsk, usageCommand } from './usage.ts'
 import { confirmChange, confirmWithdrawal, takesAccess } from './withdrawal.ts'
 
-const key = z.string().min(1).max(100_000).describe('Public key, as in a .pub file; several on lines of their own.')
+const key = z
+  .string()
+  .min(1)
+  .max(100_000)
+  .describe('Public key, as in a .pub file. Put multiple keys on separate lines.')
 const groups = z.array(z.string().max(63)).max(64)
 const expires = z
   .string()
   .max(40)
-  .describe(
-    'When access ends: at the beginning of a day such as 2030-01-31, or a time such as "2030-01-31 24:00". In UTC.'
-  )
+  .describe('When access ends, in UTC: the start of a day such as 2030-01-31, or a time such as "2030-01-31 24:00".')
 
 async function findUser(name: string, { resources }: AccountsContext) {
   const row = await resources.find(USER.name, name)
@@ -154,7 +156,7 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
   'user-quota': defineAsk(
     z.strictObject({
       name,
-      quota: z.string().max(40).describe('Such as 50GB/month, "50GB/month from 15", 2GB/day, or none.')
+      quota: z.string().max(40).describe('Traffic quota, such as 50GB/month, "50GB/month from 15", 2GB/day, or none.')
     }),
     async ({ name, quota }, context) =>
       await editUser(name, context, user => withImpliedFields({ quota: parseField(() => typedQuota(quota)) }, user)),
@@ -163,7 +165,7 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
   'user-disable': defineAsk(
     z.strictObject({
       name,
-      reason: z.string().max(256).optional().describe('Reason, shown with the user. By default, the present one stays.')
+      reason: z.string().max(256).optional().describe('Reason, shown with the user. Defaults to the current reason.')
     }),
     async ({ name, reason }, context) =>
       await editUser(name, context, user => ({ enabled: false, reason: reason ?? user.reason })),

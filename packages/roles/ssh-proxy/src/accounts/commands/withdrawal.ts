@@ -91,6 +91,7 @@ function warningsAbout(proxies: readonly LaggingProxy[], who: string): readonly 
           `and may still admit ${who} as before`
       ),
     ...(more > 0 ? [`warning: so may ${more} more`] : []),
-    'Check progress with "hivemind user sync". To close a proxy now, run there: hivemind agent stop --processes'
+    'Check progress with "hivemind user sync". To stop a proxy now, run this on its node: hivemind agent stop ' +
+      '--processes'
   ]
 }

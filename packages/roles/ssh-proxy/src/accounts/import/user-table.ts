@@ -99,7 +99,9 @@ const shown = (at: number, heading: string): string =>
 function expectHeaderlessTable({ rows }: Table<Column>): void {
   const header = rows.find(({ cells }) => cells.some(cell => COLUMNS.key.test(cell)))
   if (header !== undefined && !header.fields.key.includes('AAAA'))
-    throw new Error(`line ${header.line} is a header without a column "name", or too far down; nothing was changed`)
+    throw new Error(
+      `line ${header.line} is a header without a column "name", or is too far down in the file; nothing was changed`
+    )
   if (!rows.some(({ fields }) => fields.key.includes('AAAA')))
     throw new Error(
       'expected lines of authorized_keys, or a table with a header such as "name,key,groups,expires,quota"'

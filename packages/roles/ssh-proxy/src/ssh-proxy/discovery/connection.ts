@@ -82,11 +82,12 @@ export function instructionsFor(
     ...(isNamed || proxies.length === 1
       ? []
       : [
-          `This is only ${best.name}, one of ${proxies.length} proxies. ${
-            service === null
-              ? 'The role dns gives them a common name.'
-              : `Clients that can resolve ${service.name} should use that name.`
-          }`
+          `This is only ${best.name}, one of ${proxies.length} proxies. ` +
+            `${
+              service === null
+                ? 'The dns role gives them a common name.'
+                : `Clients that can resolve ${service.name} should use that name.`
+            }`
         ])
   ]
   return { connection, notes }

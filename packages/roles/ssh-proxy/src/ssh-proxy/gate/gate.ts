@@ -70,8 +70,8 @@ const ACCEPTED = /^Accepted publickey for .+ ssh2: \S+ (SHA256:[A-Za-z0-9+/]{43}
  */
 const FOUND = /^Accepted key \S+ (SHA256:[A-Za-z0-9+/]{43}) found at /
 
-const ASKED = 'it has only asked whether this proxy is current'
-const BEHIND = 'this node is behind the cluster, and another proxy is current'
+const ASKED = 'it only checked whether this proxy is up to date'
+const BEHIND = 'this node is behind the cluster, and another proxy is up to date'
 const NO_ROOM = 'the disk has no room to record the session'
 
 /** Output of a program is kept by the agent. */
@@ -372,7 +372,7 @@ export class Gate implements RequestHandlers {
     this.#versions.delete(pending.pid)
     if (versions === undefined) return this.#dismiss(pending, 'a second login was reported, so one is forged')
     if (pending.isProven !== true && this.#hasPamAsked && explainsRefusals(this.#sshd))
-      return this.#dismiss(pending, 'a login was reported that PAM has not seen')
+      return this.#dismiss(pending, 'the reported login did not go through PAM')
     const line = this.#lineOf(key)
     if (line === undefined) return this.#dismiss(pending, remarkOnRefused(key))
     // sshd enforces the line that it has read, and there is no telling which version of the file that was.

@@ -93,7 +93,7 @@ export class SshdSetup {
 
 /** sshd shows it to clients before they log in. It cannot send a text to those that have. */
 const noticeText = (node: string): string =>
-  `${node} will be switched off. Sessions go on until then; connect again to get another proxy.\n`
+  `${node} will be switched off. Sessions continue until then; reconnect to use another proxy.\n`
 
 /** Who may log in; `names` is null for everybody. */
 export interface PreparedAccounts extends Pick<SyncedAccounts, 'problem'> {
