@@ -108,7 +108,7 @@ t.test('an order survives replicas of the CA that do not know it yet', { skip },
 
 t.test('an order that the CA has forgotten is replaced', { skip }, async t => {
   const holder = await order(path => (path.startsWith('/my-order') ? { status: 404, body: '' } : null))
-  t.match(await outcomeOf(holder), { problem: /no longer knows the order/ })
+  t.match(await outcomeOf(holder), { problem: /no longer recognizes the order/ })
   t.has(await secondOutcomeOf(holder), { state: 'valid' })
   t.equal(pebble.orders, 2)
 })

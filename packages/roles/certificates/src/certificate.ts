@@ -89,7 +89,7 @@ export const leadsElsewhere = (one: Certificate): boolean => awaitsArrival(one) 
  * because it is written while the manifest of release 0.1.1 accepts no field for a code.
  */
 export const ZONES_UNKNOWN =
-  'the zones of the role dns are not known: it has not started yet, or the cluster was ' +
+  'the zones of the dns role are not known: the role has not started yet, or the cluster was ' +
   'upgraded and needs: hivemind upgrade finish'
 
 /** Whether a certificate is not ordered again until somebody runs `certificate renew`. */

@@ -21,7 +21,7 @@ import { readCertificateFile } from './pem.ts'
 import { type CertificatesContext, change, create, remove, timeText } from './store.ts'
 import type { View } from './view.ts'
 
-const certificate = z.string().min(1).max(253).describe('Name of the certificate, or a host that it is for.')
+const certificate = z.string().min(1).max(253).describe('Certificate name, or a host that it covers.')
 const file = z.string().min(1).max(262_144)
 
 type Asks = Readonly<Record<string, Ask<Config, View>>>
@@ -103,7 +103,8 @@ const writes: Asks = {
     z.strictObject({ certificate }),
     async ({ certificate: text }, context) => {
       const found = find(text, context)
-      if (found.source === 'imported') throw new Error(`${found.name} was imported; import the new one as well`)
+      if (found.source === 'imported')
+        throw new Error(`${found.name} was imported; to renew it, import a new certificate`)
       if (!context.config.agreed) throw new Error(AGREE.text)
       return describeWritten(await change(found, context, { nextAt: '', failures: 0, problem: '' }), context)
     },
@@ -111,8 +112,8 @@ const writes: Asks = {
   ),
   'certificate-import': defineAsk(
     z.strictObject({
-      file: file.describe('Certificate and chain in PEM, with or without the key.'),
-      key: file.optional().describe('The private key in PEM, if it is in a file of its own.')
+      file: file.describe('Certificate and chain in PEM format, with or without the key.'),
+      key: file.optional().describe('Private key in PEM format, if it is in a separate file.')
     }),
     async ({ file, key = '' }, context) => await importFile(`${file}\n${key}`, context),
     { needs: 'operator', dryRun: true, announces: true, audit: ({ file, key = '' }) => nameIn(`${file}\n${key}`) }
@@ -200,8 +201,8 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     arguments: ['names'],
     columns: row,
     details:
-      'A wildcard needs the dns role. The name must be in one of its zones, or have the CNAME shown by certificate ' +
-      'show.',
+      'A wildcard needs the dns role. The name must be in one of its zones, or have the CNAME record shown by ' +
+      'certificate show.',
     examples: [
       'hivemind certificate add example.com,www.example.com',
       "hivemind certificate add '*.example.com,example.com'"
@@ -212,11 +213,11 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     arguments: ['certificate'],
     columns: row,
     details:
-      'Certificates are renewed automatically when the CA suggests it, or when a third of their lifetime ' +
-      "is left. CAs limit how often they issue one for the same names: Let's Encrypt five times a week. " +
-      'Whatever the CA suggests, renewal begins when a sixth of the lifetime is left. Retries back off from two ' +
-      'minutes to twelve hours, or from ten seconds to ten minutes while the CA is unreachable. One node orders at a ' +
-      'time, and another continues its open orders if it fails.',
+      'Certificates are renewed automatically when the CA suggests it, or when a third of their lifetime is left. ' +
+      "CAs limit how often they issue one for the same names: Let's Encrypt five times a week. Whatever the CA " +
+      'suggests, renewal begins when a sixth of the lifetime is left. Retries back off from two minutes to twelve ' +
+      'hours, or from ten seconds to ten minutes while the CA is unreachable. Only one node places orders; if it ' +
+      'fails, another node resumes them.',
     examples: [`hivemind certificate renew ${EXAMPLE}`]
   },
   'certificate import': {

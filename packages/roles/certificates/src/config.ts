@@ -18,26 +18,26 @@ export const config = z.strictObject({
   agreed: z
     .boolean()
     .default(false)
-    .describe('Whether you agree to the terms of service of the CA. Without it, only imported certificates are used.'),
+    .describe("Accept the CA's terms of service. If false, only imported certificates are used."),
   contact: z.email().max(254).optional().describe('E-mail address for the CA.'),
   directory: z
     .url({ protocol: /^https$/, error: 'expected https://' })
     .max(512)
     .default(LETS_ENCRYPT)
-    .describe('Directory of an ACME server (RFC 8555). Certificates of a former one are replaced.'),
+    .describe('ACME directory URL (RFC 8555). Changing it replaces certificates from the previous CA.'),
   caFile: z
     .string()
     .max(512)
     .refine(isAbsolute, 'expected an absolute path')
     .optional()
-    .describe('File on each node with the root certificate of a private CA.'),
+    .describe("Path to a private CA's root certificate on each node."),
   externalAccount: z
     .string()
     .min(1)
     .max(256)
     .optional()
     .describe(
-      'Key id of an external account, as some CAs give it; its HMAC key is the secret ' +
+      'Key ID for external account binding, if the CA uses it. Store the HMAC key in the secret ' +
         '`certificates.external-account`.'
     ),
   resolvers: z
@@ -45,12 +45,12 @@ export const config = z.strictObject({
     .min(1)
     .max(8)
     .optional()
-    .describe('DNS resolvers that see your names as the CA does; by default those of the node.'),
+    .describe("DNS resolvers that return the same answers as the CA's. Defaults to the node's resolvers."),
   readers: z
     .array(z.string().regex(NAMES.role.pattern, `expected ${NAMES.role.expected}`))
     .max(16)
     .default(['nginx'])
-    .describe('Roles that may read the keys.'),
-  automatic: z.boolean().default(true).describe('Whether hosts of routes get certificates by themselves.')
+    .describe('Roles that may read the private keys.'),
+  automatic: z.boolean().default(true).describe('Automatically order certificates for route hosts.')
 })
 export type Config = z.output<typeof config>

@@ -105,7 +105,7 @@ async function moveRenewal(
     certificate,
     context,
     present => (present.fingerprint === fingerprint && isWaiting(present, Date.now()) ? { nextAt } : {}),
-    { reason: `the CA suggests to renew it at ${nextAt}` }
+    { reason: `the CA suggests renewing it at ${nextAt}` }
   )
   context.log('info', `certificate ${name} will be renewed at ${nextAt}, as the CA suggests`, { explanation })
 }

@@ -72,7 +72,7 @@ export async function completeOrder(open: OpenOrder, context: OrderContext): Pro
     } catch (error) {
       if (!(error instanceof AuthorityError && MISSING_STATUSES.has(error.status))) throw error
       if (waitedMs >= REPLICATION_MS)
-        throw new AuthorityError('forgotten', `the CA no longer knows the order: ${error.message}`)
+        throw new AuthorityError('forgotten', `the CA no longer recognizes the order: ${error.message}`)
     }
     const waitMs = backoffMs(misses, POLL_MS, POLL_MS_MAX)
     await delay(waitMs, undefined, { signal: context.signal })
@@ -120,7 +120,7 @@ async function answerChallenges(
     const type = byDns.includes(host) ? 'dns-01' : 'http-01'
     const challenge = challenges.find(one => one.type === type)
     if (challenge === undefined)
-      throw new AuthorityError('unsupported', `the CA offers no challenge ${type} for ${host}`)
+      throw new AuthorityError('unsupported', `the CA offers no ${type} challenge for ${host}`)
     return { host, challenge }
   })
   const texts = await Promise.all(

@@ -73,7 +73,7 @@ export const problemTypes = {
     meaning: 'New names have no certificate yet, because their DNS records are missing.',
     advice: 'Create the records. The certificates are then issued automatically.',
     cause: (names: readonly string[]) =>
-      `HTTPS waits for the DNS records of ${names.slice(0, NAMES_SHOWN).join(', ')}` +
+      `HTTPS is waiting for the DNS records of ${names.slice(0, NAMES_SHOWN).join(', ')}` +
       (names.length > NAMES_SHOWN ? `, and ${names.length - NAMES_SHOWN} more` : ''),
     remedy: () => [
       step('A name must point to port 80 on the balancers, and a wildcard to the dns role.'),
@@ -104,7 +104,7 @@ export const problemTypes = {
     about: ['certificate'],
     severity: 'warning',
     impact: 'aside',
-    meaning: 'The certificate expires within 14 days, and is imported or overdue for renewal.',
+    meaning: 'The certificate expires within 14 days, and either was imported or is overdue for renewal.',
     advice: 'Renew the certificate, or import a new one.',
     cause: expiryCause('expires'),
     remedy: renewalRemedy
