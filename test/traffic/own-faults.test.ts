@@ -286,7 +286,7 @@ t.test('workers without open files are named, and the remedy raises their limit'
 t.test('an update whose workers fail the trial is not answered with a reinstallation', { skip }, async t => {
   const goBack = installCrashing('libluajit', 'lua_newthread')
   const { cause, remedy } = await until('the problem', async () => (await problems())[0], 90_000)
-  t.match(cause, /^the old nginx still serves: \S+libluajit\S+ was replaced.*: worker process exited on signal 4/)
+  t.match(cause, /^the old nginx is still serving: \S+libluajit\S+ was replaced.*: worker process exited on signal 4/)
   t.match(remedy, /go back to that version/)
   t.notMatch(remedy, /reinstall/)
   goBack()
@@ -296,7 +296,7 @@ t.test('an update whose workers fail the trial is not answered with a reinstalla
 t.test('workers that crash after an update are named with its file, and going back ends it', { skip }, async t => {
   const goBack = installCrashing('libssl', 'SSL_do_handshake')
   keepVisiting(t, { isSecure: true })
-  const cause = /the workers of nginx keep crashing after an update of \S+libssl\S+: worker process exited on signal 4/
+  const cause = /nginx workers keep crashing after an update of \S+libssl\S+: worker process exited on signal 4/
   const { remedy } = await expectFirst(t, ['workers-crash'], cause, 'shop.test')
   t.notMatch(remedy, /reinstall|httpsPort/)
   goBack()
@@ -307,12 +307,7 @@ t.test('workers that crash after an update are named with its file, and going ba
 t.test('a node that has restarted into crashing workers recovers when the package is replaced', { skip }, async t => {
   const goBack = installCrashing('libluajit', 'lua_newthread')
   process.kill(-master(), 'SIGKILL')
-  await expectFirst(
-    t,
-    ['workers-crash'],
-    /the workers of nginx keep crashing after an update of \S+luajit/,
-    'shop.test'
-  )
+  await expectFirst(t, ['workers-crash'], /nginx workers keep crashing after an update of \S+luajit/, 'shop.test')
   goBack()
   await allIsWell()
   t.equal(await visit({ isSecure: true }), 200)

@@ -181,7 +181,7 @@ export class TargetRuleMigration {
         })
       }
     } catch (error) {
-      log('warn', `the targets of earlier routes cannot be recorded yet: ${(error as Error).message}`)
+      log('warn', `cannot yet record the targets of routes created before the upgrade: ${(error as Error).message}`)
       again(Date.now() + RETRY_MS)
     }
   }

@@ -20,32 +20,27 @@ export const config = z.strictObject({
     .min(1)
     .max(65_535)
     .optional()
-    .describe('Port for HTTP; by default 80 if the role runs as root, and 8080 otherwise.'),
+    .describe('HTTP port. Defaults to 80 if the role runs as root, and 8080 otherwise.'),
   httpsPort: z
     .int()
     .min(1)
     .max(65_535)
     .optional()
     .describe(
-      'Port for HTTPS, once there are certificates; by default 443 if the role runs as root, and 8443 ' + 'otherwise.'
+      'HTTPS port, opened once a certificate exists. Defaults to 443 if the role runs as root, and 8443 otherwise.'
     ),
   defaultCertificate: z
     .string()
     .max(253)
     .regex(/^(\*\.)?[a-z0-9_.-]+$/, 'expected a host such as shop.example.com')
     .optional()
-    .describe('Host whose certificate clients get if they name no host, or one without a certificate.'),
-  grpcPort: z
-    .int()
-    .min(1)
-    .max(65_535)
-    .optional()
-    .describe('Port for gRPC without encryption; by default gRPC needs HTTPS.'),
+    .describe('Host whose certificate is served when a client sends no host name, or a name without a certificate.'),
+  grpcPort: z.int().min(1).max(65_535).optional().describe('Port for unencrypted gRPC. If unset, gRPC requires HTTPS.'),
   address: z
     .union([address, z.record(z.string(), address)])
     .optional()
     .describe(
-      'Address to listen on, or one for each node by name, `*` for the others; by default all addresses ' + 'of a node.'
+      'Listen address, or a map of node names to addresses, with `*` as the fallback. Defaults to all addresses.'
     ),
   directories: z
     .array(directory)
@@ -56,26 +51,33 @@ export const config = z.strictObject({
     .array(directory)
     .max(32)
     .default([])
-    .describe('Unix sockets, or directories of them, to which routes may send requests.'),
+    .describe('Unix sockets or socket directories that routes may use as targets.'),
   tcpPermitted: z
     .array(permitted)
     .max(256)
     .default([])
     .describe(
       'Ports below 1024 (`tcp:25`, `udp:53`) that TCP and UDP routes may use, and closed addresses ' +
-        '(`tcp://127.0.0.1:5432`) to which any route or shadow may lead.'
+        '(`tcp://127.0.0.1:5432`) that any route or shadow may use as a target.'
     ),
   trustedProxies: z
     .array(network)
     .max(256)
     .default([])
-    .describe('Addresses or networks of proxies in front, whose word on the client and on HTTPS counts.'),
+    .describe("Addresses or networks of proxies trusted to report the client's address and whether it used HTTPS."),
   proxyProtocol: z
     .boolean()
     .default(false)
-    .describe('Whether every connection begins with the PROXY protocol, by which trusted proxies name the client.'),
-  accessLogMiB: z.int().min(1).max(102_400).default(100).describe('A larger access log is renamed to `access.log.1`.'),
-  cacheMiB: z.int().min(1).max(10_485_760).default(1_024).describe('Largest size of the cache on each node.'),
+    .describe(
+      "Require the PROXY protocol on every connection, so that trusted proxies can pass on the client's address."
+    ),
+  accessLogMiB: z
+    .int()
+    .min(1)
+    .max(102_400)
+    .default(100)
+    .describe('Size at which the access log is rotated to `access.log.1`.'),
+  cacheMiB: z.int().min(1).max(10_485_760).default(1_024).describe('Maximum cache size on each node.'),
   service: z
     .string()
     .regex(NAMES.label.pattern, 'expected a name such as web')

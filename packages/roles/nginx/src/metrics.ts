@@ -24,7 +24,7 @@ export function proxyMetrics(
     rows.map(([labels, counts]) => [labels, counts[field]] as const)
   return [
     counter('requests', 'Requests to a route, excluding those over its rate limit.', each('requests')),
-    counter('errors', 'Requests to a route that got a status of 500 or higher.', each('errors')),
+    counter('errors', 'Requests with a status of 500 or higher, per route.', each('errors')),
     counter('limited', 'Requests over the rate limit of a route.', each('limited')),
     gauge(
       'instances',

@@ -180,7 +180,9 @@ export class WebProxy {
 
   /** Why clients are better off at another balancer; empty if this one serves on all its ports. */
   get #outage(): string {
-    return this.#watch.failure || this.#https.outage || (this.#lacksSpace ? 'its disk is too full for a change' : '')
+    return (
+      this.#watch.failure || this.#https.outage || (this.#lacksSpace ? 'its disk is too full to apply a change' : '')
+    )
   }
 
   /** A balancer with an outage or behind NAT becomes a standby, so it stays in DNS only if no other is better. */

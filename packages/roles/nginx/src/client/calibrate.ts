@@ -19,11 +19,11 @@ export const routeCalibrate = defineCommand({
   details:
     'The command measures the idle median latency (at least 5 ms). It then doubles the load until the median ' +
     'exceeds --multiplier times that, requests pile up, or more than 1 % fail or get status 429. Further steps ' +
-    'narrow the result down to a tenth. The balancers first send users to the other instances, and wait up to 30 ' +
-    'seconds for open requests. The instance gets users again at the end, or ten seconds after a crash or Ctrl-C. ' +
-    'The test stops if users reach the instance or get slower answers, or if a balancer is silent for seven ' +
-    'seconds. If the limit is --max-rate or the sender (it is 80 % busy, sends late, or runs out of connections), ' +
-    'nothing is saved, and the exit code is 1.',
+    'narrow the result to within 10 %. The balancers first send users to the other instances, and wait up to 30 ' +
+    'seconds for open requests. User traffic returns to the instance at the end, or ten seconds after a crash or ' +
+    'Ctrl-C. The test stops if users reach the instance or get slower answers, or if a balancer is silent for ' +
+    'seven seconds. If the limit is --max-rate or the sender (it is 80 % busy, sends late, or runs out of ' +
+    'connections), nothing is saved, and the exit code is 1.',
   examples: [
     'hivemind route calibrate shop.example.com',
     'hivemind route calibrate shop.example.com monday.ndjson --instance px-3 --multiplier 3'
@@ -33,14 +33,14 @@ export const routeCalibrate = defineCommand({
     {
       name: 'FILE',
       optional: true,
-      about: "Recording or access log on this machine, or - for stdin; by default the route's test request is used."
+      about: "Recording or access log on this machine, or - for stdin. Defaults to the route's test request."
     }
   ],
   options: {
     instance: {
       kind: 'text',
       value: 'INSTANCE',
-      about: "The instance's node, or ADDRESS:PORT; by default an instance on another node."
+      about: "The instance's node, or ADDRESS:PORT. Defaults to an instance on another node."
     },
     multiplier: {
       kind: 'text',
@@ -54,7 +54,7 @@ export const routeCalibrate = defineCommand({
     on: {
       kind: 'text',
       value: 'NODE',
-      about: 'The balancer that sends the requests; by default the one that handles this command.'
+      about: 'The balancer that sends the requests. Defaults to the one that handles this command.'
     },
     'dry-run': { kind: 'flag', about: 'Show which instance would be tested, without sending requests.' },
     reason: reasonOption

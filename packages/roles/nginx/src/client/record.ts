@@ -37,13 +37,18 @@ export const routeRecord = defineCommand({
   ],
   operands: [
     { name: 'ROUTE', about: 'Name of the route, or its host and path.' },
-    { name: 'FILE', about: 'File to write, which must not exist; or - for stdout.' }
+    { name: 'FILE', about: 'Output file, which must not exist yet, or - for stdout.' }
   ],
   options: {
     for: { kind: 'duration', value: 'TIME', default: '10m', minimum: 1_000, about: 'How long to record.' },
     requests: { kind: 'count', minimum: 1, about: 'Stop after this many requests.' },
     percent: { kind: 'count', minimum: 1, default: '100', about: 'Percentage of requests to record.' },
-    'keep-query': { kind: 'text', value: 'NAME', repeats: true, about: 'Keep the value of this parameter; * for all.' },
+    'keep-query': {
+      kind: 'text',
+      value: 'NAME',
+      repeats: true,
+      about: 'Keep the value of this query parameter; * for all.'
+    },
     credentials: { kind: 'flag', about: 'Keep cookies, passwords, queries, all headers and bodies.' }
   },
   async run({ operands: [route, path = ''], options }, context) {

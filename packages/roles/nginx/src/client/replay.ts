@@ -46,13 +46,13 @@ export const routeReplay = defineCommand({
   options: {
     speed: { kind: 'text', value: 'FACTOR', default: '1', about: 'Speed relative to the recorded rate.' },
     for: { kind: 'duration', minimum: 1, about: 'Stop after this time; by default at the end of the files.' },
-    'all-methods': { kind: 'flag', about: 'Also send POST, DELETE and the like, which change data.' },
+    'all-methods': { kind: 'flag', about: 'Also send requests that change data, such as POST and DELETE.' },
     'max-open': { kind: 'count', minimum: 1, default: '1000', about: 'Drop requests while this many are in flight.' },
     ...fileOptions,
     on: {
       kind: 'text',
       value: 'NODE',
-      about: 'The balancer that sends the requests; by default the one that handles this command.'
+      about: 'The balancer that sends the requests. Defaults to the one that handles this command.'
     },
     'dry-run': { kind: 'flag', about: 'Count the requests in the files without sending them.' }
   },
@@ -200,7 +200,7 @@ function summaryText(summary: ReplaySummary, dryRun: boolean, style: Style): str
     ['route', route],
     [dryRun ? 'to send' : 'sent', `${sent} requests in ${formatDuration(seconds * 1_000)}, ${perSecond} a second`],
     ['statuses', countsText(statuses)],
-    ['changed', changed === 0 ? '' : `${changed} with another status than in the file`],
+    ['changed', changed === 0 ? '' : `${changed} with a different status than in the file`],
     ['times', medianMs === null ? '' : `median ${medianMs} ms, p90 ${p90Ms} ms, p99 ${p99Ms} ms, longest ${maxMs} ms`],
     ['skipped', countsText(skipped)]
   ]

@@ -11,7 +11,7 @@ export const fileOptions = {
   from: {
     kind: 'text',
     value: 'SITE',
-    about: 'In a log that includes routes or hosts, use only the lines for this one; by default ROUTE.'
+    about: 'If the log records routes or hosts, use only the lines for this route or host. Defaults to ROUTE.'
   },
   header: {
     kind: 'text',

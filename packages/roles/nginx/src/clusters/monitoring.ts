@@ -44,8 +44,8 @@ export function clusterMetrics(
   return own.length === 0
     ? []
     : [
-        counter('sent_away', 'Requests to a route that another cluster answered.', each('away')),
-        counter('received', 'Requests to a route that another cluster forwarded here.', each('received')),
+        counter('sent_away', 'Requests answered by another cluster, per route.', each('away')),
+        counter('received', 'Requests forwarded here by another cluster, per route.', each('received')),
         gauge(
           'cluster_usable',
           'Whether another cluster accepts requests for a route.',

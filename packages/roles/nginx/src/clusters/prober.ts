@@ -27,7 +27,11 @@ export type Probe =
 const REFUSALS: ReadonlyMap<unknown, string> = new Map([
   ['secret', `it does not accept the secret ${CLUSTERS_SECRET} of this cluster`],
   ['clock', 'its clock differs by more than five minutes'],
-  ['proxy', "a proxy that it trusts hides the client; use its balancers' addresses, or add ours to its trustedProxies"]
+  [
+    'proxy',
+    "one of its trusted proxies hides the client address; use its balancers' addresses, or add this cluster's to " +
+      'its trustedProxies'
+  ]
 ])
 
 export class Prober {

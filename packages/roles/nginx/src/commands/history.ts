@@ -23,7 +23,12 @@ export async function updateHistory(proxy: WebProxy, { view }: ProxyContext): Pr
 const historyInput = z.strictObject({
   route: routeOption.optional(),
   lastHours: lastHours.default(24),
-  lastSeconds: z.int().min(1).max(3_600).optional().describe('In place of lastHours, with slots of ten seconds.')
+  lastSeconds: z
+    .int()
+    .min(1)
+    .max(3_600)
+    .optional()
+    .describe('Time range in seconds, in ten-second intervals. Overrides lastHours.')
 })
 
 /** The time slots of one route, or, if the input names no route, one sum for each route. */

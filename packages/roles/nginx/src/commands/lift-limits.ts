@@ -35,7 +35,7 @@ export const liftAsks: RouteAsks = {
   'route-lift-limits': defineAsk(
     z.strictObject({
       route: routeOption,
-      until: z.string().max(80).describe('When limits apply again, such as 1h or 2030-01-31 18:00; or now.'),
+      until: z.string().max(80).describe('When to restore the limits, such as 1h, 2030-01-31 18:00 or now.'),
       reason: z.string().max(200).describe('Shown in route show.')
     }),
     async ({ route, until, reason }, { resources, view }) => {

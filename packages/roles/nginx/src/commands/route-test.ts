@@ -41,8 +41,8 @@ export function explainConnection(host: string, { view, self: { name: node } }: 
     route.sticky === 'address'
       ? 'the instance is chosen by client address'
       : tcpWeights(route, tcp.instancesOf(route)) !== undefined
-        ? 'instances take turns by the weights of their groups'
-        : 'the instance with the fewest connections gets it'
+        ? 'instances are chosen round-robin, by group weight'
+        : 'the instance with the fewest connections is chosen'
   return {
     ...found,
     reason: instances.length === 0 ? 'there is no instance' : rule,

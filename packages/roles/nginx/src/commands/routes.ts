@@ -73,20 +73,20 @@ const options = z.strictObject({
     .string()
     .max(600)
     .optional()
-    .describe('Shares of the requests by tags of instances, such as "canary=10,*=90"; "" for none.'),
+    .describe('Traffic weights by instance tag, such as "canary=10,*=90"; "" for none.'),
   capacity: z
     .number()
     .min(0)
     .max(1_000_000)
     .optional()
-    .describe('Requests a second that one instance carries, as route calibrate measures it; 0 for unknown.'),
+    .describe('Requests per second that one instance can handle, as measured by route calibrate; 0 if unknown.'),
   directives: z
     .string()
     .max(32_768)
     .optional()
     .describe(
-      'Directives of nginx, separated by semicolons. They replace those that the route has, but allow and ' +
-        'deny stay unless you name one; "" removes all.'
+      "nginx directives, separated by semicolons. They replace the route's directives, but allow and deny are " +
+        'kept unless you specify either; "" removes all.'
     )
 })
 const to = settings.shape.to
@@ -360,7 +360,7 @@ function reads(proxy: WebProxy): RouteAsks {
     ),
     'route-stats': defineAsk(
       z.strictObject({
-        lastHours: lastHours.optional().describe('Time range, up to a day; by default since nginx started.')
+        lastHours: lastHours.optional().describe('Time range, up to a day. Defaults to the time since nginx started.')
       }),
       async ({ lastHours }, context) =>
         lastHours === undefined
@@ -375,7 +375,7 @@ function reads(proxy: WebProxy): RouteAsks {
 const purgeAsks = (proxy: WebProxy): RouteAsks => ({
   'route-purge': defineAsk(
     z.strictObject({
-      match: z.string().min(1).max(1_024).describe('Host and path, such as shop.example.com/img, with all below it.')
+      match: z.string().min(1).max(1_024).describe('Host and path prefix, such as shop.example.com/img.')
     }),
     async ({ match: text }, context) => {
       const { host, path } = readInput(() => parseMatch(text.replace(/(?<=\/)\*$/, '')))
@@ -503,12 +503,12 @@ export const commands: Readonly<Record<string, CommandInput>> = {
     ],
     details:
       'limited-by lists the other nodes whose reports counted against the last client that was limited. sent-away ' +
-      'and received count requests to and from other clusters. kept-apart says how many instances get the slow ' +
-      'paths, or why all do. Latency is measured to the end of the response, and percentiles are estimates. The ' +
-      'history for --last is on the disk of each balancer, and the route-history ask returns it in five-minute ' +
-      'slots. A restart loses up to 30 seconds of it, and requests are not counted while the role is down. The ' +
-      'server-errors problem means that at least three, and a tenth, of the recent requests have a 5xx status; it ' +
-      'is critical at half or more. A route in maintenance reports no problems.',
+      'and received count requests to and from other clusters. kept-apart shows how many instances serve the slow ' +
+      'paths, or why these are not isolated. Latency is measured to the end of the response, and percentiles are ' +
+      'estimates. The history for --last is on the disk of each balancer, and the route-history ask returns it in ' +
+      'five-minute slots. A restart loses up to 30 seconds of it, and requests are not counted while the role is ' +
+      'down. The server-errors problem means that at least three recent requests, and at least 10 %, got a 5xx ' +
+      'status; it is critical at half or more. A route in maintenance reports no problems.',
     examples: ['hivemind route stats --on all']
   }
 }

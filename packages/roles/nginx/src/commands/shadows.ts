@@ -20,7 +20,7 @@ const start = z.strictObject({
     .min(1)
     .max(7 * 86_400)
     .default(3_600)
-    .describe('Time after which copying ends.')
+    .describe('Stop mirroring after this time.')
 })
 
 function summaryOf({ name, definition, report }: SelectedShadow): ShadowSummary {
@@ -55,7 +55,7 @@ const poolKeyOf = ({ targets }: Pick<Shadow, 'targets'>): string =>
 function startProblem({ name, definition, targets }: Shadow, { routes, shadows, canShadow }: View): string | null {
   if (!canShadow) return 'shadows are new in this release; when every node is upgraded, run: hivemind upgrade finish'
   const route = routes.find(route => route.name === definition.route)
-  if (route === undefined) return `route ${definition.route} is not served; hivemind route list says why`
+  if (route === undefined) return `route ${definition.route} is not served; hivemind route list shows why`
   if (shadows.some(other => other.name === name))
     return `route ${name} already has a shadow; stop it with: hivemind shadow stop ${name}`
   if (shadows.filter(({ definition }) => definition.report === undefined).length >= SHADOWS_MAX)
@@ -157,12 +157,12 @@ export const shadowCommands: Readonly<Record<string, CommandInput>> = {
   'shadow start': {
     about: 'Mirror the traffic of a route to a candidate, and compare its responses.',
     details:
-      "Clients get only the old instances' responses, and never wait for a mirrored request. GET and HEAD go to " +
-      'the candidate and once more to an old instance. Other methods go only to a target that is isolated, and ' +
-      'never again to an old instance. Conditional headers such as If-None-Match are removed from reads. Copies ' +
-      'wait in a queue; those that do not fit are dropped and counted. A copy that comes back to a balancer is not ' +
-      'copied again, and is refused if it writes. On a terminal, --isolated asks first, because hivemind cannot ' +
-      'check that the target is isolated.',
+      "Clients get only the old instances' responses, and never wait for a mirrored request. GET and HEAD are " +
+      'mirrored to both the candidate and an old instance. Other methods are mirrored only to an isolated target, ' +
+      'never to an old instance. Conditional headers such as If-None-Match are removed from reads. Copies wait in ' +
+      'a queue; those that do not fit are dropped and counted. A copy that comes back to a balancer is not copied ' +
+      'again, and is refused if it writes. On a terminal, --isolated asks for confirmation, because hivemind ' +
+      'cannot check that the target is isolated.',
     arguments: ['route'],
     columns: ['name', 'to', 'copies', 'until'],
     notes: 'next',

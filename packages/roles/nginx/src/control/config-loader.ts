@@ -137,7 +137,7 @@ export class ConfigLoader {
       if (existsSync(FILES.errorLog)) truncateSync(FILES.errorLog)
       const { pid } = await program.status()
       // Waiting for such workers would only delay the change to a repaired package.
-      if (before === null && pid !== null && this.#isCrashing()) throw new Error('the workers of nginx keep crashing')
+      if (before === null && pid !== null && this.#isCrashing()) throw new Error('nginx workers keep crashing')
       if ((await startProgram(program)) === pid) {
         await announceReload(signal)
         this.#replacedWorkers = acceptingWorkers()

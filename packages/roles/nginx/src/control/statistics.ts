@@ -93,7 +93,7 @@ export function sumOfCounts(all: readonly RequestCounts[]): RequestCounts {
 }
 
 const OBSTACLES = {
-  sticky: 'clients are bound to their instances',
+  sticky: 'clients are pinned to their instances',
   'side-by-side': 'instances answer requests concurrently',
   'given-up': 'responses got slower while they were separated',
   'no-waits': 'they do not delay other requests',

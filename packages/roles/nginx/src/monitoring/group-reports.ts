@@ -40,7 +40,7 @@ export function instanceStates(
     const key = instanceKey(instance)
     if (serving.has(key)) return { state: 'serving', problem: '' }
     if (draining.has(key)) return { state: 'draining', problem: '' }
-    if (!healthy.has(key) && !passed.has(key)) return waiting('it has not passed its check, or its node is away')
+    if (!healthy.has(key) && !passed.has(key)) return waiting('it has not passed its check, or its node is unreachable')
     if (!balancing.isUsable(route, instance)) return waiting(`the route may not use the address ${instance.id}`)
     return (
       balancing.tests.verdictOf(route, instance) ??

@@ -4,7 +4,7 @@ import { type Step, step } from '@hivemind/role'
 export const HANG_ADVICE = step(
   'If the application hangs, restart it. A replica with a healthcheck is restarted automatically.'
 )
-const TUNNEL_ADVICE = step('Both ends must allow UDP port 7457, and forward packets for the devices hn*.')
+const TUNNEL_ADVICE = step('Both ends must allow UDP port 7457, and forward packets on the hn* interfaces.')
 const THERE = 'On the balancers that report this,'
 
 /** With these errors no packet has left the balancer, so they say nothing about the instance or the network. */

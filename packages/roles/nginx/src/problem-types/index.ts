@@ -57,8 +57,8 @@ export const problemTypes = {
     about: ['route'],
     severity: {
       rule:
-        'critical, or warning on a drained node, while another cluster takes the requests, or while they are ' +
-        'held and most clients wait',
+        'warning if the node is drained, another cluster serves the requests, or requests are held and most ' +
+        'clients keep waiting; otherwise critical',
       of: ({ isRelieved, substitutes, isHeld, doMostFail }) =>
         criticalIf(!isRelieved && substitutes === '' && (!isHeld || doMostFail))
     },
@@ -109,14 +109,14 @@ export const problemTypes = {
     about: ['route'],
     severity: BY_SHARE,
     meaning:
-      'At least three requests fail, and at least a tenth of all, unless a single burst of failures is over. Or ' +
-      'nine of ten clients give up: at least three after four seconds, or at least 15 after about one second, ' +
-      'since a few also leave a page that is only slow. Abandoned requests also count towards the critical ' +
+      'At least three requests, and at least 10 %, are failing; a single burst that has ended does not count. ' +
+      'Also reported when 90 % of clients give up: at least three after four seconds, or at least 15 after about ' +
+      'one second, since a few clients abandon any slow page. Abandoned requests also count towards the critical ' +
       'threshold.',
     advice: 'Read the logs of the application and of nginx.',
     cause: ({ extent, status }: Failures & Share) =>
       extent === 'unanswered'
-        ? 'its instances do not answer, and clients give up waiting'
+        ? 'its instances are not responding, and clients give up waiting'
         : `${shareText({ extent })} fail, the last one with status ${status}`,
     remedy({ extent, status, application, pool }) {
       if (pool !== undefined)
@@ -148,7 +148,8 @@ export const problemTypes = {
     about: ['route'],
     severity: BY_SHARE,
     meaning: 'Requests fail because the TLS handshake with an instance or server fails.',
-    advice: 'Give it a valid certificate for the name that the route expects, from a CA that the balancers trust.',
+    advice:
+      'Give the server a valid certificate for the name that the route expects, from a CA that the balancers trust.',
     cause: ({ instance, name, error, extent }: FailedHandshake & Share) =>
       `TLS to ${instance.id}${name === null ? '' : ` as ${name}`} fails, and so do ${shareText({ extent })}: ${error}`,
     remedy: ({ instance, name }) => [
@@ -205,10 +206,10 @@ export const problemTypes = {
     meaning: 'An instance fails far more often than the others.',
     advice: 'Read its log.',
     cause: ({ id, node, status, more }: Failures & { id: string; node: string; more: number }) =>
-      `instance ${id} on ${node} is ejected: it fails far more than the others, last with status ` +
+      `instance ${id} on ${node} is ejected: it fails far more often than the others, last with status ` +
       `${status}${othersText(more, 'is ejected', 'are ejected')}`,
     remedy: ({ application, node }) => [
-      logAdvice(application, ` on ${node}. It gets requests again when it answers a probe.`)
+      logAdvice(application, ` on ${node}. The instance receives requests again once it passes a probe.`)
     ]
   }),
 
@@ -275,7 +276,7 @@ export const problemTypes = {
         .join('; '),
     remedy: () => [
       step('See the problems of that cluster: ', hivemind`status --all-contexts`, '.'),
-      step(`It needs the same route with --clusters, and the same secret ${CLUSTERS_SECRET}.`)
+      step(`That cluster needs the same route with --clusters, and the same secret ${CLUSTERS_SECRET}.`)
     ]
   }),
 
@@ -395,7 +396,7 @@ export const problemTypes = {
         ...(locked > 0 ? [`${locked} cannot log in`] : []),
         ...(costly > 0 ? [`${costly} can log in only slowly`] : [])
       ]
-      return `its users have too costly password hashes, so ${effects.join(' and ')}; expected ${ACCEPTABLE_HASHES}`
+      return `its users' password hashes are too expensive, so ${effects.join(' and ')}; expected ${ACCEPTABLE_HASHES}`
     },
     remedy: ({ secret }) => [
       secret.startsWith(APPLICATION_USERS_PREFIX)

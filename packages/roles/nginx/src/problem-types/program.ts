@@ -37,7 +37,7 @@ export interface Place {
 export const criticalIf = (condition: boolean): Severity => (condition ? 'critical' : 'warning')
 
 const UNLESS_RELIEVED = {
-  rule: 'critical, or warning on a drained node',
+  rule: 'warning on a drained node, otherwise critical',
   of: ({ isRelieved }: Relief) => criticalIf(!isRelieved)
 }
 
@@ -75,9 +75,16 @@ const DOWNGRADE_ADVICE: readonly Step[] = [
 ]
 
 function crashAdvice({ how, changed }: Crashes): readonly Step[] {
-  if (KILLED.test(how)) return [step('The kernel does that when memory runs out. On that node, see ', ['dmesg'], '.')]
+  if (KILLED.test(how))
+    return [step('The kernel kills processes when memory runs out. On that node, see ', ['dmesg'], '.')]
   return changed === null
-    ? [step('On that node, see in which library they crash (', ['dmesg'], '), and install another version of it.')]
+    ? [
+        step(
+          'On that node, find the library in which the workers crash (',
+          ['dmesg'],
+          '), and install another version of it.'
+        )
+      ]
     : [...DOWNGRADE_ADVICE, step('The balancer then switches to it automatically.')]
 }
 
@@ -113,7 +120,7 @@ export const PROGRAM_TYPES = {
     impact: 'outage',
     meaning: 'Routes are configured, but nginx cannot start because its port or address is unavailable.',
     advice: 'Stop the program that is using the port, or correct the settings.',
-    cause: ({ why }: Relief & { why: string }) => `the balancer serves no route, because nginx does not run: ${why}`,
+    cause: ({ why }: Relief & { why: string }) => `the balancer serves no routes, because nginx is not running: ${why}`,
     remedy: () => PORT_ADVICE
   }),
 
@@ -132,11 +139,11 @@ export const PROGRAM_TYPES = {
     about: ['role'],
     severity: 'warning',
     impact: 'aside',
-    meaning: 'The installed nginx does not work, so [the old one](routes.md#updates-of-nginx) still serves.',
+    meaning: 'The installed nginx does not work, so [the old one](routes.md#updates-of-nginx) is still serving.',
     advice:
       'Before the node reboots, repair its packages, or go back to the previous version of the package that ' +
       'crashes.',
-    cause: (why: string) => `the old nginx still serves: ${why}`,
+    cause: (why: string) => `the old nginx is still serving: ${why}`,
     remedy: why => [
       ...(CRASH.test(why) ? DOWNGRADE_ADVICE : [REPAIR_ADVICE]),
       step('Do so before the node reboots. The balancer tries again within a minute.'),
@@ -152,7 +159,7 @@ export const PROGRAM_TYPES = {
     advice: 'If a package was updated, go back to its previous version.',
     afterMs: 0, // It must be listed before the failures that follow from it.
     cause: ({ how, changed }: Crashes & Relief) =>
-      'the workers of nginx keep crashing' +
+      'nginx workers keep crashing' +
       `${changed === null || KILLED.test(how) ? '' : ` after an update of ${changed}`}: worker process ${how}`,
     remedy: crashes => [...crashAdvice(crashes), NGINX_OUTPUT]
   }),
@@ -170,7 +177,7 @@ export const PROGRAM_TYPES = {
       what === 'open files'
         ? fileAdvice(node, master)
         : [
-            step(`On ${node}, see what holds the connections (`, ['ss', '-tn'], ').'),
+            step(`On ${node}, see what is using the connections (`, ['ss', '-tn'], ').'),
             step('Each core has a worker, so add cores, or another balancer: ', hivemind`node add NODE --role nginx`)
           ]
   }),

@@ -61,5 +61,5 @@ export async function probePorts(
 /** The same workers serve the control socket, which no firewall filters. */
 const guessCause = async (): Promise<string> =>
   (await askGeneration()) === null
-    ? 'its workers hang, are overloaded or have exited'
-    : 'its workers run, so a firewall rule of the node may block the port'
+    ? 'its workers are hung or overloaded, or have exited'
+    : "its workers are running, so the node's firewall may be blocking the port"

@@ -55,7 +55,7 @@ export class Upkeep {
     }
     if (master === null) return
     for (const pid of [master, ...childrenOf(master)].filter(isStopped)) {
-      context.log('warn', `process ${pid} of nginx was stopped by a signal, and has been resumed`)
+      context.log('warn', `nginx process ${pid} was stopped by a signal, and has been resumed`)
       sendSignal(pid, 'SIGCONT')
     }
     this.#noteUpdate(master)

@@ -129,7 +129,7 @@ export function whyInconclusive(
   { carried, limit }: Pick<Measured, 'carried' | 'limit'>,
   sender: string
 ): string | null {
-  const atLeast = carried === null ? '' : `, which carries at least ${carried} requests a second`
+  const atLeast = carried === null ? '' : `, which handles at least ${carried} requests per second`
   if (limit === 'sender') {
     return (
       `The limit was the sender on ${sender}, not the instance${atLeast}. Send with --on from a node with more ` +

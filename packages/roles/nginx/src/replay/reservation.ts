@@ -140,7 +140,7 @@ export class Reservations {
     const silent = view.balancers.find(
       ({ name }) => performance.now() - (reports.get(name)?.atMs ?? startMs) > SILENT_MS
     )
-    if (silent !== undefined) return `the balancer ${silent.name} does not answer, and may send users to the instance`
+    if (silent !== undefined) return `the balancer ${silent.name} is not responding, and may send users to the instance`
     const isServed = Object.values(this.#poolsOf(view)).some(instances => instances.some(({ id }) => id === instance))
     return isServed ? null : 'the instance has left its service, or fails its check'
   }

@@ -83,7 +83,7 @@ function protocolProblem({ protocol, targets, spread, sticky, requestHeaders }: 
   if (spread === true && !hasInstances) return 'spread: expected a route to a service or to servers'
   if (spread === true && sticky !== 'none') return 'spread: clients cannot be moved while "sticky" is set'
   if ((requestHeaders ?? []).length > 0 && !targets.every(isProxied))
-    return 'request-header: this route has no instance to receive it'
+    return 'request-header: this route has no instance to receive the header'
   return protocol === 'grpc' && !hasInstances ? 'protocol: expected a route to a service or to servers' : null
 }
 

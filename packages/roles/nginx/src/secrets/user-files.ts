@@ -64,7 +64,7 @@ export async function writeUserFiles(context: UsersContext): Promise<ReadonlyMap
         const { code = '', message } = error as Error & { readonly code?: string }
         if (WITHDRAWN.includes(code)) removeDurably(join(FILES.users, name))
         else lockKeptUsers(name)
-        const effect = existsSync(join(FILES.users, name)) ? 'keep the users from before' : 'admit nobody'
+        const effect = existsSync(join(FILES.users, name)) ? 'keep their previous users' : 'admit nobody'
         problems.set(name, `routes with --auth ${name} ${effect}: ${message}`)
         context.again(Date.now() + RETRY_MS)
       }

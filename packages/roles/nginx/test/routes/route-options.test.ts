@@ -131,8 +131,8 @@ t.test('nginx applies the options and targets of routes', { skip }, async t => {
     chmodSync(join(FILES.users, 'nginx.staff'), 0o600) // As an earlier release has written it under umask 077.
     t.equal(await set(readFileSync(join(FILES.users, 'nginx.staff'), 'utf8')), undefined)
     t.equal(await status('bob:right'), 200)
-    t.match(await set('ann:right'), /keep the users from before: secret nginx.staff: line 1: expected NAME:HASH/)
-    t.match(await set({ code: 'HIVE_SECRET_NO_VOTER' }), /keep the users/)
+    t.match(await set('ann:right'), /keep their previous users: secret nginx.staff: line 1: expected NAME:HASH/)
+    t.match(await set({ code: 'HIVE_SECRET_NO_VOTER' }), /keep their previous users/)
     t.equal(await status('ann:right'), 200)
     t.match(await set({ code: 'HIVE_SECRET_UNKNOWN' }), /admit nobody/)
     t.equal(await status('ann:right'), 403)
