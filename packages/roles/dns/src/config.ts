@@ -32,12 +32,12 @@ function isRange(text: string): boolean {
 }
 
 const ttl = (byDefault: number, of: string): z.ZodDefault<z.ZodInt> =>
-  z.int().min(0).max(86_400).default(byDefault).describe(`Of ${of}.`)
-const keyFile = z.string().max(1_024).describe('Path of a key in the format of tsig-keygen, on each node.')
+  z.int().min(0).max(86_400).default(byDefault).describe(`TTL for ${of}.`)
+const keyFile = z.string().max(1_024).describe('Path to a key file in tsig-keygen format on each node.')
 
 export const config = z.strictObject({
-  zone: zoneName.default('hive.internal').describe('Names of nodes and services are below this one.'),
-  zones: z.array(zoneName).max(64).default([]).describe('More zones, which have static records only.'),
+  zone: zoneName.default('hive.internal').describe('Zone for node and service names.'),
+  zones: z.array(zoneName).max(64).default([]).describe('Additional zones, for static records only.'),
   reverse: z
     .array(zoneName)
     .max(64)
@@ -47,8 +47,8 @@ export const config = z.strictObject({
     .union([address, z.record(z.string(), address)])
     .default('0.0.0.0:7453')
     .describe(
-      'Address for UDP and TCP; or one for each node by name, with * for the others. On 0.0.0.0 and [::], ' +
-        'answers come from the address that was asked.'
+      'UDP and TCP listen address, or a map of node names to addresses, with * as the fallback. On 0.0.0.0 and ' +
+        '[::], replies are sent from the queried address.'
     ),
   clients: z
     .array(z.union([z.literal(LOCAL), range]))
@@ -56,50 +56,50 @@ export const config = z.strictObject({
     .max(64)
     .optional()
     .describe(
-      'Who may query: addresses, ranges, and local for private addresses, the networks of the node and all nodes of ' +
-        'the cluster. Others get REFUSED. Without it everybody may; a new role gets local.'
+      "Clients allowed to query: addresses, ranges, or local (private addresses, the node's networks and all " +
+        'cluster nodes). Others get REFUSED. If unset, anyone may query. A newly enabled role uses local.'
     ),
   ttlSeconds: z
     .strictObject({
       service: ttl(5, 'services'),
       node: ttl(30, 'nodes'),
-      negative: ttl(5, 'answers that a name does not exist'),
-      record: ttl(300, 'static records without their own')
+      negative: ttl(5, 'negative answers'),
+      record: ttl(300, 'static records that set none')
     })
     .prefault({})
-    .describe('How long clients may keep answers. With short times, resolvers forget a failed node quickly.'),
+    .describe('How long clients may cache answers. Short TTLs let resolvers drop a failed node quickly.'),
   transfer: z
     .strictObject({
       allow: z.array(range).max(64).default([]).describe('Addresses and ranges of secondary servers.'),
-      notify: z.array(address).max(16).default([]).describe('Servers that are told of each change, as ADDRESS:PORT.'),
+      notify: z.array(address).max(16).default([]).describe('Servers to notify of each change, as ADDRESS:PORT.'),
       keyFile: keyFile.default('')
     })
     .prefault({})
-    .describe('Who may transfer zones (AXFR, IXFR): by address, by key, or with both if both are set.'),
+    .describe('Allow zone transfers (AXFR, IXFR) by address or by key. If both are set, both must match.'),
   responsesPerSecond: z
     .int()
     .min(0)
     .max(1_000_000)
     .default(1_000)
-    .describe('Equal answers per second to one network (/24 or /56); 0 for no limit.'),
+    .describe('Maximum identical responses per second to one network (/24 or /56); 0 for no limit.'),
   driver: z
     .discriminatedUnion('kind', [
-      z.strictObject({ kind: z.literal('built-in').describe('With update, the settings below apply.') }),
+      z.strictObject({ kind: z.literal('built-in').describe('The settings below apply only to the update driver.') }),
       z.strictObject({
         kind: z.literal('update'),
-        server: address.describe('The other server, as ADDRESS:PORT.'),
-        keyFile: keyFile.min(1).describe('Path of the key that signs the updates, on each node.'),
-        zone: zoneName.optional().describe('The zone to copy. The default is that of nodes and services.')
+        server: address.describe('The external name server, as ADDRESS:PORT.'),
+        keyFile: keyFile.min(1).describe('Path to the key file for signing updates, on each node.'),
+        zone: zoneName.optional().describe('The zone to copy. Defaults to the zone for nodes and services.')
       })
     ])
     .default({ kind: 'built-in' })
-    .describe('Whether to copy a zone to another name server, by signed dynamic updates (RFC 2136).'),
+    .describe('Whether to copy a zone to another name server using signed dynamic updates (RFC 2136).'),
   workers: z
     .int()
     .min(0)
     .max(4)
     .default(1)
-    .describe('Threads that receive datagrams in batches; 0 to receive them one at a time.')
+    .describe('Number of threads that receive datagrams in batches; 0 to receive them one at a time.')
 })
 export type Config = z.output<typeof config>
 

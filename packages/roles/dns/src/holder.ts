@@ -70,7 +70,7 @@ export class ServerHolder {
 
   /** @throws while it does not run */
   get server(): NameServer {
-    const reason = this.#failure || 'it is starting; try again in a moment'
+    const reason = this.#failure || 'the name server is starting; try again in a moment'
     if (this.#server === null) throw new Error(`the name server of this node is not running: ${reason}`)
     return this.#server
   }

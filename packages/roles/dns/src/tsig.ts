@@ -111,7 +111,7 @@ export class ResponseVerifier {
       : timers(tsig.signedAt, tsig.fudge)
     const mac = macOf(key, [lengthOf(this.#before), this.#before, ...this.#since, message, after])
     if (mac.length !== tsig.mac.length || !timingSafeEqual(mac, tsig.mac)) return 'the signature is wrong'
-    if (Math.abs(now - tsig.signedAt) > tsig.fudge) return 'the clocks of both servers differ too much'
+    if (Math.abs(now - tsig.signedAt) > tsig.fudge) return 'the clocks of the two servers differ too much'
     this.#before = mac
     this.#since = []
     this.#first = false

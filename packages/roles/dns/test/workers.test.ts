@@ -22,7 +22,7 @@ const { directory, home } = useTemporaryDirectory(t)
 const skip =
   process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch)
     ? {}
-    : { skip: 'batches need Linux on x64 or arm64' }
+    : { skip: 'batching needs Linux on x64 or arm64' }
 
 const self = { id: '12D3KooWa', name: 'a' }
 const members: MemberRow[] = Array.from({ length: 12 }, (_, at) => ({
@@ -196,7 +196,13 @@ t.test('without koffi, datagrams are received one at a time, and the log has the
   const cluster = await startRole(t, { workers: 1 }, copied)
   t.match(
     cluster.said.filter(({ type }) => type === 'log'),
-    [{ level: 'info', message: /one at a time/, fields: { reason: /C library cannot be called.*koffi|batches need/ } }]
+    [
+      {
+        level: 'info',
+        message: /one at a time/,
+        fields: { reason: /C library cannot be called.*koffi|batching needs/ }
+      }
+    ]
   )
   t.equal((await zones(cluster)).workers, 0)
   const client = await openClient(t, cluster)

@@ -22,7 +22,7 @@ export const dnsSet = defineCommand({
   name: 'dns set',
   about: 'Set the static records of a name.',
   details:
-    'The values replace all existing ones of this name and type. The name must be fully qualified and in a ' +
+    'The values replace all existing records with this name and type. The name must be fully qualified and in a ' +
     'zone that the dns role serves; *.NAME is a wildcard. Records that the name servers could not serve are refused ' +
     'with the reason. Text can be copied from a zone file, with its quotation marks. Records are stored as resources ' +
     'of kind dns-record.',
@@ -41,7 +41,7 @@ export const dnsSet = defineCommand({
       kind: 'duration',
       value: 'TIME',
       plain: 's',
-      about: 'Time to live. The default is a setting of the dns role.'
+      about: "Time to live. Defaults to the dns role's setting."
     },
     'dry-run': checkOption,
     reason: reasonOption
@@ -129,7 +129,7 @@ export const dnsImport = defineCommand({
       kind: 'text',
       value: 'FORMAT',
       choices: FILE_FORMATS,
-      about: 'zone, hosts or csv. The default depends on the text.'
+      about: 'File format: zone, hosts or csv. Detected by default.'
     },
     'dry-run': checkOption,
     reason: reasonOption

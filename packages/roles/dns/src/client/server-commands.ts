@@ -30,7 +30,7 @@ export const dnsZones = defineCommand({
   about: 'List the zones of the name server on this node.',
   details:
     'CHANGES KEPT is the number of changes available for incremental zone transfers (IXFR). On Linux (x64 and ' +
-    'arm64), worker threads receive queries in batches; their number is a setting of the dns role.',
+    'arm64), worker threads receive queries in batches; the dns role\'s "workers" setting controls how many.',
   examples: ['hivemind dns zones', 'hivemind dns zones --json'],
   operands: [],
   options: {},
@@ -66,7 +66,7 @@ function zonesText({ zones, port, workers }: DnsZones, style: Style): string {
 export const dnsRecords = defineCommand({
   name: 'dns records',
   about: 'List the DNS records of the name server on this node.',
-  details: 'To see why a name has its records, and which ones were left out, query the TXT record of _why.NAME.',
+  details: 'To see why records were included or omitted for a name, query the TXT record of _why.NAME.',
   examples: [
     'hivemind dns records',
     'hivemind dns records service.hive.internal -w',
@@ -193,7 +193,7 @@ export const dnsResync = defineCommand({
   about: 'Rebuild all zones and make the secondaries transfer them completely.',
   details:
     'The name servers sync with each other every few seconds without this command. Use it when a secondary ' +
-    'has a wrong copy.',
+    'has an incorrect copy of a zone.',
   examples: ['hivemind dns resync'],
   permission: shippedPermission('dns', 'resync'),
   operands: [],

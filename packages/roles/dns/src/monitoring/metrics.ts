@@ -3,7 +3,7 @@ import { counter, type Metric } from '@hivemind/role'
 import type { Counters } from '../queries/counters.ts'
 
 export const queryMetrics = ({ queries, rcodes }: Pick<Counters, 'queries' | 'rcodes'>): readonly Metric[] => [
-  counter('queries', 'Queries that this node has received.', queries),
+  counter('queries', 'Queries received by this node.', queries),
   counter(
     'responses',
     'Responses by response code.',

@@ -18,7 +18,7 @@ export const problemTypes = {
   'clients-refused': defineProblem({
     about: ['role'],
     severity: 'warning',
-    meaning: 'A name server refuses most of its queries, because the `clients` setting does not allow their senders.',
+    meaning: 'A name server refuses most of its queries, because the senders are not in the `clients` setting.',
     advice: 'Correct the setting. If you do not know the senders, block them with a firewall.',
     cause: (clients: readonly string[]) =>
       `the name server refuses most queries, because the "clients" setting allows only ${clients.join(', ')}`,
@@ -60,7 +60,7 @@ export const problemTypes = {
     meaning: 'An external name server has outdated records, because updates fail.',
     advice: 'Check that server and its key.',
     cause: ({ server, why }: { server: string; why: string }) =>
-      `${server} has old records, because updates fail: ${why}`,
+      `${server} has outdated records, because updates are failing: ${why}`,
     remedy: () => [
       step('Check that the server is running, and that it permits updates with the key in the "driver" setting.')
     ]

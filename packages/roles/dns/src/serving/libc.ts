@@ -49,7 +49,7 @@ export interface Libc {
 export async function loadLibc(): Promise<Libc | string> {
   const { platform, arch } = process
   if (platform !== 'linux' || (arch !== 'x64' && arch !== 'arm64'))
-    return `batches need Linux on x64 or arm64, this is ${platform} on ${arch}`
+    return `batching needs Linux on x64 or arm64, but this is ${platform} on ${arch}`
   try {
     return bindLibc((await import('koffi')).default)
   } catch (error) {

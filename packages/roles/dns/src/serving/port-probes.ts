@@ -16,8 +16,8 @@ export async function probePort({ host: bound, port }: Endpoint): Promise<string
       } catch (error) {
         return (error as NodeJS.ErrnoException).code === 'EADDRNOTAVAIL'
           ? `this node has lost the address ${host}, on which the name server listens`
-          : `the name server runs, but does not answer on ${protocol} port ${port}: a firewall rule of the node may ` +
-              'block the port, or the server is overloaded'
+          : `the name server is running, but does not answer on ${protocol} port ${port}: the node's firewall may ` +
+              'be blocking the port, or the server is overloaded'
       }
     })
   )

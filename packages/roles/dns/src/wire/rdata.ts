@@ -107,7 +107,7 @@ export function parseRdata(type: number, text: string): ParsedRdata {
         `"${text}" is not an IPv6 address`
       )
     case TYPE.TXT:
-      return valueOr(text.length <= 4_096 ? txtRdata([text]) : null, 'a text has at most 4096 characters')
+      return valueOr(text.length <= 4_096 ? txtRdata([text]) : null, 'text can be at most 4096 characters long')
     case TYPE.NS:
     case TYPE.CNAME:
     case TYPE.PTR:

@@ -11,7 +11,7 @@ export function lossesOf(
 ): readonly string[] {
   if (change.type === 'stop') {
     const time = change.withAgent ? 'until its agent is back' : 'for a moment'
-    return [`stops the name server on ${change.node} ${time}, so clients of dns must ask another one`]
+    return [`stops the name server on ${change.node} ${time}, so DNS clients must use another server`]
   }
   if (change.type !== 'settings') return []
   return [

@@ -157,7 +157,10 @@ function reasonOf(host: Host, service: PublishedService, addresses: readonly str
   if (!host.reachable) return `${what}: left out, the node is unreachable`
   if (addresses.length === 0) return `${what}: left out, the node has no known address`
   if (isOutranked)
-    return `${what}: left out, ${host.isDraining ? 'the node is drained' : 'it is a standby'}, and others work`
+    return (
+      `${what}: left out, ${host.isDraining ? 'the node is drained' : 'it is a standby'}, and other instances are ` +
+      'healthy'
+    )
   if (service.health === 'passing') return `${what}: passing`
   return `${what}: left out, ${service.health}${publicReason(service)}`
 }
