@@ -53,5 +53,5 @@ export const IDS_PENDING =
   'an instance cannot have an ID until the upgrade is finished; upgrade all nodes, and run: hivemind upgrade finish'
 
 export const LARGE_TOPIC_PENDING =
-  'the services of a node can have only 32 KiB until the upgrade is finished; deregister one or use fewer tags, ' +
+  'the services of a node are limited to 32 KiB until the upgrade is finished; deregister one or use fewer tags, ' +
   'or upgrade all nodes, and run: hivemind upgrade finish'

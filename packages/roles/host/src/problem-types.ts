@@ -21,7 +21,7 @@ export const problemTypes = {
     remedy: ({ service, needsHeader }) =>
       needsHeader
         ? [step('Register it again with the headers that its clients send: --check-header "NAME: VALUE"')]
-        : [step('Start it, or run there: ', deregistration(service))]
+        : [step('Start the service, or run this on its node: ', deregistration(service))]
   }),
 
   'check-flaps': defineProblem({

@@ -97,7 +97,7 @@ export interface Health {
 export const initialHealth = ({ check }: Service, now: number): Health =>
   check === null
     ? { state: 'passing', against: 0, reason: 'it has no check', since: now }
-    : { state: 'unknown', against: 0, reason: 'it was not checked yet', since: now }
+    : { state: 'unknown', against: 0, reason: 'it has not been checked yet', since: now }
 
 /**
  * The health after one more result. The first result counts at once. Later the state changes only after several results

@@ -188,7 +188,7 @@ t.test('until the upgrade from 0.1.7 is finished, what cannot be published is re
   const fitting = Array.from({ length: 23 }, (_, number) => largest(number))
   const cluster = await startWith(t, fitting, BEFORE_FINISH)
   t.strictSame(await cluster.problems(), [])
-  await t.rejects(cluster.ask('register', largest(23)), /only 32 KiB.*hivemind upgrade finish/)
+  await t.rejects(cluster.ask('register', largest(23)), /limited to 32 KiB.*hivemind upgrade finish/)
   t.equal(storedCount(), 23)
   await cluster.apply({ capabilities: role.manifest.performs }).settled()
   await cluster.ask('register', largest(23))

@@ -52,7 +52,8 @@ export const serviceList = defineCommand({
       context,
       async () => {
         const { reply, services, problems, isComplete } = await readServices(client, selector, on)
-        if (!isComplete && !context.globals.watch) context.progress.hint('(guests may be missing: no leader answers)')
+        if (!isComplete && !context.globals.watch)
+          context.progress.hint('(guests may be missing: no leader is responding)')
         for (const problem of problems.filter(one => !silent.includes(one))) context.progress.failed(problem)
         silent = problems
         const hasNodes = on === 'all' || services.some(row => 'instance' in row)
@@ -216,7 +217,8 @@ export const serviceRegister = defineCommand({
       kind: 'text',
       value: 'HEADER',
       repeats: true,
-      about: 'Header of an HTTP check, as "NAME: VALUE". With HTTPS, Host is also the name in the certificate.'
+      about:
+        'Request header for an HTTP check, as "NAME: VALUE". With HTTPS, Host is also the expected certificate name.'
     },
     interval: { kind: 'duration', value: 'TIME', default: '5s', minimum: 100, about: 'Time between checks.' },
     within: { kind: 'duration', value: 'TIME', default: '2s', minimum: 10, about: 'Timeout of a check.' },
@@ -225,14 +227,14 @@ export const serviceRegister = defineCommand({
       minimum: 1,
       value: 'N',
       default: '2',
-      about: 'Consecutive successes until the service is healthy.'
+      about: 'Consecutive successes needed to mark the service healthy.'
     },
     fall: {
       kind: 'count',
       minimum: 1,
       value: 'N',
       default: '2',
-      about: 'Consecutive failures until the service is unhealthy.'
+      about: 'Consecutive failures needed to mark the service unhealthy.'
     }
   },
   async run({ operands: [name = ''], options }, context) {
@@ -273,8 +275,8 @@ export const serviceRegister = defineCommand({
     if (hidden !== null) context.progress.print(hidden)
     if (isShared) {
       context.progress.print(
-        `warning: the balancers also use the DNS name ${name}, so it resolves to them too. Choose another name, or ` +
-          'rename them: hivemind role update nginx --set service=NAME'
+        `warning: the balancers also use the DNS name ${name}, so it also resolves to their addresses. Choose ` +
+          'another name, or rename their service: hivemind role update nginx --set service=NAME'
       )
     }
     return EXIT.ok
