@@ -55,9 +55,7 @@ export function parseAddress(given: string): Pick<AddressDefinition, 'ip' | 'pre
   const longest = family === 4 ? 32 : 128
   const prefix = length === undefined ? longest : Number(length)
   if (family === 0 || host.includes('%') || prefix < 1 || prefix > longest)
-    throw new Error(
-      `expected an address with the length of its prefix, such as 203.0.113.10/24; found "${given.slice(0, 80)}"`
-    )
+    throw new Error(`expected an address with a prefix length, such as 203.0.113.10/24; found "${given.slice(0, 80)}"`)
   return { ip: canonicalIp(host), prefix }
 }
 

@@ -58,18 +58,18 @@ async function describeAddress(one: AddressView, context: ViewContext) {
 export const addressAsks: Readonly<Record<string, Ask<Config, View>>> = {
   'address-add': defineAsk(
     z.strictObject({
-      address: z.string().min(2).max(64).describe('IPv4 or IPv6 address with the length of its prefix.'),
-      name: z.string().min(1).max(128).optional().describe('Name; by default the address.'),
-      interface: z.string().max(15).optional().describe('Network interface; by default the one in the same network.'),
+      address: z.string().min(2).max(64).describe('IPv4 or IPv6 address with a prefix length.'),
+      name: z.string().min(1).max(128).optional().describe('Name of the address. Defaults to the IP address.'),
+      interface: z.string().max(15).optional().describe('Network interface. Defaults to the one on the same subnet.'),
       nodes: nodes
         .optional()
-        .describe('Nodes that may have it, the preferred one first; by default all that run the role.'),
-      provider: z.enum(CLOUD_NAMES).optional().describe('Provider that has reserved the address.'),
+        .describe('Nodes that may hold the address, in order of preference. Defaults to all nodes with the role.'),
+      provider: z.enum(CLOUD_NAMES).optional().describe('Cloud provider where the address is reserved.'),
       check: z
         .string()
         .max(1_024)
         .optional()
-        .describe('Health check on its node: http://127.0.0.1:80/ or tcp:HOST:PORT.')
+        .describe('Health check to run on the node: http://127.0.0.1:80/ or tcp:HOST:PORT.')
     }),
     async ({ address: text, name = '', ...rest }, context) => {
       const { ip, prefix } = parseAddress(text)

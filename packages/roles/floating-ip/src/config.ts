@@ -3,6 +3,6 @@ import { accountSettings } from '@hivemind/clouds'
 import * as z from 'zod'
 
 export const config = z.strictObject({
-  providers: z.strictObject(accountSettings).default({}).describe('Providers that have reserved addresses.')
+  providers: z.strictObject(accountSettings).default({}).describe('Cloud providers where addresses are reserved.')
 })
 export type Config = z.output<typeof config>

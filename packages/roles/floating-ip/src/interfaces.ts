@@ -76,7 +76,7 @@ export const isOnInterface = (ip: string): boolean =>
 /** Why this node has no interface for an address; empty if it has one. */
 export function interfaceProblem({ ip, prefix, interface: name }: Wanted): string {
   const all = networkInterfaces()
-  if (name !== '') return all[name] === undefined ? `there is no interface ${name} that is up` : ''
+  if (name !== '') return all[name] === undefined ? `interface ${name} does not exist or is down` : ''
   const isInNetwork = Object.values(all).some(addresses =>
     addresses?.some(
       ({ address, cidr }) => address !== ip && cidr !== null && contains(address, Number(cidr.split('/')[1]), ip)
@@ -104,7 +104,7 @@ const isOurs = ({ dynamic, valid_life_time: seconds }: Interface['addr_info'][nu
 export async function bindingOf({ ip, prefix, interface: name }: Wanted): Promise<Binding> {
   const all = await listInterfaces()
   const other = all.find(({ addr_info: rows }) => rows.some(row => row.local === ip && !isOurs(row)))
-  if (other !== undefined) throw new Error(`${ip} is on ${other.ifname} already, and this role did not put it there`)
+  if (other !== undefined) throw new Error(`${ip} is already assigned to ${other.ifname}, and not by this role`)
   const hasNeighbour = ({ addr_info: rows }: Interface): boolean =>
     rows.some(row => row.local !== ip && !isOurs(row) && contains(row.local, row.prefixlen, ip))
   const found = all.find(one => (name === '' ? hasNeighbour(one) : one.ifname === name))

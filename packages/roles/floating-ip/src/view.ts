@@ -189,5 +189,5 @@ export function writeProblem(row: Parameters<typeof readAddress>[0], { addresses
     return `the limit of ${ADDRESSES_MAX} addresses is reached`
   return HELD.every(field => address[field] === present[field])
     ? null
-    : `${HELD.join(', ')} are written by the role; use hivemind address move`
+    : `${HELD.join(', ')} are managed by the role; use hivemind address move`
 }

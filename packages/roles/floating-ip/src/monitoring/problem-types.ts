@@ -17,7 +17,7 @@ function whyUnheld(one: Unheld): string {
   if (one.next === undefined) return whyNotReady(one)
   return one.isInherited
     ? 'this cluster was restored or recovered, and the original cluster may still use the address'
-    : 'no node has claimed it yet, which needs a quorum'
+    : 'no node has claimed it yet; claiming needs a quorum'
 }
 
 const readinessRemedy = ({ address: { name }, candidates }: AddressView): readonly Step[] =>
