@@ -38,7 +38,7 @@ const listPackages = ({ served }: PackageHolder, { self, view: { wanted, others 
 
 export const asksOf = (holder: PackageHolder): Readonly<Record<string, Ask<Config, PackageView>>> => ({
   'package-add': defineAsk(
-    z.strictObject({ file: z.string().describe('Path of the package on this node.') }),
+    z.strictObject({ file: z.string().describe('Path to the package on this node.') }),
     async ({ file }, context) => await addPackage(file, holder, context),
     { local: true, needs: 'root', dryRun: true, announces: true, audit: ({ file }) => file }
   ),

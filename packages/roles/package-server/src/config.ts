@@ -9,14 +9,14 @@ export const config = z.strictObject({
     .max(1_024)
     .refine(isAbsolute, 'expected an absolute path')
     .optional()
-    .describe('Path of the package on each node, instead of the one that was added.'),
+    .describe('Path to a package on each node. Overrides the added package.'),
   port: z.int().min(1).max(65_535).default(7_455).describe('TCP port that machines download from.'),
   address: z
     .string()
     .refine(text => ipFamily(text) !== 0, 'expected an IPv4 or IPv6 address')
     .optional()
     .describe('Address to listen on. The default is all addresses of the node.'),
-  downloads: z.int().min(1).max(100).default(10).describe('Downloads at a time; other machines wait.'),
-  megabytesPerSecond: z.number().min(0.1).max(10_000).default(20).describe('Speed of each download.')
+  downloads: z.int().min(1).max(100).default(10).describe('Maximum concurrent downloads; other machines wait.'),
+  megabytesPerSecond: z.number().min(0.1).max(10_000).default(20).describe('Speed limit for each download.')
 })
 export type Config = z.output<typeof config>

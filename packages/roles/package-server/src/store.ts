@@ -132,7 +132,7 @@ async function download(
   const isContinued = response.status === 206
   const left = bytes - (isContinued ? present : 0)
   const file = createWriteStream(part.path, { flags: isContinued ? 'a' : 'w' })
-  const tooLong = (): Error => new Error(`it sends more than ${left} bytes`)
+  const tooLong = (): Error => new Error(`it sent more than ${left} bytes`)
   await pipeline(
     response.body,
     async function* (chunks) {

@@ -63,7 +63,7 @@ t.test('a node that sends something else, or too much, is passed over', async t 
     serve(t, BYTES)
   ])
   await t.rejects(store.fetch(WANTED, [other.url], signal), /it sent different data, with the SHA-256/)
-  await t.rejects(store.fetch(WANTED, [endless.url], signal), /it sends more than 300000 bytes/)
+  await t.rejects(store.fetch(WANTED, [endless.url], signal), /it sent more than 300000 bytes/)
   await t.rejects(store.fetch(WANTED, [], signal), /no other node serves it/)
   await store.fetch(WANTED, [other.url, good.url], signal)
   t.ok(readFileSync(store.pathOf(WANTED.sha256)).equals(BYTES))
