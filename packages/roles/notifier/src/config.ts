@@ -9,20 +9,20 @@ export const config = z.strictObject({
       to: z.array(z.email()).min(1).max(16).describe('Recipients.')
     })
     .optional()
-    .describe('Notices by mail. The server is in the secret hivemind-smtp.'),
+    .describe('Send alerts by email. Store the server URL in the hivemind-smtp secret.'),
   caFile: z
     .string()
     .max(512)
     .refine(isAbsolute, 'expected an absolute path')
     .optional()
-    .describe('PEM file with more authorities to trust than those of the system, on each node that may hold the role.'),
+    .describe('PEM file with additional trusted CAs. It must exist on each node that may hold the role.'),
   afterSeconds: z
     .int()
     .min(0)
     .max(86_400)
     .default(60)
-    .describe('Seconds for which a problem must be listed until it is sent, and gone until its end is sent.'),
-  severity: z.enum(['critical', 'warning', 'info']).default('info').describe('The least severity that is sent.')
+    .describe('Seconds that a problem must persist before an alert is sent, or stay resolved before the all-clear.'),
+  severity: z.enum(['critical', 'warning', 'info']).default('info').describe('Minimum severity that triggers an alert.')
 })
 export type Config = z.output<typeof config>
 

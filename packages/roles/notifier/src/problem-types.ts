@@ -8,7 +8,7 @@ export const problemTypes = {
     severity: 'warning',
     meaning: 'Neither a webhook nor mail is set up.',
     advice: '[Set the secret of one](../how-to/monitoring.md#alerts-by-webhook-or-mail).',
-    cause: () => 'no notices are sent, since neither a web hook nor mail is set up',
+    cause: () => 'no notices are sent, because neither a webhook nor mail is set up',
     remedy: () => [step('Set a webhook URL: ', hivemind`secret set ${SECRETS.webhook} --roles hivemind-notifier`)]
   }),
 
