@@ -224,7 +224,7 @@ export async function listenWhenPossible(
       await listen()
       if (waitsFor === '') return
       rmSync(directory.file('last-error.json'), { force: true })
-      return log.info('the address is now available')
+      return log.info('the address can be used now')
     } catch (error) {
       if (stop.aborted) rmSync(directory.file('last-error.json'), { force: true })
       if (!(error instanceof HivemindError) || !TRANSIENT.test(error.message) || stop.aborted) throw error

@@ -235,7 +235,7 @@ export class Syslog {
   #failed(logger: ChildProcess, problem: string): void {
     if (this.#logger === logger) this.#logger = null
     this.#notBefore = performance.now() + RETRY_MS
-    if (!this.#isBroken) this.#log.warn({ problem }, 'audit records cannot be sent to syslog; they are in audit.log')
+    if (!this.#isBroken) this.#log.warn({ problem }, 'audit records do not reach syslog; they are in audit.log')
     this.#isBroken = true
   }
 }

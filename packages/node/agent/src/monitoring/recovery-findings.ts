@@ -95,7 +95,7 @@ export class DroppedEntries {
         if (!existsSync(compared)) {
           const { saveDroppedEntries } = await import('./dropped-entries.ts')
           const count = await saveDroppedEntries(archive, kernel.self, this.#wal, kernel.control)
-          if (count > 0) log.warn({ count, file }, "this node discarded entries that are not in the cluster's log")
+          if (count > 0) log.warn({ count, file }, "this node gave up entries that the cluster's log lacks")
         }
         found.push({ file, count: Number(readFileSync(compared, 'utf8')) })
       } catch (error) {

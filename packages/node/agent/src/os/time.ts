@@ -49,7 +49,7 @@ export class WallClock {
       { seconds },
       lastStep.used
         ? 'the new time of the system clock is used from now on'
-        : 'the system clock stepped; jobs and log entries use the new time once it has been stable, within ten minutes'
+        : 'the system clock stepped; jobs and log entries follow when the new time has lasted for up to ten minutes'
     )
     return now
   }

@@ -53,10 +53,7 @@ export class KeyExchange {
     this.#syncing = true
     void this.#sync()
       .catch((error: unknown) => {
-        this.#options.log.warn(
-          { reason: String((error as Error).message) },
-          'the encryption keys for secrets were not exchanged'
-        )
+        this.#options.log.warn({ reason: String((error as Error).message) }, 'the keys of secrets were not exchanged')
         return RETRY_MS
       })
       .then(pauseMs => {
@@ -141,7 +138,7 @@ export class KeyExchange {
     if (!(await this.share(keys))) return false
     if (mayHoldKeys(control(), this.#options.self)) return true
     keyring.clear()
-    log.info({}, 'this node is no longer a voter, and has deleted its encryption keys for secrets')
+    log.info({}, 'this node does not vote any more, and deleted the keys of secrets')
     return true
   }
 

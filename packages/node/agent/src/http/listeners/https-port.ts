@@ -216,10 +216,7 @@ export class HttpsPort {
     try {
       await this.#open(settings)
     } catch (error) {
-      this.#options.log.warn(
-        { error: String(error) },
-        'the HTTPS port keeps its current certificate: the new files cannot be used'
-      )
+      this.#options.log.warn({ error: String(error) }, 'the HTTPS port keeps its certificate: the files cannot be used')
       this.#timer = setTimeout(() => void this.#renew(), RENEWAL_MS).unref()
     }
   }

@@ -68,7 +68,7 @@ export class Readings {
       this.#failures.delete(name)
     } catch (error) {
       this.#failures.set(name, `fails (${error instanceof Error ? error.message : String(error)})`)
-      this.#log.warn({ check: name, error: String(error) }, 'a check of this node failed; trying again later')
+      this.#log.warn({ check: name, error: String(error) }, 'a check of this node fails; trying again later')
     }
     this.#running.delete(name)
   }

@@ -148,7 +148,7 @@ export class RoleCode {
       throw codeError(`the archive ${shortHash(at)} cannot be unpacked: ${error.message}`)
     })
     if (path !== null) return path
-    this.#node.log.warn({ archive: at }, 'a role code archive was damaged; fetching it again')
+    this.#node.log.warn({ archive: at }, 'an archive with the code of a role was damaged, and is fetched again')
     await this.#transfer.fetch(at, this.#reserve)
     return (await this.#store.unpacked(at)) ?? this.#store.codeOf(at)
   }
@@ -195,7 +195,7 @@ export class RoleCode {
       this.#unneededSince.set(sha256, since)
       if (now - since < UNNEEDED_MS) continue
       this.#store.remove(sha256)
-      this.#node.log.info({ archive: sha256 }, 'deleted role code that is no longer needed')
+      this.#node.log.info({ archive: sha256 }, 'deleted the code of a role, since nothing needs it any more')
     }
   }
 

@@ -186,7 +186,7 @@ export class RoleFacts {
     publish(
       topic,
       mergeFacts({ served, published }, (role, key) =>
-        log.warn({ role, topic, key }, 'the fact is omitted, because another role publishes it')
+        log.warn({ role, topic, key }, 'the fact is left out, since another role publishes it')
       )
     )
     if (topic === SERVICES) saved.save({ served, published })
