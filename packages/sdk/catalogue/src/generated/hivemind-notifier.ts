@@ -10,12 +10,12 @@ export const hivemindNotifier: ShippedRole = {
   topics: [],
   secrets: ["hivemind-webhook","hivemind-smtp","hivemind-heartbeat"],
   settings: [
-    {"name":"mail","type":"object","about":"Notices by mail. The server is in the secret hivemind-smtp.","required":false},
+    {"name":"mail","type":"object","about":"Send alerts by email. Store the server URL in the hivemind-smtp secret.","required":false},
     {"name":"mail.from","type":"text","about":"Sender.","required":true},
     {"name":"mail.to","type":"list of text","about":"Recipients.","required":true},
-    {"name":"caFile","type":"text","about":"PEM file with more authorities to trust than those of the system, on each node that may hold the role.","required":false},
-    {"name":"afterSeconds","type":"whole number, 0 to 86400","about":"Seconds for which a problem must be listed until it is sent, and gone until its end is sent.","required":false,"default":"60"},
-    {"name":"severity","type":"\"critical\", \"warning\", \"info\"","about":"The least severity that is sent.","required":false,"default":"\"info\""}
+    {"name":"caFile","type":"text","about":"PEM file with additional trusted CAs. It must exist on each node that may hold the role.","required":false},
+    {"name":"afterSeconds","type":"whole number, 0 to 86400","about":"Seconds that a problem must persist before an alert is sent, or stay resolved before the all-clear.","required":false,"default":"60"},
+    {"name":"severity","type":"\"critical\", \"warning\", \"info\"","about":"Minimum severity that triggers an alert.","required":false,"default":"\"info\""}
   ],
   kinds: [
     {"name":"hivemind-notice","fields":[{"name":"channel","type":"\"webhook\", \"mail\"","about":"","required":true},{"name":"role","type":"text","about":"","required":false,"default":"\"\""},{"name":"type","type":"text","about":"","required":false,"default":"\"\""},{"name":"object","type":"text","about":"","required":false,"default":"\"\""},{"name":"severity","type":"\"critical\", \"warning\", \"info\"","about":"","required":true},{"name":"cause","type":"text","about":"","required":false,"default":"\"\""},{"name":"since","type":"whole number, from 0","about":"","required":true},{"name":"nodes","type":"list of text","about":"","required":true}]}

@@ -39,13 +39,9 @@ const roleAnswer = z
     answer: z.json().meta({ description: 'The answer; a list of its values if it is streamed; null with `on=all`.' }),
     node: z.string().optional().meta({ description: 'Name of the member that answered.' }),
     written: lastWrite,
-    losses: z
-      .array(z.string())
-      .optional()
-      .meta({
-        description:
-          'What the request would remove or interrupt, as found by a dry run. Each text completes "this ...".'
-      }),
+    losses: z.array(z.string()).optional().meta({
+      description: 'What the request would remove or interrupt, as found by a dry run. Each text completes "this ...".'
+    }),
     fromLog: z
       .boolean()
       .optional()
