@@ -47,7 +47,7 @@ t.test('headers are advised only while the last result asks for one', async t =>
   const remedyAt = (health: Health) => serviceProblems([{ service: shop, health, refusedAt: null }], 'a')[0]?.remedy
   const refused = nextHealth(initialHealth(shop, 0), { ok: false, reason: 'HTTP 400', needsHeader: true }, shop, 1)
   t.match(remedyAt(refused), /--check-header/)
-  t.match(remedyAt(nextHealth(refused, { ok: false, reason: 'HTTP 503' }, shop, 2)), /^Start it/)
+  t.match(remedyAt(nextHealth(refused, { ok: false, reason: 'HTTP 503' }, shop, 2)), /^Start the service/)
 })
 
 t.test('a server that moves to 127.0.0.1 is found at the next look, and is left alone before', async t => {

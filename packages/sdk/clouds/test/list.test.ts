@@ -28,5 +28,5 @@ t.test('a setting cannot send a token to another machine without TLS', async t =
 
 t.test('an account that the settings lack is named', async t => {
   const context = { config: { providers: {} }, secret: async () => '', signal: new AbortController().signal }
-  await t.rejects(openServers(CLOUD_NAMES[0], context), { message: `no provider "${CLOUD_NAMES[0]}"` })
+  await t.rejects(openServers(CLOUD_NAMES[0], context), { message: `do not define the provider "${CLOUD_NAMES[0]}"` })
 })

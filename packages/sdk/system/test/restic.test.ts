@@ -38,7 +38,7 @@ t.test('restic is killed if it ignores the interrupt', async t => {
 t.test('an error that restic has wrapped in JSON is shown as its text', async t => {
   const message = 'repository is already locked by PID 7\nthe `unlock` command can be used to remove stale locks'
   install(`cat >&2 <<'END'\n${JSON.stringify({ message_type: 'exit_error', code: 11, message })}\nEND\nexit 11`)
-  await t.rejects(restic(access, ['backup']), { message: /30 minutes: repository is already locked by PID 7$/ })
+  await t.rejects(restic(access, ['backup']), { message: /30 minutes\): repository is already locked by PID 7$/ })
 })
 
 t.test('restic keeps its cache during a boot, and gets none of an earlier boot', async t => {

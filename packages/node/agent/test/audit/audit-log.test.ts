@@ -163,5 +163,5 @@ t.test('without a disk and a syslog the agent warns once about each, and goes on
   await both.promise
   audit.record(RECORD)
   await audit.close()
-  t.match(warned.sort(), [/audit records cannot be sent to syslog/, /records are missing in .*audit\.log/])
+  t.match(warned.sort(), [/audit records do not reach syslog/, /records are missing in .*audit\.log/])
 })

@@ -290,7 +290,7 @@ t.test('a change needs the rights of apply, even if it replaces nothing', async 
 t.test('values that are too large change nothing', async t => {
   const shop = start()
   await shop.ship(web('environment: [A=$KEY$KEY]'))
-  await t.rejects(shop.set({ KEY: 'x'.repeat(66_000) }), /more than 65536 bytes/)
+  await t.rejects(shop.set({ KEY: 'x'.repeat(66_000) }), /would exceed 65536 bytes/)
   await t.rejects(shop.set({ KEY: 'x'.repeat(40_000) }), /service web, with its stored variables: expected at most/)
   t.strictSame(shop.names(VARIABLE_SET.name), [])
 })

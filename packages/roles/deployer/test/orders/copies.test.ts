@@ -228,7 +228,7 @@ t.test('a refresh announces the disposable disks of reachable nodes, and orders 
     feeds: [keeping('a', 'V1', 'V2', 'V4'), keeping('b', 'V3')]
   })
   const { losses, warnings } = await deployer.order('restore', REFRESH, DRY)
-  t.match(losses?.join(), /succeeded: data of 1970\S+ \(V1, 64.0 MiB\), data of \S+ \(V2, 64.0 MiB\)$/)
+  t.match(losses?.join(), /succeeds: data of 1970\S+ \(V1, 64.0 MiB\), data of \S+ \(V2, 64.0 MiB\)$/)
   t.match(warnings?.join(), /leaves alone.*: V4, V3$/)
   const running = deployer.app('staging')
   deployer.put(APP.name, 'staging', { ...running, stopped: ['db'] })

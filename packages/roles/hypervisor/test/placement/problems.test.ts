@@ -84,7 +84,10 @@ t.test('the remedy for a machine whose node is away or has left names its backup
     return placementProblems(view, NOW)[0]?.remedy
   }
   t.match(remedyOf({}, 'web'), /^Bring a back, or lose the data written after 1970.*: hivemind vm restore-backup web$/)
-  t.match(remedyOf({ parent: '', made: 1, placed: 1 }, 'web'), /^Lose what .*: hivemind vm restore-backup web$/)
+  t.match(
+    remedyOf({ parent: '', made: 1, placed: 1 }, 'web'),
+    /^Lose the data written .*: hivemind vm restore-backup web$/
+  )
   t.equal(
     remedyOf({}, 'other'),
     'Bring a back. For its state: hivemind vm show web. To abandon its files instead, switch a off, and run: ' +

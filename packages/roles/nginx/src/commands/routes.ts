@@ -85,7 +85,7 @@ const options = z.strictObject({
     .max(32_768)
     .optional()
     .describe(
-      "nginx directives, separated by semicolons. They replace the route's directives, but allow and deny are " +
+      'Directives for nginx, separated by semicolons. They replace the existing ones, but allow and deny are ' +
         'kept unless you specify either; "" removes all.'
     )
 })

@@ -125,7 +125,7 @@ t.test('slow paths are found and kept apart', { skip }, async t => {
   await Promise.all([
     loadUntil(routes.queue, /^on 3 of 4 instances, for \d+ % of the work$/),
     loadUntil(routes.canary, /^on 2 of 4/),
-    loadUntil(routes.sticky, /^no: clients stay/),
+    loadUntil(routes.sticky, /^no: clients are pinned/),
     loadUntil(routes.parallel, /^no: instances answer requests concurrently/),
     ...Array.from({ length: 8 }, async (_, id) => await ask(routes.off, `/reports/${id}`))
   ])

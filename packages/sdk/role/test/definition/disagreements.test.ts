@@ -17,7 +17,7 @@ const consuming = (fields: object) => defineRole({ ...BASE, consumes: { all: { e
 
 t.test('each disagreement names its field and its remedy', async t => {
   for (const [fields, expected] of [
-    [{ a: z.array(z.literal(['auto', 1])) }, /^sold\.a\[\] allows values .* Use only strings/],
+    [{ a: z.array(z.literal(['auto', 1])) }, /^sold\.a\[\] allows a set of values .* Use only strings/],
     [{ a: z.array(z.unknown().refine(Boolean)) }, /^sold\.a\[\] has a check that the cluster cannot enforce/],
     [{ a: z.number().max(Number.MAX_SAFE_INTEGER) }, /^sold\.a has a check that the cluster cannot enforce/],
     [{ a: z.string().meta({ type: 'number' }) }, /^sold\.a has a meta\(\)/],

@@ -54,7 +54,7 @@ t.test('a line that is too long ends the stream, complete or not', async t => {
     values: { length: 0 },
     broken: [/at most 1000/]
   })
-  t.match(await readPieces([Buffer.from('x'.repeat(2_000))]), { values: { length: 0 }, broken: [/more than 1000/] })
+  t.match(await readPieces([Buffer.from('x'.repeat(2_000))]), { values: { length: 0 }, broken: [/longer than 1000/] })
 })
 
 t.test('a line that is not JSON ends the stream, and nothing after it is read', async t => {
