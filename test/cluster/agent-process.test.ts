@@ -134,7 +134,7 @@ t.test('it waits for a port in use, says so, and goes on when the port is free',
     code: 3,
     stderr: /is running, pid \d+, but is waiting: cannot listen on 127.0.0.1:\d+: .*EADDRINUSE/
   })
-  t.match(readFileSync(join(dataDir, 'out'), 'utf8'), /EADDRINUSE.*the agent waits/)
+  t.match(readFileSync(join(dataDir, 'out'), 'utf8'), /EADDRINUSE.*the agent is waiting to retry/)
   holder.close()
   t.equal(await answers(dataDir), agent.pid)
   t.notOk(existsSync(join(dataDir, 'last-error.json')))

@@ -114,7 +114,7 @@ t.test('two proxies and one voter', { skip }, async t => {
       const statusOn = async (node: string): Promise<string> => {
         await site.node(node).start()
         const shown = async () => (await site.node(node).try('role show ssh-proxy -o json')).stdout
-        return await until('the status', async () => /waits for a quorum[^"]*/.exec(await shown())?.[0] ?? false)
+        return await until('the status', async () => /waiting for a quorum[^"]*/.exec(await shown())?.[0] ?? false)
       }
       const [b, c] = await Promise.all(['b', 'c'].map(statusOn))
       t.same([await send('kim', 'b', 1), await send('kim', 'c', 1)], [true, false])

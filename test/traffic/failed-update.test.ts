@@ -36,7 +36,7 @@ t.test('updates of balancers', { skip }, async t => {
   execFileSync('openssl', request.split(' '), { stdio: 'ignore' })
   t.match(
     expectOk(await site.a.try(`role enable dns --on a --set listen=${listen}`)).stderr,
-    'begins with clients=local'
+    'starts with clients=local'
   )
   await site.a.run(`role enable nginx --config ${JSON.stringify({ port, httpsPort, address })}`)
   await site.a.run('role enable certificates')

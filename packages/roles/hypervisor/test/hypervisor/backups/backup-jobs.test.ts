@@ -252,7 +252,7 @@ t.test('a conversion waits for a job, and says so', async t => {
 
 t.test('a job fails for a wrong password, a volume without a schedule, and one that is not here', async t => {
   await t.rejects(backUp({ guests: ['one'], secret: WRONG }), /password does not open/)
-  await t.rejects(backUp({ guests: ['plain'] }), /no schedule/)
+  await t.rejects(backUp({ guests: ['plain'] }), /no backup schedule/)
   await t.rejects(backUp({ guests: ['elsewhere'] }), /not on this node/)
   t.same(snapshotsOf('one'), [])
 })

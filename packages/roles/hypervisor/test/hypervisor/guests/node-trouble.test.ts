@@ -214,7 +214,7 @@ t.test(
       }
     )
     try {
-      await until(() => fact('far')?.problem.includes('does not answer') === true)
+      await until(() => fact('far')?.problem.includes('is not responding') === true)
       await start('web', 4)
       await node.run('every.drivers')
       t.match((await node.problems()).map(({ type, object }) => `${type} ${object}`).sort(), [
