@@ -77,8 +77,6 @@ export class Cleanup {
 
   /** Run all steps, even if some of them fail. */
   run(): void {
-    process.off('exit', this.#atExit)
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.off(signal, this.#atSignal)
     for (let step = this.#steps.pop(); step !== undefined; step = this.#steps.pop()) {
       try {
         step()
@@ -86,5 +84,8 @@ export class Cleanup {
         process.stderr.write(`cleanup failed: ${String(error)}\n`)
       }
     }
+    // Only now, because a second signal would otherwise end the process in the middle of the steps.
+    process.off('exit', this.#atExit)
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.off(signal, this.#atSignal)
   }
 }
