@@ -29,11 +29,13 @@ import { harness } from '@hivemind/role/harness'
 import { findProgram } from '@hivemind/system'
 import t from 'tap'
 import { until } from '../../../../../../test/rig/until.ts'
+import { sharedCgroupOf } from '../../../src/hypervisor/drivers/container/cgroup-paths.ts'
 import { container } from '../../../src/hypervisor/drivers/container/driver.ts'
 import { readRun, writeRun } from '../../../src/hypervisor/drivers/container/run-record.ts'
 import { countRecentKills } from '../../../src/hypervisor/guests/incidents.ts'
 import { role } from '../../../src/hypervisor/index.ts'
 import { foreignRoutes, routesOf } from '../../../src/hypervisor/networks/routes.ts'
+import { memoryLimitOf } from '../../../src/hypervisor/os/cgroups.ts'
 import { shutDownGuests } from '../../../src/hypervisor/power/shut-down.ts'
 import { fileSystemProblem } from '../../../src/hypervisor/volumes/file-system.ts'
 import { canGrowMounted } from '../../../src/hypervisor/volumes/formats/ext4.ts'
@@ -267,11 +269,12 @@ t.test('the next replica is prepared meanwhile, and gets the volume when a remov
 
 const UNLIMITED = { runtime: {}, container: { memoryMiB: undefined } }
 const wasKilled = (id: string): boolean => countRecentKills(join(home, 'guests', id)) > 0
+const sharedLimitMiB = (): number => memoryLimitOf(sharedCgroupOf(join(home, 'guests'))) / 1_048_576
 /** Start a replica whose limit leaves only that much beside the default reserve. */
 const leaveOnly = async (id: string, mib: number): Promise<void> =>
   await start(id, { container: { memoryMiB: Math.floor(totalmem() / 1_048_576) - 1_024 - mib } })
 
-t.test('shared memory shrinks for a guest with a limit, and returns when that has gone', async t => {
+t.test('shared memory shrinks for a guest with a limit without a kill, and returns when that has gone', async t => {
   // A process that asks for memory while the victim still ends could make the kernel kill another one.
   const idle = 'trap exit TERM; sleep 3600 & wait'
   define('quiet', idle, UNLIMITED)
@@ -283,10 +286,14 @@ t.test('shared memory shrinks for a guest with a limit, and returns when that ha
   change('large', startedReplica)
   await until(() => trace('held') !== '')
   await leaveOnly('limited', 256)
-  await until(() => wasKilled('large'))
+  await node.run('every.memory')
+  t.ok(sharedLimitMiB() > 300 && sharedLimitMiB() < 400, `the limit stops above what is used: ${sharedLimitMiB()} MiB`)
+  t.match(await inside('large', 'pidof dd'), /^\d+$/)
+  t.same(['quiet', 'large', 'limited'].filter(wasKilled), [])
   drop('large')
   await until(() => facts()['large'] === undefined)
-  t.same(['quiet', 'limited'].filter(wasKilled), [])
+  await node.run('every.memory')
+  t.equal(sharedLimitMiB(), 256, 'and falls to the cap when the memory is released')
   const fits = async (): Promise<boolean> =>
     /1\+0 records out/.test(await inside('quiet', 'dd if=/dev/zero of=/dev/null bs=300M count=1'))
   t.notOk(await fits())
