@@ -64,7 +64,7 @@ export class Mac {
       'TERM=xterm',
       `NODE_OPTIONS=--no-addons --require ${this.#preload}`
     ]
-    return ['unshare', '--mount', 'sh', '-c', HIDE_LINUX, 'sh', ...variables, ...words]
+    return ['unshare', '--mount', '--propagation=slave', 'sh', '-c', HIDE_LINUX, 'sh', ...variables, ...words]
   }
 
   #start([program = '', ...words]: readonly string[]): Running {

@@ -48,7 +48,7 @@ function createAccount(t: Test): Account {
     cpSync(join(ROOT, 'bin'), join(home, 'bin'), { recursive: true })
     execFileSync('chown', ['-R', `${NOBODY}:${NOBODY}`, home])
   } else symlinkSync(ROOT, clone)
-  const prefix = isRoot ? ['unshare', '--mount', 'sh', '-c', AS_NOBODY, ROOT] : ['env']
+  const prefix = isRoot ? ['unshare', '--mount', '--propagation=slave', 'sh', '-c', AS_NOBODY, ROOT] : ['env']
   t.teardown(async () => {
     const shell = new Shell(prefix, env)
     await shell.type('[ ! -e .hivemind/lab/lab.json ] || node hivemind/bin/hivemind.cjs lab down')

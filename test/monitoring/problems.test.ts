@@ -15,7 +15,7 @@ import { dockerArchive } from '../../packages/roles/hypervisor/test/support/tar-
 import { FakeAccount, RESERVED } from '../../packages/sdk/clouds/test/fake-account.ts'
 import { FakeProvider, TOKEN } from '../../packages/sdk/clouds/test/fake-provider.ts'
 import { topOf } from '../rig/clients/why.ts'
-import { expectOk, runSystem, Site, unavailable, until } from '../rig/index.ts'
+import { enterOwnNetwork, expectOk, runSystem, Site, unavailable, until } from '../rig/index.ts'
 import { Pebble } from '../rig/programs/pebble.ts'
 import { askStatus, endPrograms, stopBalancers } from '../rig/steps/balancers.ts'
 import { dashboardQueries, startPrometheus } from './prometheus.ts'
@@ -36,11 +36,7 @@ if (skip !== false) {
   t.pass('', { skip })
   process.exit()
 }
-if (process.env['HIVEMIND_TEST_NAMESPACE'] === undefined) {
-  const words = ['unshare', '--net', '--mount', process.execPath, ...process.execArgv, import.meta.filename]
-  process.execve?.('/usr/bin/unshare', words, { ...process.env, HIVEMIND_TEST_NAMESPACE: '1' })
-  throw new Error('this process cannot enter a network namespace')
-}
+enterOwnNetwork({ hidesMounts: true })
 for (const line of ['link set lo up', 'link add lan type veth peer name other', 'link set lan up', 'link set other up'])
   runSystem('ip', ...line.split(' '))
 runSystem('ip', 'address', 'add', '203.0.113.1/24', 'dev', 'lan')

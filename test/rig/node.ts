@@ -201,7 +201,7 @@ export class Node {
     const bootId = this.#site.path(`${this.name}.boot-id`)
     writeFileSync(bootId, `${randomUUID()}\n`)
     const script = 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"'
-    this.#bootPrefix = ['unshare', '--mount', 'sh', '-c', script, bootId]
+    this.#bootPrefix = ['unshare', '--mount', '--propagation=slave', 'sh', '-c', script, bootId]
   }
 
   #signal(signal: NodeJS.Signals): number {

@@ -12,17 +12,13 @@ import { join } from 'node:path'
 import t from 'tap'
 import { Client, serveEcho, serveSink } from '../rig/clients/ssh-clients.ts'
 import { endsOf } from '../rig/clients/why.ts'
-import { freePort, Site, until } from '../rig/index.ts'
+import { enterOwnNetwork, freePort, Site, until } from '../rig/index.ts'
 
 if (process.getuid?.() !== 0 || spawnSync('ls', ['/usr/sbin/sshd', '/usr/bin/ssh']).status !== 0) {
   t.pass('', { skip: 'needs root, sshd and ssh' })
   process.exit()
 }
-if (process.env['HIVEMIND_TEST_NAMESPACE'] === undefined) {
-  const words = ['unshare', '--net', '--mount', process.execPath, ...process.execArgv, import.meta.filename]
-  process.execve?.('/usr/bin/unshare', words, { ...process.env, HIVEMIND_TEST_NAMESPACE: '1' })
-  throw new Error('this process cannot enter a network namespace')
-}
+enterOwnNetwork({ hidesMounts: true })
 
 /** Delivered in this namespace, although no interface has them: the proxy takes them for other machines. */
 const PUBLIC = '203.0.113.5'

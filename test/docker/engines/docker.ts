@@ -86,7 +86,8 @@ export class Docker implements Engine {
     const { network, name } = host ?? { network: new Network(cleanup, [HOST.name], HOST.name), name: HOST.name }
     cleanup.add(() => network.killProcesses([name])) // The containers end with process 1 of the daemon's namespace.
     const daemon = ['sh', '-c', DAEMON, basename(directory), storage, String(hasOwnDisk)]
-    const commandLine = [...network.prefix(name), 'unshare', '--pid', '--fork', '--mount-proc', ...daemon]
+    const unshare = ['unshare', '--pid', '--fork', '--mount-proc', '--propagation=slave']
+    const commandLine = [...network.prefix(name), ...unshare, ...daemon]
     const docker = new Docker(directory, env, commandLine)
     await docker.startDaemon()
     return docker

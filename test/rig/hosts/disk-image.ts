@@ -123,7 +123,8 @@ export class Image {
       throw new Error(`${this.path} is busy`)
     }
     // A process with private copies of all mounts keeps the file system alive, and a new mount would get the same one.
-    if (!soon(() => runSystem('losetup', '--associated', this.#file) === '')) throw new Error(`${this.#file} is busy`)
+    if (!soon(() => runSystem('losetup', '--associated', this.#file) === ''))
+      throw new Error(`${this.#file} is busy; does another test run unshare --mount without --propagation=slave?`)
   }
 
   #unmounts(): boolean {

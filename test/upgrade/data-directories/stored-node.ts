@@ -88,7 +88,17 @@ export const addStoredNode = (site: Site): Promise<Node> => site.add('data')
 
 /** Type a command in the namespaces of the node. @param line - words without spaces in them @throws when it fails */
 export async function typeInside(node: Node, line: string, given: RunOptions = {}): Promise<string> {
-  const enter = ['unshare', '--mount', '--net', '--uts', 'sh', '-c', ENTER, dirname(node.dataDir)]
+  const enter = [
+    'unshare',
+    '--mount',
+    '--propagation=slave',
+    '--net',
+    '--uts',
+    'sh',
+    '-c',
+    ENTER,
+    dirname(node.dataDir)
+  ]
   const prefix = [...enter, ...(given.prefix ?? [])]
   const env = { HIVEMIND_DATA_DIR: `${HOME}/data`, ...given.env }
   return expectOk(await run([...line.split(' '), '--timeout', '60s'], node.hivemind, { ...given, env, prefix })).stdout

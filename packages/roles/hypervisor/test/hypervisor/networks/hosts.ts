@@ -27,9 +27,8 @@ export class Host {
 
   constructor() {
     const program = fileURLToPath(import.meta.resolve('./network-host.ts'))
-    this.#process = spawn('unshare', ['--net', '--mount', process.execPath, ...process.execArgv, program], {
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc']
-    })
+    const words = ['--net', '--mount', '--propagation=slave', process.execPath, ...process.execArgv, program]
+    this.#process = spawn('unshare', words, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
     this.#process.on('message', (answer: Answer) => this.#waiting.get(answer.id)?.(answer))
   }
 
