@@ -38,7 +38,7 @@ async function forward(t: Test, service: string, port: number) {
   const command = startCommand(['app', 'forward', 'shop', service, `0:${port}`, '--timeout', '60s'], 'pipe', laptop.env)
   t.teardown(() => command.child.kill())
   const line = await until('its first line', async () => command.written().includes('\n') && command.written())
-  const [, local] = /^127\.0\.0\.1:(\d+) leads/.exec(line) ?? []
+  const [, local] = /^127\.0\.0\.1:(\d+) forwards to /.exec(line) ?? []
   if (local === undefined) throw new Error(line)
   return { ...command, local: Number(local) }
 }
