@@ -173,7 +173,7 @@ t.test('an existing type adopts text(), and its consumer gets past an earlier NU
   t.strictSame(await counted(), [{ name: 'a\uFFFD' }])
   t.match(
     (await site.a.try('role update visits --rollback --dry-run')).stderr,
-    /warning: this lets .* NUL .* visited\.name/
+    /warning: this allows new events to contain NUL .* visited\.name/
   )
 })
 

@@ -72,7 +72,7 @@ t.test('a service without a limit gets more than its estimate, and loses a proce
   t.match(await problemWith(/killed/), {
     type: 'out-of-memory',
     cause: /service hog of shop .* share 256.0 MiB/,
-    remedy: /Give hog a mem_limit/
+    remedy: /^If shop\/hog needs less than \d+ MiB when it is healthy, give it a mem_limit of at most \d+m/
   })
 })
 
