@@ -64,12 +64,23 @@ t.test('a member that does not follow yet shows in the status on both sides, wit
 })
 
 t.test('one command lets each member follow, whether it runs or was off', async t => {
-  for (const { name } of others) await vouch(name)
+  // Without its pid file, `agent stop` would overlook an agent that is archiving its log.
+  const started: string[] = []
+  const overlooked = new Set<string>()
+  const watch = setInterval(() => {
+    for (const name of started) if (!existsSync(join(site.node(name).dataDir, 'agent.pid'))) overlooked.add(name)
+  }, 1)
+  t.teardown(() => clearInterval(watch))
+  for (const { name } of others) {
+    await vouch(name)
+    started.push(name)
+  }
   for (const { name, client, dataDir } of others) {
     // One whose log fits may follow for a moment, before it hears that its epoch is over and joins again.
     await until(`${name} to archive its log`, async () => existsSync(join(dataDir, 'archive')), 60_000)
     await until(`${name} to follow`, async () => (await client.status()).leader?.name === 'old', 60_000)
   }
+  t.same([...overlooked], [], 'the pid file stays while the process runs')
   await old.client.log.append({ type: 'test.after', payload: 1 })
   const logs = await convergedLogs([old, ...others])
   t.equal(new Set(logs.map(log => log.at(-1)?.hash)).size, 1)

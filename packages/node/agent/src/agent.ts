@@ -433,7 +433,7 @@ export class Agent {
       ['network and kernel', () => this.#runtime.stop()],
       ['commit saver', () => this.#commitSaver.stop()],
       ['commit index', () => writeCommitted(storage, this.#runtime.appliedIndex.value)],
-      ['storage', () => closeStorage(directory, storage)],
+      ['storage', () => closeStorage(directory, storage, { reopens: this.isQuarantined || this.rejoins !== null })],
       ['trace', () => switches.close()]
     ])
   }

@@ -56,12 +56,21 @@ export async function stopRoles(log: Logger, stop: () => Promise<void>): Promise
   await Promise.race([closeAll(log, [['roles', stop]]), delay(SHUTDOWN_MS.releaseRoles, undefined, { ref: false })])
 }
 
-/** The database closes last, because it holds the lock of the directory. */
-export async function closeStorage(directory: DataDirectory, { wal, db }: Storage): Promise<void> {
+/**
+ * The database closes last, because it holds the lock of the directory.
+ *
+ * @param options - `reopens` if this process opens the agent again. Commands must still find it by its pid meanwhile.
+ */
+export async function closeStorage(
+  directory: DataDirectory,
+  { wal, db }: Storage,
+  { reopens = false } = {}
+): Promise<void> {
   try {
     await wal.close()
   } finally {
-    directory.markStopped()
+    if (reopens) directory.flushPeers()
+    else directory.markStopped()
     await db.close()
   }
 }

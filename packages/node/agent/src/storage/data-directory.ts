@@ -125,10 +125,11 @@ export class DataDirectory {
     this.#peerCache = text
     const jitterMs = this.#savedPeers < ENOUGH_PEERS ? 0 : SAVE_JITTER_MS * Math.random()
     this.#saveTimer ??= setTimeout(() => void this.#writePeers(), SAVE_DELAY_MS + jitterMs).unref()
-    if (!existsSync(this.file('peers.json'))) this.#flushPeers() // Without any peers a damaged log cannot be repaired.
+    if (!existsSync(this.file('peers.json'))) this.flushPeers() // Without any peers a damaged log cannot be repaired.
   }
 
-  #flushPeers(): void {
+  /** Save at once what the timer would save later. */
+  flushPeers(): void {
     if (this.#takePeers()) this.#tryWrite('peers.json', this.#peerCache)
   }
 
@@ -145,7 +146,7 @@ export class DataDirectory {
   async #writePeers(): Promise<void> {
     if (!this.#takePeers()) return
     const path = this.file('peers.json')
-    // The previous file remains after an error. `#flushPeers` may write at the same time.
+    // The previous file remains after an error. `flushPeers` may write at the same time.
     await replaceFile(path, this.#peerCache, { temporary: `${path}.saving` }).catch(() => {})
   }
 
@@ -181,7 +182,7 @@ export class DataDirectory {
   }
 
   markStopped(): void {
-    this.#flushPeers()
+    this.flushPeers()
     rmSync(this.file('agent.pid'), { force: true })
   }
 
