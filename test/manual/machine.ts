@@ -68,7 +68,7 @@ export class Machine {
     if (name === 'laptop') this.#install('/usr/local/bin/ssh', SSH)
     this.#install('/usr/local/bin/hivemind', wrapperOf(PROGRAM))
     this.#install('/usr/local/bin/hivemind-lite', wrapperOf(LITE))
-    const spaces = ['--net', '--uts', '--pid', '--fork', '--kill-child', '--mount-proc']
+    const spaces = ['--net', '--uts', '--pid', '--fork', '--kill-child', '--mount-proc', '--propagation=slave']
     const boot = [join(import.meta.dirname, 'boot.sh'), name, this.#folder]
     this.#unshare = spawn('unshare', [...spaces, ...boot], { env: this.#env, cwd: '/' })
     this.#unshare.stderr.pipe(process.stderr)

@@ -92,7 +92,8 @@ export class SshMachines {
   /** Type a command on the laptop. The machines share a few cores with other tests, so it is patient. */
   async hivemind(words: readonly string[], program = PROGRAM): Promise<CommandResult> {
     // Root would otherwise look for an agent in /var/lib/hivemind of this machine.
-    const isolated = ['--mount', 'sh', '-c', 'mount -t tmpfs none /var/lib && exec "$@"', 'sh', process.execPath]
+    const hide = 'mount -t tmpfs none /var/lib && exec "$@"'
+    const isolated = ['--mount', '--propagation=slave', 'sh', '-c', hide, 'sh', process.execPath]
     const env = { HOME: this.home, TMPDIR: tmpdir(), PATH: `${this.home}:${process.env['PATH']}` }
     return await new Promise(resolve => {
       const child = execFile(
