@@ -139,7 +139,7 @@ async function adviceIn(model: RecoveryModel): Promise<readonly string[]> {
   const problems = model.problems.filter(({ type }) => type !== 'kept-disks' && type !== 'promotion-failed')
   const texts = [...(await dryRun(model, 'apply')), ...problems.map(({ remedy }) => remedy)]
   for (const line of ['volume restore shop_data', 'app restore shop --volume data'])
-    texts.push(...(await dryRun(model, line)).filter(text => /also needs the volume|instead/.test(text)))
+    texts.push(...(await dryRun(model, line)).filter(text => text.includes('instead')))
   // Any restore can be cancelled, which is no advice about the data.
   return texts.filter(text => ordersIn(text).length > 0 && !text.startsWith('shop is being restored'))
 }
