@@ -14,6 +14,6 @@ export async function requireFinishedUpgrade(client: Client): Promise<void> {
   const old = (await client.members()).find(({ version }) => isOlder(version, '0.1.3'))
   if (old !== undefined)
     throw usageError(`${old.name} runs release ${old.version}`, 'Upgrade all nodes, and run hivemind upgrade finish.')
-  if ((await outdatedRoles(client)).some(({ name }) => name === 'hypervisor'))
+  if ((await outdatedRoles(client, 'hypervisor')).length > 0)
     throw usageError('backups can be enabled only after the upgrade is finished', 'Run hivemind upgrade finish.')
 }

@@ -79,11 +79,15 @@ function progressText(role: Role | null): string {
 /**
  * The shipped roles whose installed code differs from their entry in the log. New defaults of settings do not count,
  * because they apply without an update. Roles are checked one at a time, because each check starts a process.
+ *
+ * @param only - the name of the one role that matters
+ * @throws {HivemindError} HIVE_ROLE_CONFIG if this node cannot use the settings of a role that is checked
  */
-export async function outdatedRoles(client: Client): Promise<readonly Role[]> {
+export async function outdatedRoles(client: Client, only?: string): Promise<readonly Role[]> {
   const { items } = await client.call('role-list')
+  const shipped = items.filter(({ name, source }) => shippedRoleOf(name, source) !== undefined)
   const outdated: Role[] = []
-  for (const role of items.filter(({ name, source }) => shippedRoleOf(name, source) !== undefined))
+  for (const role of shipped.filter(({ name }) => only === undefined || name === only))
     if (await isOutdated(client, role.name)) outdated.push(role)
   return outdated
 }
