@@ -3,10 +3,13 @@
  * refuses writes, waits if it is started then, and continues by itself when there is space. Method: a voter on a small
  * disk that other files fill to the last byte.
  */
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { imagesUnavailable } from '../rig/hosts/disk-image.ts'
 import { Cleanup, until } from '../rig/index.ts'
+import { hasClosedFiles } from '../rig/processes.ts'
 import { appendError, fillDisk, isFull, smallDiskCluster } from '../torture/core/full-disk.ts'
 import { clusterErrors } from '../torture/core/power-cut.ts'
 
@@ -43,3 +46,20 @@ for (const kind of ['ext4', 'btrfs'] as const) {
     t.same(await clusterErrors([agent], ledger), [])
   })
 }
+
+t.test('an agent that is stopped while it waits leaves no pid file', { skip: imagesUnavailable('ext4') }, async t => {
+  const { site, image } = await smallDiskCluster(cleanup, 1)
+  t.teardown(() => site.stop())
+  await site.a.kill()
+  image.fill(0)
+  // An agent that rejoins, or was a standby, has written its pid before it waits. Overwriting needs no space.
+  const pidFile = join(site.a.dataDir, 'agent.pid')
+  const log = site.path('output')
+  const script = `printf '%-8s' $$ 1<> ${pidFile} && exec "$@" > ${log} 2>&1`
+  const { pid } = site.a.launch({ prefix: ['sh', '-c', script, 'sh'] })
+  await until('the agent to wait', () => readFileSync(log, 'utf8').includes('the agent waits for space'))
+  process.kill(pid, 'SIGTERM')
+  await until('the agent to end', () => hasClosedFiles(pid))
+  site.a.pid = 0
+  t.notOk(existsSync(pidFile))
+})

@@ -68,7 +68,10 @@ async function main(): Promise<number> {
       archiveState(directory, agent.rejoins.peers, agent.rejoins.avoid)
     }
   } catch (error) {
-    if (stopSignal !== null && isDiskFull(error)) return EXIT.ok // It was waiting for space.
+    if (stopSignal !== null && isDiskFull(error)) {
+      directory?.removeOwnPid() // It was waiting for space.
+      return EXIT.ok
+    }
     if (!(error instanceof HivemindError)) throw error
     if (stopSignal !== null && error.code === 'HIVE_NET_LISTEN') return EXIT.ok // It was waiting for its address.
     if (error.code !== 'HIVE_AGENT_RUNNING') directory?.writeLastError(error.details)

@@ -21,7 +21,7 @@ import {
 import type { KnownPeer, KnownPeers, Peer } from '@hivemind/kernel'
 import { createIdentity, type Identity, identityFromBytes, isNodeId } from '@hivemind/net'
 import type { Repair } from '@hivemind/raft'
-import { removeDurably, replaceFile, replaceFileSync } from '@hivemind/system'
+import { readIfAny, removeDurably, replaceFile, replaceFileSync } from '@hivemind/system'
 import { errorOf, isTransient } from '../errors.ts'
 import { closeToOthers } from './permissions.ts'
 
@@ -179,6 +179,11 @@ export class DataDirectory {
   /** Written without a sync, because no process survives a power failure. */
   writePid(): void {
     this.#write('agent.pid', `${process.pid}\n`, false)
+  }
+
+  /** For a process that ends without the lock of the database. A pid of another process is left as it is. */
+  removeOwnPid(): void {
+    if (Number(readIfAny(this.file('agent.pid'))) === process.pid) rmSync(this.file('agent.pid'), { force: true })
   }
 
   markStopped(): void {
