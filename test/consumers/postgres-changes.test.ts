@@ -20,6 +20,8 @@ interface Variant extends StoreOptions<Sql> {
   readonly port?: number
   /** What the handler does after it has booked its event. */
   readonly more?: (sql: Sql) => unknown
+  /** What an admin commits after the store has checked its tables, and before `setup` runs. */
+  readonly beforeSetup?: string
 }
 
 const host = '127.0.0.1'
@@ -35,9 +37,21 @@ const booked = (table = 'used') => psql(`SELECT string_agg(n::text, ',' ORDER BY
 const tablesIn = (schema: string) => psql(`SELECT tablename FROM pg_tables WHERE schemaname = '${schema}' ORDER BY 1`)
 const misplaced = (message: RegExp) => ({ name: 'MisplacedPosition', message })
 
-const storeOf = ({ port = 5_432, more, ...options }: Variant = {}) =>
+function clientOf(port: number, beforeSetup: string | undefined): pg.Client {
+  const client = new pg.Client({ host, port, user: 'billing', database: 'postgres' })
+  if (beforeSetup === undefined) return client
+  const send = client.query.bind(client)
+  return Object.assign(client, {
+    async query(text: string, values?: unknown[]) {
+      if (text === SETUP) await psql(beforeSetup)
+      return await send(text, values)
+    }
+  })
+}
+
+const storeOf = ({ port = 5_432, more, beforeSetup, ...options }: Variant = {}) =>
   inPostgres(
-    () => new pg.Client({ host, port, user: 'billing', database: 'postgres' }),
+    () => clientOf(port, beforeSetup),
     EVENTS,
     async ({ payload }, sql) => {
       await sql.query('INSERT INTO used VALUES ($1)', [payload.n])
@@ -164,6 +178,21 @@ function testSchemas(t: Test): void {
     await t.rejects(resume(), misplaced(/schema "public"/))
     await t.rejects(holder(t, storeOf(), 1).resume(), /no schema has been selected.*grant USAGE on a schema/)
   })
+
+  const [GRANT, REVOKE] = ['GRANT ALL ON SCHEMA public TO PUBLIC', 'REVOKE ALL ON SCHEMA public FROM PUBLIC']
+  for (const [change, earlier, beforeSetup] of [
+    ['returns', `${OWN_SCHEMA}; ${REVOKE}`, GRANT],
+    ['ends', OWN_SCHEMA, REVOKE]
+  ] as const) {
+    t.test(`no empty copy of a table stays if access ${change} during setup`, async t => {
+      await veteran(t)
+      await psql(earlier)
+      // The account's own schema comes first, so `setup` creates the table there.
+      const { resume } = holder(t, storeOf({ beforeSetup }), 1, { hasApplied: true })
+      await t.rejects(resume(), /setup would create the empty table billing.used, which hides public.used/)
+      t.equal(await tablesIn('billing'), '')
+    })
+  }
 
   t.test('a new consumer does not wait, and its table does not make another one start again', async t => {
     const { resume } = await veteran(t)

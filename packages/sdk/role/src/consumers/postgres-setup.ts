@@ -41,12 +41,15 @@ export class PostgresSetup {
     const tables = await listTables(connection)
     const misplaced = expectsRow ? await findMisplaced(connection, context, tables) : null
     if (misplaced !== null) {
-      if (!(await this.#revealsRow(connection, context))) throw misplaced
+      // The row also appears if an admin restores access meanwhile, and `setup` has then run in the wrong schema.
+      await refuseEmptyCopies(connection, tables, async () => {
+        if (!(await this.#revealsRow(connection, context))) throw misplaced
+      })
     } else {
       if (!tables.some(({ isUsed }) => isUsed)) await createTable(connection, account)
       const setUp = async (): Promise<void> => await this.#runStatements(connection, context)
       const isChecked = expectsRow && this.#statements !== undefined
-      await (isChecked ? refuseEmptyCopies(connection, setUp) : setUp()).catch(error =>
+      await (isChecked ? refuseEmptyCopies(connection, tables, setUp) : setUp()).catch(error =>
         skipOrThrow(error, account, context)
       )
     }

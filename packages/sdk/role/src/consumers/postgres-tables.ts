@@ -72,11 +72,18 @@ function whyUnreadable({ mayUseSchema, maySelect, hasRowSecurity }: PositionTabl
   return hasRowSecurity ? `row-level security may hide rows of its ${TABLE} table` : null
 }
 
+/** Tables whose name occurs twice. This does not depend on privileges, which an admin may change during `setup`. */
+const LIST_DUPLICATES = `SELECT oid::text AS id FROM pg_class WHERE relkind IN ('r', 'p')
+  AND relname IN (SELECT relname FROM pg_class GROUP BY relname HAVING count(*) > 1)`
+
+/** The parameter is the schema that the store used before `setup`, in case the account has lost it since. */
+const HOME = `coalesce(${USED_SCHEMA}, $1::name)`
+
 /** Tables in other schemas that have the name of one beside the store's table. */
 const LIST_NAMESAKES = `SELECT c.oid::text AS id, format('%I.%I', nspname, c.relname) AS name,
-    format('%I.%I', ${USED_SCHEMA}, c.relname) AS hidden, pg_table_is_visible(c.oid) AS "isVisible"
-  FROM ${CATALOG} WHERE c.relkind IN ('r', 'p') AND relpersistence <> 't' AND nspname <> ${USED_SCHEMA}
-    AND relname IN (SELECT relname FROM ${CATALOG} WHERE nspname = ${USED_SCHEMA})`
+    format('%I.%I', ${HOME}, c.relname) AS hidden, pg_table_is_visible(c.oid) AS "isVisible"
+  FROM ${CATALOG} WHERE c.relkind IN ('r', 'p') AND relpersistence <> 't' AND nspname <> ${HOME}
+    AND relname IN (SELECT relname FROM ${CATALOG} WHERE nspname = ${HOME})`
 
 interface Namesake {
   readonly id: string
@@ -89,10 +96,15 @@ interface Namesake {
  * `CREATE TABLE IF NOT EXISTS` looks only in the first schema of the search path. If an account gains an earlier one,
  * the consumer would keep its position, and go on in empty copies of its tables.
  */
-export async function refuseEmptyCopies(connection: PostgresConnection, setup: () => Promise<void>): Promise<void> {
-  const before = new Set((await connection.rows<Namesake>(LIST_NAMESAKES)).map(({ id }) => id))
+export async function refuseEmptyCopies(
+  connection: PostgresConnection,
+  tables: readonly PositionTable[],
+  setup: () => Promise<void>
+): Promise<void> {
+  const before = new Set((await connection.rows<Pick<Namesake, 'id'>>(LIST_DUPLICATES)).map(({ id }) => id))
   await setup()
-  const after = await connection.rows<Namesake>(LIST_NAMESAKES)
+  const used = tables.find(({ isUsed }) => isUsed)
+  const after = await connection.rows<Namesake>(LIST_NAMESAKES, [used?.schema ?? null])
   const copy = after.find(({ id, isVisible }) => isVisible && !before.has(id))
   if (copy !== undefined) throw new EmptyCopy(copy)
 }
