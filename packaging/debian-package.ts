@@ -21,6 +21,8 @@ const DEPENDS = [
   'libgcc-s1',
   'libstdc++6 (>= 8)'
 ]
+/** Node cannot start without it. As a mere dependency, `dpkg -i` would replace a working release before it refuses. */
+const PRE_DEPENDS = 'libatomic1'
 const COMMANDS = ['hivemind', 'hivemind-lite']
 const UNITS = ['hivemind.service', 'hivemind-guests.service', 'hivemind-backup.service', 'hivemind-backup.timer']
 const DEBIAN = join(import.meta.dirname, 'debian')
@@ -124,6 +126,7 @@ Version: ${version}
 Architecture: ${architecture}
 Maintainer: ${maintainer()}
 Installed-Size: ${kibibytes}
+Pre-Depends: ${PRE_DEPENDS}
 Depends: ${DEPENDS.join(', ')}
 Recommends: systemd
 Section: admin

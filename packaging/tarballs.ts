@@ -7,7 +7,7 @@ import { readManifest } from './dependencies.ts'
 import { installedManual } from './manual.ts'
 
 /** Of installed packages. A checkout brings its own Node, so its packages require none: npm would warn about each. */
-const ENGINES = { node: '^24.17 || >=26.3.1' } // Others ignore an HTTP proxy, or put its password into errors.
+const ENGINES = { node: '>=26.3.1' } // Earlier ones put the password of an HTTP proxy into errors.
 
 /** @returns path of the tarball */
 function pack(folder: string, release: string): string {

@@ -100,7 +100,7 @@ async function addBundle(name: string, entryPoints: Record<string, string>, opti
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node24',
+    target: 'node26',
     legalComments: 'linked',
     logLevel: 'warning',
     ...options,

@@ -65,7 +65,7 @@ async function buildPackages(release: string, architectures: readonly Architectu
   }
 }
 
-/** A git URL installs with Node 20, as a checkout does, so the commands need the Node that has built them. */
+/** A git URL installs with an older Node too, as a checkout does, so the commands need the Node that has built them. */
 function assembleWithNode(folder: string): void {
   assemble(folder)
   for (const path of ['node_modules/node/package.json', 'node_modules/node/bin/node'])

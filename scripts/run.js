@@ -5,7 +5,7 @@
  * that shell. It signals the processes that Ctrl-C would reach, and waits for the running step to clean up. A process
  * group of their own would be simpler, but would cut the steps off from the terminal.
  *
- * JavaScript without dependencies, because it runs in a fresh clone on Node 20.
+ * JavaScript without dependencies, because it runs in a fresh clone, also on an older Node.
  */
 // @ts-check
 import { spawn } from 'node:child_process'

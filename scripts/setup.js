@@ -3,7 +3,7 @@
  * --tests, --long-tests or --machine-tests that includes the packages of Debian for that suite. With --lab it first
  * checks that agents can run here. Starts npm, apt and micromamba.
  *
- * JavaScript without dependencies, because it runs in a fresh clone on Node 20.
+ * JavaScript without dependencies, because it runs in a fresh clone, also on an older Node.
  */
 // @ts-check
 import { installCondaPackages } from './setup/conda.js'
@@ -35,7 +35,7 @@ async function setUpModules() {
   if (process.argv.includes('--long-tests')) await installCondaPackages()
 }
 
-/** @returns {string | undefined} the name of this system, if Node 24 or the agent does not run on it */
+/** @returns {string | undefined} the name of this system, if Node 26 or the agent does not run on it */
 function unsupportedSystem() {
   const { platform, arch } = process
   if (platform !== 'linux') return platform === 'darwin' ? 'macOS' : platform

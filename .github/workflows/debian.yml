@@ -11,7 +11,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     container:
-      # The tests of the launchers need an old Node. The clone brings Node 24.
+      # The tests of the launchers need an old Node. The clone brings Node 26.
       image: node:20-bookworm
       # Tests create network namespaces, control groups and loop devices, and use ::1.
       options: --privileged --init --cgroupns=host --sysctl net.ipv6.conf.all.disable_ipv6=0

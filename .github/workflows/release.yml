@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@v6
         with: { fetch-depth: 0, persist-credentials: false }
       - uses: actions/setup-node@v6
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - name: Compare the tag with the version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
       # A script would install a Node that the lock file does not pin, and the build would run with it.

@@ -75,7 +75,7 @@ async function roundTrips(net: Net, server: NodeId, onAnswer: (resolve: () => vo
 async function sendContinuously(net: Net, server: NodeId, bytes: number): Promise<number> {
   const until = performance.now() + THROUGHPUT_MS
   let blockedMs = 0
-  for (let turnAt = performance.now(); turnAt < until; ) {
+  for (let turnAt = performance.now(); turnAt < until;) {
     for (let count = 0; count < 128 && net.send(server, 'raft', new Uint8Array(bytes)); count++);
     await new Promise(resolve => setImmediate(resolve))
     blockedMs = Math.max(blockedMs, performance.now() - turnAt)

@@ -57,7 +57,7 @@ export class Grpc {
   constructor(host: string, port: number) {
     this.#authority = `${host}:${port}`
     this.#socket = connect({ host, port, noDelay: true })
-    this.#socket.on('data', chunk => this.#read(chunk))
+    this.#socket.on('data', (chunk: Buffer) => this.#read(chunk))
     this.#socket.on('close', () => this.#end())
     this.#socket.on('error', () => {}) // 'close' follows.
     // A header table size of 0, so that received headers can be ignored.

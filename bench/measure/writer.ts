@@ -69,7 +69,7 @@ export class Writer {
   }
 
   async #writeSequentially(): Promise<void> {
-    for (let member = 0; !this.#abort.signal.aborted; ) {
+    for (let member = 0; !this.#abort.signal.aborted;) {
       if (await this.#write(member, this.#count)) {
         this.#count++
       } else {

@@ -37,7 +37,7 @@ export const role = defineRole({
 
 /** `hivemind role show cloud` until it reports something new. */
 async function nextReport(before = ''): Promise<string> {
-  for (const end = Date.now() + 30_000; Date.now() < end; ) {
+  for (const end = Date.now() + 30_000; Date.now() < end;) {
     const {
       item: { here }
     } = await client.call('role-show', { params: { name: 'cloud' } })

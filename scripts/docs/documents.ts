@@ -69,8 +69,7 @@ async function loadTable(root: string, path: string): Promise<ErrorTable> {
 
 /** A generated page, or why it could not be generated. */
 export type GeneratedPage =
-  | { readonly type: 'page'; readonly text: string }
-  | { readonly type: 'failure'; readonly reason: string }
+  { readonly type: 'page'; readonly text: string } | { readonly type: 'failure'; readonly reason: string }
 
 /** Generated pages by path. */
 export async function generatedPages(

@@ -90,7 +90,7 @@ async function passesSound({ sound: { root }, tell }: TestOptions, file: string)
 async function runSimulations(options: TestOptions, scratch: Scratch, mutant: Mutant): Promise<Verdict> {
   const simulations = simulationsOf(mutant)
   for (const simulation of simulations) {
-    for (let from = 1; from <= options.seeds; ) {
+    for (let from = 1; from <= options.seeds;) {
       const seed = await firstFailingSeed(scratch.root, simulation, from, options.seeds)
       if (seed === null) break
       if ((await firstFailingSeed(options.sound.root, simulation, seed, seed)) === null)

@@ -4,7 +4,7 @@
  * npm prepares its temporary clone with a nested `npm install`, which inherits `--global`. That command installs no
  * dependencies, and replaces the package's global folder with a link to the clone, which npm deletes at the end.
  *
- * JavaScript without dependencies, because it runs in a fresh clone on Node 20.
+ * JavaScript without dependencies, because it runs in a fresh clone, also on an older Node.
  */
 // @ts-check
 import { lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs'

@@ -30,7 +30,7 @@ export function missingModules(root) {
 
 /** @returns {Promise<void>} */
 export async function installModules() {
-  console.error('Installing the npm packages, among them Node 24, and building hivemind. This takes a few minutes.')
+  console.error('Installing the npm packages, among them Node 26, and building hivemind. This takes a few minutes.')
   // npm would warn that libraries need a newer Node than its own, although they run on the Node that it installs.
   const install = ['npm', 'ci', '--include=dev', '--no-audit', '--no-fund', '--loglevel=error']
   try {

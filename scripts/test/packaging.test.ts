@@ -4,9 +4,9 @@ import { hash } from 'node:crypto'
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findProgram } from '@hivemind/system'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
-import { create } from 'tar'
+import { createSync } from 'tar'
 import { debianArchive, type Entry } from '../../packaging/debian-archive.ts'
 import { readManifest } from '../../packaging/dependencies.ts'
 import { nodePin, readNode, withPackage } from '../../packaging/native-code.ts'
@@ -17,7 +17,7 @@ const CONTROL = new Map([['control', { mode: 0o644, content: Buffer.from(FIELDS)
 const skip = findProgram('dpkg') === undefined && 'needs dpkg'
 t.test('dpkg installs files of any size and with long paths as they were given', { skip }, async t => {
   const root = t.testdir({ var: { lib: { dpkg: { status: '', updates: {} } } } })
-  const sizes = [0, 511, 512, 513, ...fc.sample(fc.nat(2_000), { seed: 1, numRuns: 60 })]
+  const sizes = [0, 511, 512, 513, ...(await fc.sample(fc.nat(2_000), { seed: 1, numRuns: 60 }))]
   const files = sizes.map((size, at): [string, Entry] => [
     `opt/${'ab/'.repeat(at)}file`,
     { mode: at % 2 === 0 ? 0o644 : 0o755, content: Buffer.alloc(size, at) }
@@ -44,7 +44,7 @@ t.test('a fetched package is read only if it has the pinned hash', async t => {
   const manifest = { name: 'sample', version: '1.0.0' }
   const cwd = t.testdir({ package: { 'package.json': JSON.stringify(manifest) } })
   const file = join(cwd, 'sample.tgz')
-  create({ cwd, file, gzip: true, sync: true }, ['package'])
+  createSync({ cwd, file, gzip: true }, ['package'])
   const fetchAs = (content: Buffer) =>
     withPackage(
       { name: 'sample', version: `file:${file}`, integrity: `sha512-${hash('sha512', content, 'base64')}` },

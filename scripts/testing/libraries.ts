@@ -59,7 +59,7 @@ export async function bundleLibraries(): Promise<void> {
       splitting: true,
       platform: 'node',
       format: 'esm',
-      target: 'node24',
+      target: 'node26',
       logLevel: 'error',
       plugins: [originalUrls],
       banner: { js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url)" }

@@ -1,5 +1,5 @@
 /**
- * Goal: the tarballs of `npm run package` install with npm and nothing but Node 24, and work for an account that cannot
+ * Goal: the tarballs of `npm run package` install with npm and nothing but Node 26, and work for an account that cannot
  * write to the installation, as does the unpacked Debian package. Method: the README's commands in empty folders.
  *
  * Roles: all.
@@ -46,7 +46,7 @@ t.test('an older Node gets one line that says what is needed', { skip: withoutOl
   const command = join(machine.folder, 'tarball/node_modules/hivemind/bin/hivemind.cjs')
   const { code, stderr } = await machine.run(oldNode ?? '', [command, 'status'], { cwd: machine.folder })
   t.equal(code, 78)
-  t.match(stderr, /^error .* needs Node\.js 24 or newer; this is v.* Install it from .*\n$/)
+  t.match(stderr, /^error .* needs Node\.js 26 or newer; this is v.* Install it from .*\n$/)
 })
 
 t.test(

@@ -66,6 +66,11 @@ t.before(async () => {
   upgrade = container.copyIn(next)
 })
 
+t.test('dpkg unpacks nothing on a machine that lacks a library of Node', async t => {
+  t.match(container.try(`dpkg -i ${upgrade}`), /libatomic1 is not installed/)
+  t.equal(container.try('test -e /usr/lib/hivemind || echo absent'), 'absent')
+})
+
 t.test('setup makes a cluster of a machine with only sshd, and a second run changes nothing', async t => {
   const setup = ['setup', 'root@a', '--package', first]
   t.match(await machines.hivemind(setup), { stderr: /opens port 7443.*admin's token.*HIVE_CLI_UNCONFIRMED/s })

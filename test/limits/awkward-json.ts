@@ -1,5 +1,5 @@
 /** JSON texts that programs tend to change or choke on. They are texts, because a literal cannot have `__proto__`. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const KEYS = [
   'constructor',

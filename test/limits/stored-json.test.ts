@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:http'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { expectOk, run, Site, until } from '../rig/index.ts'
 import { awkwardObject, nested, storedForm } from './awkward-json.ts'
@@ -24,7 +24,10 @@ const EXAMPLES = [
   nested(65),
   nested(200)
 ]
-const VALUES = [...EXAMPLES, ...fc.sample(awkwardObject, { seed: Number(process.env['SEED'] ?? 7), numRuns: 40 })]
+const VALUES = [
+  ...EXAMPLES,
+  ...(await fc.sample(awkwardObject, { seed: Number(process.env['SEED'] ?? 7), numRuns: 40 }))
+]
 
 /** Its action returns or writes the JSON that it gets as text. */
 const roleText = (name: string): string => `

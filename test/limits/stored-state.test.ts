@@ -5,7 +5,7 @@
 import { deepStrictEqual } from 'node:assert'
 import { type Control, type Envelope, exportState, importState, precheck, start } from '@hivemind/control'
 import { decodeEnvelope, decodeState, encodeEnvelope, encodeState } from '@hivemind/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { history, write } from '../../packages/core/control/test/fixtures/random-history.ts'
 import { awkwardObject } from './awkward-json.ts'
@@ -28,7 +28,7 @@ function withExtras(control: Control, envelope: Envelope, text: string): Envelop
 t.test('a state comes back from its snapshot unchanged, with the same hash', async t => {
   let affected = 0
   const changes = fc.array(awkwardObject, { minLength: 10, maxLength: 10 })
-  fc.assert(
+  await fc.assert(
     fc.property(history(), changes, ([founding, ...entries], awkward) => {
       const control = start()
       write(control, founding!)

@@ -55,7 +55,7 @@ const causeOf = async (type: string, pattern: RegExp): Promise<string> =>
 async function outageMsDuring(work: Promise<unknown>): Promise<number> {
   const ended = work.then(() => true)
   let outageMs = 0
-  for (let isOver = false; !isOver; ) {
+  for (let isOver = false; !isOver;) {
     const beganMs = performance.now()
     const answer = await get(site.network.ip('a'), 'site.test', '/cgi-bin/page').catch(() => undefined)
     isOver = await Promise.race([ended, delay(200, false)])

@@ -47,7 +47,7 @@ function killAt(step: string, victim: 'holder' | 'leader'): () => Promise<void> 
   }
   const watch = async (): Promise<void> => {
     const known = (await machinesOf(site)).map(({ name }) => name)
-    for (let wasThere = false; armed; ) {
+    for (let wasThere = false; armed;) {
       const added = (await machinesOf(site)).find(({ name }) => !known.includes(name))
       // A short state may be over before it is seen.
       const isReached = added === undefined ? wasThere : STATES.indexOf(added.state) >= STATES.indexOf(step)

@@ -114,7 +114,7 @@ t.test('a pool ignores impatient clients, and grows when it is overloaded', { sk
   await until('a known capacity', async () => /capacity +12 /.test(await site.a.run('pool list --explain')))
   const dropped = send(1_000, drop)
   // Longer than `--slow`, and than the time over which the load is taken.
-  for (const endMs = performance.now() + 45_000; performance.now() < endMs; ) await ask('/never')
+  for (const endMs = performance.now() + 45_000; performance.now() < endMs;) await ask('/never')
   dropped.stop()
   t.equal(await ordered(), 1, `one slow client and ${dropped.results.length} dropped requests order nothing`)
   await site.a.run('route change shop.test --capacity 0')

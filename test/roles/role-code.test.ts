@@ -126,7 +126,7 @@ t.test('an agent that is killed while it receives an archive continues afterward
   write(large, '1.3.0')
   await machine.install(large, [])
   const part = (): string | undefined => readdirSync(stored('c')).find(name => name.endsWith('.part'))
-  for (let received = 0; received === 0; ) {
+  for (let received = 0; received === 0;) {
     writeFileSync(join(large, 'data'), randomBytes(40 * 1024 * 1024))
     const enabled = enable('a', large, ...config)
     let isEnabled = false

@@ -7,7 +7,7 @@
 import { nodeId, ticks } from '@hivemind/base'
 import type { Draft } from '@hivemind/control'
 import { stamp } from '@hivemind/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { bodyOf, TYPES } from '../../packages/core/control/test/fixtures/random-history.ts'
 import { Cluster } from '../../packages/core/kernel/test/fixtures/cluster.ts'
@@ -40,7 +40,7 @@ t.test('of all types, only entries about the member itself and its own data are 
   run()
   const before = leader.disk.entries.length
   for (const type of TYPES) {
-    for (const body of fc.sample(bodyOf(type), { numRuns: BODIES, seed: 7 })) {
+    for (const body of await fc.sample(bodyOf(type), { numRuns: BODIES, seed: 7 })) {
       const draft: Draft = {
         type,
         version: 1,

@@ -51,7 +51,7 @@ export async function tryRelease(release: Release, trial: Trial): Promise<Outcom
     return await answer
   }
   const work = async (user: string): Promise<never> => {
-    for (const browser = new Browser(send); ; ) await VISITS[release.application](browser, user)
+    for (const browser = new Browser(send); ;) await VISITS[release.application](browser, user)
   }
   const users = USERS.map(async user => await work(user).catch((error: unknown) => ended.abort(error)))
   try {

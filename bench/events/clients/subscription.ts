@@ -52,7 +52,7 @@ function chunkReader(onContent: (bytes: Buffer) => void): (bytes: Buffer) => voi
   let line = ''
   let left = 0
   return bytes => {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (left > 0) {
         const content = bytes.subarray(at, at + left)
         at += content.length

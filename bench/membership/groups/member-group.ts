@@ -40,7 +40,7 @@ const TRY_MS = 10_000
 /** Wait until each member got a test event, so that all are connected and tracked. */
 export async function waitForAll(group: MemberGroup): Promise<void> {
   let missing = group.running()
-  for (let failures = 0; failures < TRIES; ) {
+  for (let failures = 0; failures < TRIES;) {
     const name = `test${Math.random().toString(36).slice(2)}`
     const [from = ''] = group.running()
     const delivery = group.tracker.expect(`event ${name}`, missing)

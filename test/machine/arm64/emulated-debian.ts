@@ -15,7 +15,7 @@ import { unpackPackages } from '../../rig/programs/debian-packages.ts'
 /** Runs a line of the shell as root. @returns what it prints @throws {Error} when it fails */
 export type Shell = (line: string) => string
 
-const PACKAGES = 'base-files,base-passwd,bash,coreutils,dash,grep,knot-dnsutils,libstdc++6,util-linux'
+const PACKAGES = 'base-files,base-passwd,bash,coreutils,dash,grep,knot-dnsutils,libatomic1,libstdc++6,util-linux'
 /** The field `e_machine` of an ELF file is at offset 18, and AArch64 has the number 183. */
 const AARCH64 = String.raw`M:18:\xb7\x00:`
 /** `$0` is the root, and `$1` the emulator, which the flag F opens at once, so that it need not be in the root. */

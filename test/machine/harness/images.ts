@@ -18,7 +18,7 @@ export interface Image {
 export const ADDRESS = '10.0.0.1'
 
 const CACHE = resolve(process.env['MACHINE_CACHE'] ?? join(import.meta.dirname, '../../../node_modules/.cache'))
-const SYSTEM = ['systemd', 'systemd-sysv', 'udev', 'dbus', 'kmod', 'openssh-server', 'procps']
+const SYSTEM = ['systemd', 'systemd-sysv', 'udev', 'dbus', 'kmod', 'libatomic1', 'openssh-server', 'procps']
 
 /** Installing a kernel would also build an initrd, which these do not need. */
 const UNPACK_KERNELS = `cd /tmp; apt-get -qq update

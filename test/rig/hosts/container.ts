@@ -19,7 +19,7 @@ const CGROUPS = '/sys/fs/cgroup'
 /** A new cpuset of version 1 has no processors and no memory. */
 const ENTER_GROUP = '{ [ ! -e cpuset.cpus ] || cp ../cpuset.cpus ../cpuset.mems .; echo $$ > cgroup.procs; cd /; }'
 const BUILD_MS = 900_000
-const PACKAGES = 'iproute2,systemd,systemd-sysv'
+const PACKAGES = 'iproute2,libatomic1,systemd,systemd-sysv'
 /** The network of a container has no connection to that of this machine. */
 const OPTIONS = ['--register=no', '--keep-unit', '--private-network']
 

@@ -37,7 +37,7 @@ export const PROGRAMS = ownPath.split(':').filter(folder => !folder.includes('no
 export const findOldNode = (): string | undefined =>
   PROGRAMS.map(folder => join(folder, 'node')).find(node => {
     const { status, stdout } = spawnSync(node, ['--version'], { encoding: 'utf8' })
-    return status === 0 && Number.parseInt(stdout.slice(1), 10) < 24
+    return status === 0 && Number.parseInt(stdout.slice(1), 10) < 26
   })
 const OF_THIS_RUN = /^(npm_|HIVEMIND_|TAP|NODE_(?!EXTRA_CA_CERTS))/
 const clean = Object.fromEntries(Object.entries(inherited).filter(([name]) => !OF_THIS_RUN.test(name)))

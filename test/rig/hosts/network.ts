@@ -179,7 +179,7 @@ export class Network {
   killProcesses(hosts = this.#hosts): void {
     const done = new Set([process.pid])
     // One may have started another since it was listed, as nginx does at a reload.
-    for (let count = 0; count < done.size; ) {
+    for (let count = 0; count < done.size;) {
       count = done.size
       for (const pid of hosts.flatMap(host => this.processesOf(host)).filter(pid => !done.has(pid))) {
         try {

@@ -18,7 +18,7 @@ const PROGRAM = join(import.meta.dirname, '../../../packages/node/cli/bin/hivemi
 
 /** The machines reach no mirror, so what `setup` installs, and `more`, waits in the cache of apt. */
 export function prepareSshRoot(suite: Suite, more: readonly string[] = []): string {
-  const offered = [...APPLICATION_PACKAGES, ...more].join(' ')
+  const offered = ['libatomic1', ...APPLICATION_PACKAGES, ...more].join(' ')
   const root = `${rootOf(suite)}-sshd-${createHash('sha256').update(offered).digest('hex').slice(0, 8)}`
   const install =
     'DEBIAN_FRONTEND=noninteractive apt-get -qq -o Acquire::Retries=5 install --yes --no-install-recommends'
@@ -27,7 +27,7 @@ export function prepareSshRoot(suite: Suite, more: readonly string[] = []): stri
     `cp -a '${rootOf(suite)}' "$0.new" && TMPDIR=/tmp chroot "$0.new" sh -ec '
     echo force-unsafe-io > /etc/dpkg/dpkg.cfg.d/tests
     printf "#!/bin/sh\\nexit 101\\n" > /usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
-    apt-get -qq update; ${install} openssh-server; ${install} --download-only ${offered}
+    dpkg --purge libatomic1; apt-get -qq update; ${install} openssh-server; ${install} --download-only ${offered}
     rm /usr/sbin/policy-rc.d; : > /etc/resolv.conf; ln -s /dev/null /etc/systemd/system/apt-daily.timer'`
   )
   if (problem !== false) throw new Error(problem)

@@ -90,7 +90,7 @@ export class DiskModel extends SharedLog {
       const isDone = client.row === undefined || (!removing && rollout?.release === wanted && rollout.phase === 'done')
       return isDone && replacementSets(this.log.rows).length === 0
     })
-    for (let index = 0; index < this.log.index; ) {
+    for (let index = 0; index < this.log.index;) {
       index = this.log.index
       await this.wait(4_000)
     }

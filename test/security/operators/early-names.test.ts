@@ -96,7 +96,7 @@ class Contest extends SharedLog {
 
   async rollOut(services: Services, terms: object = {}): Promise<void> {
     const refusals = async () => (await this.apply(services, { ...ADMIN, dryRun: true }, terms)).refusals.join()
-    for (let isBlocked = true; isBlocked; ) isBlocked = this.#removeNamedIn(await refusals())
+    for (let isBlocked = true; isBlocked;) isBlocked = this.#removeNamedIn(await refusals())
     await this.apply(services, ADMIN, terms)
     const late = volume('shop_data')
     if (this.random() < 0.5 && this.write(late) === null) this.#touched.add(this.log.find('vm', late.name)?.id ?? '')

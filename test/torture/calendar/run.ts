@@ -146,7 +146,7 @@ class CalendarRun {
   async #settle(): Promise<void> {
     const endMs = performance.now() + RECOVERY_MS
     let noted = ''
-    for (let asked = [...this.#subjects]; ; ) {
+    for (let asked = [...this.#subjects]; ;) {
       await this.#person.answerAlerts()
       const answers = await Promise.all(asked.map(async subject => ({ subject, texts: await complaintsOf(subject) })))
       const open = answers.filter(({ texts }) => texts.length > 0)

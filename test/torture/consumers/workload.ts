@@ -81,7 +81,7 @@ export class Workload {
 
   /** Read all that is committed. */
   async readLog(client: Client): Promise<void> {
-    for (let end = Infinity; this.readIndex < end; ) {
+    for (let end = Infinity; this.readIndex < end;) {
       const query = { from: this.readIndex + 1, limit: 1_000 }
       const { items, page } = await client.call('log-read', { query }, DEADLINE)
       end = page.end

@@ -1,5 +1,5 @@
 /** Fingerprints depend on neither the order of keys nor the order of changes to a set. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   canonical,
@@ -54,7 +54,7 @@ t.test('the fingerprint is the same in all releases, which compare it', async t 
 })
 
 t.test('a value has the fingerprint of its canonical JSON', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.string({ unit: 'binary' }), (value, text) => {
       for (const one of [value, text, { [text]: value, a: [text, undefined], b: undefined }, [[], {}, -0, 1e21]]) {
         const written = canonical(one)
@@ -73,7 +73,7 @@ t.test('a list has the same fingerprint when its start was read before', async t
     fc.nat(15).chain(n => fc.constantFrom(10 ** n, 10 ** n - 1))
   )
   const text = fc.string({ unit: 'binary' })
-  fc.assert(
+  await fc.assert(
     fc.property(text, fc.array(count), text, (name, counts, last) => {
       const start = listStart(['row', name])
       t.same(fingerprintAfter(start, counts), fingerprint(['row', name, ...counts]))

@@ -1,5 +1,5 @@
 /** Sizes as text. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseSize } from '../src/input/quantity.ts'
 import { formatDecimalSize, formatExactSize, formatSize } from '../src/size-text.ts'
@@ -12,7 +12,7 @@ t.test('a size gets the largest unit that it fills', async t => {
 })
 
 t.test('an exact size is read as the same number', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(8_000),
       fc.constantFrom(1_000, 1_024),

@@ -16,8 +16,7 @@ export interface SessionAnswer {
 
 /** For each answer its sequence number, index, term, epoch and code; in snapshots of older releases a list of pairs. */
 export type StoredAnswers =
-  | ReadonlyArray<number | string>
-  | ReadonlyArray<readonly [sequence: number, answer: SessionAnswer]>
+  ReadonlyArray<number | string> | ReadonlyArray<readonly [sequence: number, answer: SessionAnswer]>
 
 export const VALUES_PER_ANSWER = 5
 

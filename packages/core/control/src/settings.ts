@@ -15,9 +15,7 @@ import { drop, put } from './state-hash.ts'
  * remove it while it is unreachable, and `remove` lets the leader remove it after a time.
  */
 export type FailedPolicy =
-  | { readonly type: 'keep' }
-  | { readonly type: 'never' }
-  | { readonly type: 'remove'; readonly afterMs: number }
+  { readonly type: 'keep' } | { readonly type: 'never' } | { readonly type: 'remove'; readonly afterMs: number }
 
 /** `rejoin` archives the old state and joins again; `stop` leaves that to an operator. */
 export type StalePolicy = 'rejoin' | 'stop'

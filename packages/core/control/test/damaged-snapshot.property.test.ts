@@ -1,7 +1,7 @@
 /**
  * A damaged or forged snapshot is never restored.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { exportState, importState } from '../src/index.ts'
 import { apply, asking, founded, token } from './fixtures/entries.ts'
@@ -37,7 +37,7 @@ const refused = (value: unknown): boolean => {
 }
 
 t.test('a snapshot with one changed value is refused', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(), fc.nat(), (entries, choice) => {
       const snapshot = JSON.parse(JSON.stringify(exportState(writeAll(entries))))
       const paths = leaves(snapshot).filter(([field]) => !POSITION.includes(String(field)))
@@ -55,9 +55,9 @@ t.test('a snapshot with a missing field is refused', async t => {
 })
 
 t.test('any other JSON is refused', async () => {
-  fc.assert(fc.property(fc.jsonValue(), refused))
+  await fc.assert(fc.property(fc.jsonValue(), refused))
   const snapshot = exportState(founded())
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...Object.keys(snapshot)), fc.jsonValue(), (key, value) => {
       const before = (snapshot as unknown as Record<string, unknown>)[key]
       return (

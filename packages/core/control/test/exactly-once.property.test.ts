@@ -4,7 +4,7 @@
  * Method: clients repeat commands at random, and the network reorders them.
  */
 import { fingerprintText, LIMITS } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Outcome, start } from '../src/index.ts'
 import { apply, founded, token } from './fixtures/entries.ts'
@@ -19,7 +19,7 @@ const remembered = ({ kind, envelope }: Written): boolean =>
   (TYPES as readonly string[]).includes(envelope.type)
 
 t.test('a command takes effect at most once, and repetitions get the first answer', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(80), entries => {
       const control = start()
       const first = new Map<string, Outcome>()
@@ -44,7 +44,7 @@ t.test('a command takes effect at most once, and repetitions get the first answe
 t.test('a repeated event is counted once', async () => {
   const command = fc.tuple(fc.constantFrom('x', 'y'), fc.integer({ min: 1, max: 30 }))
   const sent = fc.array(command, { minLength: 50, maxLength: 200 })
-  fc.assert(
+  await fc.assert(
     fc.property(sent, commands => {
       const control = founded()
       for (const [session, sequence] of commands) {
@@ -71,7 +71,7 @@ const WINDOW = LIMITS.sessionAnswersMax
 
 t.test('within the window no command expires before it is applied, in any order', async () => {
   const places = fc.array(fc.nat({ max: WINDOW - 1 }), { minLength: 5, maxLength: 40 })
-  fc.assert(
+  await fc.assert(
     fc.property(places, fc.nat(), (lags, seed) => {
       const control = founded()
       for (const sequence of arrivals(3 * WINDOW, lags, seed)) {

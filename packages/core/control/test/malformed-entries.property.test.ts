@@ -2,7 +2,7 @@
  * Members write the log, so a body may be anything. A malformed one is refused and never causes a crash.
  */
 import { fingerprintText } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   type Draft,
@@ -50,7 +50,7 @@ const spoilt = (type: EntryType, good: fc.Arbitrary<unknown>): fc.Arbitrary<Writ
 const anything = fc.constantFrom(...TYPES).chain(type => fc.oneof(written(type, json), spoilt(type, bodyOf(type))))
 
 t.test('no body causes a crash, and the state can still be stored', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(20), fc.array(anything, { minLength: 1, maxLength: 10 }), (before, odd) => {
       const control = writeAll(before)
       for (const one of odd) write(control, one)
@@ -63,7 +63,7 @@ t.test('no body causes a crash, and the state can still be stored', async () => 
 })
 
 t.test('the leader refuses exactly what would be refused when it is applied', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(20), anything, (before, odd) => {
       const control = writeAll(before)
       const draft: Draft = { ...odd.envelope!, session: '', sequence: 0 }

@@ -3,7 +3,7 @@
  *
  * All entries are deeply frozen, to detect a state that keeps a body and changes it.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { start } from '../src/index.ts'
 import { history, textOf, write } from './fixtures/random-history.ts'
@@ -25,7 +25,7 @@ function reversed(value: unknown): unknown {
 }
 
 t.test('two replicas that apply the same entries are equal at every index', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(), entries => {
       const one = start()
       const other = start()
@@ -39,7 +39,7 @@ t.test('two replicas that apply the same entries are equal at every index', asyn
 })
 
 t.test('the order of keys in a body does not matter', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(), entries => {
       const one = start()
       const other = start()

@@ -4,13 +4,13 @@
  * Method: random histories with a snapshot at a random place. Later entries are applied to the state and to the
  * restored one. Results and states must be equal, including the order in which records are dropped.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { exportState, importState } from '../src/index.ts'
 import { history, textOf, write, writeAll } from './fixtures/random-history.ts'
 
 t.test('entries have the same results with and without a snapshot', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(), fc.nat(), (entries, cut) => {
       const at = cut % (entries.length + 1)
       const straight = writeAll(entries.slice(0, at))
@@ -26,7 +26,7 @@ t.test('entries have the same results with and without a snapshot', async () => 
 })
 
 t.test('later entries do not change a snapshot', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(30), history(30), (before, after) => {
       const control = writeAll(before)
       const snapshot = exportState(control)

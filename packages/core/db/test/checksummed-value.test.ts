@@ -1,17 +1,16 @@
 /** Checksums find values that were changed, cut or moved to another key. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'tap'
 import { addChecksum, decodeJson, encodeJson, sortableHex, verifyValue } from '../src/checksummed-value.ts'
 
-test('a value is valid only under its own key', t => {
-  fc.assert(
+test('a value is valid only under its own key', async t => {
+  await fc.assert(
     fc.property(fc.string(), fc.string(), fc.uint8Array(), (key, other, value) => {
       t.strictSame(verifyValue(key, addChecksum(key, value)), value)
       if (other !== key) t.equal(verifyValue(other, addChecksum(key, value)), null)
     })
   )
   t.same(decodeJson('k', encodeJson('k', { a: [1, null] })), { a: [1, null] })
-  t.end()
 })
 
 test('a value with a flipped bit or a missing end is invalid', t => {

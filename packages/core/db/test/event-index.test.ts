@@ -1,6 +1,6 @@
 /** The event index finds events by type. */
 import { index } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Level } from 'level'
 import { test } from 'tap'
 import { openDb } from '../src/index.ts'
@@ -49,7 +49,7 @@ test('the index finds the same events as a list, for any types and batches', asy
   const type = fc.oneof(fc.constantFrom('a', 'ab', 'a:b', '', 'ü'), fc.string())
   let end = 0
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.record({ type, gap: fc.nat(3) })), fc.nat(500), async (batch, last) => {
+    fc.property(fc.array(fc.record({ type, gap: fc.nat(3) })), fc.nat(500), async (batch, last) => {
       const added = batch.map(({ type, gap }) => {
         end += 1 + gap
         return { type, index: index(end) }

@@ -1,6 +1,6 @@
 /** The object index finds the latest entries of an object, and shrinks with the log. */
 import { index } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'tap'
 import { openDb } from '../src/index.ts'
 
@@ -9,7 +9,7 @@ test('it finds the same entries as a list, for any batches', async t => {
   const batches = fc.array(fc.array(fc.constantFrom('a', 'ab', 'a:b'), { maxLength: 6 }), { maxLength: 5 })
   const all: Array<{ key: string; index: ReturnType<typeof index> }> = []
   await fc.assert(
-    fc.asyncProperty(batches, fc.nat(20), fc.nat(8), async (added, back, limit) => {
+    fc.property(batches, fc.nat(20), fc.nat(8), async (added, back, limit) => {
       for (const keys of added) {
         const rows = keys.map((key, at) => ({ key, index: index(all.length + at + 1) }))
         all.push(...rows)

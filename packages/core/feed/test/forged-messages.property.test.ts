@@ -4,7 +4,7 @@
  * Method: one replica among members that send anything, signed rightly, by others, for other clusters or not at all.
  */
 import { clusterId, type NodeId, nodeId, prng, wallMs } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   type Contents,
@@ -92,7 +92,7 @@ for (const [name, replicas] of [
 ] as const) {
   t.test(`${name} stores nothing that its origin did not sign`, async t => {
     let taken = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(input, { minLength: 50, maxLength: 200, size: 'max' }), inputs => {
         const feed = fresh(replicas)
         const own = feed.stored.get(SELF)?.contents

@@ -4,7 +4,7 @@
  * as messages of the protocol.
  */
 import { type NodeId, nodeId, prng, wallMs } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Contents, type Feed, type FeedMessage, type Signed, start, step, type Version } from '../src/index.ts'
 import { compareVersions, newerOf, versionOf } from '../src/version.ts'
@@ -76,7 +76,7 @@ t.test('all orders of five contents, and of any four of the eight, end with the 
 })
 
 t.test('any sequence with repetitions ends with the newest', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...ALL), { minLength: 1, maxLength: 12 }), sequence => {
       const feed = replica()
       for (const one of sequence) offer(feed, one)

@@ -190,7 +190,7 @@ export class Simulation {
   }
 
   run(ticks: number): void {
-    for (const end = this.now + ticks; this.now < end; ) this.tick()
+    for (const end = this.now + ticks; this.now < end;) this.tick()
   }
 
   tick(): void {

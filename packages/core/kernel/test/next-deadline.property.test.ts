@@ -4,7 +4,7 @@
  * one copy of it gets the idle ticks one by one and another copy gets them at once; both must be equal afterwards.
  */
 import { nodeId, ticks, wallMs } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Input, idleTicks, type Kernel, step } from '../src/index.ts'
 import { Cluster, type Node } from './fixtures/cluster.ts'
@@ -116,7 +116,7 @@ function perform(cluster: Cluster, action: Action, id: number): void {
 
 t.test('idle ticks have no effects, and the same result at once as one by one', async t => {
   let checked = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { minLength: 5, maxLength: 15 }), story => {
       const cluster = newCluster()
       for (const [at, one] of story.entries()) perform(cluster, one, at + 1)

@@ -2,7 +2,7 @@
  * With any inputs in any order, a node never throws, leaves no gap in its log, and answers each request once, in time.
  */
 import { nodeId, wallMs } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Effect, type Input, type Kernel, step } from '../src/index.ts'
 import { addressOf, boot, clusterDisk, copyOf, type Disk, emptyDisk, foundingDisk, write } from './fixtures/disk.ts'
@@ -90,7 +90,7 @@ const story = fc.array(numbers, { maxLength: 300, size: 'max' })
 const subject = fc.constantFrom(...(Object.keys(SUBJECTS) as Subject[]))
 
 t.test('a node never throws, leaves no gap in its log, and answers every request once and in time', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(subject, story, (who, inputs) => {
       const driver = new Driver(who)
       for (const one of inputs) driver.giveRandom(one)
@@ -103,7 +103,7 @@ t.test('a node never throws, leaves no gap in its log, and answers every request
 })
 
 t.test('the same inputs give the same effects', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(subject, story, (who, inputs) => {
       const one = new Driver(who)
       const other = new Driver(who)
@@ -119,7 +119,7 @@ t.test('the same inputs give the same effects', async t => {
 })
 
 t.test('a frame from an unknown node changes only a counter', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(subject, story, numbers, (who, inputs, last) => {
       const { kernel } = inputs.reduce((driver, one) => {
         driver.giveRandom(one)

@@ -14,7 +14,7 @@ function node(wrongByMs = 0, believedAfterMs?: number) {
   const clock = startClock(RIGHT + wrongByMs, 0, believedAfterMs)
   const run = (forMs: number, offMs: number): number => {
     let error = 0
-    for (const end = monotonic + forMs; monotonic < end; ) {
+    for (const end = monotonic + forMs; monotonic < end;) {
       monotonic += SECOND
       error = readClock(clock, RIGHT + monotonic + offMs, monotonic) - RIGHT - monotonic
     }

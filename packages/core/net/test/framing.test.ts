@@ -1,5 +1,5 @@
 /** A stream that arrives in arbitrary parts is decoded to the same frames, and an invalid length ends it. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { encodeFrames, frameDecoder } from '../src/framing.ts'
 
@@ -7,8 +7,8 @@ const FRAME_MAX = 9_000
 
 t.test('frames are decoded from arbitrary parts', async () => {
   const frame = fc.uint8Array({ minLength: 1, maxLength: FRAME_MAX, size: 'max' })
-  const cuts = fc.infiniteStream(fc.integer({ min: 1, max: 6_000 }))
-  fc.assert(
+  const cuts = fc.iterator(fc.integer({ min: 1, max: 6_000 }), { minLength: Infinity })
+  await fc.assert(
     fc.property(fc.array(frame, { maxLength: 8 }), cuts, (frames, sizes) => {
       const decoded: Uint8Array[] = []
       const decoder = frameDecoder(FRAME_MAX, frame => decoded.push(frame))
@@ -27,7 +27,7 @@ t.test('frames are decoded from arbitrary parts', async () => {
 })
 
 t.test('arbitrary bytes are decoded to frames of a valid size or rejected, in little memory', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ minLength: 1, maxLength: 64 }), { maxLength: 50 }), parts => {
       const decoder = frameDecoder(32, ({ byteLength }) => {
         if (byteLength < 1 || byteLength > 32) throw new Error(`a frame of ${byteLength} bytes was decoded`)

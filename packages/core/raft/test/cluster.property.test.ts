@@ -2,7 +2,7 @@
  * Under random faults nodes agree on committed entries, a term has one leader, and reads are not stale. Without faults
  * a leader then commits something new on all nodes.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { newCluster, randomEvent } from './fixtures/cluster.ts'
 import { recover } from './fixtures/recovery.ts'
@@ -12,7 +12,7 @@ const STEPS = 4_000
 
 t.test('random faults cause no disagreement, and the cluster recovers from them', async t => {
   const total: Record<string, number> = {}
-  fc.assert(
+  await fc.assert(
     fc.property(fc.noBias(fc.nat()), fc.constantFrom(1, 2, 3, 3, 4, 5), (seed, voters) => {
       const cluster = newCluster(seed, voters)
       for (let done = 0; done < STEPS; done++) randomEvent(cluster, true)

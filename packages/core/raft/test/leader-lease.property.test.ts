@@ -6,7 +6,7 @@
  * read in every round, and cluster.ts checks that the answer has everything committed before the request.
  */
 import { draw, type NodeId } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Cluster, completeWrite, crash, give, type Node, newCluster, propose, read } from './fixtures/cluster.ts'
 
@@ -100,7 +100,7 @@ function deliverAll(scenario: Scenario): void {
 
 t.test('a read with a lease has everything that was committed before it', async t => {
   const total: Record<string, number> = {}
-  fc.assert(
+  await fc.assert(
     fc.property(fc.noBias(fc.nat()), fc.constantFrom(3, 3, 5), (seed, voters) => {
       const cluster = newCluster(seed, voters, true)
       const nodes = [...cluster.nodes.values()].slice(0, voters)

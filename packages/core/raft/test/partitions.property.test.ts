@@ -6,7 +6,7 @@
  * connections, and random sets between five nodes.
  */
 import { type NodeId, prng } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   type Cluster,
@@ -94,7 +94,7 @@ t.test('three nodes make progress over every set of links that connects a quorum
 t.test('five nodes make progress over random sets of links that connect a quorum', async t => {
   let connected = 0
   const notices = fc.constantFrom(...NOTICES)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(2 ** 20 - 1), fc.nat(5), notices, fc.nat(1_000), (bits, leader, notice, seed) => {
       const cluster = startWithLeader(5, seed, leader)
       cut(cluster, bits, notice)

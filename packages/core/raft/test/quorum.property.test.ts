@@ -3,7 +3,7 @@
  * on the way into and out of a joint configuration (4.3). RF5, RF6.
  */
 import { index, type NodeId, nodeId } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { hasQuorum, isConfiguration, quorumIndex, quorumSize, stepToward, votersChanged } from '../src/index.ts'
 
@@ -12,7 +12,7 @@ const voterSets = fc.subarray(NAMES, { minLength: 1, maxLength: 7 })
 const anyone = fc.subarray(NAMES)
 
 t.test('two quorums of one configuration overlap', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(voterSets, anyone, anyone, (voters, some, others) => {
       const agrees = (set: readonly NodeId[]): boolean => hasQuorum({ voters }, id => set.includes(id))
       return !agrees(some) || !agrees(others) || voters.some(id => some.includes(id) && others.includes(id))
@@ -21,7 +21,7 @@ t.test('two quorums of one configuration overlap', async () => {
 })
 
 t.test('quorums before and after a change of one voter overlap', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(voterSets, fc.constantFrom(...NAMES), anyone, anyone, (voters, changed, some, others) => {
       const after = voters.includes(changed) ? voters.filter(id => id !== changed) : [...voters, changed].sort()
       fc.pre(after.length > 0)
@@ -34,7 +34,7 @@ t.test('quorums before and after a change of one voter overlap', async () => {
 })
 
 t.test('a joint quorum overlaps with every quorum of the old voters and of the new ones', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(voterSets, voterSets, anyone, anyone, (outgoing, voters, some, others) => {
       const joint = hasQuorum({ voters, outgoing }, id => some.includes(id))
       const either = [voters, outgoing].some(set => hasQuorum({ voters: set }, id => others.includes(id)))
@@ -45,7 +45,7 @@ t.test('a joint quorum overlaps with every quorum of the old voters and of the n
 })
 
 t.test('stepToward keeps quorums overlapping, and arrives in two steps', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(voterSets, voterSets, anyone, anyone, (voters, wanted, some, others) => {
       const before = { voters, learners: [] }
       const after = { voters: wanted, learners: [] }
@@ -63,7 +63,7 @@ t.test('stepToward keeps quorums overlapping, and arrives in two steps', async (
 })
 
 t.test('votersChanged counts one changed voter, and none without a change', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(voterSets, fc.constantFrom(...NAMES), (voters, changed) => {
       const before = { voters, learners: [] }
       const after = {
@@ -79,7 +79,7 @@ t.test('votersChanged counts one changed voter, and none without a change', asyn
 
 t.test('a quorum has the quorum index, and none has a higher one', async () => {
   const indexes = fc.array(fc.nat(20), { minLength: 8, maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(voterSets, voterSets, indexes, (voters, outgoing, held) => {
       const matchOf = (id: NodeId) => index(held[NAMES.indexOf(id)] ?? 0)
       return [{ voters }, { voters, outgoing }].every(counted => {

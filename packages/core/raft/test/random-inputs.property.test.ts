@@ -3,7 +3,7 @@
  * and committed entries, and its disk equals its log. The last test shows that the inputs reach every part of the code.
  */
 import { index, type NodeId, prng, term, ticks } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   checkInvariants,
@@ -112,7 +112,7 @@ function compareLog(raft: Raft, input: Input, memory: Memory): void {
 }
 
 t.test('no sequence of inputs breaks a node', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer(), fc.boolean(), sequences, (seed, damaged, sequence) => {
       const raft = fresh(seed, damaged)
       const memory: Memory = { disk: new Map(), last: 0, votes: new Map(), committed: new Map() }
@@ -133,7 +133,7 @@ t.test('no sequence of inputs breaks a node', async () => {
 })
 
 t.test('the same inputs have the same effects and lead to the same state', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer(), sequences, (seed, sequence) => {
       const one = fresh(seed, false)
       const other = structuredClone(one)
@@ -151,7 +151,7 @@ t.test('the same inputs have the same effects and lead to the same state', async
 
 t.test('random inputs cause every kind of effect and message', async t => {
   const seen = new Set<string>()
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer(), fc.boolean(), sequences, (seed, damaged, sequence) => {
       const raft = fresh(seed, damaged)
       for (const numbers of sequence) {

@@ -176,7 +176,7 @@ export function decideFailures(
 /** A failed member is no longer an observer, so the count repeats until no further member fails. */
 function subjectsWithQuorum({ reports, rings }: FailureReports, isHeard: (id: NodeId) => boolean): readonly Verdict[] {
   const verdicts = new Map<NodeId, Verdict>()
-  for (let before = -1; before < verdicts.size; ) {
+  for (let before = -1; before < verdicts.size;) {
     before = verdicts.size
     for (const [subject, accusations] of reports) {
       if (verdicts.has(subject) || !rings.places.has(subject)) continue

@@ -4,7 +4,7 @@
  * Method: random identities, in clusters of sizes around FULL_MESH_MAX and up to a thousand members.
  */
 import { type NodeId, nodeId } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'tap'
 import { emptyRings, FULL_MESH_MAX, OBSERVERS, observersOf, probeSetOf, type Rings, updateRings } from '../src/index.ts'
 
@@ -19,8 +19,8 @@ function ringsOf(members: Iterable<NodeId>): Rings {
 
 const named = (count: number): readonly NodeId[] => Array.from({ length: count }, (_, at) => nodeId(`m${at * 7919}`))
 
-test('each member has five distinct observers, or all others in a small cluster', t => {
-  fc.assert(
+test('each member has five distinct observers, or all others in a small cluster', async () => {
+  await fc.assert(
     fc.property(ids(60), members => {
       const rings = ringsOf(members)
       const wanted = members.length <= FULL_MESH_MAX ? members.length - 1 : OBSERVERS
@@ -31,11 +31,10 @@ test('each member has five distinct observers, or all others in a small cluster'
     }),
     { numRuns: 200 }
   )
-  t.end()
 })
 
-test('the probe set of a member has exactly those whose observer it is', t => {
-  fc.assert(
+test('the probe set of a member has exactly those whose observer it is', async () => {
+  await fc.assert(
     fc.property(ids(60), members => {
       const rings = ringsOf(members)
       return members.every(self => {
@@ -48,11 +47,10 @@ test('the probe set of a member has exactly those whose observer it is', t => {
     }),
     { numRuns: 100 }
   )
-  t.end()
 })
 
-test('the rings depend on the members only, not on earlier ones', t => {
-  fc.assert(
+test('the rings depend on the members only, not on earlier ones', async t => {
+  await fc.assert(
     fc.property(ids(40), ids(40), (before, after) => {
       const rings = ringsOf(before)
       updateRings(rings, after)
@@ -61,7 +59,6 @@ test('the rings depend on the members only, not on earlier ones', t => {
     }),
     { numRuns: 50 }
   )
-  t.end()
 })
 
 test('the probe set does not grow with the cluster', t => {
@@ -99,9 +96,8 @@ function reached(rings: Rings, left: ReadonlySet<NodeId>): number {
   return found.size
 }
 
-test('the probe sets connect all members', t => {
-  fc.assert(fc.property(ids(60), members => reached(ringsOf(members), new Set(members)) === members.length))
-  t.end()
+test('the probe sets connect all members', async () => {
+  await fc.assert(fc.property(ids(60), members => reached(ringsOf(members), new Set(members)) === members.length))
 })
 
 test('the remaining members are still connected when a quarter of them fail at once', t => {

@@ -4,7 +4,7 @@
  * Method: random inputs from few peers, so that they interact, among many ticks, so that timeouts expire.
  */
 import { type NodeId, nodeId, prng } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'tap'
 import {
   advance,
@@ -70,8 +70,8 @@ const BEFORE: Readonly<Record<Condition, readonly Condition[]>> = {
 const plain = (swim: Swim): string =>
   JSON.stringify(swim, (_, one: unknown) => (one instanceof Map || one instanceof Set ? [...one] : one))
 
-test('the same inputs give the same effects and the same state', t => {
-  fc.assert(
+test('the same inputs give the same effects and the same state', async t => {
+  await fc.assert(
     fc.property(inputs, all => {
       const run = (): unknown => {
         const swim = fresh()
@@ -81,11 +81,10 @@ test('the same inputs give the same effects and the same state', t => {
     }),
     { numRuns: 20 }
   )
-  t.end()
 })
 
-test('the state is plain data: a clone behaves like the original', t => {
-  fc.assert(
+test('the state is plain data: a clone behaves like the original', async t => {
+  await fc.assert(
     fc.property(inputs, inputs, (before, after) => {
       const swim = fresh()
       for (const one of before) step(swim, one)
@@ -97,12 +96,11 @@ test('the state is plain data: a clone behaves like the original', t => {
     }),
     { numRuns: 20 }
   )
-  t.end()
 })
 
-test('idle ticks have no effect and change nothing but the time', t => {
+test('idle ticks have no effect and change nothing but the time', async t => {
   let promised = 0
-  fc.assert(
+  await fc.assert(
     fc.property(inputs, all => {
       const swim = fresh()
       for (const one of all) {
@@ -119,11 +117,10 @@ test('idle ticks have no effect and change nothing but the time', t => {
     { numRuns: 30 }
   )
   t.ok(promised > 1_000, `${promised} ticks were idle`)
-  t.end()
 })
 
-test('conditions change only from alive to suspect to unreachable, and back to alive', t => {
-  fc.assert(
+test('conditions change only from alive to suspect to unreachable, and back to alive', async () => {
+  await fc.assert(
     fc.property(inputs, all => {
       const swim = fresh()
       const known = new Map<NodeId, Condition>()
@@ -137,7 +134,6 @@ test('conditions change only from alive to suspect to unreachable, and back to a
     }),
     runs
   )
-  t.end()
 })
 
 type Change = Extract<Effect, { type: 'condition' }>
@@ -152,8 +148,8 @@ function follow(swim: Swim, known: Map<NodeId, Condition>, { peer: id, condition
   known.set(id, condition)
 }
 
-test('only peers with a running timeout are in `waiting`, and only the probe set is kept', t => {
-  fc.assert(
+test('only peers with a running timeout are in `waiting`, and only the probe set is kept', async t => {
+  await fc.assert(
     fc.property(inputs, some => {
       const swim = fresh()
       for (const one of some) {
@@ -167,11 +163,10 @@ test('only peers with a running timeout are in `waiting`, and only the probe set
     }),
     { numRuns: 10 }
   )
-  t.end()
 })
 
-test('the reported status only rises, and its incarnation came from the peer itself', t => {
-  fc.assert(
+test('the reported status only rises, and its incarnation came from the peer itself', async () => {
+  await fc.assert(
     fc.property(inputs, all => {
       const swim = fresh()
       const highest = new Map<NodeId, number>()
@@ -191,7 +186,6 @@ test('the reported status only rises, and its incarnation came from the peer its
     }),
     runs
   )
-  t.end()
 })
 
 test('a closed connection causes few messages, and a thousand suspects are probed a few at a time', t => {

@@ -140,7 +140,7 @@ function serve({ cells, bytes }: Shared, cell: typeof CELL): void {
       for (let offset = 0; done < (cells[cell.count] as number); done++) {
         const at = cells[cell.writes + 2 * done] as number
         const length = cells[cell.writes + 2 * done + 1] as number
-        for (let put = 0; put < length; ) put += writeSync(fd, bytes, offset + put, length - put, at + put)
+        for (let put = 0; put < length;) put += writeSync(fd, bytes, offset + put, length - put, at + put)
         if (done === 0) fdatasyncSync(fd)
         offset += length
       }

@@ -119,7 +119,7 @@ function openedFile(fd: number): DiskFile {
     readSync: (target, position) => readSync(fd, target, 0, target.length, position),
     async write(source, position) {
       // Not with writeSync, though it is faster: a frozen file system blocks it, and the event loop with it.
-      for (let done = 0; done < source.length; ) done += await writeSome(fd, source, done, position + done)
+      for (let done = 0; done < source.length;) done += await writeSome(fd, source, done, position + done)
     },
     sync: () => promisify(done => fdatasync(fd, done)),
     commit: writes => commitThread.commit(fd, writes),

@@ -104,7 +104,7 @@ class DiskWal implements Wal {
     const parts: (Span | StoredEntry)[] = []
     const durable = (this.#unsynced.first() ?? this.#last.index + 1) - 1
     let left = bytesMax
-    for (let next: number = from; next <= until && (left > 0 || parts.length === 0); ) {
+    for (let next: number = from; next <= until && (left > 0 || parts.length === 0);) {
       const unsynced = this.#unsynced.find(next as Index)
       if (unsynced !== null) {
         left -= recordBytes(unsynced.payload.length)

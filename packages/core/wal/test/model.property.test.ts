@@ -4,7 +4,7 @@
  * survives a reopening.
  */
 import { index, term } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { chainAfter, type LogEntry, NO_CHAIN, type StoredEntry, type Wal } from '../src/index.ts'
 import { batch, entry, openSmall } from './fixtures/logs.ts'
@@ -110,7 +110,7 @@ function compareCache(model: Model, wal: Wal, read: readonly StoredEntry[]): voi
 
 t.test('the log equals its model after any history', async t => {
   await fc.assert(
-    fc.asyncProperty(fc.array(action, { maxLength: 60, size: 'max' }), async actions => {
+    fc.property(fc.array(action, { maxLength: 60, size: 'max' }), async actions => {
       let disk = new MemoryDisk()
       let wal = await openSmall(disk)
       const model = new Model()

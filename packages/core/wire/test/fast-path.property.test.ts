@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { clusterId, epoch, index, term, wallMs } from '@hivemind/base'
 import type { Envelope } from '@hivemind/control'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'tap'
 import { fromDraft, readEnvelope } from '../src/envelope.ts'
 import { fastDecodeAppend, fastEncodeAppend } from '../src/fast-path/append-frame.ts'
@@ -44,8 +44,8 @@ const envelope: fc.Arbitrary<Envelope> = fc
 const generated = (one: Envelope): Uint8Array =>
   new Uint8Array(hivemind.Envelope.encode({ ...fromDraft(one), at: one.at }).finish())
 
-test('common envelopes have the same bytes as with generated code', t => {
-  fc.assert(
+test('common envelopes have the same bytes as with generated code', async () => {
+  await fc.assert(
     fc.property(envelope, one => {
       const bytes = fastEncodeEnvelope(one)
       if (bytes === null || Buffer.compare(bytes, generated(one)) !== 0) throw new Error('the bytes differ')
@@ -53,11 +53,10 @@ test('common envelopes have the same bytes as with generated code', t => {
     }),
     runs
   )
-  t.end()
 })
 
-test('events with an object as their payload have the same bytes too', t => {
-  fc.assert(
+test('events with an object as their payload have the same bytes too', async () => {
+  await fc.assert(
     fc.property(envelope, fc.jsonValue({ maxDepth: 2 }), (others, payload) => {
       const one = { ...others, type: 'event-appended', body: { event: 'x', payload: { payload } } }
       const bytes = fastEncodeEnvelope(one)
@@ -65,7 +64,6 @@ test('events with an object as their payload have the same bytes too', t => {
     }),
     { ...runs, seed: 20_271 }
   )
-  t.end()
 })
 
 test('uncommon envelopes are left to generated code', t => {
@@ -143,8 +141,8 @@ const stamp = fc
   })
   .map(one => ({ ...one }))
 
-test('append requests have the same bytes as with generated code', t => {
-  fc.assert(
+test('append requests have the same bytes as with generated code', async () => {
+  await fc.assert(
     fc.property(stamp, append, (at, message) => {
       const bytes = fastEncodeAppend(at, message)
       const wanted = new Uint8Array(hivemind.RaftFrame.encode({ stamp: at, ...fromRaft(message) }).finish())
@@ -154,13 +152,12 @@ test('append requests have the same bytes as with generated code', t => {
     }),
     runs
   )
-  t.end()
 })
 
-test('a changed append request is decoded like generated code does, or not at all', t => {
+test('a changed append request is decoded like generated code does, or not at all', async t => {
   const seen = { read: 0, left: 0 }
   const places = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(stamp, append, places, (at, message, all) => {
       const bytes = fastEncodeAppend(at, message)
       if (bytes === null) throw new Error('the append request was not encoded')
@@ -174,7 +171,6 @@ test('a changed append request is decoded like generated code does, or not at al
     { numRuns: 2_000, seed: 20_261 }
   )
   t.ok(seen.read > 300 && seen.left > 300, 'both happened')
-  t.end()
 })
 
 function attempt<Found>(read: () => Found): Found | null {

@@ -6,7 +6,7 @@
  */
 import { HivemindError } from '@hivemind/base'
 import type { Framed } from '@hivemind/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'tap'
 import * as wire from '../src/index.ts'
 import * as arbitrary from './fixtures/arbitrary.ts'
@@ -17,8 +17,8 @@ const SEED = 20_261
 type Decode = (bytes: Uint8Array) => unknown
 
 /** Mostly valid frames with changes. */
-function damaged(frames: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> {
-  const good = fc.constantFrom(...fc.sample(frames, { numRuns: 400, seed: SEED }))
+async function damaged(frames: fc.Arbitrary<Uint8Array>): Promise<fc.Arbitrary<Uint8Array>> {
+  const good = fc.constantFrom(...(await fc.sample(frames, { numRuns: 400, seed: SEED })))
   const places = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 8 })
   return fc.oneof(
     { weight: 1, arbitrary: fc.uint8Array({ maxLength: 200 }) },
@@ -39,10 +39,10 @@ interface Seen {
   readonly rejected: number
 }
 
-function decodeAll(good: fc.Arbitrary<Uint8Array>, decode: Decode): Seen {
+async function decodeAll(good: fc.Arbitrary<Uint8Array>, decode: Decode): Promise<Seen> {
   const seen = { decoded: 0, rejected: 0 }
-  fc.assert(
-    fc.property(damaged(good), bytes => {
+  await fc.assert(
+    fc.property(await damaged(good), bytes => {
       try {
         decode(bytes)
         seen.decoded++
@@ -94,17 +94,16 @@ const protocols: Readonly<Record<string, Protocol>> = {
 }
 
 for (const [protocol, [good, decode]] of Object.entries(protocols)) {
-  test(`${FRAMES} damaged frames of the ${protocol} protocol are decoded or rejected`, t => {
-    const { decoded, rejected } = decodeAll(good, decode)
+  test(`${FRAMES} damaged frames of the ${protocol} protocol are decoded or rejected`, async t => {
+    const { decoded, rejected } = await decodeAll(good, decode)
     t.ok(decoded > 100 && rejected > 100, `${decoded} decoded, ${rejected} rejected`)
-    t.end()
   })
 }
 
-test(`${FRAMES} damaged envelopes are decoded or rejected with an error`, t => {
+test(`${FRAMES} damaged envelopes are decoded or rejected with an error`, async t => {
   const seen = { decoded: 0, rejected: 0 }
-  fc.assert(
-    fc.property(damaged(arbitrary.envelope.map(wire.encodeEnvelope)), bytes => {
+  await fc.assert(
+    fc.property(await damaged(arbitrary.envelope.map(wire.encodeEnvelope)), bytes => {
       const found = wire.readEnvelope(bytes)
       if ('error' in found !== (wire.decodeEnvelope(bytes) === null)) throw new Error('the decoders disagree')
       'error' in found ? seen.rejected++ : seen.decoded++
@@ -112,5 +111,4 @@ test(`${FRAMES} damaged envelopes are decoded or rejected with an error`, t => {
     { numRuns: FRAMES, seed: SEED }
   )
   t.ok(seen.decoded > 100 && seen.rejected > 100, `${seen.decoded} read, ${seen.rejected} rejected`)
-  t.end()
 })

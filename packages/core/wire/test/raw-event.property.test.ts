@@ -5,7 +5,7 @@
  */
 import { deepStrictEqual, ok } from 'node:assert'
 import { eventIn } from '@hivemind/control'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'tap'
 import { decodeEnvelope } from '../src/envelope.ts'
 import { readRawEvent } from '../src/fast-path/raw-event.ts'
@@ -113,7 +113,7 @@ test('uncommon envelopes are left to the decoder', t => {
   t.end()
 })
 
-test('a body with changed text is read as the decoder reads it, or not at all', t => {
+test('a body with changed text is read as the decoder reads it, or not at all', async () => {
   const fragment = fc.constantFrom(
     ...'{}[]",:\\\n -.e0',
     '',
@@ -126,7 +126,7 @@ test('a body with changed text is read as the decoder reads it, or not at all', 
     '-0'
   )
   const edits = fc.array(fc.record({ fromEnd: fc.nat(200), removed: fc.nat(2), fragment }), { maxLength: 2 })
-  fc.assert(
+  await fc.assert(
     fc.property(written, edits, ({ type, body }, edits) => {
       let text = body
       for (const { fromEnd, removed, fragment } of edits) {
@@ -137,11 +137,10 @@ test('a body with changed text is read as the decoder reads it, or not at all', 
     }),
     runs
   )
-  t.end()
 })
 
-test('an entry with a changed byte is read as the decoder reads it, or not at all', t => {
-  fc.assert(
+test('an entry with a changed byte is read as the decoder reads it, or not at all', async () => {
+  await fc.assert(
     fc.property(written, fc.nat(), fc.nat(255), ({ type, body }, at, byte) => {
       const bytes = entryWith(body, { type })
       bytes[at % bytes.length] = byte
@@ -150,5 +149,4 @@ test('an entry with a changed byte is read as the decoder reads it, or not at al
     }),
     runs
   )
-  t.end()
 })

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { clusterId } from '@hivemind/base'
 import type { Framed } from '@hivemind/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'tap'
 import * as wire from '../src/index.ts'
 import * as arbitrary from './fixtures/arbitrary.ts'
@@ -20,60 +20,55 @@ const runs = { numRuns: 500 }
 type Encode<Message> = (message: Message) => Uint8Array
 type Decode = (bytes: Uint8Array) => unknown
 
-function hold<Message>(arb: fc.Arbitrary<Message>, encode: Encode<Message>, decode: Decode): void {
-  fc.assert(
+async function hold<Message>(arb: fc.Arbitrary<Message>, encode: Encode<Message>, decode: Decode): Promise<void> {
+  await fc.assert(
     fc.property(plain(arb), message => checkEqual(message, decode(encode(message)))),
     runs
   )
 }
 
-test('frames of each protocol can be decoded', t => {
+test('frames of each protocol can be decoded', async () => {
   const framed: fc.Arbitrary<Framed> = fc.oneof(
     plain(arbitrary.raft).map(message => ({ protocol: 'raft' as const, message })),
     plain(arbitrary.ask).map(message => ({ protocol: 'ask' as const, message })),
     plain(arbitrary.swim).map(message => ({ protocol: 'swim' as const, message })),
     plain(arbitrary.feed).map(message => ({ protocol: 'feed' as const, topic: 'host', message }))
   )
-  fc.assert(
+  await fc.assert(
     fc.property(plain(arbitrary.stamp), framed, (stamp, message) => {
       checkEqual({ stamp, framed: message }, wire.decodeFrame(message.protocol, wire.encodeFrame(stamp, message)))
     }),
     { numRuns: 1_500 }
   )
-  t.end()
 })
 
-test('join requests and replies can be decoded', t => {
-  hold(arbitrary.join, wire.encodeJoin, wire.decodeJoin)
-  hold(arbitrary.joinReply, wire.encodeJoinReply, wire.decodeJoinReply)
-  t.end()
+test('join requests and replies can be decoded', async () => {
+  await hold(arbitrary.join, wire.encodeJoin, wire.decodeJoin)
+  await hold(arbitrary.joinReply, wire.encodeJoinReply, wire.decodeJoinReply)
 })
 
-test('pull requests and frames can be decoded', t => {
-  hold(arbitrary.pull, wire.encodePull, wire.decodePull)
-  hold(arbitrary.pullFrame, wire.encodePullFrame, wire.decodePullFrame)
-  t.end()
+test('pull requests and frames can be decoded', async () => {
+  await hold(arbitrary.pull, wire.encodePull, wire.decodePull)
+  await hold(arbitrary.pullFrame, wire.encodePullFrame, wire.decodePullFrame)
 })
 
-test('calls, frames of their answers, and broadcasts can be decoded', t => {
-  hold(arbitrary.call, wire.encodeCall, wire.decodeCall)
-  hold(arbitrary.callFrame, wire.encodeCallFrame, wire.decodeCallFrame)
-  hold(arbitrary.broadcast, wire.encodeBroadcast, wire.decodeBroadcast)
-  t.end()
+test('calls, frames of their answers, and broadcasts can be decoded', async () => {
+  await hold(arbitrary.call, wire.encodeCall, wire.decodeCall)
+  await hold(arbitrary.callFrame, wire.encodeCallFrame, wire.decodeCallFrame)
+  await hold(arbitrary.broadcast, wire.encodeBroadcast, wire.decodeBroadcast)
 })
 
-test('an envelope with any JSON body can be decoded', t => {
-  hold(arbitrary.envelope, wire.encodeEnvelope, wire.decodeEnvelope)
-  t.end()
+test('an envelope with any JSON body can be decoded', async () => {
+  await hold(arbitrary.envelope, wire.encodeEnvelope, wire.decodeEnvelope)
 })
 
-test('feed contents have the same bytes to sign only if they, cluster and topic are equal', t => {
+test('feed contents have the same bytes to sign only if they, cluster and topic are equal', async () => {
   const scope = fc.record({
     cluster: fc.constantFrom(clusterId('c1'), clusterId('c2')),
     topic: fc.constantFrom('a', 'b')
   })
   const signed = plain(fc.tuple(scope, arbitrary.contents))
-  fc.assert(
+  await fc.assert(
     fc.property(signed, signed, plain(scope), (one, other, its) => {
       const bytes = ([around, contents]: typeof one): Uint8Array => wire.signedContentsBytes(around, contents)
       const same = (its: typeof one): boolean => Buffer.compare(bytes(one), bytes(its)) === 0
@@ -82,16 +77,14 @@ test('feed contents have the same bytes to sign only if they, cluster and topic 
     }),
     runs
   )
-  t.end()
 })
 
-test('two digests have the same bytes to sign only if they are equal', t => {
-  fc.assert(
+test('two digests have the same bytes to sign only if they are equal', async () => {
+  await fc.assert(
     fc.property(plain(arbitrary.digest), plain(arbitrary.digest), (one, other) => {
       const same = (its: typeof one): boolean => Buffer.compare(wire.digestBytes(one), wire.digestBytes(its)) === 0
       return same(other) === isDeepStrictEqual(one, other) && same(structuredClone(one))
     }),
     runs
   )
-  t.end()
 })

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { HivemindError } from '@hivemind/base'
 import { type ControlSnapshot, exportState, start } from '@hivemind/control'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pack } from 'msgpackr'
 import { test } from 'tap'
 import { concatState, decodeState, encodeState, encodeStateSlices } from '../src/index.ts'
@@ -53,9 +53,9 @@ test('a definition with the keys constructor and toJSON is data like any other',
   t.end()
 })
 
-test('any JSON object can be decoded', t => {
+test('any JSON object can be decoded', async t => {
   const record = fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 6 })).map(value => JSON.stringify(value))
-  fc.assert(
+  await fc.assert(
     fc.property(
       record.filter(text => !text.includes('__proto__')),
       text => {
@@ -65,7 +65,6 @@ test('any JSON object can be decoded', t => {
     ),
     { numRuns: 300 }
   )
-  t.end()
 })
 
 test('large and negative numbers and fractions can be decoded', t => {
@@ -97,14 +96,13 @@ test('data is rejected that is not JSON-like, incomplete, too deep or followed b
   t.end()
 })
 
-test('random and changed data is decoded or rejected', t => {
+test('random and changed data is decoded or rejected', async () => {
   const good = encodeState({ list: [1, 'two', { three: 3.5 }], more: null } as unknown as ControlSnapshot)
   const changed = fc.tuple(fc.nat(good.length - 1), fc.nat(255)).map(([at, byte]) => good.with(at, byte))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 60 }), changed), bytes => {
       codeOf(bytes)
     }),
     { numRuns: 5_000 }
   )
-  t.end()
 })

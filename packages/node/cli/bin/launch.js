@@ -6,7 +6,7 @@
 var fs = require('fs')
 var path = require('path')
 
-var NEEDED = 24
+var NEEDED = 26
 var root = path.join(__dirname, '..')
 
 /** Why to run the sources: requested with --conditions, or because there is no build. Null to run the bundle. */

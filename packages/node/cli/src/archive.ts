@@ -1,7 +1,6 @@
 /** Writes an archive that depends on nothing but names, contents and whether a file is a program. */
-import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { Header, Pack, ReadEntry } from 'tar'
+import { create, WriteEntry } from 'tar'
 
 export interface ArchiveEntry {
   /** Path in the archive. */
@@ -15,28 +14,22 @@ export interface ArchiveEntry {
 
 /** @returns null when the archive has more than `bytesMax` bytes */
 export async function writeArchive(entries: readonly ArchiveEntry[], bytesMax: number): Promise<Buffer | null> {
-  const parts: Buffer[] = []
+  const parts: Uint8Array[] = []
   let bytes = 0
-  const pack = new Pack({ gzip: true, portable: true, noMtime: true })
-  pack.on('data', part => {
+  for await (const part of create({ gzip: true, portable: true, noMtime: true }, [sortedForTar(entries)])) {
     parts.push(part)
     bytes += part.length
-  })
-  const sorted = [...entries].sort((one, other) => (one.path < other.path ? -1 : 1))
-  for (const { path, file, isProgram, target } of sorted) {
+    if (bytes > bytesMax) return null
+  }
+  return Buffer.concat(parts)
+}
+
+/** Reads each file only when its turn has come. */
+function* sortedForTar(entries: readonly ArchiveEntry[]): Generator<WriteEntry> {
+  for (const { path, file, isProgram, target } of entries.toSorted((one, other) => (one.path < other.path ? -1 : 1))) {
     const content = typeof file === 'string' ? readFileSync(file) : (file ?? Buffer.alloc(0))
     const kind =
       target === undefined ? ({ type: 'File' } as const) : ({ type: 'SymbolicLink', linkpath: target } as const)
-    const header = new Header({ path, mode: isProgram ? 0o755 : 0o644, size: content.length, ...kind })
-    const entry = new ReadEntry(header)
-    const added = once(entry, 'end')
-    pack.add(entry)
-    entry.end(content)
-    await added
-    if (bytes > bytesMax) return null
+    yield new WriteEntry({ path, mode: isProgram ? 0o755 : 0o644, ...kind }, content)
   }
-  const ended = once(pack, 'end')
-  pack.end()
-  await ended
-  return bytes > bytesMax ? null : Buffer.concat(parts)
 }

@@ -1,5 +1,5 @@
 /** Goal: entries of the log read as phrases, whatever their payload. Method: a table, and seeded JSON. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Entry, eventOf, headlines, requestersIn } from '../src/model/events.ts'
 
@@ -63,7 +63,7 @@ t.test('any payload gives texts', async t => {
   const types = fc.constantFrom('role-wrote', 'resource-changed', 'member-failed', 'join-requested', 'fleet-scaled')
   const objects = fc.constantFrom('', 'machine/x', 'user/x', 'hivemind-app/x', 'hivemind-release/x')
   const kinds = fc.constantFrom('event', 'decision')
-  fc.assert(
+  await fc.assert(
     fc.property(types, objects, kinds, fc.jsonValue(), (type, object, kind, value) => {
       const payload = { member: value, definition: value, fact: value, change: value, reasons: value }
       const event = eventOf(entry(type, payload, { object, kind, actor: 'role:fleet@a' }), NODES)

@@ -1,6 +1,6 @@
 /** Goal: the pure parts of the pages are right at their edges. Method: tables, and seeded properties. */
 import { execFileSync } from 'node:child_process'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { hrefOf, hrefOfProblem, hrefOfTab, parseAddress, TABS } from '../src/model/address.ts'
 import {
@@ -26,7 +26,7 @@ const SEEDED = { seed: 1, numRuns: 200 }
 const anyText = fc.string({ unit: 'grapheme' })
 
 t.test('an address gives back its name and parameters', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(anyText, fc.string({ minLength: 1 }), (name, filter) => {
       const { section, ...read } = parseAddress(hrefOf('guests', name, { filter, empty: '' }))
       return section === 'guests' && JSON.stringify(read) === JSON.stringify({ name, parameters: { filter } })
@@ -40,7 +40,7 @@ t.test('an address gives back its name and parameters', async t => {
 })
 
 t.test('each tab of an application has an address, and addresses without a tab keep their meaning', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(anyText.filter(Boolean), fc.constantFrom(...TABS), (name, tab) => {
       const read = parseAddress(hrefOfTab(name, tab))
       return read.name === name && read.tab === tab
@@ -72,7 +72,7 @@ t.test('a problem leads to the page that shows its object', async t => {
 })
 
 t.test('a shell reads a command as the words that it was made of', async t => {
-  const words = ['--reason', "it's $HOME; `id` \\ *", '', '~', '#', 'a\nb', ...fc.sample(fc.string(), SEEDED)]
+  const words = ['--reason', "it's $HOME; `id` \\ *", '', '~', '#', 'a\nb', ...(await fc.sample(fc.string(), SEEDED))]
   const script = `hivemind () { printf '%s\\0' "$@"; }; ${commandText(words)}`
   t.same(execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1), words)
 })
@@ -121,7 +121,7 @@ t.test('rows are filtered by all words, and sorted with numbers in their order a
 })
 
 t.test('the drawn rows cover the view, and stay within a list that has shrunk', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(5_000), fc.nat(300_000), (count, topPx) => {
       const { from, to } = visibleRange(count, { topPx, heightPx: 800, rowPx: 40 })
       const shownPx = Math.max(0, Math.min(topPx, count * 40 - 800))

@@ -1,6 +1,6 @@
 /** Random faults at every step. The model checks its invariants after each effect, with the shortest retention. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../src/retention.ts'
 import { hasData } from '../src/view.ts'
@@ -23,7 +23,7 @@ const episode = fc.record({
 
 t.test(`in ${RUNS} runs with faults the last good backup stays whole, and all heals when they end`, async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(episode, { minLength: 8, maxLength: 12 }), async episodes => {
+    fc.property(fc.array(episode, { minLength: 8, maxLength: 12 }), async episodes => {
       const world = new World()
       await world.enable()
       for (const { afterMs, turns, faults, mood, outage, release, newKey } of episodes) {

@@ -1,5 +1,5 @@
 /** When a name whose first order has failed is ordered again, while its DNS records stay, move or flap. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { AuthorityError, ValidationError } from '../src/acme/authority.ts'
 import { awaitsArrival, type Certificate, NEW } from '../src/certificate.ts'
@@ -47,7 +47,7 @@ t.test('a name is ordered when it moves to a balancer, or to an address that may
 
 t.test('however DNS changes, no name has five failed validations in an hour', async t => {
   const stays = fc.array(fc.integer({ min: 1, max: 70 }), { minLength: 2, maxLength: 30 })
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(
       fc.property(stays, fc.shuffledSubarray([OWN, OLD, ROUTER], { minLength: 2 }), (stays, addresses) => {
         const answers = stays.flatMap((length, at) => Array.from({ length }, () => addresses[at % addresses.length]))

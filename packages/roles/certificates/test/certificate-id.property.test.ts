@@ -1,7 +1,7 @@
 /** The identifier of a certificate, compared with what openssl was told; damaged input never throws. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { certificateId } from '../src/acme/renewal-info.ts'
 
@@ -42,7 +42,7 @@ t.test('the example of RFC 9773 4.1 keeps the zero that makes its serial positiv
 t.test('a damaged certificate has an identifier that fits into a URL, or none', { skip }, async t => {
   const der = certificate('0x1234', KEY)
   const changes = fc.array(fc.tuple(fc.nat(der.length - 1), fc.nat(255)), { maxLength: 4 })
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(
       fc.property(changes, fc.nat(der.length * 8), (changes, length) => {
         const bytes = Buffer.from(der)

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readCertificateFile } from '../src/pem.ts'
 
@@ -56,7 +56,7 @@ t.test('files of certificates', { skip }, async t => {
       text => text.trim()
     )
     const parts = fc.shuffledSubarray([key, leaf, middle, root, other], { minLength: 5 })
-    fc.assert(
+    await fc.assert(
       fc.property(parts, fc.array(around, { minLength: 5, maxLength: 5 }), edit, (parts, around, edit) => {
         const text = parts.map((part, at) => around[at] + edit(part)).join('')
         t.same(readCertificateFile(text, now), expected)

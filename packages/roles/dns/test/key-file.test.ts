@@ -1,7 +1,7 @@
 /** Key files, as people and tools write them. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseKey, readKey } from '../src/config-check.ts'
 
@@ -70,7 +70,7 @@ t.test('any text parses to a key or fails with an error', async () => {
     '/*',
     '\n'
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(word, fc.string())), words => {
       try {
         parseKey(words.join(' '))

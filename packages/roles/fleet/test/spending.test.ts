@@ -1,5 +1,5 @@
 /** Goal: no budget is exceeded, whatever machines come and go, and a crash counts no cost twice. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { dueNotices, withNotified } from '../src/budgets/budget-notices.ts'
 import { affordable, type BilledMachine, countMachine, ledger, spendingOf } from '../src/spending.ts'
@@ -42,7 +42,7 @@ t.test('an unknown price allows no machine, and no budget or a price of 0 allows
 
 t.test('the budget is never exceeded', async () => {
   const steps = fc.array(fc.record({ hours: fc.integer({ min: 1, max: 100 }), keep: fc.nat(4) }), { maxLength: 40 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 900 }), fc.nat(4_000), steps, (price, cents, steps) => {
       const budgets = [{ cents, pool: 'px' }]
       let now = START

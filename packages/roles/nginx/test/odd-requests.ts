@@ -5,7 +5,7 @@ import { type IncomingHttpHeaders, type OutgoingHttpHeaders, type RequestListene
 import type { ClientHttp2Session } from 'node:http2'
 import { buffer } from 'node:stream/consumers'
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 export interface Asked {
   readonly path: string
@@ -86,28 +86,30 @@ const ANSWERS: ReadonlyArray<readonly [status: number, headers: OutgoingHttpHead
   [503, { 'retry-after': '7' }, Buffer.from('own page')]
 ]
 
-export const oddRequests = (count: number): readonly Asked[] =>
-  fc
-    .sample(
-      fc.record({
-        segments: fc.array(fc.constantFrom(...SEGMENTS), { maxLength: 3 }),
-        query: fc.constantFrom(...QUERIES),
-        method: fc.constantFrom('GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS', 'PROPFIND'),
-        headers: fc.constantFrom(...HEADERS),
-        bytes: fc.constantFrom(0, 1, 9_000, BYTES.length),
-        isChunked: fc.boolean()
-      }),
-      { seed: 1, numRuns: count, unbiased: true }
+export const oddRequests = async (count: number): Promise<readonly Asked[]> =>
+  (
+    await fc.sample(
+      fc.noBias(
+        fc.record({
+          segments: fc.array(fc.constantFrom(...SEGMENTS), { maxLength: 3 }),
+          query: fc.constantFrom(...QUERIES),
+          method: fc.constantFrom('GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS', 'PROPFIND'),
+          headers: fc.constantFrom(...HEADERS),
+          bytes: fc.constantFrom(0, 1, 9_000, BYTES.length),
+          isChunked: fc.boolean()
+        })
+      ),
+      { seed: 1, numRuns: count }
     )
-    .map(({ segments, query, method, headers, bytes, isChunked }, at) => {
-      const body = method.startsWith('P') ? BYTES.subarray(0, bytes) : undefined
-      return {
-        method,
-        body,
-        path: `/${segments.join('/')}${query}`,
-        headers: { ...headers, 'x-answer': at % ANSWERS.length, ...(body && !isChunked && { 'content-length': bytes }) }
-      }
-    })
+  ).map(({ segments, query, method, headers, bytes, isChunked }, at) => {
+    const body = method.startsWith('P') ? BYTES.subarray(0, bytes) : undefined
+    return {
+      method,
+      body,
+      path: `/${segments.join('/')}${query}`,
+      headers: { ...headers, 'x-answer': at % ANSWERS.length, ...(body && !isChunked && { 'content-length': bytes }) }
+    }
+  })
 
 /** It reports a request in `X-Seen`, which an answer without a body has too. `X-Interim` asks for interim answers. */
 export const application: RequestListener = async (asked, answer) => {

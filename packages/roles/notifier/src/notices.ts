@@ -9,8 +9,7 @@ import type { Config } from './config.ts'
 import type { Sent } from './view.ts'
 
 export type Notice =
-  | { readonly state: 'began'; readonly problem: ClusterProblem }
-  | { readonly state: 'ended'; readonly problem: Sent }
+  { readonly state: 'began'; readonly problem: ClusterProblem } | { readonly state: 'ended'; readonly problem: Sent }
 
 export interface ClusterHealth {
   /** Null while the list of problems is incomplete. */

@@ -248,7 +248,7 @@ export const errors = defineErrors({
   },
   HIVE_CLI_NODE: {
     about: 'Node.js is too old, and no newer version is installed next to hivemind.',
-    hint: 'Run npm ci in a checkout, or npm install node@24 in the project that has hivemind.',
+    hint: 'Run npm ci in a checkout, or npm install node@26 in the project that has hivemind.',
     exit: 78,
     status: 500,
     changed: 'no',

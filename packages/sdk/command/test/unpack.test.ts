@@ -69,7 +69,7 @@ t.test('devices, links that may lead outside, and second entries of a name are l
   )
   t.strictSame(
     leftOut.map(({ path }) => path),
-    ['file', 'null', 'up', 'absolute', 'detour', 'ä\nb', 'sub/top']
+    ['file', 'null', 'up', 'absolute', 'detour', 'sub/top']
   )
   t.strictSame(listing(folder), [
     'out',
@@ -78,14 +78,15 @@ t.test('devices, links that may lead outside, and second entries of a name are l
     'out/sub',
     'out/sub/good',
     'out/sub/top',
-    'out/sub/top/deep'
+    'out/sub/top/deep',
+    'out/ä\nb'
   ])
   for (const name of ['hard', 'sub/good', 'sub/top/deep'])
     t.equal(readFileSync(join(folder, 'out', name), 'utf8'), 'first')
 })
 
 t.test('a name that is left out shows its undecodable byte, which restic drops from the plain header', async t => {
-  const extended = new Pax({ path: 'in/bad?' }).encode()
+  const extended = Buffer.from(new Pax({ path: 'in/bad?' }).encode())
   extended[extended.lastIndexOf('?')] = 0xff
   const archive = Buffer.concat([extended, archiveOf({ path: 'in/bad' }, { path: 'in/good' })])
   const { leftOut } = await unpackArchive(inPieces(archive), into(t.testdir()))

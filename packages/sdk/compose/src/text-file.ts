@@ -21,7 +21,7 @@ export function readBytes(path: string, bytesMax: number): Buffer | string {
   try {
     descriptor = path === '-' ? 0 : openSync(path, 'r')
     const chunks: Buffer[] = []
-    for (let total = 0; total <= bytesMax; ) {
+    for (let total = 0; total <= bytesMax;) {
       const chunk = Buffer.allocUnsafe(CHUNK_BYTES)
       const length = readSync(descriptor, chunk)
       if (length === 0) return Buffer.concat(chunks)

@@ -275,15 +275,7 @@ export interface RestorePlan extends Plan {
  * verdict of its shadow. `stopped`: its rollout waits for `app start`.
  */
 export type ReleaseState =
-  | 'stopped'
-  | 'shadow'
-  | 'shadowed'
-  | 'rolling'
-  | 'canary'
-  | 'serving'
-  | 'retired'
-  | 'failed'
-  | 'replaced'
+  'stopped' | 'shadow' | 'shadowed' | 'rolling' | 'canary' | 'serving' | 'retired' | 'failed' | 'replaced'
 
 /** A row of `app-history`. */
 export interface ReleaseStatus {

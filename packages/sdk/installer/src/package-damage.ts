@@ -15,7 +15,7 @@ const LAST_MEMBER = /^data\.tar(\.(gz|xz|zst|bz2|lzma))?$/
  */
 export async function findDamage(content: Buffer): Promise<string | null> {
   if (content.toString('latin1', 0, MAGIC.length) !== MAGIC) return null
-  for (let offset = MAGIC.length; offset + HEADER_BYTES <= content.length; ) {
+  for (let offset = MAGIC.length; offset + HEADER_BYTES <= content.length;) {
     const start = offset + HEADER_BYTES
     const [, name, size] = HEADER.exec(content.toString('latin1', offset, start)) ?? []
     if (name === undefined) return `the header at byte ${offset} is invalid`

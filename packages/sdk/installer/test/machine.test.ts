@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { isIPv4 } from 'node:net'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { destinationWords, explainExit, quoted, Ssh } from '../src/machine/ssh.ts'
 import { parseSurvey, SURVEY_SCRIPT } from '../src/machine/survey.ts'
@@ -45,7 +45,7 @@ t.test('a survey names the missing controllers under both versions of control gr
 })
 
 t.test('a damaged survey gives only valid addresses and numbers', async t => {
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(
       fc.property(fc.nat(SURVEY.length), fc.string(), (at, text) => {
         const { addresses, clockOffsetMs } = parseSurvey(SURVEY.slice(0, at) + text + SURVEY.slice(at + 3), 0, 0)
@@ -63,7 +63,7 @@ t.test('a destination never becomes an option of ssh', async t => {
 })
 
 t.test('quoted words pass a shell unchanged', async t => {
-  const words = fc.sample(fc.string({ unit: fc.constantFrom(...'\'"\\$` \n*x') }), { seed: 1, numRuns: 500 })
+  const words = await fc.sample(fc.string({ unit: fc.constantFrom(...'\'"\\$` \n*x') }), { seed: 1, numRuns: 500 })
   t.same(
     execFileSync('sh', ['-c', `printf '%s\\0' ${quoted(...words)}`])
       .toString()

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findProgram } from '@hivemind/system'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { givenPackages } from '../src/debian-package.ts'
 import { findDamage } from '../src/package-damage.ts'
@@ -25,7 +25,7 @@ t.test('a package of any compression passes unless it is cut', { skip }, async t
     // The first eight bytes name the format, and the last one may be padding.
     await t.resolves(
       fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.integer({ min: 8, max: content.length - 2 }),
           async length => (await findDamage(content.subarray(0, length))) !== null
         ),

@@ -7,4 +7,4 @@ const features = {
 }
 const [missing] = Object.entries(features).find(([, feature]) => feature === undefined) ?? []
 if (missing !== undefined)
-  throw new Error(`@hivemind/role needs ${missing}, which Node ${process.versions.node} lacks; use Node 24 or later.`)
+  throw new Error(`@hivemind/role needs ${missing}, which Node ${process.versions.node} lacks; use Node 26 or later.`)

@@ -11,7 +11,7 @@ function importAfter(setup: string, entry: string): string {
 }
 
 const sentence = (feature: string): string =>
-  `@hivemind/role needs ${feature}, which Node ${process.versions.node} lacks; use Node 24 or later.`
+  `@hivemind/role needs ${feature}, which Node ${process.versions.node} lacks; use Node 26 or later.`
 
 t.test('the import names the feature that Node lacks', async t => {
   for (const feature of ['Map.groupBy', 'AbortSignal.any'])

@@ -142,10 +142,12 @@ async function withMailServer<Result>(
 ): Promise<Result> {
   const url = parseUrl(server, ['smtps:', 'smtp:'], 'the mail server')
   const proxy = proxyFor(url)
+  // nodemailer lets no URL switch off a protection that its options ask for.
+  const waivesTls = ['false', '0'].includes(url.searchParams.get('requireTLS') ?? '')
   const { createTransport } = await import('nodemailer')
   const transport = createTransport({
     url: server.trim(),
-    requireTLS: guardsPassword && url.password !== '',
+    requireTLS: guardsPassword && url.password !== '' && !waivesTls,
     ...(proxy !== undefined && { proxy }),
     connectionTimeout: TIMEOUT_MS,
     greetingTimeout: TIMEOUT_MS,

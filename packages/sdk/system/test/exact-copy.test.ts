@@ -18,7 +18,7 @@ import {
   writeFileSync,
   writeSync
 } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { Header, type HeaderData } from 'tar'
 import { modeWithoutAcl } from '../src/copy/attributes.ts'
@@ -69,7 +69,7 @@ function archiveOf(...entries: readonly HeaderData[]): Buffer[] {
 
 t.test('any bytes survive as a path, and no escape changes its parts', async t => {
   const byte = fc.oneof(fc.integer({ min: 1, max: 255 }), fc.constantFrom(0x25, 0x2e, 0x2f, 0xc3, 0xa9))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(byte), numbers => {
       const bytes = Buffer.from(numbers)
       const path = pathFrom(bytes.toString('latin1'))

@@ -5,7 +5,7 @@ import { createServer, validateHeaderName, validateHeaderValue } from 'node:http
 import { createServer as createSecureServer } from 'node:https'
 import type { AddressInfo, Server } from 'node:net'
 import { setDefaultCACertificates } from 'node:tls'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { parseProbeHeaders, runProbe } from '../src/index.ts'
 
@@ -67,7 +67,7 @@ t.test('a header that cannot be sent as it is typed is refused', async t => {
   ])
     t.throws(() => parseProbeHeaders(lines), SyntaxError, JSON.stringify(lines))
   const text = fc.string({ unit: fc.constantFrom(...'aZ-:, \t\r\n\0ü"'), maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (name, value) => {
       try {
         for (const [one, sent] of Object.entries(parseProbeHeaders([`${name}:${value}`]))) {

@@ -5,7 +5,7 @@ import { duplexPair } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import { mock } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { BODY_BYTES_MAX, encodeFrame, FRAME, FrameReader } from '../src/tunnel/frames.ts'
 import { WINDOW_BYTES } from '../src/tunnel/lane.ts'
@@ -33,7 +33,7 @@ function openBoth() {
 
 t.test('frames are read as they were written, wherever the chunks end', async () => {
   const frame = fc.record({ type: fc.nat(255), lane: fc.nat(255), body: fc.uint8Array({ size: 'large' }) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(frame), fc.integer({ min: 1, max: 600 }), (frames, size) => {
       const sent = frames.map(({ type, lane, body }) => ({ type, lane, body: Buffer.from(body) }))
       const bytes = Buffer.concat(sent.map(({ type, lane, body }) => encodeFrame(type, lane, body)))

@@ -23,16 +23,7 @@ import { simulateRaft } from './raft/run.ts'
  * member that forges messages, `epochs` the one with nodes that are shut out, `links` the one with broken links.
  */
 export type SimulationName =
-  | 'raft'
-  | 'kernel'
-  | 'tasks'
-  | 'restores'
-  | 'moves'
-  | 'joins'
-  | 'forgeries'
-  | 'epochs'
-  | 'links'
-  | 'lags'
+  'raft' | 'kernel' | 'tasks' | 'restores' | 'moves' | 'joins' | 'forgeries' | 'epochs' | 'links' | 'lags'
 export const SIMULATIONS: readonly SimulationName[] = [
   'raft',
   'kernel',

@@ -120,7 +120,7 @@ export function powerCut(chance: RandomSource, device: SimulatedDisk): number {
 /** Write each sector, or not. */
 function tear(inode: Inode, start: number, bytes: Buffer, kept: () => boolean): number {
   let gone = 0
-  for (let from = 0; from < bytes.length; ) {
+  for (let from = 0; from < bytes.length;) {
     const end = Math.min(bytes.length, from + SECTOR_BYTES - ((start + from) % SECTOR_BYTES))
     if (kept()) inode.durable = overwrite(inode.durable, start + from, bytes.subarray(from, end))
     else gone++

@@ -22,8 +22,7 @@ export const BEFORE_FIRST: Ordinal = [0, 0]
 
 /** How a role numbers an event that it appends exactly once. */
 export type Numbering =
-  | { readonly sequence: number }
-  | { readonly consumer: string; readonly ordinal: Ordinal; readonly after: Ordinal }
+  { readonly sequence: number } | { readonly consumer: string; readonly ordinal: Ordinal; readonly after: Ordinal }
 
 /** What has a high-water mark: the follow-ups of one consumer, or the numbered events of one type. */
 export const seriesOf = (type: string, once: Numbering): string =>

@@ -145,7 +145,7 @@ function scanKey(text: string, at: number, level: Level, levels: readonly Level[
 
 /** @returns the position after the closing quote */
 function scanString(text: string, from: number): number | Flaw {
-  for (let at = from + 1; ; ) {
+  for (let at = from + 1; ;) {
     at = endOf(PLAIN, text, at)
     if (text[at] === '"') return at + 1
     const end = endOf(ESCAPE, text, at)

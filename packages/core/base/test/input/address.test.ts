@@ -1,6 +1,6 @@
 /** Addresses as people write them. */
 import { isIP } from 'node:net'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   canonicalIp,
@@ -56,7 +56,7 @@ t.test('an address that is invalid or unclear is an error that says why', async 
 
 t.test('IP addresses are the same as in Node', async () => {
   const near = fc.stringMatching(/^[0-9a-f:.]{0,20}$/)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(near, fc.ipV4(), fc.ipV6(), fc.string()), text => {
       if (!text.includes('%')) t.equal(ipFamily(text), isIP(text), text)
     }),
@@ -66,13 +66,13 @@ t.test('IP addresses are the same as in Node', async () => {
 
 t.test('any address is read again; any other text is an error', async () => {
   const port = fc.nat(65_535)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.ipV4(), fc.ipV6(), fc.domain()), port, (host, port) => {
       t.same(parseHostPort(` ${withPort(host, port)} `), { host, port })
     }),
     RUNS
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.stringMatching(/^[\][0-9a:.%/]*$/)), fc.option(port), (text, port) => {
       try {
         const read = parsePeerAddress(text, port)

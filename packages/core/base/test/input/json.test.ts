@@ -1,5 +1,5 @@
 /** `parseJson` accepts what `JSON.parse` does, except what that would change. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseJson } from '../../src/index.ts'
 import { jsonProblem } from '../../src/input/json.ts'
@@ -51,7 +51,7 @@ t.test('numbers keep their value', async t => {
 })
 
 t.test('any value is the same after it was written and parsed', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.constantFrom(undefined, 2, '\t'), (value, indent) => {
       const text = JSON.stringify(value, null, indent)
       return JSON.stringify(parseJson(`\ufeff${text}\r\n`)) === JSON.stringify(value) && jsonProblem(text) === null
@@ -88,7 +88,7 @@ t.test('a text is rejected if and only if JSON.parse rejects it or loses somethi
     fc.array(piece, { maxLength: 12 }).map(parts => parts.join('')),
     fc.tuple(fc.json(), fc.nat(200), piece).map(([json, at, part]) => json.slice(0, at) + part + json.slice(at + 1))
   )
-  fc.assert(
+  await fc.assert(
     fc.property(text, json => {
       const problem = jsonProblem(json)
       const isLoss = problem !== null && / is there twice | cannot keep exactly;/.test(problem)

@@ -1,5 +1,5 @@
 /** Names of nodes, roles, resources and domains. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { NAMES, parseDomainName, parseName } from '../../src/index.ts'
 
@@ -34,7 +34,7 @@ t.test('domain names are read as people write them', async t => {
 t.test('any name is read again; any other text is an error', async () => {
   const kinds = Object.keys(NAMES) as ReadonlyArray<keyof typeof NAMES>
   const names = fc.oneof(...kinds.map(kind => fc.tuple(fc.constant(kind), fc.stringMatching(NAMES[kind].pattern))))
-  fc.assert(
+  await fc.assert(
     fc.property(names, fc.string({ maxLength: 200 }), ([kind, name], text) => {
       t.equal(parseName(kind, ` ${name}\n`), name)
       try {
@@ -45,7 +45,7 @@ t.test('any name is read again; any other text is an error', async () => {
     }),
     RUNS
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.domain(), fc.string(), (name, text) => {
       t.equal(parseDomainName(`${name.toUpperCase()}.`), name.toLowerCase())
       try {

@@ -1,5 +1,5 @@
 /** Durations, sizes and counts as people write them. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseCount, parseDuration, parseSize } from '../../src/index.ts'
 
@@ -76,7 +76,7 @@ t.test('any duration, size or count is read again; any other text is an error', 
   ] as const)
   const part = fc.tuple(fc.nat(100_000), unit as fc.Arbitrary<readonly [string, number]>)
   const runs = { seed: 1, numRuns: Number(process.env['RUNS'] ?? 2_000) }
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(part, { minLength: 1, maxLength: 5 }),
       fc.constantFrom('', ' ', ', '),
@@ -86,12 +86,12 @@ t.test('any duration, size or count is read again; any other text is an error', 
     ),
     runs
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), count => parseCount(String(count)) === count && parseSize(`${count}B`) === count),
     runs
   )
   const piece = fc.constantFrom('1', '30', '.', ',', ' ', '-', 'm', 's', 'min', 'and', 'G', 'iB', 'B', '_', '\n', 'é')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 10 }), pieces =>
       [parseDuration, parseSize, parseCount].every(parse => {
         try {

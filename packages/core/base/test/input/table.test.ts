@@ -1,5 +1,5 @@
 /** Tables, as people and spreadsheets save them. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseTable } from '../../src/input/table.ts'
 
@@ -41,13 +41,13 @@ t.test('without a header the columns are in their usual order', t => {
   t.end()
 })
 
-t.test('any values are read again, and any text is read', t => {
+t.test('any values are read again, and any text is read', async t => {
   const runs = { seed: 34, numRuns: 500 }
   const value = fc
     .string({ unit: fc.constantFrom('a', 'b', ' ', ',', ';', '"', '\n', '\t', '#') })
     .map(text => `x${text}x`)
   const quoted = (text: string): string => `"${text.replaceAll('"', '""')}"`
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(value, value)), fc.constantFrom(',', ';', '\t'), (rows, separator) => {
       const text = [['name', 'key'], ...rows].map(row => row.map(quoted).join(separator)).join('\n')
       t.same(
@@ -57,11 +57,10 @@ t.test('any values are read again, and any text is read', t => {
     }),
     runs
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom('a', '"', ',', ';', '\n', 'name', 'key') }), text => {
       for (const { line, fields } of read(text).rows) t.ok(line > 0 && Object.keys(fields).length === 3)
     }),
     runs
   )
-  t.end()
 })

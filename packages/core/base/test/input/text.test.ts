@@ -1,5 +1,5 @@
 /** `decodeText` reads UTF-8 and UTF-16, and names the position of anything else. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { decodeText } from '../../src/index.ts'
 
@@ -29,7 +29,7 @@ t.test('another encoding is an error with its position', async t => {
 })
 
 t.test('a text is the same after it was encoded and decoded, and random bytes are never replaced', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.string({ unit: 'grapheme' }),
       text =>
@@ -37,7 +37,7 @@ t.test('a text is the same after it was encoded and decoded, and random bytes ar
     ),
     { seed: 1 }
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), bytes => {
       try {
         return (

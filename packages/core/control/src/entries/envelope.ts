@@ -290,12 +290,7 @@ export type RoleWrite = {
 
 /** Entry types that a role can write. */
 export type RoleWritableType =
-  | 'event-appended'
-  | 'resource-created'
-  | 'resource-changed'
-  | 'resource-removed'
-  | 'key-claimed'
-  | 'key-released'
+  'event-appended' | 'resource-created' | 'resource-changed' | 'resource-removed' | 'key-claimed' | 'key-released'
 
 /** Who, why and when, around the body of one entry. Fields are only ever added. */
 export interface Envelope<Type extends string = string, Body = unknown> {

@@ -63,8 +63,7 @@ export function taskAssignments(control: TaskTables, self: NodeId): TaskAssignme
   const loads = new Map<string, Map<NodeId, number>>()
   const load = (role: string): Map<NodeId, number> => {
     counted ??= runningAttempts(control)
-    const own = loads.get(role) ?? new Map(counted)
-    loads.set(role, own)
+    const own = loads.getOrInsertComputed(role, () => new Map(counted))
     return own
   }
   for (const [id, open] of control.pending) {

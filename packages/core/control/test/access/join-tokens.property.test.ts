@@ -3,7 +3,7 @@
  *
  * Each node's request comes before its approvals; everything else is in random order.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { checkTokenApproval, type JoinRequest } from '../../src/index.ts'
 import { apply, asking, founded, token } from '../fixtures/entries.ts'
@@ -23,7 +23,7 @@ function winners(turns: readonly number[], uses: number): { readonly members: nu
 }
 
 t.test('as many nodes join as the token has uses', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat({ max: 9 }), { maxLength: 60 }), fc.integer({ min: 1, max: 4 }), (turns, uses) => {
       const approved = new Set(turns.filter((at, place) => turns.indexOf(at) < place)).size
       const { members, left } = winners(turns, uses)

@@ -1,6 +1,6 @@
 /** Goal: numbered events take effect once and in order, however their entries are lost, delayed or repeated. */
 import { BEFORE_FIRST, type Numbering, type Ordinal } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Control, exportState, importState, precheck } from '../../src/index.ts'
 import { apply, draftOf, enabling } from '../fixtures/entries.ts'
@@ -32,7 +32,7 @@ const REPORTS = [1, 2, 3, 4].map(sequence => ({ sequence }))
 
 t.test('any earlier attempts, followed by a whole one, append each event once', async t => {
   for (const series of [FOLLOW_UPS, REPORTS]) {
-    t.doesNotThrow(() =>
+    await t.resolves(
       fc.assert(
         fc.property(fc.array(fc.constantFrom<Numbering>(...series)), attempts => {
           const control = withRole()

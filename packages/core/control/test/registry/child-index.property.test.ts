@@ -2,7 +2,7 @@
  * Goal: the child index has the same resources as a scan of the table, in the same order.
  * Method: random histories; after each entry every parent is looked up both ways, also in a restored state.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Control, childrenOf, exportState, importState, start } from '../../src/index.ts'
 import { history, write } from '../fixtures/random-history.ts'
@@ -24,7 +24,7 @@ function isRight(control: Control): boolean {
 }
 
 t.test('the children of a parent are those that a scan finds', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(), entries => {
       const control = start()
       return entries.every(one => {
@@ -37,7 +37,7 @@ t.test('the children of a parent are those that a scan finds', async () => {
 })
 
 t.test('a restored state has the same child index', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(), entries => {
       const control = start()
       for (const one of entries) write(control, one)

@@ -1,6 +1,6 @@
 /** Unique keys have one holder, however they are spelled. */
 import { usualKey } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   type Control,
@@ -47,7 +47,7 @@ t.test('the usual spelling is the one of most tools', async t => {
 
 t.test('the usual spelling is the same for the usual spelling', async () => {
   const value = fc.oneof(fc.ipV6(), fc.ipV4(), fc.domain(), fc.stringMatching(/^[A-Za-z0-9._:@/+-]{1,40}$/))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('ip', 'mac', 'dns', 'x'), value, (family, one) => {
       const usual = usualKey(`${family}-${one}`)
       return usualKey(usual) === usual && usual.startsWith(`${family}-`)

@@ -3,7 +3,7 @@
  * Method: random histories; after each entry the index is compared with a scan, and at the end in a restored state.
  */
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Control, exportState, importState, resourcesOfKind, start } from '../../src/index.ts'
 import { history, write } from '../fixtures/random-history.ts'
@@ -21,7 +21,7 @@ function matchesScan(control: Control): boolean {
 }
 
 t.test('the resources of a kind are those that a scan finds, also in a restored state', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(), entries => {
       const control = start()
       for (const one of entries) {

@@ -1,7 +1,7 @@
 /**
  * A unique key has one holder: the first one in the log, however claims and releases interleave.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Control, keysOf } from '../../src/index.ts'
 import { apply, founded } from '../fixtures/entries.ts'
@@ -17,7 +17,7 @@ const kept = ({ keys }: Control): string[] =>
     .sort()
 
 t.test('the table of keys matches the resources after any history', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(80), entries => {
       const control = writeAll(entries)
       const found = said(control)

@@ -1,7 +1,7 @@
 /**
  * A role never has more valid fencing tokens than holders, and an old token never becomes valid again.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Control, fenceOf, grantsOf, start } from '../../src/index.ts'
 import { history, write } from '../fixtures/random-history.ts'
@@ -17,7 +17,7 @@ const valid = (control: Control): string[] =>
   )
 
 t.test('a role has at most `holders` grants, and a fence that lost its validity never regains it', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(history(80), entries => {
       const control = start()
       const over = new Set<string>()

@@ -3,7 +3,7 @@
  * nothing, for random sequences of commands.
  */
 import { nodeId } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Control, processesOf } from '../../src/index.ts'
 import { apply, asking, enabling, founded, template } from '../fixtures/entries.ts'
@@ -45,7 +45,7 @@ const tables = ({ resources, keys, roles, members }: Control): string =>
   JSON.stringify([resources, keys, roles, members].map(table => [...table]))
 
 t.test('each port of a member has at most one process', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(deed, { maxLength: 30 }), deeds => {
       const control = world()
       for (const one of deeds) {

@@ -90,7 +90,7 @@ function reportedVoters(kernel: Kernel): ReadonlySet<NodeId> {
     return witnesses.length > 1 || witnesses.some(([id]) => believed.has(id) || isConfigured(kernel, id))
   }
   const named = new Set(reports.flatMap(([, { voters }]) => voters))
-  for (let before = -1; before < believed.size; ) {
+  for (let before = -1; before < believed.size;) {
     before = believed.size
     for (const voter of named) if (isBelieved(voter)) believed.add(voter)
   }

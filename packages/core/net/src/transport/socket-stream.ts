@@ -1,4 +1,5 @@
 /** The message stream that libp2p's muxer runs on: the bytes of a TLS socket or of a frame transport. */
+import type { EventEmitter } from 'node:events'
 import type { TLSSocket } from 'node:tls'
 import type { AbortOptions, MessageStream } from '@libp2p/interface'
 import { AbstractMessageStream, type SendResult } from '@libp2p/utils'
@@ -14,12 +15,13 @@ export class SocketStream extends AbstractMessageStream {
     super({ log, inactivityTimeout, maxReadBufferLength, direction })
     this.#below = below
     this.#socket = socket
-    socket.on('data', (bytes: Uint8Array) => this.onData(bytes))
-    socket.on('error', (error: Error) => below.abort(error))
-    socket.on('close', () => {
+    const events: EventEmitter = socket
+    events.on('data', (bytes: Uint8Array) => this.onData(bytes))
+    events.on('error', (error: Error) => below.abort(error))
+    events.on('close', () => {
       this.#closeBelow()
     })
-    socket.on('drain', () => this.safeDispatchEvent('drain'))
+    events.on('drain', () => this.safeDispatchEvent('drain'))
     below.addEventListener('close', ({ error, local }) => {
       socket.destroy()
       if (error === undefined) this.onTransportClosed()

@@ -34,7 +34,7 @@ t.test('frames use the second connection after the first is lost', async t => {
 
   /** Frames of a lost stream are lost, so send until one arrives. */
   async function sendUntil(mark: number): Promise<Uint8Array | undefined> {
-    for (let answer: Uint8Array | undefined; ; ) {
+    for (let answer: Uint8Array | undefined; ;) {
       const turn = new Promise<undefined>(resolve => setImmediate(() => resolve(undefined)))
       answer = await Promise.race([arrived.promise, turn])
       if (answer !== undefined) return answer

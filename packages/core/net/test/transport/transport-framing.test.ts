@@ -1,6 +1,6 @@
 /** The frame transport decodes what was sent, skips frames that are not accepted, and rejects invalid headers. */
 import { LIMITS } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   encodeMuxerBytes,
@@ -57,7 +57,7 @@ const part = fc.record({
 })
 
 t.test('frames and muxer bytes are decoded from arbitrary parts', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 12 }), fc.array(fc.nat()), (parts, cuts) => {
       const handlers = recorder()
       decode(encoded(parts), cuts, handlers)
@@ -68,7 +68,7 @@ t.test('frames and muxer bytes are decoded from arbitrary parts', async () => {
 })
 
 t.test('only frames that are not accepted are skipped', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 12 }), fc.array(fc.nat()), (parts, cuts) => {
       const handlers = recorder('swim')
       decode(encoded(parts), cuts, handlers)

@@ -85,7 +85,7 @@ export function readCheckedPrefix(
 /** Positions where states may be, according to record lengths that are not verified yet. */
 function findStates(file: Buffer, start: number, contentEnd: number): readonly number[] {
   const states: number[] = []
-  for (let at = start; at + HEADER_BYTES <= contentEnd; ) {
+  for (let at = start; at + HEADER_BYTES <= contentEnd;) {
     const length = file.readUInt32LE(at + LENGTH_AT)
     if (length > contentEnd - at) break
     if (typeAt(file, at) === STATE) states.push(at)

@@ -219,7 +219,7 @@ export async function listenWhenPossible(
   log: Logger,
   stop: AbortSignal
 ): Promise<void> {
-  for (let waitsFor = ''; ; ) {
+  for (let waitsFor = ''; ;) {
     try {
       await listen()
       if (waitsFor === '') return

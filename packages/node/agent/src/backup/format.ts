@@ -112,7 +112,7 @@ export const decodeCode = (payload: Buffer): { readonly sha256: string; readonly
 /** @throws {HivemindError} HIVE_BACKUP_DAMAGED */
 export function decodeEntries(payload: Buffer, after: number): LogEntry[] {
   const entries: LogEntry[] = []
-  for (let at = 0; at < payload.length; ) {
+  for (let at = 0; at < payload.length;) {
     if (at + ENTRY_HEAD_BYTES > payload.length) throw damaged('an entry is truncated')
     const term = payload.readBigUInt64LE(at)
     const kind = KINDS[payload.readUInt8(at + 8)]

@@ -129,7 +129,7 @@ export class SearchIndex {
     const { db, wal } = this.#options
     const entries: Entry[] = []
     const last = toIndex(Math.min(lastOf(block), end))
-    for (let next = Math.max(lastOf(block - 1) + 1, wal.first()); next <= last; ) {
+    for (let next = Math.max(lastOf(block - 1) + 1, wal.first()); next <= last;) {
       const rows = await wal.read(toIndex(next), last, READ_BYTES)
       if (rows.length === 0) throw new Error(`the log ends before entry ${next}, although ${end} was applied`)
       next += rows.length

@@ -70,7 +70,7 @@ async function firstDifference(old: Wal, wal: Wal, { epochs }: Control): Promise
   // Hash chains that differ once differ from there on.
   let low = Math.max(old.first(), wal.first())
   if (low > old.last().index) return toIndex(old.last().index + 1)
-  for (let high = Math.min(old.last().index, wal.last().index); low <= high; ) {
+  for (let high = Math.min(old.last().index, wal.last().index); low <= high;) {
     const at = toIndex(Math.floor((low + high) / 2))
     const [one] = await old.read(at, at, 1)
     const [other] = await wal.read(at, at, 1)

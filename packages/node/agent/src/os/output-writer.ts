@@ -102,7 +102,7 @@ export class OutputWriter {
 
   async #writeText(text: string): Promise<void> {
     const bytes = Buffer.from(text)
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       try {
         const { bytesWritten } = await writeSome(this.#fd, bytes, at)
         at += bytesWritten

@@ -61,8 +61,7 @@ export type Input =
   | { readonly type: 'checked'; readonly verdict: 'up' | 'down' | 'dead'; readonly problem: string }
 
 export type Effect =
-  | { readonly type: 'start' | 'check' | 'kill' }
-  | { readonly type: 'signal'; readonly signal: string }
+  { readonly type: 'start' | 'check' | 'kill' } | { readonly type: 'signal'; readonly signal: string }
 
 /** A process without a health check is online after running for this long. */
 export const STEADY_MS = 500

@@ -109,7 +109,7 @@ export function applyRow(control: Control, { index, term, kind, payload }: Omit<
 
 /** Read entries of a log, a few megabytes at a time. */
 export async function* rowsOf(wal: Wal, from: Index, through: Index): AsyncGenerator<StoredEntry, void, void> {
-  for (let next = from; next <= through; ) {
+  for (let next = from; next <= through;) {
     const rows = await wal.read(next, through, READ_BYTES)
     if (rows.length === 0) return
     yield* rows

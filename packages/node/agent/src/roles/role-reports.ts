@@ -91,8 +91,10 @@ export class RoleReports {
   }
 
   #consumerWatchOf(name: string, role: ReportingRole): ConsumerWatch {
-    const watch = this.#consumerWatches.get(role) ?? new ConsumerWatch(name, this.#node, this.#options)
-    this.#consumerWatches.set(role, watch)
+    const watch = this.#consumerWatches.getOrInsertComputed(
+      role,
+      () => new ConsumerWatch(name, this.#node, this.#options)
+    )
     return watch
   }
 

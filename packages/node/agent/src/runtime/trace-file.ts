@@ -77,7 +77,7 @@ export class TraceFile {
     try {
       this.#file = this.#rotate(this.#file)
       const bytes = Buffer.from(`${lines.join('\n')}\n`)
-      for (let at = 0; at < bytes.length; ) at += writeSync(this.#file, bytes, at)
+      for (let at = 0; at < bytes.length;) at += writeSync(this.#file, bytes, at)
       this.#bytes += bytes.length
       this.#uncheckedBytes += bytes.length
       if (this.#uncheckedBytes >= CHECK_BYTES) this.#checkSpace()

@@ -10,6 +10,6 @@ export async function awaitElection(node: LocalNode, ticks: number, deadlineMs: 
     const { leader, ageTicks } = node.clusterStatus()
     return leader === null && ageTicks <= ticks && node.view().phase === 'member'
   }
-  for (const endMs = performance.now() + deadlineMs / 2; isElecting() && performance.now() < endMs; )
+  for (const endMs = performance.now() + deadlineMs / 2; isElecting() && performance.now() < endMs;)
     await delay(POLL_MS)
 }

@@ -79,7 +79,7 @@ async function chainsOf(
 /** @returns null if it leads to an entry that was followed before */
 async function follow(change: Entry, history: History, followed: Set<number>): Promise<Chain | null> {
   const entries: Entry[] = []
-  for (let entry: Entry | null = change; entry !== null; ) {
+  for (let entry: Entry | null = change; entry !== null;) {
     if (followed.has(entry.index)) return null
     followed.add(entry.index)
     entries.push(entry)

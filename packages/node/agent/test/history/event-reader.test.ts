@@ -51,7 +51,7 @@ async function newNode(t: Test, self: NodeId, network = new Map<NodeId, Dispatch
 
 async function readAll(reader: EventReader, start = index(0)): Promise<number[]> {
   const found: number[] = []
-  for (let after = start; after < END; ) {
+  for (let after = start; after < END;) {
     const { events, scanned } = await reader.read({ ...QUERY, after })
     found.push(...events.map(event => event.index))
     after = await reader.check(scanned.position)

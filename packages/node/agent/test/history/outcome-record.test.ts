@@ -1,7 +1,7 @@
 /** Goal: the record never gives an entry a wrong outcome. Method: seeded histories, compared with a plain list. */
 import { errorOf } from '@hivemind/api'
 import { epoch, index, term } from '@hivemind/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   type EntryOutcome,
@@ -40,7 +40,7 @@ t.test('a record that is filled and trimmed knows what either node has applied',
       return copy.outcomeOf(nth + 1) === (isKnown ? outcome : 'unknown')
     })
   })
-  t.doesNotThrow(() => fc.assert(property, RUNS))
+  await t.resolves(fc.assert(property, RUNS))
 })
 
 t.test('a full record turns its oldest part into a gap', async t => {
@@ -65,5 +65,5 @@ t.test('a position is read back, but not with anything behind it', async t => {
     const position = positionOf(at, '0f'.repeat(32))
     return readPosition(position)?.index === at && readPosition(position + more) === null
   })
-  t.doesNotThrow(() => fc.assert(property, RUNS))
+  await t.resolves(fc.assert(property, RUNS))
 })

@@ -59,7 +59,7 @@ async function find(searchIndex: SearchIndex, given: Partial<Search>): Promise<s
     isLate: () => false
   }
   const lines: string[] = []
-  for (let through: number | null = END; through !== null; ) {
+  for (let through: number | null = END; through !== null;) {
     const { found, next } = await searchIndex.find({ ...search, ...given, through })
     lines.push(...found.map(({ index: at, resource }) => `${at} ${resource?.kind}/${resource?.name}`))
     through = next

@@ -63,7 +63,7 @@ t.test('followers of a growing log get each entry once and in order, wherever th
   const pages = new LogPages(log)
   const follow = async (from: number): Promise<readonly number[]> => {
     const seen: number[] = []
-    for (let next = from; next <= 1_200; ) {
+    for (let next = from; next <= 1_200;) {
       const page = await pages.from(next, log.rows.length)
       seen.push(...idsIn(page.bytes))
       next = page.next

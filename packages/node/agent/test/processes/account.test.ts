@@ -74,7 +74,7 @@ t.test('a process runs as its account, and cannot reach anything outside its dir
     rmSync(root, { recursive: true, force: true })
   })
   const becomes = async (id: string, state: ProcessStatus['state']): Promise<ProcessStatus> => {
-    for (const end = Date.now() + 60_000; ; ) {
+    for (const end = Date.now() + 60_000; ;) {
       const status = readStatus(facts, id)
       if (status?.state === state && status.version === resources.get(id)?.version) return status
       if (Date.now() > end) throw new Error(`${id} is ${JSON.stringify(status)}, expected ${state}`)
@@ -87,7 +87,7 @@ t.test('a process runs as its account, and cannot reach anything outside its dir
     while :; do sleep 0.05; done`
   put('p1', { command: ['/bin/sh', '-c', script], user: 'nobody' })
   await becomes('p1', 'ONLINE')
-  for (const end = Date.now() + 60_000; !existsSync(join(home, 'work', 'mine')) && Date.now() < end; )
+  for (const end = Date.now() + 60_000; !existsSync(join(home, 'work', 'mine')) && Date.now() < end;)
     await new Promise(resolve => setTimeout(resolve, 10))
   const { uid, gid } = statSync(join(home, 'work', 'mine'))
   t.not(uid, 0)

@@ -1,5 +1,5 @@
 /** The state machine of a process, without a process: which effects it returns, and which status it reports. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   type DesiredState,
@@ -280,7 +280,7 @@ t.test('a process is never started while another one of it runs, whatever is req
       problem: fc.constant('')
     })
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(input, fc.constantFrom(0, 100, 1_000, 40_000)), { maxLength: 60 }), steps => {
       const lifecycle = initialLifecycle(desired({ checks: true }), 0)
       let now = 0

@@ -10,7 +10,7 @@ import { Clock } from '../../src/runtime/clock.ts'
 const TICK_MS = 20
 
 function keepBusy(ms: number): void {
-  for (const until = performance.now() + ms; performance.now() < until; );
+  for (const until = performance.now() + ms; performance.now() < until;);
 }
 
 t.test('messages that arrived during a busy time are read before the next tick', async t => {

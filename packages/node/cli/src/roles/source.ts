@@ -100,12 +100,12 @@ async function sendArchive(
     const body = { bytes, from, data: Buffer.from(part).toString('base64') }
     return (await client.call('role-code-send', { params, body })).item.received
   }
-  for (let received = await send(0, new Uint8Array()); received < bytes; ) {
+  for (let received = await send(0, new Uint8Array()); received < bytes;) {
     throwIfInterrupted(stop, 'The role is unchanged.')
     received = await send(received, archive.subarray(received, received + PART_BYTES))
   }
   if (dryRun) return // The agent needs the code to check it; the voters do not.
-  for (let before = -1; ; ) {
+  for (let before = -1; ;) {
     throwIfInterrupted(stop, 'The role is unchanged.')
     const {
       item: { enough, copies }

@@ -2,11 +2,13 @@
  * Reads the tarball of a role, as `npm pack`, GNU tar or the tar of macOS makes it. It may come from anywhere, so it is
  * read into memory within the limits of a role's code, and none of its paths or links is ever opened on this machine.
  */
-import { once } from 'node:events'
-import { createReadStream } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { posix } from 'node:path'
+import { pipeline } from 'node:stream'
+import { createGunzip, createZstdDecompress } from 'node:zlib'
 import { formatSize, LIMITS } from '@hivemind/base'
-import { Parser, type ReadEntry } from 'tar'
+import { archiveParts, BLOCK_BYTES } from '@hivemind/system/copy'
+import type { EntryData } from 'tar'
 import type { ArchiveEntry } from '../archive.ts'
 
 export interface TarballEntry extends ArchiveEntry {
@@ -18,6 +20,13 @@ const APPLE_DOUBLE = /(^|\/)\._[^/]*$/
 /** Folders and the files of macOS are entries too. */
 const ENTRIES_MAX = 4 * LIMITS.codeFilesMax
 const PATH_MAX = 1_024
+/** The contents, and for each entry its headers and padding. */
+const UNPACKED_BYTES_MAX = LIMITS.codeBytesMax + ENTRIES_MAX * 8 * BLOCK_BYTES
+/** By the first bytes of a file. */
+const DECOMPRESSORS = [
+  ['1f8b', createGunzip],
+  ['28b52ffd', createZstdDecompress]
+] as const
 /** As many as Linux follows. */
 const LINKS_MAX = 40
 
@@ -28,25 +37,13 @@ const LINKS_MAX = 40
  */
 export async function readTarball(path: string): Promise<readonly TarballEntry[]> {
   const contents = new Contents()
-  const source = createReadStream(path)
-  const parser: Parser = new Parser({
-    strict: true,
-    onReadEntry(entry) {
-      try {
-        contents.add(entry)
-      } catch (error) {
-        parser.abort(error as Error)
-      }
-    }
-  })
-  try {
-    parser.on('ignoredEntry', ({ path, type }) => parser.abort(new Error(`${path} has the unknown type ${type}`)))
-    parser.on('error', () => source.destroy()) // A damaged file can cause several errors. The first one counts.
-    source.on('error', error => parser.abort(error)).pipe(parser)
-    await once(parser, 'end')
-  } finally {
-    source.destroy()
+  let isComplete = false
+  for await (const part of archiveParts(unpackedChunks(path))) {
+    if (part.type === 'entry') contents.add(part.entry)
+    else if (part.type === 'content') contents.fill(part.bytes)
+    isComplete = part.type === 'end'
   }
+  if (!isComplete) throw new Error('it is not a complete tar archive')
   const entries = [...contents.entries.values()]
   const misplaced = [...foldersIn(entries)].find(folder => contents.entries.has(folder))
   if (misplaced !== undefined) throw new Error(`it contains entries below ${misplaced}, which is not a folder`)
@@ -56,34 +53,53 @@ export async function readTarball(path: string): Promise<readonly TarballEntry[]
     : entries
 }
 
+const tooLarge = (): Error => new Error(`it unpacks to more than ${formatSize(LIMITS.codeBytesMax)}`)
+
+/** `entries` of the package `tar` also decompresses, but it skips an entry of an unknown type without a warning. */
+async function* unpackedChunks(path: string): AsyncGenerator<Buffer> {
+  await using file = await open(path)
+  const { buffer: head } = await file.read({ buffer: Buffer.alloc(4), position: 0 })
+  const [, decompress] = DECOMPRESSORS.find(([magic]) => head.toHex().startsWith(magic)) ?? []
+  const source = file.createReadStream()
+  let bytes = 0
+  // The callback can be empty, because reading the last stream throws the errors of both.
+  for await (const chunk of decompress === undefined ? source : pipeline(source, decompress(), () => {})) {
+    bytes += chunk.length
+    if (bytes > UNPACKED_BYTES_MAX) throw tooLarge()
+    yield chunk
+  }
+}
+
 class Contents {
   /** Of two entries with one path, the later one counts, as with tar. */
   readonly entries = new Map<string, TarballEntry>()
   #count = 0
   #bytes = 0
+  /** What the present entry has not filled of its file yet. */
+  #unfilled = Buffer.alloc(0)
 
-  add(entry: ReadEntry): void {
+  add(entry: EntryData): void {
     const { type, size, mode = 0, linkpath = '' } = entry
     const path = checkedPath(entry.path)
+    if (entry.ignore || type === 'SparseFile') throw new Error(`${path} has the unknown type ${type}`)
     const original = type === 'Link' ? this.entries.get(checkedPath(linkpath)) : undefined
     this.#reserve(size + linkpath.length + (original?.file?.length ?? 0))
-    if (type === 'Directory' || APPLE_DOUBLE.test(path)) return void entry.resume()
+    if (type === 'Directory' || APPLE_DOUBLE.test(path)) return
     if (original !== undefined) this.entries.set(path, { ...original, path })
     else if (type === 'SymbolicLink') this.entries.set(path, { path, file: null, isProgram: false, target: linkpath })
     else if (type === 'File' || type === 'OldFile') {
-      const file = Buffer.alloc(size)
-      let filled = 0
-      entry.on('data', part => {
-        filled += part.copy(file, filled)
-      })
-      this.entries.set(path, { path, file, isProgram: (mode & 0o100) !== 0 })
+      this.#unfilled = Buffer.alloc(size)
+      this.entries.set(path, { path, file: this.#unfilled, isProgram: (mode & 0o100) !== 0 })
     } else throw new Error(`${path} is neither a file, a folder nor a link to one`)
-    entry.resume()
+  }
+
+  fill(bytes: Buffer): void {
+    this.#unfilled = this.#unfilled.subarray(bytes.copy(this.#unfilled))
   }
 
   #reserve(bytes: number): void {
     this.#bytes += bytes
-    if (this.#bytes > LIMITS.codeBytesMax) throw new Error(`it unpacks to more than ${formatSize(LIMITS.codeBytesMax)}`)
+    if (this.#bytes > LIMITS.codeBytesMax) throw tooLarge()
     if (++this.#count > ENTRIES_MAX) throw new Error(`it contains more than ${ENTRIES_MAX} entries`)
   }
 }

@@ -44,7 +44,7 @@ export async function readLatestOfType(
   let { items } = latest
   for (let through = latest.page.end - tail; through >= oldest && items.length < tail; through -= WINDOW_ENTRIES) {
     let earlier: Page['items'] = []
-    for (let from = Math.max(oldest, through - WINDOW_ENTRIES + 1); from <= through; ) {
+    for (let from = Math.max(oldest, through - WINDOW_ENTRIES + 1); from <= through;) {
       const found = await read({ type, consistency: 'stale', from, limit: through - from + 1 })
       earlier = [...earlier, ...found.items.filter(({ index }) => index <= through)].slice(-tail)
       from = Math.max(found.page.next, from + 1)

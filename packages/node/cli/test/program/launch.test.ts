@@ -16,8 +16,8 @@ const oldNode = (process.env['PATH'] ?? '')
   .split(delimiter)
   .filter(each => !each.includes('node_modules'))
   .map(folder => join(folder, 'node'))
-  .find(path => /^v(1[2-9]|2[0-3])\./.test(spawnSync(path, ['--version'], { encoding: 'utf8' }).stdout ?? ''))
-const skip = oldNode === undefined ? 'no Node older than 24 is installed' : false
+  .find(path => /^v(1[2-9]|2[0-5])\./.test(spawnSync(path, ['--version'], { encoding: 'utf8' }).stdout ?? ''))
+const skip = oldNode === undefined ? 'no Node older than 26 is installed' : false
 
 /** The launchers beside an entry of our own, and perhaps a package `node`. */
 function launcherBeside(
@@ -43,17 +43,17 @@ function launcherBeside(
   return join(root, 'cli/bin/hivemind.js')
 }
 
-const ENTRY = 'console.log(process.versions.node.split(".")[0] >= 24, ...process.argv.slice(2)); process.exitCode = 7'
+const ENTRY = 'console.log(process.versions.node.split(".")[0] >= 26, ...process.argv.slice(2)); process.exitCode = 7'
 
 t.test('an old Node says in one line what is needed and what to do, and exits 78', { skip }, async t => {
   const launcher = launcherBeside(t, ENTRY, 'alone')
   const refused = (what: RegExp): void => {
     const { status, stderr, stdout } = spawnSync(oldNode!, [launcher, 'status'], { encoding: 'utf8' })
     t.same([status, stdout], [78, ''])
-    t.match(stderr, /^error HIVE_CLI_NODE: hivemind needs Node\.js 24 or newer; this is v[\d.]+ \(.+\n$/)
+    t.match(stderr, /^error HIVE_CLI_NODE: hivemind needs Node\.js 26 or newer; this is v[\d.]+ \(.+\n$/)
     t.match(stderr, what)
   }
-  refused(/ Install it from .*, or run npm install node@24 in the same project\.\n/)
+  refused(/ Install it from .*, or run npm install node@26 in the same project\.\n/)
   mkdirSync(join(launcher, '../../src')) // As in a checkout.
   refused(/ Run npm ci in this checkout/)
 })

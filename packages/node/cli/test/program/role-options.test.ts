@@ -1,6 +1,6 @@
 /** What users type for a command of a role, and the input that the role gets. */
 import { readOptions } from '@hivemind/command'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type Field, inputOf, listedOptions, nameOptions, unlistedOptions } from '../../src/role-commands/options.ts'
 import { teamRole } from '../answering.ts'
@@ -90,7 +90,7 @@ t.test('every KEY=VALUE arrives as it was typed', async t => {
     fc.tuple(fc.stringMatching(/^[A-Z_]{1,8}$/), fc.string()).map(pair => pair.join('=')),
     { minLength: 1 }
   )
-  fc.assert(
+  await fc.assert(
     fc.property(
       pairs,
       words =>

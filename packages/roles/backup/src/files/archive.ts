@@ -7,7 +7,6 @@ import { pipeline } from 'node:stream/promises'
 import { type FilesMessage, type LeftOutFile, type RepositoryAccess, VOLUME_BACKUP } from '@hivemind/contracts'
 import { notFound } from '@hivemind/role'
 import { type ResticOptions, resticMessages, resticStream } from '@hivemind/system/restic'
-import type { ReadEntry } from 'tar'
 import * as z from 'zod'
 
 export interface SnapshotSource {
@@ -20,6 +19,8 @@ const BLOCK_BYTES = 512
 /** As Base64, this fits into one value of a stream. */
 const PART_BYTES = 196_608
 const LEFT_OUT_MAX = 10_000
+/** GNU tar gives the entry of a sparse file a made-up path, and keeps the true one in this field. */
+const SPARSE_NAME = /^\d+ GNU\.sparse\.name=(.*)$/m
 const IN_REST =
   'it is a sparse file or an unusual link, which can be recovered only by restoring the volume, for example with --as'
 
@@ -86,28 +87,9 @@ async function list({ access, snapshot, options }: SnapshotSource, path: string)
 }
 
 async function* namesInRest(source: SnapshotSource): AsyncGenerator<string> {
-  const [{ Parser }, { refuseCompressed }] = await Promise.all([import('tar'), import('@hivemind/system/copy')])
-  const names: string[] = []
-  let header = ''
-  let hasEnded = false
-  const take = (entry: ReadEntry): void => {
-    names.push(/^\d+ GNU\.sparse\.name=(.*)$/m.exec(header)?.[1] ?? entry.path)
-    header = ''
-    entry.resume()
-  }
-  const parser = new Parser({ strict: true })
-    .on('entry', take)
-    .on('ignoredEntry', take)
-    .on('meta', (text: string) => {
-      header = text
-    })
-    .on('eof', () => {
-      hasEnded = true
-    })
-  for await (const chunk of refuseCompressed(dump(source, VOLUME_BACKUP.rest))) {
-    if (!hasEnded) parser.write(chunk)
-    yield* names.splice(0)
-  }
+  const { archiveParts } = await import('@hivemind/system/copy')
+  for await (const part of archiveParts(dump(source, VOLUME_BACKUP.rest)))
+    if (part.type === 'entry') yield SPARSE_NAME.exec(part.headers.toString())?.[1] ?? part.entry.path
 }
 
 /** restic runs only as fast as its output is taken, and ends when the caller stops. */

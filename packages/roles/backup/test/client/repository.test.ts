@@ -1,12 +1,12 @@
 /** Locations of repositories, and files of keys as people save them. */
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseKeys, readRepository } from '../../src/client/repository.ts'
 
 t.test('a key is read alike with any quotes, spaces, comments and line ends', async () => {
   const pick = fc.constantFrom<string[]>
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.stringMatching(/^[\w/+=$#]{1,40}$/),
       pick('', 'export ', '  '),

@@ -69,7 +69,7 @@ export function certificateId(der: Buffer): string | null {
 function elementsIn(parent: Pick<Element, 'content'> | undefined): readonly Element[] {
   const bytes = parent?.content ?? Buffer.alloc(0)
   const elements: Element[] = []
-  for (let at = 0; at + 2 <= bytes.length; ) {
+  for (let at = 0; at + 2 <= bytes.length;) {
     const first = bytes.readUInt8(at + 1)
     const lengthBytes = first > 0x80 ? first - 0x80 : 0
     const start = at + 2 + lengthBytes

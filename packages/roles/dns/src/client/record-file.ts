@@ -137,8 +137,7 @@ function grouped(records: readonly FileRecord[]): readonly RecordSet[] {
   for (const { line, name: nameText, type: typeText, ttlSeconds, value } of records) {
     const { name, type, values } = checked(line, () => recordFrom(nameText, typeText, [value]))
     const key = `${name} ${type}`
-    const set = sets.get(key) ?? { line, name, type, ttlSeconds, values: [] }
-    sets.set(key, set)
+    const set = sets.getOrInsert(key, { line, name, type, ttlSeconds, values: [] })
     if (ttlSeconds !== null) set.ttlSeconds = Math.min(ttlSeconds, set.ttlSeconds ?? ttlSeconds)
     for (const one of values) if (!set.values.includes(one)) set.values.push(one)
   }

@@ -115,7 +115,7 @@ export class DynamicUpdateClient {
 
   async #run(): Promise<void> {
     const { signal } = this.#abort
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       const zone = this.#desired
       const soa = zone?.soa
       try {

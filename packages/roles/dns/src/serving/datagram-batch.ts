@@ -175,7 +175,7 @@ export class DatagramBatch {
   /** Send the first answers. Those that cannot be sent are dropped. @returns how many were dropped */
   send(socket: number, count: number): number {
     let lost = 0
-    for (let at = 0; at < count; ) {
+    for (let at = 0; at < count;) {
       const sent = this.#libc.send(socket, this.#sentHeaders + at * HEADER.bytes, count - at)
       if (sent > 0) at += sent
       else {

@@ -52,7 +52,7 @@ export class NotifySender {
 
   async #notifyTarget(key: string, target: string): Promise<void> {
     const { signal } = this.#abort
-    for (let sentSerial: number | undefined; ; ) {
+    for (let sentSerial: number | undefined; ;) {
       const zone = this.#pending.get(key)
       if (zone === undefined || zone.serial === sentSerial || signal.aborted) break
       sentSerial = zone.serial // A zone changes in place, so only its serial tells versions apart.

@@ -109,8 +109,7 @@ class DatagramWorker {
 
   #update({ soa, ...changes }: ZoneUpdate): void {
     const key = keyOf(soa.name)
-    const zone = this.#zones.get(key) ?? new Zone(soa)
-    this.#zones.set(key, zone)
+    const zone = this.#zones.getOrInsertComputed(key, () => new Zone(soa))
     zone.apply(changes, soa)
   }
 

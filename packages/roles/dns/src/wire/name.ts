@@ -84,7 +84,7 @@ export function parseName(text: string): Name | null {
 
 export function labelsOf(name: Name | NameKey): readonly string[] {
   const labels: string[] = []
-  for (let at = 0; name.charCodeAt(at) > 0; ) {
+  for (let at = 0; name.charCodeAt(at) > 0;) {
     const length = name.charCodeAt(at)
     labels.push(name.slice(at + 1, at + 1 + length))
     at += 1 + length
@@ -114,7 +114,7 @@ export function readName(packet: Buffer, offset: number): { readonly name: Name;
   let name = ''
   let next = -1
   let lastPointer = offset
-  for (let at = offset; ; ) {
+  for (let at = offset; ;) {
     const length = packet[at]
     if (length === undefined) return null
     if (length === 0) {

@@ -112,7 +112,7 @@ export class Zone {
 
   /** Count a new name at its parents, and add those that do not exist as empty non-terminals. */
   #addParents(key: NameKey): void {
-    for (let ancestor = key; ancestor !== this.key; ) {
+    for (let ancestor = key; ancestor !== this.key;) {
       if (ancestor.startsWith(STAR)) this.#wildcards++
       ancestor = parentOf(ancestor)
       this.#children.set(ancestor, (this.#children.get(ancestor) ?? 0) + 1)
@@ -168,7 +168,7 @@ function delegationOf(zone: Zone, key: NameKey): RecordSet | null {
 
 /** RFC 4592 3.3.1: only the wildcard directly below the closest existing name matches. */
 function lookUpWildcard(zone: Zone, name: Name, key: NameKey, type: number): LookupResult {
-  for (let ancestor = key; ancestor !== zone.key && ancestor.length > zone.key.length; ) {
+  for (let ancestor = key; ancestor !== zone.key && ancestor.length > zone.key.length;) {
     ancestor = parentOf(ancestor)
     if (!zone.nodes.has(ancestor)) continue
     const star = zone.nodes.get((STAR + ancestor) as NameKey)

@@ -1,5 +1,5 @@
 /** Files of DNS records, as name servers, machines and spreadsheets write them. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type RecordFile, readRecordFile } from '../../src/client/record-file.ts'
 
@@ -86,7 +86,7 @@ t.test('any records are read again from a zone file; any other text is an error'
   const runs = { seed: 1, numRuns: Number(process.env['RUNS'] ?? 2_000) }
   const record = fc.tuple(fc.domain(), fc.ipV4(), fc.nat(86_400))
   const blank = fc.constantFrom(' ', '\t', ' ( ', ' ) ', ' ; x\n ')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(record, { selector: ([name]) => name.toLowerCase() }), records => {
       const text = records.map(([name, address, ttl]) => `${name}. (\n${ttl} ; A\n) IN A ${address}\n`).join('')
       t.same(
@@ -97,7 +97,7 @@ t.test('any records are read again from a zone file; any other text is an error'
     runs
   )
   const word = fc.constantFrom('a.b.', 'A', 'TXT', 'IN', '60', '10.0.0.1', '"', '\\', '$TTL', '$ORIGIN', ',', '\n', '@')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(word, blank, fc.string())), fc.constantFrom(null, 'x.y'), (words, zone) => {
       try {
         read(words.join(''), zone)

@@ -1,5 +1,5 @@
 /** Values of static DNS records as people type them, or copy them from zone files. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { recordFrom, unquotedText } from '../../src/client/record.ts'
 
@@ -30,7 +30,7 @@ t.test('any text survives quoting', async () => {
       )
       .join('')}"`
   const text = fc.string({ unit: 'grapheme' })
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (one, other) => unquotedText(`${quoted(one)} ${quoted(other)}`) === one + other),
     {
       seed: 1

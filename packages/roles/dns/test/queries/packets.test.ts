@@ -1,5 +1,5 @@
 /** Encoding and parsing of messages: size limits, truncation, malformed and random packets. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseKey } from '../../src/config-check.ts'
 import { TYPE } from '../../src/wire/constants.ts'
@@ -105,7 +105,7 @@ t.test('random bytes and damaged queries get a well-formed answer or none', asyn
 
 t.test('a name with any bytes survives conversion to text and back', async () => {
   const labels = fc.array(fc.uint8Array({ minLength: 1, maxLength: 20 }), { minLength: 1, maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(labels, parts => {
       const name = `${parts.map(part => String.fromCharCode(part.length, ...part)).join('')}\0` as Name
       const read = parseName(nameText(name))

@@ -5,7 +5,7 @@
  */
 import assert from 'node:assert/strict'
 import { type FeedRow, instancesOf, type MemberRow, type ResourceRow, type StateChanges } from '@hivemind/role'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Directory } from '../../src/directory.ts'
 import { updateOf } from '../../src/serving/worker-messages.ts'
@@ -174,7 +174,7 @@ const serials = (directory: Directory): readonly number[] =>
   [...directory.zones.values()].map(({ zone }) => zone.serial)
 
 t.test('the zones equal those built from scratch after any changes, and so do their copies', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(change, { minLength: 1, maxLength: 3 }), { maxLength: 25 }), batches => {
       const directory = new Directory(CONFIG)
       const copies = new Map<string, Zone>()

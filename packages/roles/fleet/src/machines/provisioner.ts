@@ -326,8 +326,7 @@ export class DataGuard {
     const node = find()
     if (node === undefined) return true
     if (node.isHypervisor) {
-      const since = this.#emptySince.get(machine) ?? now
-      this.#emptySince.set(machine, since)
+      const since = this.#emptySince.getOrInsert(machine, now)
       if (now < since + EMPTY_MS) return false
     }
     await cluster.refresh()

@@ -40,8 +40,7 @@ export class WaitLog {
       if (!isSlow(load.times, pool)) this.#slowSince.delete(pool.name)
       else if (!this.#slowSince.has(pool.name)) this.#slowSince.set(pool.name, now)
       this.#measure(pool, load, view, now)
-      const watch = this.#outages.get(pool.name) ?? new OutageWatch()
-      this.#outages.set(pool.name, watch)
+      const watch = this.#outages.getOrInsertComputed(pool.name, () => new OutageWatch())
       watch.observe({ ...trafficOf(pool.service, balancers), isOverloaded: isOverloaded(load.times) }, now)
     }
   }
@@ -76,8 +75,7 @@ export class WaitLog {
   }
 
   #overloadOf(pool: string): OverloadWatch {
-    const watch = this.#overloads.get(pool) ?? new OverloadWatch()
-    this.#overloads.set(pool, watch)
+    const watch = this.#overloads.getOrInsertComputed(pool, () => new OverloadWatch())
     return watch
   }
 

@@ -9,7 +9,7 @@ const MINUTE_MS = 60_000
 
 /** Let time pass in which no machine joins. */
 async function wait({ cluster, world }: WebFleet, minutes: number): Promise<void> {
-  for (const end = world.now + minutes * MINUTE_MS; world.now < end; ) {
+  for (const end = world.now + minutes * MINUTE_MS; world.now < end;) {
     world.now += MINUTE_MS / 4
     await cluster.setSecret('fleet-user-data', '{{token}}').settled() // It reconciles, as with its timer.
   }

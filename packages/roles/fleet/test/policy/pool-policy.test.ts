@@ -1,6 +1,6 @@
 /** Spares, refreshes, pools without connections, and machines that hold data, as tables. */
 import { MACHINE_STATES, type MachineState } from '@hivemind/contracts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { causeOfDecision } from '../../src/policy/decision-log.ts'
 import { decide, type Policy, type PoolState, type Statistic } from '../../src/policy/load-policy.ts'
@@ -146,7 +146,7 @@ for (const [title, machines, policy, expected] of TABLE)
 t.test('a pool without spares or a refresh follows only its load, so old decisions replay', async t => {
   const load = fc.constantFrom('', ' 0', ' 6', ' 10', ' 3 away', ' dead', ' overdue')
   const machines = fc.array(fc.tuple(fc.constantFrom(...MACHINE_STATES), load), { minLength: 1, maxLength: 6 })
-  fc.assert(
+  await fc.assert(
     fc.property(machines, fc.nat(4), fc.nat(2), (rows, maximum, affordable) => {
       const pool = poolOf(rows.map(row => row.join('')).join(', '), { maximum, affordable })
       const whole = decidePool(pool)

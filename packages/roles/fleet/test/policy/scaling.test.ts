@@ -3,7 +3,7 @@
  * table of situations, and random loads on a pool that follows each decision.
  */
 import type { MachineState } from '@hivemind/contracts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { Change } from '../../src/policy/change.ts'
 import {
@@ -253,7 +253,7 @@ class Pool {
 }
 
 t.test('no load brings a pool above its maximum or its budget', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(policies, fc.array(fc.nat(200), { maxLength: 30 }), (policy, loads) => {
       const pool = new Pool(policy)
       return loads.every(load => {
@@ -267,7 +267,7 @@ t.test('no load brings a pool above its maximum or its budget', async () => {
 })
 
 t.test('a steady load leads to a steady pool, with enough free connections if the limits allow them', async () => {
-  fc.assert(
+  await fc.assert(
     fc.property(policies, fc.array(fc.nat(150), { maxLength: 10 }), fc.nat(150), (policy, before, load) => {
       const pool = new Pool(policy)
       for (const earlier of before) pool.follow(earlier)

@@ -121,7 +121,7 @@ async function* decompress(file: string): AsyncGenerator<Buffer, void, void> {
   // The callbacks ignore errors, because iterating over the stream throws them.
   if ((await compressionOf(file)) === 'gzip') return yield* connect(createReadStream(file), createGunzip(), () => {})
   // Programs that compress in parallel write many frames of zstd, and Node ends after each one.
-  for (let [start, { size }] = [0, statSync(file)]; start < size; ) {
+  for (let [start, { size }] = [0, statSync(file)]; start < size;) {
     const unzip = createZstdDecompress()
     yield* connect(createReadStream(file, { start }), unzip, () => {})
     start += unzip.bytesWritten || size

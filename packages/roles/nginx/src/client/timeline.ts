@@ -27,8 +27,7 @@ export class TimeSorter {
   add(entry: LogEntry, bytes: number): readonly RecordedRequest[] | null {
     const number = Math.floor(entry.request.at / 1_000)
     if (number < this.#passed) return null
-    const second = this.#seconds.get(number) ?? { entries: [], bytes: 0 }
-    this.#seconds.set(number, second)
+    const second = this.#seconds.getOrInsert(number, { entries: [], bytes: 0 })
     second.entries.push(entry)
     second.bytes += bytes
     this.#bytes += bytes

@@ -113,7 +113,7 @@ async function* measure(load: LoadSteps, { multiplier, maxRate }: Input): AsyncG
   const baselineMs = Math.max(BASELINE_MIN_MS, Math.round(medianMs * 10) / 10)
   const search = searchCapacity((FIRST_LOAD * 1_000) / Math.max(baselineMs, meanMs), maxRate)
   const steps: CalibrationStep[] = []
-  for (let next = search.next(); ; ) {
+  for (let next = search.next(); ;) {
     if (next.done === true) return { baselineMs, ...next.value, steps }
     yield `sending ${next.value} requests a second`
     const figures = await load.step(next.value, Math.max(baselineMs, meanMs) * multiplier)

@@ -44,7 +44,7 @@ const rounded = (rate: number): number => Number(rate.toPrecision(3))
 export function* searchCapacity(first: number, maxRate: number): Generator<number, Found, StepVerdict> {
   let carried: number | null = null
   let tooMuch: (Pick<CalibrationStep, 'perSecond'> & { readonly limit: Found['limit'] }) | null = null
-  for (let rate = Math.min(rounded(first), maxRate); ; ) {
+  for (let rate = Math.min(rounded(first), maxRate); ;) {
     let verdict = yield rate
     // A failed load is tried again, because the cause may have been a garbage collection or a cold cache.
     if (verdict !== 'carried') verdict = yield rate

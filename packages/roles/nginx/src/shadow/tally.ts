@@ -107,8 +107,7 @@ export class Tally {
 
   #pathOf(own: string): PathTally {
     const path = this.#paths.has(own) || this.#paths.size < ROWS_MAX ? own : OTHER_PATHS
-    const row = this.#paths.get(path) ?? { path, requests: 0, compared: 0, slower: 0 }
-    this.#paths.set(path, row)
+    const row = this.#paths.getOrInsert(path, { path, requests: 0, compared: 0, slower: 0 })
     return row
   }
 

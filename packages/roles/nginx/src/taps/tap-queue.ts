@@ -108,7 +108,7 @@ export class TapQueue {
 
   async #poll(): Promise<void> {
     this.#isPolling = true
-    for (let isLast = false; !isLast || this.#open.size > 0; ) {
+    for (let isLast = false; !isLast || this.#open.size > 0;) {
       isLast = this.#open.size === 0
       const hasMore = await this.#exchange([...this.#open.values()].map(({ tap }) => tap))
       if (!hasMore && !isLast) await delay(POLL_MS, undefined, { ref: false })

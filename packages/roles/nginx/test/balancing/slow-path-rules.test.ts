@@ -1,5 +1,5 @@
 /** Which paths count as slow, and what follows: the pure Lua, and simulated requests without waiting. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { runLua } from '../lua.ts'
 import { skip } from '../nginx.ts'
@@ -43,9 +43,9 @@ t.test('the name of a path keeps its words, and has no ID or secret', { skip }, 
 
 t.test('the name of a path is short and plain, whatever a client sends', { skip }, async t => {
   const parts = ['/', '/', 'orders', 'Up', '.', '-', '_', '7', '%00', '\u001b[2J', '"', '|', 'é', '?', 'ab'.repeat(20)]
-  const targets = fc
-    .sample(fc.array(fc.constantFrom(...parts), { maxLength: 30, size: 'max' }), { seed: 1, numRuns: 300 })
-    .map(chosen => `/${chosen.join('')}`)
+  const targets = (
+    await fc.sample(fc.array(fc.constantFrom(...parts), { maxLength: 30, size: 'max' }), { seed: 1, numRuns: 300 })
+  ).map(chosen => `/${chosen.join('')}`)
   t.same(
     namesOf(targets).filter(name => !/^GET (\/|(\/(\*|[a-zA-Z._-]{1,32})){1,7})$/.test(name)),
     []

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { request, type ServerResponse } from 'node:http'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { type MarkedRequest, markOf } from '../../src/clusters/marks.ts'
 import { FILES } from '../../src/files.ts'
@@ -150,7 +150,7 @@ t.test('a mark with any character changed or added is refused', { skip }, async 
   const mark = markOf(KEY, { ...marked, host: 'plain.test' }, Date.now())
   const answers = new Set<string>()
   const change = fc.tuple(fc.nat(mark.length - 1), fc.string({ minLength: 1, maxLength: 1 }), fc.nat(1))
-  for (const [at, character, removed] of fc.sample(change, { seed: 1, numRuns: 100 })) {
+  for (const [at, character, removed] of await fc.sample(change, { seed: 1, numRuns: 100 })) {
     const changed = mark.slice(0, at) + character + mark.slice(at + removed)
     if (changed.trim() !== mark)
       answers.add(await us.answerer('plain.test', { headers: { [CLUSTER_HEADER]: changed } }))

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { matchText, parseMatch } from '@hivemind/contracts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { formatProblem } from '../../src/compat.ts'
 import { config } from '../../src/config.ts'
@@ -41,7 +41,7 @@ t.test('options and targets for HTTP are refused on a TCP route, with the reason
 
 t.test('the match of a TCP route has only a port after "tcp:"', async t => {
   const part = fc.constantFrom('0', '5', '54', '65535', '-', ';', ' x', '.', 'e1', '/x', '\n1')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { maxLength: 3 }), parts => {
       const given = parts.join('')
       const isPort =

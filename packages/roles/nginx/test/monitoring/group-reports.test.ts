@@ -1,7 +1,7 @@
 /** Which instances groups admit, and what a balancer says about them. */
 import { type GroupsReport, MACHINE, ROUTE_GROUPS } from '@hivemind/contracts'
 import type { ResourceRow, RoleState } from '@hivemind/role'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { limitedFacts } from '../../src/monitoring/group-reporter.ts'
 import { GroupWindows, instanceStates } from '../../src/monitoring/group-reports.ts'
@@ -137,7 +137,7 @@ t.test('groups that make no sense are refused with the cause', async t => {
 
 t.test('weights are read as they are written, or refused', async t => {
   const part = fc.constantFrom('a', 'b-1', '*', '=', '=1', '=90', ',', '%', '-', '.5', '\n', '|')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { minLength: 1, maxLength: 6 }), parts => {
       const given = parts.join('')
       try {

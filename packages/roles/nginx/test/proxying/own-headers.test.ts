@@ -4,7 +4,7 @@ import type { RequestListener } from 'node:http'
 import { connect as connectHttp2 } from 'node:http2'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { FILES } from '../../src/files.ts'
 import { readRoute } from '../../src/routes/route.ts'
@@ -25,9 +25,13 @@ const WORDS = new Set(
     .toLowerCase()
     .match(/(?<=x.hivemind.)[a-z]+/g)
 ).add('future')
-const SPELLINGS = [...WORDS]
-  .flatMap(word => ['x-hivemind-', 'x_hivemind-', 'x-hivemind_', 'x_hivemind_'].map(prefix => prefix + word))
-  .flatMap((name, seed) => [name, ...fc.sample(fc.mixedCase(fc.constant(name)), { seed, numRuns: 2, unbiased: true })])
+const NAMES = [...WORDS].flatMap(word =>
+  ['x-hivemind-', 'x_hivemind-', 'x-hivemind_', 'x_hivemind_'].map(prefix => prefix + word)
+)
+const mixedCases = NAMES.map((name, seed) =>
+  fc.sample(fc.noBias(fc.mixedCase(fc.constant(name))), { seed, numRuns: 2 })
+)
+const SPELLINGS = [...NAMES, ...(await Promise.all(mixedCases)).flat()]
 
 const nginx = new Nginx({ grpcListen: ['unix:http2.sock'] }, config =>
   config

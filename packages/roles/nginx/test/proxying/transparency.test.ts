@@ -88,7 +88,7 @@ await t.test('200 odd requests and their answers differ only in the headers that
   await first('app.test', { path: '/hints', headers: INTERIM })
   for (const prefix of ['', '/app', '/hints']) {
     const differences = []
-    for (const odd of oddRequests(200)) {
+    for (const odd of await oddRequests(200)) {
       const asked = { ...odd, headers: { ...odd.headers, ...(prefix === '/hints' && INTERIM) } }
       const expected = comparable(await direct('app.test', asked))
       for (const [version, send] of CLIENTS) {

@@ -5,7 +5,7 @@
 
 import { readFileSync } from 'node:fs'
 import { matchText } from '@hivemind/contracts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ALLOWED_DIRECTIVES, directiveText, parseDirective, splitDirectives } from '../../src/routes/directive.ts'
 import { findRoute } from '../../src/routes/match.ts'
@@ -80,10 +80,9 @@ const definition = fc.record({
 })
 
 /** Random routes that pass validation, at most one for each host and path. */
-function randomRoutes(count: number): readonly Route[] {
-  const read = fc
-    .sample(definition, { numRuns: count, seed: SEED })
-    .map((definition, at) => readRoute({ id: `R${at}`, name: `route-${at}`, definition }))
+async function randomRoutes(count: number): Promise<readonly Route[]> {
+  const definitions = await fc.sample(definition, { numRuns: count, seed: SEED })
+  const read = definitions.map((definition, at) => readRoute({ id: `R${at}`, name: `route-${at}`, definition }))
   const routes = read
     .filter(route => typeof route !== 'string')
     .filter(({ directives }) => directives.every(words => !words.some(word => word.includes('$')))) // Variables.
@@ -91,10 +90,10 @@ function randomRoutes(count: number): readonly Route[] {
 }
 
 t.test('nginx answers with the text of the route that matches best', { skip }, async t => {
-  const routes = randomRoutes(1_000)
+  const routes = await randomRoutes(1_000)
   t.ok(routes.length > 100, `${routes.length} routes`)
   await nginx.start(routes)
-  const requests = fc.sample(
+  const requests = await fc.sample(
     fc.tuple(
       fc.constantFrom('x.test', 'y.x.test', 'q.x.test', 'z.test', 'other'),
       fc

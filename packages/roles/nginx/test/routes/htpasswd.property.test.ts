@@ -1,7 +1,7 @@
 /** Files of users as people save them: nginx gets the same lines, or the error names a line and no password. */
 
 import { hashCost, parseUsers } from '@hivemind/contracts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 
 const OPTIONS = { seed: 1, numRuns: 200 }
@@ -14,7 +14,7 @@ const user = fc
   .map(([name, form, hash]) => `${name}:${form}${hash}`)
 
 t.test('line ends, a byte order mark, comments and blank lines change nothing', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(user, { minLength: 1 }),
       fc.constantFrom('\n', '\r\n', '\r', ' \n\n# x\n'),
@@ -27,7 +27,7 @@ t.test('line ends, a byte order mark, comments and blank lines change nothing', 
 })
 
 t.test('a password in place of a hash is refused, and not shown', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(user), fc.stringMatching(/^[A-Z0-9]{6,40}$/), (users, password) => {
       try {
         return parseUsers([...users, `ann:${password}`].join('\n')) === ''
@@ -47,7 +47,7 @@ t.test('the parameters of a hash decide its cost, whatever its salt is', async t
     costly: ['$2a$11$', '$2b$14$', '$5$rounds=50001$', '$6$rounds=700000$', '$y$jAU$', '$y$jDT$'],
     excessive: ['$2y$15$', '$2y$$', '$5$rounds=700001$', '$6$rounds=1e3$', '$y$jET$', '$y$j9T/j$', '$y$j9z$']
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.stringMatching(/^[\w./$]{20,60}$/), rest =>
       Object.entries(prefixes).every(([cost, all]) => all.every(prefix => hashCost(prefix + rest) === cost))
     ),

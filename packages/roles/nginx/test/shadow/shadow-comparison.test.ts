@@ -1,5 +1,5 @@
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { copyProblem, readShadow } from '../../src/selection/shadows.ts'
 import { EndOrder } from '../../src/shadow/clone/end-order.ts'
@@ -145,7 +145,7 @@ t.test('bodies are compared after decompression, and other bytes as a whole', as
 
 t.test('texts differ exactly if more than their white space does', async () => {
   const words = fc.array(fc.constantFrom('a', 'b', '<', '>', 'p', '12', 'ü', '.'), { maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(
       words,
       words,
@@ -162,7 +162,7 @@ t.test('any bytes and any JSON can be compared, and equal themselves', async () 
     fc.string({ unit: 'binary' }),
     fc.uint8Array().map(bytes => Buffer.from(bytes))
   )
-  fc.assert(
+  await fc.assert(
     fc.property(body, body, (one, other) => between(one, other).length <= 100 && between(one, one).length === 0),
     OPTIONS
   )
@@ -214,7 +214,7 @@ t.test('names and attributes of cookies count, but not the value of a session', 
 t.test('any cookies can be compared, and equal themselves', async () => {
   const part = fc.oneof(fc.string(), fc.constantFrom(';', '=', ';expires=', ';max-age='))
   const any = fc.array(fc.array(part).map(parts => parts.join(''))).map(lines => answer('', {}, lines))
-  fc.assert(
+  await fc.assert(
     fc.property(any, any, (one, other) => fieldsOf(one, other).length <= 100 && fieldsOf(one, one).length === 0),
     OPTIONS
   )

@@ -1,7 +1,7 @@
 /** Quotas whose month begins on a day of the user's own. */
 import type { ResourceRow } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { role } from '../../src/accounts/index.ts'
 import { planCompaction, readUsage, unsavedParts } from '../../src/accounts/usage/usage-log.ts'
@@ -30,7 +30,7 @@ t.test('only a month has a first day, and a short month begins on its last one',
 })
 
 t.test('usage that is summed by period gives the same totals as daily usage, also on later days', async t => {
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 2, max: 31 }), fc.nat(1_500), fc.nat(40), (first, today, later) => {
       const { period = 'day' } = parseQuota(`1GB/month from ${first}`) ?? {}
       const now = Date.UTC(2030, 0, today)

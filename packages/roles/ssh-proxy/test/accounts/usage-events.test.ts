@@ -2,7 +2,7 @@
 import { SSH_USAGE, USER } from '@hivemind/contracts'
 import type { FeedRow, MemberRow, ResourceRow, RoleFact, StateChanges } from '@hivemind/role'
 import { harness } from '@hivemind/role/harness'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { compactUsage, recordMonths, saveUsage } from '../../src/accounts/enforcement.ts'
 import {
@@ -267,7 +267,7 @@ const anyAction = fc.oneof(
 )
 
 t.test('after any history, the last events equal the totals of the command', async t => {
-  const property = fc.asyncProperty(fc.array(anyAction, { maxLength: 40, size: 'max' }), async actions => {
+  const property = fc.property(fc.array(anyAction, { maxLength: 40, size: 'max' }), async actions => {
     const site = new Site()
     for (const { run } of actions) await run(site)
     site.fault = null

@@ -1,7 +1,7 @@
 /** Usage in the log: nothing is lost or doubled, whenever the writes are interrupted. */
 import assert from 'node:assert/strict'
 import type { ResourceRow, RoleFact } from '@hivemind/role'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { addUp, planCompaction, readUsage, type SavedUsage, unsavedParts } from '../../src/accounts/usage/usage-log.ts'
 import type { UserBytes } from '../../src/shared/accounting.ts'
@@ -109,15 +109,14 @@ function compactOften(all: readonly Moves[], isWritten: () => boolean): void {
   }
 }
 
-t.test('many nodes that are gone are added up, and an interruption changes no sum', t => {
+t.test('many nodes that are gone are added up, and an interruption changes no sum', async () => {
   const user = fc.tuple(fc.constantFrom(...USERS), fc.integer({ min: 1, max: 1_000 }))
   const moves = fc.uniqueArray(user, { selector: ([name]) => name, minLength: 1 })
   const all = fc.array(moves, { minLength: 65, maxLength: 90 })
-  const compaction = fc.property(all, fc.infiniteStream(fc.boolean()), (all, fate) =>
-    compactOften(all, () => fate.next().value)
+  const compaction = fc.property(all, fc.iterator(fc.boolean(), { minLength: Infinity }), (all, fate) =>
+    compactOften(all, () => fate.next().value === true)
   )
-  fc.assert(compaction, { seed: 34, numRuns: 10 })
-  t.end()
+  await fc.assert(compaction, { seed: 34, numRuns: 10 })
 })
 
 t.test('a user whom a late write has left in two parts of a node is added up once', t => {

@@ -1,5 +1,5 @@
 /** Users in the files that people have, and what an import of them writes. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { planImport } from '../../src/accounts/import/plan.ts'
 import { readUserFile } from '../../src/accounts/import/user-file.ts'
@@ -172,10 +172,10 @@ t.test('a year has four digits', t => {
   t.end()
 })
 
-t.test('a stored date or quota can be parsed again, and other text is an error', t => {
+t.test('a stored date or quota can be parsed again, and other text is an error', async t => {
   const runs = { seed: 34, numRuns: 500 }
   const date = fc.date({ min: new Date('2000-01-01'), max: new Date('2999-12-31'), noInvalidDate: true })
-  fc.assert(
+  await fc.assert(
     fc.property(date, date => {
       const text = date.toISOString().slice(0, 10)
       const [year, month, day] = text.split('-')
@@ -207,7 +207,7 @@ t.test('a stored date or quota can be parsed again, and other text is an error',
     'AAAA',
     'name'
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(word, fc.string())), words => {
       for (const parse of [parseExpiry, parseQuota, readUserFile]) {
         try {
@@ -219,5 +219,4 @@ t.test('a stored date or quota can be parsed again, and other text is an error',
     }),
     runs
   )
-  t.end()
 })

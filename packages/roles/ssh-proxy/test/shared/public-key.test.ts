@@ -1,5 +1,5 @@
 /** Public keys, as people paste them, and what they paste instead. The keys come from ssh-keygen. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parsePublicKeys } from '../../src/shared/public-key.ts'
 import { ADA, ECDSA, FIDO, RSA } from '../keys.ts'
@@ -47,11 +47,11 @@ t.test('text that is not a public key is refused with the reason', t => {
   t.end()
 })
 
-t.test('any damage to a key gives a reason or another valid key, and no text is too strange', t => {
+t.test('any damage to a key gives a reason or another valid key, and no text is too strange', async t => {
   const damaged = fc
     .tuple(fc.constantFrom(ADA, ECDSA, RSA, FIDO), fc.nat(800), fc.string({ maxLength: 3 }))
     .map(([key, at, text]) => key.slice(0, at) + text + key.slice(at + text.length))
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         damaged,
@@ -72,5 +72,4 @@ t.test('any damage to a key gives a reason or another valid key, and no text is 
     ),
     { seed: 34, numRuns: 500 }
   )
-  t.end()
 })

@@ -1,7 +1,7 @@
 /** Bytes of users: whatever is measured twice, late or after a crash, every byte is counted once. */
 import { utimesSync } from 'node:fs'
 import { NAMES } from '@hivemind/role'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   countUsage,
@@ -18,11 +18,11 @@ import { parseSockets } from '../../src/ssh-proxy/accounting/socket-counters.ts'
 const NOW = Date.parse('2030-01-15T12:00:00Z') // A Tuesday.
 const DAY_MS = 86_400_000
 
-t.test('bytes and sessions are counted once, also when the ledger falls back to what was saved', t => {
+t.test('bytes and sessions are counted once, also when the ledger falls back to what was saved', async t => {
   const action = fc.constantFrom('open', 'move', 'end', 'count', 'save', 'crash')
   const user = fc.constantFrom('ada', 'bob', '__proto__')
   const step = fc.record({ action, at: fc.nat(9), user, bytes: fc.nat(1e9) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
       interface Session {
         readonly id: string
@@ -54,7 +54,6 @@ t.test('bytes and sessions are counted once, also when the ledger falls back to 
     }),
     { seed: 34, numRuns: 300 }
   )
-  t.end()
 })
 
 t.test('days are kept for 35 days, and a removed user for three months with traffic', t => {

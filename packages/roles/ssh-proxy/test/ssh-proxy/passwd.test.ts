@@ -1,5 +1,5 @@
 /** Accounts in passwd(5): ours come and go, and all others stay as they are. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { editAccounts, ownAccounts } from '../../src/ssh-proxy/system-accounts/passwd.ts'
 
@@ -24,9 +24,9 @@ bob:*:70002:65534:${OURS}:/nonexistent:/usr/sbin/nologin
   t.end()
 })
 
-t.test('no edit changes another account, and the last one removes all of ours', t => {
+t.test('no edit changes another account, and the last one removes all of ours', async t => {
   const names = fc.array(fc.oneof(fc.constantFrom('ada', 'admin', 'root', 'other'), fc.string()), { maxLength: 20 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(names, { maxLength: 5 }), edits => {
       let [passwd, lastUid]: [string, number | undefined] = [SYSTEM, undefined]
       for (const names of edits) {
@@ -43,5 +43,4 @@ t.test('no edit changes another account, and the last one removes all of ours', 
     }),
     { seed: 34, numRuns: 200 }
   )
-  t.end()
 })

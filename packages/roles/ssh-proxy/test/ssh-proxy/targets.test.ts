@@ -1,7 +1,7 @@
 /** Which addresses targets and the option from= permit. These are decisions only: nothing connects anywhere. */
 import { BlockList } from 'node:net'
 import { containsRange, parseRange } from '@hivemind/contracts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { invalidOrigin, matchesFromOption } from '../../src/shared/address-ranges.ts'
 import {
@@ -121,8 +121,8 @@ t.test('from= admits the addresses that it lists and does not negate', t => {
   t.end()
 })
 
-t.test('ranges contain what those of Node contain, and any text can be read', t => {
-  fc.assert(
+t.test('ranges contain what those of Node contain, and any text can be read', async () => {
+  await fc.assert(
     fc.property(fc.ipV4(), fc.nat(32), fc.nat(255), fc.ipV6(), fc.string(), (address, bits, other, v6, text) => {
       const number = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)
       const first = number - (number % 2 ** (32 - bits))
@@ -141,7 +141,6 @@ t.test('ranges contain what those of Node contain, and any text can be read', t 
     }),
     { seed: 48, numRuns: 500 }
   )
-  t.end()
 })
 
 t.test('a range with closed addresses is reported, until a target names one of them', async t => {
@@ -151,9 +150,9 @@ t.test('a range with closed addresses is reported, until a target names one of t
   t.same(partlyClosed(['10.0.0.0/8:*', '10.208.0.5:80'], networks), [])
 })
 
-t.test('a range of ports permits and denies exactly the ports between its ends', t => {
+t.test('a range of ports permits and denies exactly the ports between its ends', async t => {
   const port = fc.integer({ min: 0, max: 65_540 })
-  fc.assert(
+  await fc.assert(
     fc.property(port, port, port, (first, last, other) => {
       const text = `*:${first}-${last}`
       if (first < 1 || first > last || last > 65_535) return !isTarget(text)
@@ -170,7 +169,6 @@ t.test('a range of ports permits and denies exactly the ports between its ends',
   )
   t.same(['db:1-', 'db:-2', 'db:1-2-3', 'db:1-*'].filter(isTarget), [])
   t.same(lostTargets(targetsOf('db:10-20'), targetsOf('db:10 db:11-20 db:9-12 db:*'), OWN), targetsOf('db:9-12 db:*'))
-  t.end()
 })
 
 t.test('an address is denied in each of its spellings, and a name cannot be denied', t => {

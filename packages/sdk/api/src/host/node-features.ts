@@ -11,5 +11,5 @@ if (globalThis.process?.versions?.node !== undefined) {
   }
   const [missing] = Object.entries(features).find(([, feature]) => feature === undefined) ?? []
   if (missing !== undefined)
-    throw new Error(`@hivemind/api needs ${missing}, which Node ${process.versions.node} lacks; use Node 24 or later.`)
+    throw new Error(`@hivemind/api needs ${missing}, which Node ${process.versions.node} lacks; use Node 26 or later.`)
 }

@@ -23,8 +23,16 @@ import {
 } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { HivemindError } from '@hivemind/base'
-import { FILE_TYPES, LEFT_OUT, PERMISSIONS, pathBelow, readArchive, staysInside } from '@hivemind/system/copy'
-import type { ReadEntry } from 'tar'
+import {
+  type ContentWriter,
+  FILE_TYPES,
+  LEFT_OUT,
+  PERMISSIONS,
+  pathBelow,
+  readArchive,
+  staysInside
+} from '@hivemind/system/copy'
+import type { EntryData } from 'tar'
 import { errorOf } from '../errors.ts'
 import { usageError } from '../options.ts'
 
@@ -106,9 +114,10 @@ class Unpacker {
   async read(archive: AsyncIterable<Buffer>): Promise<Unpacked> {
     try {
       await readArchive(archive, this.#options.root, (path, entry, isMisread) => {
-        if (this.#options.select?.(path) === false) return
+        if (this.#options.select?.(path) === false) return undefined
         if (isMisread) this.#leaveOut(path, LEFT_OUT.misread)
         else this.#write(path, entry)
+        return this.#openFile === undefined ? undefined : this.#writerOf(this.#openFile, entry)
       })
     } finally {
       this.#closeFile()
@@ -117,10 +126,12 @@ class Unpacker {
     return this.#result
   }
 
-  #write(path: string, entry: ReadEntry): void {
+  #write(path: string, entry: EntryData): void {
     const { type, mode = 0o600, linkpath: destination = '' } = entry
     if (FILE_TYPES.includes(type))
-      this.#create(path, place => this.#fill(openSync(place, 'wx', mode & PERMISSIONS), entry))
+      this.#create(path, place => {
+        this.#openFile = openSync(place, 'wx', mode & PERMISSIONS)
+      })
     else if (type === 'Directory')
       this.#create(path, place => mkdirSync(place, { recursive: true, mode: (mode & PERMISSIONS) | 0o700 }))
     else if (type === 'Link')
@@ -143,15 +154,16 @@ class Unpacker {
     }
   }
 
-  #fill(file: number, entry: ReadEntry): void {
-    this.#openFile = file
-    this.#result.files++
-    this.#result.bytes += entry.size
-    entry.on('end', () => {
-      if (entry.mtime !== undefined) futimesSync(file, entry.mtime, entry.mtime)
-      this.#closeFile()
-    })
-    entry.on('data', bytes => writeFileSync(file, bytes))
+  #writerOf(file: number, { size, mtime }: EntryData): ContentWriter {
+    return {
+      write: bytes => writeFileSync(file, bytes),
+      end: () => {
+        if (mtime !== undefined) futimesSync(file, mtime, mtime)
+        this.#closeFile()
+        this.#result.files++
+        this.#result.bytes += size
+      }
+    }
   }
 
   #closeFile(): void {

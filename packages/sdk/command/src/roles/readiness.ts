@@ -115,7 +115,7 @@ export async function awaitReady(
   } = context
   const client = await context.client()
   const beganMs = performance.now()
-  for (let [state, sinceMs] = ['', beganMs]; ; ) {
+  for (let [state, sinceMs] = ['', beganMs]; ;) {
     const read = on === undefined ? readRoleNodes(client, name) : readRoleOn(client, name, on)
     const { role = null, nodes = [] } = (await read.catch(ignoreTemporary)) ?? {}
     if (nodes === null) return EXIT.ok

@@ -85,7 +85,7 @@ const throughTunnel = (tunnel: Tunnel): RemoteProgram => ({
 async function feedByAsks(input: Input, send: Send): Promise<void> {
   for await (const chunk of input) {
     const bytes = Buffer.from(chunk as string)
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       // A part is sent again if the program's buffer is full. This loop does not spin, because the role first waits for
       // free space.
       const answer = await send({ data: bytes.subarray(at, at + PART_BYTES).toString('base64') })

@@ -113,7 +113,7 @@ export async function withRetries<Result>(
   request: (isRepeated: boolean) => Promise<Result>,
   isWorthRetry = isTransient
 ): Promise<Result> {
-  for (let endMs: number | null = null; ; ) {
+  for (let endMs: number | null = null; ;) {
     try {
       return await request(endMs !== null)
     } catch (error) {

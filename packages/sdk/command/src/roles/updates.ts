@@ -21,7 +21,7 @@ export async function followUpdate(context: Context, name: string, waitMs: numbe
   } = context
   const hint = `The update continues. Watch it with: hivemind role update ${name}; or cancel it with --abort.`
   const end = performance.now() + (waitMs ?? Number.POSITIVE_INFINITY)
-  for (let printed = ''; ; ) {
+  for (let printed = ''; ;) {
     const role = await readRole(context, name)
     if (role?.update === null) {
       progress.done(`${name} runs version ${role.version} on ${role.holdingCount} nodes`)

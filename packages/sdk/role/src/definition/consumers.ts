@@ -98,8 +98,7 @@ export interface EachConsumer<Config = unknown, Events = EventSchemas, View = un
 }
 
 export type AnyConsumer<Config = unknown, Events = EventSchemas, View = unknown> =
-  | (Consumer<Config, Events, View> & { readonly each?: never })
-  | EachConsumer<Config, Events, View>
+  (Consumer<Config, Events, View> & { readonly each?: never }) | EachConsumer<Config, Events, View>
 
 /** A consumer as the runner uses it. One with `each` has got an `apply` that calls it. */
 export type PreparedConsumer = Consumer & Partial<Pick<EachConsumer, 'each'>>

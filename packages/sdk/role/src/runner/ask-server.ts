@@ -215,7 +215,7 @@ class AskStreams {
     if (stream === undefined) throw roleError('HIVE_ROLE_ASK', `answer ${id} has ended`)
     stream.unread.refresh()
     const values: unknown[] = []
-    for (let characters = 0; values.length < PAGE_VALUES_MAX && characters < PAGE_CHARACTERS_MAX; ) {
+    for (let characters = 0; values.length < PAGE_VALUES_MAX && characters < PAGE_CHARACTERS_MAX;) {
       const next = await nextOf(stream, values.length === 0 ? IDLE_MS : 0)
       if (next === null || (next !== 'end' && 'error' in next && values.length > 0)) break
       if (next === 'end' || 'error' in next) {

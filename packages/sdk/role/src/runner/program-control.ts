@@ -123,7 +123,7 @@ class ProgramControl implements ProcessControl {
   }
 
   async #reportRestarts(first: number | null): Promise<never> {
-    for (let known = first; ; ) {
+    for (let known = first; ;) {
       const { pid, exits } = await this.#send({ action: 'watch', name: this.#name, pid: known })
       if (pid === known) continue
       known = pid

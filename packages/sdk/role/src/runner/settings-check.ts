@@ -16,8 +16,7 @@ type Settings = Readonly<Record<string, unknown>>
 
 /** The settings to use, and why they are not the new ones. */
 export type ChosenSettings =
-  | { readonly config: Settings; readonly unusable: ErrorDetails | null }
-  | { readonly refusal: ErrorDetails }
+  { readonly config: Settings; readonly unusable: ErrorDetails | null } | { readonly refusal: ErrorDetails }
 
 export async function chooseSettings(
   role: Role,

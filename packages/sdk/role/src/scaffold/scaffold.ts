@@ -35,7 +35,7 @@ export default async function* requireTests(events) {
   }
   if (hasRun) return
   process.exitCode = 1
-  yield \`No test ran. Tests are in files named *.test.ts and need Node 24; this is Node \${process.versions.node}.\\n\`
+  yield \`No test ran. Tests are in files named *.test.ts and need Node 26; this is Node \${process.versions.node}.\\n\`
 }
 `
 
@@ -49,10 +49,10 @@ const packageJson = (name: string, sdk: string): string =>
       private: true,
       exports: './index.ts',
       scripts: { test: TEST_SCRIPT, types: 'tsc' },
-      engines: { node: '>=24' },
+      engines: { node: '>=26' },
       devDependencies: {
         '@hivemind/role': `file:${sdk}`,
-        '@types/node': '^24.0.0',
+        '@types/node': '^26.0.0',
         typescript: '^5.9.0',
         zod: '^4.5.0'
       }

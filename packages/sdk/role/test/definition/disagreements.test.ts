@@ -21,13 +21,20 @@ t.test('each disagreement names its field and its remedy', async t => {
     [{ a: z.array(z.unknown().refine(Boolean)) }, /^sold\.a\[\] has a check that the cluster cannot enforce/],
     [{ a: z.number().max(Number.MAX_SAFE_INTEGER) }, /^sold\.a has a check that the cluster cannot enforce/],
     [{ a: z.string().meta({ type: 'number' }) }, /^sold\.a has a meta\(\)/],
-    [{ valueOf: z.int().optional() }, /^sold may lack the field valueOf, .* Rename the field$/],
     [{ a: z.int().max(1).default(1).prefault(2) }, /^sold may lack the field a, .* Correct the default/],
     [{ a: zod44.string().max(5) }, /^sold\.a has a maximum length, and zod 4\.4\.\d+ .* Install zod 4\.5 or later/],
     [{ a: zod44.number().min(1).max(5).int() }, /^sold\.a has a bound that zod 4\.4\.\d+ .* Install zod 4\.5/],
     [{ a: zod40.record(zod40.string(), zod40.unknown()) }, /^sold\.a is a record, in which zod 4\.0\.\d+ .* Install/]
   ] as ReadonlyArray<readonly [object, RegExp]>)
     t.match(disagreementsIn(declaring(fields))[0]?.problem, expected)
+})
+
+t.test('an optional field with an inherited name disagrees only if the SDK itself runs with an old zod', async t => {
+  const fields = { valueOf: z.int().optional() }
+  const old = { ...sold(fields), schema: zod44.object({ valueOf: zod44.int().optional() }) }
+  const [found] = disagreementsIn(defineRole({ ...BASE, events: [old] }))
+  t.match(found?.problem, /^sold may lack the field valueOf, .* Rename the field$/)
+  t.strictSame(disagreementsIn(declaring(fields)), [])
 })
 
 t.test('an old zod is accepted for the fields on which it agrees', async t => {

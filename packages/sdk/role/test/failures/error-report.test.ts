@@ -1,5 +1,5 @@
 /** Goal: a report has the lines of the role and the causes of an error, and whatever a role logs can be sent. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { errorReport } from '../../src/failures/error-report.ts'
 import { logEntry } from '../../src/failures/log-entry.ts'
@@ -76,7 +76,7 @@ t.test('the agent accepts whatever a role logs', async t => {
   const value = fc.anything({ withBigInt: true, withNullPrototype: true, withMap: true })
   const error = value.map(cause => new Error(long, { cause }))
   const fields = fc.dictionary(fc.string(), fc.oneof(value, error, fc.constant(circle)))
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(
       fc.property(
         fc.constantFrom('x', long),

@@ -1,5 +1,5 @@
 /** What a write keeps of the fields that its version of a kind does not know. Here `old` is such a field. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { keepUnknown } from '../../src/kinds/unknown-fields.ts'
 
@@ -43,7 +43,7 @@ t.test('items without unknown fields can be edited and added in one write', asyn
 
 t.test('items that are moved or left keep their own unknown fields', async t => {
   const lists = fc.uniqueArray(fc.integer()).chain(all => fc.tuple(fc.constant(all), fc.shuffledSubarray(all)))
-  fc.assert(
+  await fc.assert(
     fc.property(lists, ([all, left]) => {
       const read = (numbers: number[]) => ({ list: numbers.map(n => ({ n })) })
       const whole = (numbers: number[]) => ({ list: numbers.map(n => ({ old: `of ${n}`, n })) })

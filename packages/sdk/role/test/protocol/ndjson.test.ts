@@ -1,6 +1,6 @@
 /** NDJSON over a stream: values arrive in order however the stream is split, and an invalid line ends it. */
 import { Duplex, PassThrough } from 'node:stream'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { NdjsonStream } from '../../src/protocol/ndjson.ts'
 
@@ -11,6 +11,7 @@ interface Received {
 
 async function readPieces(pieces: readonly Buffer[], lineMax = 1_000): Promise<Received> {
   const input = new PassThrough()
+  // @ts-expect-error The types allow only a pair of web streams, but Node also takes its own.
   const stream = Duplex.from({ readable: input, writable: new PassThrough() })
   const found: Received = { values: [], broken: [] }
   new NdjsonStream({
@@ -33,18 +34,14 @@ async function readPieces(pieces: readonly Buffer[], lineMax = 1_000): Promise<R
 
 t.test('values arrive in order, however the stream is split', async () => {
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(fc.jsonValue(), { maxLength: 20 }),
-      fc.integer({ min: 1, max: 7 }),
-      async (values, size) => {
-        const bytes = Buffer.from(values.map(value => `${JSON.stringify(value)}\n`).join(''))
-        const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
-          bytes.subarray(at * size, (at + 1) * size)
-        )
-        const found = await readPieces(pieces, 100_000)
-        return JSON.stringify(found.values) === JSON.stringify(values) && found.broken.length === 0
-      }
-    ),
+    fc.property(fc.array(fc.jsonValue(), { maxLength: 20 }), fc.integer({ min: 1, max: 7 }), async (values, size) => {
+      const bytes = Buffer.from(values.map(value => `${JSON.stringify(value)}\n`).join(''))
+      const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
+        bytes.subarray(at * size, (at + 1) * size)
+      )
+      const found = await readPieces(pieces, 100_000)
+      return JSON.stringify(found.values) === JSON.stringify(values) && found.broken.length === 0
+    }),
     { numRuns: 100 }
   )
 })

@@ -1,5 +1,5 @@
 /** Views that tell which resources changed since an earlier view. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import * as z from 'zod'
 import { harness } from '../../src/harness.ts'
@@ -15,7 +15,7 @@ import { site } from '../fixtures/roles.ts'
 const NONE = { put: [], drop: [] }
 const rowOf = (id: number, version: number): ResourceRow => ({ ...site(`s${id}`), id: `R${id}`, version })
 
-t.test('changes since any earlier view are the difference between the rows then and now', t => {
+t.test('changes since any earlier view are the difference between the rows then and now', async () => {
   const change = fc.record({
     id: fc.nat(5),
     isRemoved: fc.boolean(),
@@ -23,7 +23,7 @@ t.test('changes since any earlier view are the difference between the rows then 
     isLast: fc.boolean(),
     asks: fc.nat(20)
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 40 }), changes => {
       const tracker = trackResources()
       const state = { self: { id: 'a', name: 'a' }, degraded: false }
@@ -51,7 +51,6 @@ t.test('changes since any earlier view are the difference between the rows then 
     }),
     { numRuns: 500, seed: 1 }
   )
-  t.end()
 })
 
 t.test('a role is told what changed since it last succeeded, also after a failure', async t => {

@@ -1,12 +1,12 @@
 /** The two ends of `hivemind app cp`. The command line runs one of them, and the node of the container the other. */
+export { type ArchivePart, archiveParts, BLOCK_BYTES } from './archive-parts.ts'
 export {
-  BLOCK_BYTES,
+  type ContentWriter,
   FILE_TYPES,
   LEFT_OUT,
   PERMISSIONS,
   pathBelow,
   readArchive,
-  refuseCompressed,
   staysInside
 } from './archive-reader.ts'
 export { type AttributeReader, loadAttributeReader } from './attributes.ts'

@@ -58,7 +58,7 @@ export class PartialFile {
     return {
       write(bytes) {
         for (const [start, end] of hasHoles ? rangesWithData(bytes, size) : [[0, bytes.length] as const])
-          for (let at = start; at < end; ) at += writeSync(file, bytes, at, end - at, size + at)
+          for (let at = start; at < end;) at += writeSync(file, bytes, at, end - at, size + at)
         size += bytes.length
       },
       end: () => {

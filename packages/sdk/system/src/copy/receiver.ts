@@ -22,9 +22,10 @@ import {
   utimesSync
 } from 'node:fs'
 import { join, relative } from 'node:path'
-import type { ReadEntry } from 'tar'
+import type { EntryData } from 'tar'
+import type { Archive } from './archive-parts.ts'
 import {
-  type Archive,
+  type ContentWriter,
   FILE_TYPES,
   FOLDER_PERMISSIONS,
   LEFT_OUT,
@@ -73,14 +74,14 @@ export const receiveFiles = async (archive: Archive, options: ReceiveOptions): P
   await new Receiver(options).read(archive)
 
 interface Item extends Remarks {
-  readonly entry: ReadEntry
+  readonly entry: EntryData
   /** Its path below the top of the copy. */
   readonly below: string
   /** What it points to, if it is a link of either kind. */
   readonly link: string
 }
 
-const ownerOf = ({ uid = 0, gid = 0 }: ReadEntry): [number, number] => [uid, gid]
+const ownerOf = ({ uid = 0, gid = 0 }: EntryData): [number, number] => [uid, gid]
 
 interface Folder extends Pick<NewFile, 'mode' | 'mtime'> {
   readonly path: string
@@ -134,7 +135,7 @@ class Receiver {
     return this.#result
   }
 
-  #take(path: string, entry: ReadEntry, isMisread: boolean): void {
+  #take(path: string, entry: EntryData, isMisread: boolean): ContentWriter | undefined {
     const { exact, deletes } = this.#options
     if (exact && isMisread) throw new Error('the archive has a malformed name')
     const { linkpath = '', extended } = entry
@@ -142,10 +143,12 @@ class Receiver {
       ? { entry, below: unescapePath(path), link: unescapePath(linkpath), ...remarksIn(extended?.comment) }
       : { entry, below: path, link: linkpath }
     const why = isMisread ? LEFT_OUT.misread : this.#whyLeftOut(item)
-    if (why === undefined) this.#write(this.#locate(item), item)
+    let writer: ContentWriter | undefined
+    if (why === undefined) writer = this.#write(this.#locate(item), item)
     else if (path === '') throw new Error(entry.type === 'SymbolicLink' ? `${why}; -L follows it` : why)
     else if (!item.isGone || deletes) noteLeftOut(this.#result, item.below, why)
     if (path !== '' && this.#target !== undefined) this.#leftovers.spare(join(this.#target, item.below))
+    return writer
   }
 
   #whyLeftOut({ entry: { type }, below, link, isGone }: Item): string | undefined {
@@ -172,10 +175,10 @@ class Receiver {
     return join(this.#target, below)
   }
 
-  #write(path: string, item: Item): void {
+  #write(path: string, item: Item): ContentWriter | undefined {
     const { entry, below, dropped } = item
     const isFolder = entry.type === 'Directory'
-    naming(path, () => {
+    return naming(path, () => {
       let place = this.#leftovers.placeOf(path)
       let found = statusOf(this.#tree, place)
       if (found !== undefined && !(isFolder ? found.isDirectory() : found.isFile() || found.isSymbolicLink())) {
@@ -185,17 +188,18 @@ class Receiver {
         found = undefined
       }
       if (dropped) noteIn(this.#result, 'dropped', `${below || '.'} (${dropped})`)
-      if (isFolder) return this.#writeFolder(path, place, entry, found)
+      if (isFolder) return void this.#writeFolder(path, place, entry, found)
       this.#hasWritten = true
       this.#hasOverwritten ||= found !== undefined
       if (entry.type === 'SymbolicLink') this.#writeSymbolicLink(place, item)
       else if (entry.type === 'Link') this.#writeHardLink(place, item, found)
-      else this.#writeFile(place, item, found)
+      else return this.#writeFile(place, item, found)
+      return undefined
     })
   }
 
   /** @param place - differs from the path while something else has that */
-  #writeFolder(path: string, place: string, entry: ReadEntry, found: Stats | undefined): void {
+  #writeFolder(path: string, place: string, entry: EntryData, found: Stats | undefined): void {
     const { keepsOwners } = this.#options
     const mode = (entry.mode ?? 0o700) & FOLDER_PERMISSIONS
     if (found === undefined)
@@ -250,17 +254,16 @@ class Receiver {
     }
   }
 
-  #writeFile(path: string, item: Item, found: Stats | undefined): void {
-    const { entry } = item
+  #writeFile(path: string, item: Item, found: Stats | undefined): ContentWriter {
     const writer = this.#partial.createFile(path, this.#fileOf(item, found))
-    entry.on('end', () =>
-      naming(path, () => {
-        writer.end()
+    return {
+      write: bytes => naming(path, () => writer.write(bytes)),
+      end: () => {
+        naming(path, () => writer.end())
         this.#result.files++
-        this.#result.bytes += entry.size
-      })
-    )
-    entry.on('data', bytes => naming(path, () => writer.write(bytes)))
+        this.#result.bytes += item.entry.size
+      }
+    }
   }
 
   #fileOf({ entry, hasHoles = false }: Item, found: Stats | undefined): NewFile {

@@ -5,7 +5,8 @@
 import { type BigIntStats, closeSync, fstatSync, lstatSync, openSync, readlinkSync, readSync } from 'node:fs'
 import { join } from 'node:path'
 import { Header, type HeaderData, Pax } from 'tar'
-import { BLOCK_BYTES, FOLDER_PERMISSIONS, PERMISSIONS } from './archive-reader.ts'
+import { BLOCK_BYTES } from './archive-parts.ts'
+import { FOLDER_PERMISSIONS, PERMISSIONS } from './archive-reader.ts'
 import { type AttributeReader, type Attributes, modeWithoutAcl } from './attributes.ts'
 import { atEntry, atPath, type FileTree, namesOf, naming, statusOf } from './file-tree.ts'
 import { escapePath, pathFrom } from './names.ts'
@@ -163,7 +164,7 @@ class Sender {
 
 /** A file that grows meanwhile is sent with the size that it had at first. */
 function* contentOf(file: number, size: number): Chunks {
-  for (let left = size; left > 0; ) {
+  for (let left = size; left > 0;) {
     const chunk = Buffer.allocUnsafe(Math.min(left, CHUNK_BYTES))
     const bytes = readSync(file, chunk)
     if (bytes === 0) throw new Error('it has become shorter')

@@ -33,7 +33,7 @@ export class FrameReader {
   /** @returns the frames that this chunk completes @throws {RangeError} if a body is too long */
   take(chunk: Buffer): Frame[] {
     const frames: Frame[] = []
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const copied = chunk.copy(this.#part, this.#filled, at)
       at += copied
       this.#filled += copied

@@ -24,8 +24,7 @@ export function updateLogs(logs: Logs, seen: Observation, where: 'wrote' | 'sync
     return
   }
   if (seen.type !== where) return
-  const log = logs.get(seen.node) ?? []
-  logs.set(seen.node, log)
+  const log = logs.getOrInsert(seen.node, [])
   if (seen.truncateFrom !== null && seen.truncateFrom <= log.length) log.length = seen.truncateFrom - 1
   for (const mark of seen.entries) log[mark.index - 1] = mark
 }

@@ -99,8 +99,7 @@ export function cronTicksOnce(): Checker {
     check(seen) {
       if (seen.type === 'accounted') return checkTasksOfTicks(seen, jobs)
       if (seen.type !== 'ticked') return null
-      const ticks = jobs.get(seen.job) ?? []
-      jobs.set(seen.job, ticks)
+      const ticks = jobs.getOrInsert(seen.job, [])
       if (ticks.some(({ index }) => index === seen.index)) return null // Another node applied the same entry before.
       const sentence = checkTick(seen, ticks)
       ticks.push(seen)

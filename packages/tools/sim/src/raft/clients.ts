@@ -35,8 +35,7 @@ export interface Client {
 export const newClient = (name: string): Client => ({ name, sequence: 0, command: null, attempt: null, nextAt: 1 })
 
 export type NodeAnswer =
-  | (Effect & { type: 'accepted' | 'refused' | 'read-ready' })
-  | { readonly type: 'applied'; readonly mark: Mark }
+  (Effect & { type: 'accepted' | 'refused' | 'read-ready' }) | { readonly type: 'applied'; readonly mark: Mark }
 
 const TIMEOUT_TICKS_MAX = 150
 const BURST_MAX = 60

@@ -52,7 +52,7 @@ const backlog = ({ nodes }: RaftSimulation): number =>
   Math.max(0, ...[...nodes.values()].map(({ raft }) => (raft === null ? 0 : status(raft).lastIndex)))
 
 export function runUntil(sim: RaftSimulation, ticks: number, holds: () => boolean): boolean {
-  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim); ) {
+  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim);) {
     runTick(sim)
     if (holds()) return true
   }

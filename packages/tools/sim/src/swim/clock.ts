@@ -49,12 +49,12 @@ export function newSwimSimulation(seed: number, size: number): SwimSimulation {
 
 /** Run this many ticks. */
 export function runFor(sim: SwimSimulation, forTicks: number): void {
-  for (const end = sim.tick + forTicks; sim.tick < end; ) tick(sim)
+  for (const end = sim.tick + forTicks; sim.tick < end;) tick(sim)
 }
 
 /** Run until a condition holds, or until the time is over. @returns whether it holds */
 export function runUntil(sim: SwimSimulation, within: number, isSo: () => boolean): boolean {
-  for (const end = sim.tick + within; sim.tick < end; ) {
+  for (const end = sim.tick + within; sim.tick < end;) {
     if (isSo()) return true
     tick(sim)
   }

@@ -159,7 +159,7 @@ function blocked(members: number, blockedTicks: number, freeTicks: number): Scen
   return measures => {
     const { sim } = measures
     const some = victims(measures, members, mortal(sim))
-    for (const end = sim.tick + 120 * SECOND; sim.tick < end; ) {
+    for (const end = sim.tick + 120 * SECOND; sim.tick < end;) {
       for (const one of some) block(sim, one)
       runFor(sim, blockedTicks)
       for (const one of some) unblock(sim, one)

@@ -93,7 +93,7 @@ export class ArchiveStore {
     mkdirSync(this.#directory, { recursive: true, mode: 0o711 })
     const file = openSync(this.#part(sha256).path, 'a', 0o600)
     try {
-      for (let written = 0; written < bytes.length; ) written += writeSync(file, bytes, written)
+      for (let written = 0; written < bytes.length;) written += writeSync(file, bytes, written)
     } finally {
       closeSync(file)
     }

@@ -118,8 +118,10 @@ export class RoleCode {
     const bytes = this.#store.bytesOf(sha256)
     if (bytes === 0) throw codeError(`this node does not have the archive ${shortHash(sha256)}; send it first`)
     const { voters } = this.#node.control()
-    const held = this.#copies.get(sha256) ?? new Map<NodeId, { readonly copy: Copy; readonly done: Promise<void> }>()
-    this.#copies.set(sha256, held)
+    const held = this.#copies.getOrInsertComputed(
+      sha256,
+      () => new Map<NodeId, { readonly copy: Copy; readonly done: Promise<void> }>()
+    )
     for (const member of voters) {
       const before = held.get(member)
       if (before !== undefined && before.copy.problem === '') continue
@@ -191,8 +193,7 @@ export class RoleCode {
     const unneeded = this.#unneeded()
     for (const sha256 of this.#unneededSince.keys()) if (!unneeded.includes(sha256)) this.#unneededSince.delete(sha256)
     for (const sha256 of unneeded) {
-      const since = this.#unneededSince.get(sha256) ?? now
-      this.#unneededSince.set(sha256, since)
+      const since = this.#unneededSince.getOrInsert(sha256, now)
       if (now - since < UNNEEDED_MS) continue
       this.#store.remove(sha256)
       this.#node.log.info({ archive: sha256 }, 'deleted the code of a role, since nothing needs it any more')

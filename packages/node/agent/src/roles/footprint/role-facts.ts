@@ -84,8 +84,7 @@ export class RoleFacts {
 
   /** Replace the facts of a role on a topic. */
   publish(role: string, topic: string, facts: Facts): void {
-    const roles = this.#facts.get(topic) ?? new Map<string, Facts>()
-    this.#facts.set(topic, roles)
+    const roles = this.#facts.getOrInsertComputed(topic, () => new Map<string, Facts>())
     if (topic === SERVICES) this.#inherited.delete(role)
     if (Object.keys(facts).length === 0) roles.delete(role)
     else roles.set(role, facts)

@@ -180,7 +180,7 @@ export async function cleanUp(
           if (name !== role.id || !isCompatible(version, role.version))
             return resolve(`its code is ${name} ${version} now, expected ${role.id} ${role.version}`)
           const updates = new StateUpdates()
-          for (let rows = updates.next(control, topics, role.watches); rows !== null; ) {
+          for (let rows = updates.next(control, topics, role.watches); rows !== null;) {
             process.send(rows)
             rows = updates.next(control, topics, role.watches)
           }

@@ -179,8 +179,7 @@ export class StateUpdates {
     let bytesSent = 0
     for (const topic of watched) {
       const present = topics(topic)
-      const sent = this.#feeds.get(topic) ?? new Map<string, StoredContents['contents']>()
-      this.#feeds.set(topic, sent)
+      const sent = this.#feeds.getOrInsertComputed(topic, () => new Map<string, StoredContents['contents']>())
       for (const [origin, { contents, bytes }] of present) {
         if (isFull(changes) || bytesSent > FACT_BYTES_MAX) return changes
         if (sent.get(origin) === contents) continue

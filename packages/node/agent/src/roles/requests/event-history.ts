@@ -39,7 +39,7 @@ export async function eventHistory(node: Source, { role }: Caller, input: unknow
 
 /** The entries with events of a type that this node still has, the latest first. */
 async function* latestIndexes({ storage: { wal, db } }: Source, type: string): AsyncGenerator<Index, void, void> {
-  for (let through = toIndex(Number.MAX_SAFE_INTEGER); ; ) {
+  for (let through = toIndex(Number.MAX_SAFE_INTEGER); ;) {
     const indexes = await db.latestEvents(type, through, INDEXES_READ)
     for (const index of indexes) {
       if (index < wal.first()) return

@@ -48,8 +48,7 @@ export class RoleSecrets {
 
   async #read(role: string, name: string): Promise<string> {
     const { secrets, appliedIndex } = this.#options.control()
-    const cached = this.#cached.get(role) ?? new Map<string, CachedSecret>()
-    this.#cached.set(role, cached)
+    const cached = this.#cached.getOrInsertComputed(role, () => new Map<string, CachedSecret>())
     const secret = secrets.get(name)
     const before = cached.get(name)
     if (before?.value != null && secret?.changedIndex === before.index && this.#readable(role)(name))

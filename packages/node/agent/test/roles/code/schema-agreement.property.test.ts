@@ -6,7 +6,7 @@
 import { checkDeclaredEvent } from '@hivemind/control'
 import { defineEvent, defineRole, type Role, text } from '@hivemind/role'
 import { disagreementsIn } from '@hivemind/role/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { declare, NODE, newCluster } from './shop-cluster.ts'
 
@@ -113,8 +113,7 @@ for (const copy of ['zod', 'zod-4.4', 'zod-4.0']) {
         throw new Error(`only ${isLogged ? 'the cluster' : 'zod'} accepts ${JSON.stringify(payload)} for ${one.source}`)
       }
     })
-    const { errorInstance } = fc.check(property, { seed: 1, numRuns: RUNS })
-    t.equal(errorInstance, null)
+    await fc.assert(property, { seed: 1, numRuns: RUNS })
     t.ok(compared > RUNS / 5, `${compared} declarations were compared`)
   })
 }

@@ -8,7 +8,7 @@ import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { FromRole } from '@hivemind/role/protocol'
 import t, { type Test } from 'tap'
-import { create } from 'tar'
+import { createSync } from 'tar'
 import { ArchiveStore } from '../../../src/roles/code/archive-store.ts'
 import { stripTypes } from '../../../src/roles/code/strip-types.ts'
 import { fingerprintOf } from '../../../src/roles/code/unpack.ts'
@@ -44,7 +44,7 @@ interface Installed {
 async function install(t: Test, files: Parameters<Test['testdir']>[0]): Promise<Installed> {
   const root = t.testdir({ 'package.json': '{}', source: files ?? {} })
   const source = join(root, 'source')
-  const archive = await create({ cwd: source, gzip: true }, readdirSync(source)).concat()
+  const archive = Buffer.concat([...createSync({ cwd: source, gzip: true }, readdirSync(source))])
   const store = new ArchiveStore(join(root, 'code'))
   const sha256 = hash('sha256', archive)
   store.append(sha256, 0, archive)

@@ -89,7 +89,7 @@ for (const seed of [1, 2, 3]) {
     const local = await logWith(t, randomEntries(seed))
     const ways = new Set<boolean>()
     for (const limits of LIMITS) {
-      for (let after: Index = index(0); after < local.end(); ) {
+      for (let after: Index = index(0); after < local.end();) {
         const query = { after, types: ['sold'], ...limits }
         const parsed = await local.read(query, local.end())
         const { events, scanned } = await local.read(query, local.end(), { isForRole: true })

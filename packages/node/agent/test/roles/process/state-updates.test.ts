@@ -2,7 +2,7 @@
 import { epoch, type Index, nodeId, wallMs } from '@hivemind/base'
 import { type Control, type Resource, type Role, recordChange, start } from '@hivemind/control'
 import type { ResourceRow } from '@hivemind/role/protocol'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { StateUpdates } from '../../../src/roles/process/state-updates.ts'
 
@@ -32,7 +32,7 @@ function remove(control: Control, id: string): void {
 /** Apply all messages to what the role has. @returns the number of rows in them */
 function receive(updates: StateUpdates, control: Control, rows: Map<string, ResourceRow>): number {
   let count = 0
-  for (let next = updates.next(control, () => new Map(), WATCHES); next !== null; ) {
+  for (let next = updates.next(control, () => new Map(), WATCHES); next !== null;) {
     for (const id of next.resources.drop) rows.delete(id)
     for (const row of next.resources.put) rows.set(row.id, row)
     count += next.resources.put.length + next.resources.drop.length
@@ -65,7 +65,7 @@ t.test('after any writes, and after a snapshot, the role has exactly the watched
     id,
     fc.constant('snapshot')
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.array(write)), batches => {
       let control = start()
       const updates = new StateUpdates()

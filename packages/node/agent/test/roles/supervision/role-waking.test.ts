@@ -178,7 +178,7 @@ t.test('a holder that hangs at work after a sleep ends with its lease, even unde
   const isThere = await hanging()
   // This process is the agent. While it blocks, it can neither renew the lease nor kill the role.
   const never = new Int32Array(new SharedArrayBuffer(4))
-  for (const endMs = bootMs() + 60_000; isThere() && bootMs() < endMs; ) Atomics.wait(never, 0, 0, 50)
+  for (const endMs = bootMs() + 60_000; isThere() && bootMs() < endMs;) Atomics.wait(never, 0, 0, 50)
   t.notOk(isThere())
 })
 

@@ -37,7 +37,7 @@ export const { manifest: MANIFEST } = defineRole({
   reconcile() {}
 })
 
-export const settle = (): Promise<void> => new Promise(setImmediate)
+export const settle = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
 export class Child extends EventEmitter {
   readonly #messages: FromAgent[] = []

@@ -292,7 +292,7 @@ async function scan(context: Context, { from, through, actor, object, number, is
   const client = await context.client()
   const names = object === '' ? null : await namesOf(client, object)
   const found: Match[] = []
-  for (let next = from; next <= through && !context.io.stop.aborted; ) {
+  for (let next = from; next <= through && !context.io.stop.aborted;) {
     const { items, page } = await readPage(client, next, PAGE)
     for (const row of items) {
       // A resource that was removed since is known only from the entries that created or changed it.

@@ -141,8 +141,10 @@ async function followAll(session: Session, abort: AbortController): Promise<Exit
   for await (const line of merged([...cursors.values()])) print(line)
   while (!signal.aborted) {
     for (const source of sources) {
-      const cursor = cursors.get(source.id) ?? new Cursor(source, { ...session, query: { ...query, tail: undefined } })
-      cursors.set(source.id, cursor)
+      const cursor = cursors.getOrInsertComputed(
+        source.id,
+        () => new Cursor(source, { ...session, query: { ...query, tail: undefined } })
+      )
       cursor.follow(source).catch((error: unknown) => abort.abort(error))
     }
     await pause(POLL_MS, signal)

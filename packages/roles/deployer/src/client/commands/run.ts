@@ -153,7 +153,7 @@ async function awaitContainer(context: Context, name: string, ordered: RunStatus
  * next line of a script could be refused. Errors are ignored, so that they do not replace the program's exit code.
  */
 export async function awaitRunEnd(context: Context, name: string, ordered: RunStatus): Promise<RunStatus | undefined> {
-  for (const endMs = performance.now() + context.globals.timeout; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + context.globals.timeout; performance.now() < endMs;) {
     const status = await lookUp(context, name, ordered).catch(() => undefined)
     if (status === undefined || !isOpenRun(status)) return status
   }

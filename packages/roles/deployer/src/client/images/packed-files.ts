@@ -126,7 +126,7 @@ function writeLayer(entries: readonly Entry[], path: string): { readonly sha256:
   const hash = createHash('sha256')
   const file = openSync(path, 'w')
   let size = 0
-  const write = (bytes: Buffer): void => {
+  const write = (bytes: Uint8Array): void => {
     writeFileSync(file, bytes)
     hash.update(bytes)
     size += bytes.length
@@ -140,7 +140,7 @@ function writeLayer(entries: readonly Entry[], path: string): { readonly sha256:
   return { sha256: hash.digest('hex'), size }
 }
 
-function blocksOf({ path, type, mode, content, from }: Entry): readonly Buffer[] {
+function blocksOf({ path, type, mode, content, from }: Entry): readonly Uint8Array[] {
   const bytes = from === undefined ? Buffer.alloc(0) : readFileSync(from)
   if (from !== undefined && hashOf(bytes) !== content) throw packError(`${from} changed while it was being packed`)
   // Web servers make an ETag of time and size, so the time is derived from the content. It always lies before 2005.

@@ -55,7 +55,7 @@ async function awaitResult(context: Context, plan: Plan, waitMs: number): Promis
   const hint = `The cluster continues the rollout: hivemind app show ${plan.app}.`
   const beganMs = performance.now()
   const shown = new Map(plan.services.flatMap(({ service, action }) => (action === 'keep' ? [] : [[service, '']])))
-  for (let isSeen = false, isExplained = false; ; ) {
+  for (let isSeen = false, isExplained = false; ;) {
     const status = await withRetries(context, hint, async () => await fetchStatus(context, plan.app))
     const waitedMs = performance.now() - beganMs
     if (status === null && (isSeen || waitedMs > ARRIVAL_MS)) return plainResult('replaced')

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip, createGzip } from 'node:zlib'
-import type { ReadEntry } from 'tar'
+import type { ArchivePart } from '@hivemind/system/copy'
 import * as z from 'zod'
 import { ARCHIVE_FILES, type Description, description, entriesOf } from '../../shared/archive.ts'
 import { copyToFile } from '../os/files.ts'
@@ -45,11 +45,13 @@ export async function unpackArchive(
 ): Promise<Description> {
   let about: Description | undefined
   const missing = new Set<string>([ARCHIVE_FILES.description])
-  for await (const entry of entriesIn(archive)) {
-    const { path: name, type, size } = entry
+  const parts = partsIn(archive)
+  for await (const part of parts) {
+    if (part.type !== 'entry') continue
+    const { path: name, type, size } = part.entry
     if (type !== 'File' || !missing.delete(name) || (about === undefined && size > DESCRIPTION_BYTES_MAX))
       throw notArchive(`it has ${JSON.stringify(name.slice(0, 100))}`)
-    await copyToFile(entry, join(directory, name))
+    await copyToFile(contentOfEntry(parts), join(directory, name))
     if (about !== undefined) continue
     about = readDescription(readFileSync(join(directory, name), 'utf8'))
     check(about)
@@ -74,37 +76,21 @@ function readDescription(text: string): Description {
   return data
 }
 
-/**
- * Yield the entries, each of which the caller must read to its end. This ends once gzip has verified the whole archive.
- */
-async function* entriesIn(archive: AsyncIterable<Buffer>): AsyncGenerator<ReadEntry, void, void> {
-  const [{ Parser }, { refuseCompressed }] = await Promise.all([import('tar'), import('@hivemind/system/copy')])
-  const entries = new Readable({ objectMode: true, read: () => {} })
-  let last: ReadEntry | undefined
-  const fail = (error: Error): void => {
-    const known = /^(Z_|TAR_)/.test((error as NodeJS.ErrnoException).code ?? '') ? notArchive(error.message) : error
-    entries.destroy(known)
-    if (last?.emittedEnd === false) last.destroy(known)
-  }
-  const parser = new Parser({ strict: true, brotli: false, zstd: false })
-  parser.on('error', fail).on('entry', (entry: ReadEntry) => {
-    last = entry.on('error', () => {}) // The entry may have no reader yet. `entries` reports the same error.
-    entries.push(entry)
-  })
-  const parsed = new Promise(resolve => parser.on('end', resolve))
-  const unpacked = pipeline(archive, createGunzip({ chunkSize: CHUNK_BYTES }), error => {
-    if (error && error.name !== 'AbortError') fail(error) // A reader that stops has a better reason.
-  })
-  // The pipeline ends with its input, before gzip has verified the checksum. So wait for gzip itself.
-  Readable.from(refuseCompressed(unpacked))
-    .on('error', fail)
-    .on('end', () => {
-      void parsed.then(() => entries.push(null))
-    })
-    .pipe(parser as unknown as NodeJS.WritableStream)
+/** Reads on to the end of the present entry. */
+async function* contentOfEntry(parts: AsyncIterator<ArchivePart, void>): AsyncGenerator<Buffer, void, void> {
+  let { value } = await parts.next()
+  for (; value?.type === 'content'; { value } = await parts.next()) yield value.bytes
+  if (value?.type !== 'entry-end') throw notArchive('it ends in the middle of a file')
+}
+
+/** This ends once gzip has verified the whole archive. */
+async function* partsIn(archive: AsyncIterable<Buffer>): AsyncGenerator<ArchivePart, void, void> {
+  const { archiveParts } = await import('@hivemind/system/copy')
   try {
-    yield* entries
-  } finally {
-    unpacked.destroy()
+    // The callback can be empty, because reading the last stream throws the errors of both.
+    yield* archiveParts(pipeline(archive, createGunzip({ chunkSize: CHUNK_BYTES }), () => {}))
+  } catch (error) {
+    const { code = '', message } = error as NodeJS.ErrnoException
+    throw /^(Z_|TAR_)/.test(code) ? notArchive(message) : error
   }
 }

@@ -86,8 +86,7 @@ export function imagesToFetch(
       lacking.delete(sha256)
       return false
     }
-    const sinceMs = lacking.get(sha256) ?? nowMs
-    lacking.set(sha256, sinceMs)
+    const sinceMs = lacking.getOrInsert(sha256, nowMs)
     const candidates = reachable.filter(one => (needsPublicCopy ? isPublic(one) : !holders.includes(one)))
     const turn = comeBefore(sha256, self, candidates)
     return nowMs - sinceMs >= turn * TURN_MS

@@ -70,8 +70,7 @@ export class SpaceShares {
   }
 
   #accountOf(actor: string, owned: readonly string[]): Account {
-    const account = this.#accounts.get(actor) ?? { files: new Map<string, number>(), meteredBytes: 0, claims: 0 }
-    this.#accounts.set(actor, account)
+    const account = this.#accounts.getOrInsert(actor, { files: new Map<string, number>(), meteredBytes: 0, claims: 0 })
     if (account.claims > 0) return account // A file that was just counted may not have its name yet.
     for (const sha256 of new Set([...account.files.keys(), ...owned])) {
       const path = this.#fileOf(sha256)

@@ -117,7 +117,7 @@ export class Receiver {
   /** An interval counts from the start of a transfer, so a copy is at most one interval and one transfer old. */
   async #follow(group: Group): Promise<void> {
     const signal = AbortSignal.any([this.#signal, group.end.signal])
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       const beganMs = performance.now()
       const handovers = handoversOf(group)
       failures = (await this.#attempt(group, signal)) ? 0 : failures + 1

@@ -198,7 +198,7 @@ export async function fetchFile(
 /** Cut ranges at multiples of `PART`, so that no part crosses a multiple of `SYNC`. */
 export function* partsOf(ranges: readonly DataRange[], from: number): Generator<DataRange, void, void> {
   for (const [first, end] of ranges) {
-    for (let start = Math.max(first, from); start < end; ) {
+    for (let start = Math.max(first, from); start < end;) {
       const next = Math.min((Math.floor(start / PART) + 1) * PART, end)
       yield [start, next]
       start = next

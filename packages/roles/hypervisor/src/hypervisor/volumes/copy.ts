@@ -71,7 +71,7 @@ export class FileCopy {
       async from =>
         await withFile(this.#partial, 'r+', async to => {
           for (const [start, end] of ranges) {
-            for (let offset = start; offset < end; ) {
+            for (let offset = start; offset < end;) {
               expectWanted()
               const { bytesRead } = await from.read(buffer, 0, Math.min(CHUNK_BYTES, end - offset), offset)
               if (bytesRead === 0) throw new Error(`${this.original} has become shorter`)

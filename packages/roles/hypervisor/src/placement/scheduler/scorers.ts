@@ -58,7 +58,6 @@ const cache = new WeakMap<PlacementView, ClusterCapacity>()
 
 /** The capacity of a view, computed once. All callers share the result, so none may add guests to it. */
 export function capacityOf(view: PlacementView): ClusterCapacity {
-  const capacity = cache.get(view) ?? new ClusterCapacity(view, scorers.present)
-  cache.set(view, capacity)
+  const capacity = cache.getOrInsertComputed(view, () => new ClusterCapacity(view, scorers.present))
   return capacity
 }

@@ -1,7 +1,7 @@
 /** The errors of `restic restore`, in the words of 0.14 and 0.18, count only if all of them are damage. */
 
 import { APPLICATION_TAG, volumeDefinition } from '@hivemind/contracts'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { RestoreErrors } from '../../../src/hypervisor/backups/restore-errors.ts'
 import { hypervisorProblems } from '../../../src/hypervisor/problems.ts'
@@ -39,7 +39,7 @@ const path = fc
 
 t.test('each damaged file is found, whatever its name is', async t => {
   const errors = fc.array(fc.tuple(path, fc.constantFrom(...DAMAGE)), { minLength: 1 })
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(
       fc.property(errors, fc.integer({ min: 1, max: 500 }), (all, pieceBytes) => {
         const found =
@@ -56,7 +56,7 @@ t.test('each damaged file is found, whatever its name is', async t => {
 })
 
 t.test('one outage or full disk among the damage spoils the result, whatever its file is called', async t => {
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(
       fc.property(
         path,

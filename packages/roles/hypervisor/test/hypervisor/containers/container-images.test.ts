@@ -16,7 +16,7 @@ import { basename, dirname, join } from 'node:path'
 import { Readable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { stackLayers } from '../../../src/hypervisor/drivers/container/images/stack.ts'
 import { UnpackedImages } from '../../../src/hypervisor/drivers/container/images/unpack.ts'
@@ -196,7 +196,7 @@ t.test('an overlay shows the same files as layers that are put into one director
     !entries.some(({ type, name }) => type === 'file' && entries.some(other => other.name.startsWith(`${name}/`)))
   const layer = fc.uniqueArray(entry, { selector: one => one.name, minLength: 1, maxLength: 4 }).filter(isPossible)
   await fc.assert(
-    fc.asyncProperty(fc.array(layer, { minLength: 2, maxLength: 4 }), async layers => {
+    fc.property(fc.array(layer, { minLength: 2, maxLength: 4 }), async layers => {
       const [stacked, flat] = await bothWays(layers.map(entries => tarArchive(entries)))
       deepStrictEqual(stacked, flat)
     }),
@@ -264,7 +264,7 @@ t.test('no archive changes or reads a file outside', { skip: !isRoot && 'needs r
   ]
   const layers = fc.array(layer, { maxLength: 3 })
   await fc.assert(
-    fc.asyncProperty(layers, fc.boolean(), async (layers, isFlat) => {
+    fc.property(layers, fc.boolean(), async (layers, isFlat) => {
       const unpacked = await unpack(isFlat ? tarArchive(layers.flat()) : dockerArchive({}, layers)).catch(() => null)
       if (!isFlat)
         await withOverlay(

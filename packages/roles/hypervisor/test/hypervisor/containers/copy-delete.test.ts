@@ -57,6 +57,7 @@ async function withVolumes(...paths: readonly string[]) {
 const archive = (): Buffer[] => [...sendFiles(localTree, source, false, { exact: true })]
 
 async function copy(guest: Guest, request: CopyRequest, chunks: Iterable<Buffer> | AsyncIterable<Buffer> = archive()) {
+  // @ts-expect-error The types allow only a pair of web streams, but Node also takes its own.
   const stream = Duplex.from({ readable: Readable.from(chunks), writable: new PassThrough() })
   return await copyFiles(guest, request, { data: stream, signal: guest.signal })
 }

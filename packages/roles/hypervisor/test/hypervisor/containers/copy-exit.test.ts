@@ -36,6 +36,7 @@ t.test('a copy into a stopped service', { skip }, async t => {
   for (const { what, path, bytes, exit } of CASES) {
     await t.test(`it ends as ${exit} if it ${what}`, async t => {
       const guest = await node.start(exit, { volumes: [{ name: 'data', path: '/data', readOnly: false }] })
+      // @ts-expect-error The types allow only a pair of web streams, but Node also takes its own.
       const stream = Duplex.from({ readable: Readable.from([archive.subarray(0, bytes)]), writable: new PassThrough() })
       const request = { vm: exit, direction: 'in', path, name: 'file', key: 'key' } as const
       const copying = copyFiles(guest, request, { data: stream, signal: guest.signal })

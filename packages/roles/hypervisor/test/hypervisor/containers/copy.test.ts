@@ -37,6 +37,7 @@ const inside = async (line: string): Promise<string> => (await shell(guest, line
 const archiveOf = (name: string) => sendFiles(tree, `${home}/${name}`, false)
 
 async function copyIn(archive: Iterable<Buffer> | AsyncIterable<Buffer>, path: string, more = {}, signal = never) {
+  // @ts-expect-error The types allow only a pair of web streams, but Node also takes its own.
   const stream = Duplex.from({ readable: Readable.from(archive), writable: new PassThrough() })
   return await copyFiles(guest, { vm: 'box', direction: 'in', path, name: 'copy', ...more }, { data: stream, signal })
 }
@@ -83,7 +84,7 @@ t.test('a folder that is swapped for a link all the time never leads to the node
   const root = openSync(`/proc/${readRun(guest)?.pid}/root`, 'r')
   const files = containerTree(root)
   const seen = new Set<string>()
-  for (let [changes, last] = [0, '']; changes < 200; ) {
+  for (let [changes, last] = [0, '']; changes < 200;) {
     try {
       last = files.pin('/race/x', folder => readFileSync(`${folder}/secret`, 'utf8'))
       seen.add(last)

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readImageConfig } from '../../../src/hypervisor/images/formats/image-config.ts'
 import { indexTar } from '../../../src/hypervisor/images/formats/tar-index.ts'
@@ -50,7 +50,7 @@ t.test('a reference is refused, or stays inside its repository and means the sam
     '\n'
   )
   let accepted = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 7 }), pieces => {
       let reference: ReturnType<typeof parseReference>
       try {
@@ -145,7 +145,7 @@ t.test('damaged headers end the search, with a result or a clear error', async t
   ])
   const damage = fc.tuple(fc.constantFrom(0, 124, 125, 130, 134, 156, 1_148, 1_180), fc.constantFrom(...'-07xL \x80'))
   await fc.assert(
-    fc.asyncProperty(fc.array(damage), async damages => {
+    fc.property(fc.array(damage), async damages => {
       const archive = Buffer.from(whole)
       for (const [at, character] of damages) archive.write(character, at, 'latin1')
       const found = await indexOf(archive).catch((error: Error) => error)

@@ -33,7 +33,7 @@ export class History {
   }
 
   wait(ms: number): void {
-    for (const endMs = this.node.now + ms; this.node.now < endMs; ) this.node.tick(this.#stepMs(endMs - this.node.now))
+    for (const endMs = this.node.now + ms; this.node.now < endMs;) this.node.tick(this.#stepMs(endMs - this.node.now))
   }
 
   /** Long waits take large steps while nothing changes fast. */

@@ -1,7 +1,7 @@
 /** What QEMU and cloud-init are told about a guest, and how the answers of QEMU are read. Without QEMU. */
 import { PassThrough } from 'node:stream'
 import { setImmediate as turn } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { GuestLink, ImageFile } from '../../../src/hypervisor/driver.ts'
 import { seedFiles } from '../../../src/hypervisor/drivers/qemu/cloud-init.ts'
@@ -119,7 +119,7 @@ async function opened() {
 
 t.test('answers and events are read however they are cut into pieces', async t => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.string({ unit: 'grapheme' }), { maxLength: 5 }),
       fc.array(fc.nat(60), { maxLength: 20 }),
       async (texts, cuts) => {

@@ -180,7 +180,7 @@ const FORGERIES: ReadonlyArray<readonly [string, RegExp, Forgery, AbortSignal?]>
     /much longer than the volume/,
     function* (name) {
       yield* [begin(name), ROW]
-      for (const again = Buffer.concat(Array(20).fill(write('data/row', 'x'.repeat(49_152)))); ; ) yield again
+      for (const again = Buffer.concat(Array(20).fill(write('data/row', 'x'.repeat(49_152)))); ;) yield again
     }
   ],
   [

@@ -80,8 +80,7 @@ export class Announcer {
   }
 
   #usersOf(month: string): Map<string, number | null> {
-    const users = this.#announced.get(month) ?? new Map()
-    this.#announced.set(month, users)
+    const users = this.#announced.getOrInsertComputed(month, () => new Map())
     return users
   }
 }

@@ -253,7 +253,6 @@ function add(sums: Map<string, number>, key: string, bytes: number): void {
 }
 
 function totalsOf(bySource: Map<string, Totals>, source: string): Totals {
-  const totals = bySource.get(source) ?? new Map()
-  bySource.set(source, totals)
+  const totals = bySource.getOrInsertComputed(source, () => new Map())
   return totals
 }

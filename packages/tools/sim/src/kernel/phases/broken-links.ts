@@ -111,7 +111,7 @@ async function runFor(sim: KernelSimulation, ticks: number): Promise<void> {
 }
 
 async function settle(sim: KernelSimulation): Promise<void> {
-  for (const end = sim.tick + SETTLED_TICKS; !hasFailed(sim); ) {
+  for (const end = sim.tick + SETTLED_TICKS; !hasFailed(sim);) {
     await runFor(sim, STEP_TICKS)
     const [unmet] = unmetPromises(sim)
     if (unmet === undefined) return tally(sim, `broken links ${leaderOf(sim) ? 'with' : 'without'} a leader`)

@@ -71,5 +71,5 @@ async function untilNoticed(sim: KernelSimulation, original: KernelNode): Promis
 }
 
 async function runTicks(sim: KernelSimulation, ticks: number): Promise<void> {
-  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim); ) await runTick(sim)
+  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim);) await runTick(sim)
 }

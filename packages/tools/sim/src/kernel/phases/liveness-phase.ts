@@ -75,7 +75,7 @@ function endFaults(sim: KernelSimulation, node: KernelNode): void {
 }
 
 async function runUntil(sim: KernelSimulation, ticks: number, holds: () => boolean): Promise<boolean> {
-  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim); ) {
+  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim);) {
     guarded(sim, () => {
       startStoppedNodes(sim)
     })

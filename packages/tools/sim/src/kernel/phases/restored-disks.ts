@@ -91,7 +91,7 @@ const pass = (sim: KernelSimulation, chance: Chance, phases = 1): Promise<void> 
   runTicks(sim, phases * between(chance, ...PHASE_TICKS))
 
 async function runTicks(sim: KernelSimulation, ticks: number): Promise<void> {
-  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim); ) {
+  for (const end = sim.tick + ticks; sim.tick < end && !hasFailed(sim);) {
     for (const node of sim.nodes.values()) if (sim.tick >= node.upAt) start(sim, node)
     await runTick(sim)
   }

@@ -159,7 +159,7 @@ function exportRows({ node }: Call<'log-read'>, given: number | undefined): Stre
   checkKept(node, from)
   const end = node.readableIndex()
   return new Streamed('application/x-ndjson', async function* (disconnected) {
-    for (let next = from; next <= end && !disconnected.aborted; ) {
+    for (let next = from; next <= end && !disconnected.aborted;) {
       const { bytes, count } = await exportPage(node, next, end)
       yield bytes
       next += count

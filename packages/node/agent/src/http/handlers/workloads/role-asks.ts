@@ -207,8 +207,7 @@ async function collect(
   const take = ({ node, part, error }: NodePart): void => {
     last = part
     if (part === undefined || 'answer' in part) return void answers.set(node, part === undefined ? error : part.answer)
-    const values = streams.get(node) ?? []
-    streams.set(node, values)
+    const values = streams.getOrInsert(node, [])
     answers.set(node, values)
     values.push(...part.values)
     count += part.values.length

@@ -117,7 +117,7 @@ async function waitForStage(context: Context, stage: readonly Outcome[], batch: 
   } = context
   const client = await context.client()
   const end = performance.now() + batch.wait
-  for (let outcomes = stage; ; ) {
+  for (let outcomes = stage; ;) {
     const open = outcomes.filter(({ result }) => result === 'requested').length
     if (open === 0) return outcomes
     progress.step(`waiting for ${open} of ${stage.length} processes to be ${batch.wanted}`)

@@ -30,7 +30,7 @@ export function stagesOf<Item extends { readonly role: string }>(
   dependencies: ReadonlyMap<string, ReadonlySet<string>>
 ): ReadonlyArray<readonly Item[]> {
   const stages: Item[][] = []
-  for (let left = processes; left.length > 0; ) {
+  for (let left = processes; left.length > 0;) {
     const roles = [...new Set(left.map(({ role }) => role))]
     const waiting = new Set(roles.filter(role => roles.some(other => dependencies.get(role)?.has(other))))
     stages.push(left.filter(({ role }) => !waiting.has(role)))

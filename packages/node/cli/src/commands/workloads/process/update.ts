@@ -181,7 +181,7 @@ class RollingUpdate {
       process = await this.#poll(process, `${process.name} is ${stateText(process)}`)
     }
     const { since } = process
-    for (const steadyEnd = performance.now() + steadyMs; process.state === 'ONLINE' && process.since === since; ) {
+    for (const steadyEnd = performance.now() + steadyMs; process.state === 'ONLINE' && process.since === since;) {
       const isSteady = performance.now() >= steadyEnd
       const failure = isSteady && steadyMs > 0 ? await serviceFailure(this.#client, process) : null
       if (isSteady && failure === null) return { ...expected, process }

@@ -83,7 +83,7 @@ async function unpack(tarball: string, directory: string): Promise<string> {
   const [{ packTarball }, { extract }] = await Promise.all([import('../../../roles/pack-role.ts'), import('tar')])
   const { archive } = await packTarball(tarball)
   mkdirSync(directory)
-  extract({ cwd: directory, sync: true, strict: true, preserveOwner: false }).end(archive)
+  await extract({ input: archive, cwd: directory, strict: true, preserveOwner: false })
   return directory
 }
 

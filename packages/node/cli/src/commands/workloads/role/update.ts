@@ -169,7 +169,7 @@ async function earlierSettings(client: Client, role: Role): Promise<EarlierSetti
 
 /** Entries that name a role, the latest first. */
 async function* entriesOf(client: Client, { name, changedIndex }: Role): AsyncGenerator<LogRow, void, void> {
-  for (let through: number | null = changedIndex; through !== null; ) {
+  for (let through: number | null = changedIndex; through !== null;) {
     const query: { object: string; through: number } = { object: name, through }
     const { items, page } = await client.call('log-search', { query })
     yield* items.filter(({ kind }) => kind === 'decision')

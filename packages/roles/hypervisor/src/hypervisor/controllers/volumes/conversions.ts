@@ -143,7 +143,7 @@ export class Conversions {
   async #convertOnceUnmounted(conversion: Conversion, find: () => VolumeFile, signal: AbortSignal): Promise<void> {
     const { volume } = conversion
     const limitMs = unmountLimitMs(this.#usersOf(volume), this.#node.shutdownMs())
-    for (let sinceMs = performance.now(); performance.now() < sinceMs + limitMs; ) {
+    for (let sinceMs = performance.now(); performance.now() < sinceMs + limitMs;) {
       const blocker = this.#blockerOf(volume)
       const hint = blocker?.type === 'container' ? `; restart it: hivemind vm reboot ${blocker.name}` : ''
       conversion.failure = blocker === undefined ? '' : `${blocker.name} still uses it${hint}`

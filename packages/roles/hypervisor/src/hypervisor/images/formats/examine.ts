@@ -51,7 +51,7 @@ export async function* decompress(by: Compression, path: string, signal: AbortSi
     if (isProgram(by)) return yield* decompressWith(by, path, signal)
     const { size } = await stat(path)
     // Programs that compress in parallel write many frames of zstd, and Node ends after each one.
-    for (let start = 0; start < size; ) {
+    for (let start = 0; start < size;) {
       const source = readFrom(path, signal, start)
       const unzip = by === 'gzip' ? createGunzip() : createZstdDecompress()
       // Reading the result throws its errors.

@@ -137,7 +137,7 @@ class RegistryClient {
   async *blob(digest: string): AsyncGenerator<Buffer, void, void> {
     const url = new URL(`./blobs/${digest}`, this.#base)
     let retries = new Retries(this.#signal)
-    for (let received = 0; ; ) {
+    for (let received = 0; ;) {
       const start = received
       const response = await this.#open(url, start === 0 ? {} : { headers: { range: `bytes=${start}-` } })
       if (response.statusCode !== 200 && response.statusCode !== 206) throw await this.#refusal(response)
@@ -161,7 +161,7 @@ class RegistryClient {
 
   /** A manifest or a token. It may differ the next time, so a download that breaks off begins anew. */
   async #readWhole(open: () => Promise<IncomingMessage>): Promise<Buffer> {
-    for (const retries = new Retries(this.#signal); ; ) {
+    for (const retries = new Retries(this.#signal); ;) {
       const response = await open()
       if (response.statusCode !== 200) throw await this.#refusal(response)
       try {

@@ -73,7 +73,7 @@ export async function* chunksOf(
   bytes = Number.POSITIVE_INFINITY
 ): AsyncGenerator<Buffer, void, void> {
   const coming: Array<Promise<Buffer>> = []
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     for (; coming.length < PARTS_AHEAD && offset < bytes; offset += PART_BYTES) {
       const next = read(file, start + offset, Math.min(PART_BYTES, bytes - offset))
       next.catch(() => {}) // The error is thrown when this part is awaited.

@@ -23,7 +23,7 @@ export interface Download {
 }
 
 export async function download({ url, isKnown, count }: Download, path: string, signal: AbortSignal): Promise<Digest> {
-  for (const retries = new Retries(signal); ; ) {
+  for (const retries = new Retries(signal); ;) {
     const { from, response } = await followRedirects(url, isKnown, signal)
     try {
       if (response.statusCode !== 200)
@@ -67,7 +67,7 @@ async function followRedirects(
 
 /** One request, without redirects. It is repeated while its failure may pass; the last response is returned. */
 export async function request(url: URL, signal: AbortSignal, options: OutsideRequest = {}): Promise<IncomingMessage> {
-  for (const retries = new Retries(signal); ; ) {
+  for (const retries = new Retries(signal); ;) {
     try {
       const response = await requestOutside(url, { ...options, signal })
       if (!isTransient(response) || !(await retries.pause(response.headers['retry-after']))) return response

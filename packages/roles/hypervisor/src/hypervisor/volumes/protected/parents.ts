@@ -66,8 +66,7 @@ export const parentsOf = (file: string): Parents | undefined => watched.get(file
 
 /** Watch a mounted volume, which has a parent for that owner or is about to get one. */
 export function watchParents(volume: VolumePlace, owner: string): Parents {
-  const parents = watched.get(volume.file) ?? new Parents(volume)
-  watched.set(volume.file, parents)
+  const parents = watched.getOrInsertComputed(volume.file, () => new Parents(volume))
   parents.owners.set(owner, performance.now())
   return parents
 }

@@ -41,7 +41,7 @@ const report = (value: CopierReport): void => writeFileSync(REPORTS, `${JSON.str
  */
 function* readInput(): Generator<Buffer, void, void> {
   const buffer = Buffer.alloc(CHUNK_BYTES)
-  for (let length = 0; ; ) {
+  for (let length = 0; ;) {
     const bytes = readSync(STDIN, buffer, length, CHUNK_BYTES - length, null)
     if (bytes === 0) return
     length += bytes

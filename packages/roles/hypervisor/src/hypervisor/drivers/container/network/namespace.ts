@@ -14,8 +14,7 @@ import type { GuestPlace } from '../../../own-driver.ts'
 import { isAlive, type ProcessId, readRun, type Supervision } from '../run-record.ts'
 
 export type Namespace =
-  | { readonly type: 'own' | 'node' }
-  | { readonly type: 'joined'; readonly owner: ProcessId; readonly directory: string }
+  { readonly type: 'own' | 'node' } | { readonly type: 'joined'; readonly owner: ProcessId; readonly directory: string }
 
 const groupOf = ({ application, runtime, isClone }: ReplicaFields): string =>
   `${application}/${runtime?.networkOf}${isClone === true ? '/clone' : ''}`

@@ -1,0 +1,77 @@
+/** Splits an uncompressed tar archive of a stranger into its entries and their contents, with the package `tar`. */
+import { type EntryData, Parser } from 'tar'
+
+export const BLOCK_BYTES = 512
+/** The parser limits each extended header, but not how many follow each other. */
+const HEADERS_BYTES_MAX = 4 * 2 ** 20
+/** The first bytes of gzip and zstd. */
+const COMPRESSED = /^(1f8b|28b52ffd)/
+const MAGIC_BYTES = 4
+
+export type Archive = AsyncIterable<Buffer> | Iterable<Buffer>
+
+export type ArchivePart =
+  /** `headers` has all blocks that describe the entry, also the fields that the parser drops. */
+  | { readonly type: 'entry'; readonly entry: EntryData; readonly headers: Buffer }
+  /** An entry of an unknown type has no content and no end. */
+  | { readonly type: 'content'; readonly bytes: Buffer }
+  | { readonly type: 'entry-end' }
+  /** Comes after the last byte of the input, and only if the archive was complete. */
+  | { readonly type: 'end' }
+
+const badArchive = (message: string): Error => Object.assign(new Error(message), { code: 'TAR_BAD_ARCHIVE' })
+
+/** @throws with a code that begins with `TAR_`, if the archive is damaged or compressed */
+export async function* archiveParts(archive: Archive): AsyncGenerator<ArchivePart, void, void> {
+  const parser = new Parser({ onwarn: refuseUnlessEmpty })
+  const upcoming = new Upcoming()
+  let hasEnded = false
+  for await (const chunk of archive) {
+    if (hasEnded && upcoming.bytes.length >= BLOCK_BYTES) continue
+    upcoming.add(chunk)
+    parser.push(chunk)
+    if (parser.offset === 0 && COMPRESSED.test(upcoming.bytes.toString('hex', 0, MAGIC_BYTES)))
+      throw badArchive('the archive is compressed')
+    for (let event = parser.next(); event !== undefined; event = parser.next()) {
+      if (event.type === 'entry') {
+        const headers = upcoming.takeUntil(parser.offset)
+        upcoming.takeUntil(parser.offset + Math.ceil(event.entry.size / BLOCK_BYTES) * BLOCK_BYTES)
+        yield { type: 'entry', entry: event.entry, headers }
+      } else if (event.type === 'body')
+        yield { type: 'content', bytes: Buffer.from(event.data.buffer, event.data.byteOffset, event.data.length) }
+      else if (event.type === 'entryEnd') yield { type: 'entry-end' }
+      else {
+        hasEnded = true
+        upcoming.takeUntil(parser.offset)
+      }
+    }
+    if (!hasEnded && upcoming.bytes.length > HEADERS_BYTES_MAX) throw badArchive('the headers of an entry are too long')
+  }
+  // The parser stops at the first empty block, which may also be a damaged header. The true end has two.
+  if (hasEnded && upcoming.bytes.subarray(0, BLOCK_BYTES).equals(Buffer.alloc(BLOCK_BYTES))) yield { type: 'end' }
+}
+
+/** The parser is never told that the input has ended, so it calls an archive bad only for having no entries. */
+function refuseUnlessEmpty(code: string, message: string): void {
+  if (code !== 'TAR_BAD_ARCHIVE') throw badArchive(message)
+}
+
+/** The input from some offset on. That offset may not have arrived yet. */
+class Upcoming {
+  bytes: Buffer = Buffer.alloc(0)
+  #offset = 0
+  #received = 0
+
+  add(chunk: Buffer): void {
+    const wanted = chunk.subarray(Math.max(0, this.#offset - this.#received))
+    this.#received += chunk.length
+    this.bytes = this.bytes.length === 0 ? wanted : Buffer.concat([this.bytes, wanted])
+  }
+
+  takeUntil(offset: number): Buffer {
+    const taken = this.bytes.subarray(0, offset - this.#offset)
+    this.bytes = this.bytes.subarray(taken.length)
+    this.#offset = offset
+    return taken
+  }
+}
