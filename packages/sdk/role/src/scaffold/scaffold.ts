@@ -53,7 +53,7 @@ const packageJson = (name: string, sdk: string): string =>
       devDependencies: {
         '@hivemind/role': `file:${sdk}`,
         '@types/node': '^26.0.0',
-        typescript: '^5.9.0',
+        typescript: '^7.1.0',
         zod: '^4.5.0'
       }
     },
