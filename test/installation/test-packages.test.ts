@@ -23,6 +23,7 @@ t.test('on a computer with Docker and sshd', { skip: prepareContainers() }, asyn
   t.teardown(async () => await machine.remove())
   machine.write('/opt/docker/DEBIAN/control', CONTAINERD)
   await machine.boot()
+  machine.run('apt-get install --yes libatomic1') // Node needs it.
   machine.run('dpkg-deb --build /opt/docker && dpkg --install /opt/docker.deb')
   const call = (code: string): string =>
     machine.try(`node --no-warnings -e 'const setup = await import("/opt/setup/debian.js"); ${code}' 2>&1`)
