@@ -74,7 +74,9 @@ t.test('an archive without entries is complete, and one with an erased header is
   t.match(await read([erased]), { entries: { length: 1 }, isComplete: false })
 })
 
-t.test('endless headers are refused', async t => {
+t.test('endless headers are refused, in chunks of any size', async t => {
   const header = Buffer.from(new Pax({ comment: 'x'.repeat(500_000) }, true).encode())
-  await t.rejects(read(Array.from({ length: 20 }, () => header)), /the headers of an entry are too long/)
+  const headers = Buffer.concat(Array.from({ length: 20 }, () => header))
+  for (const size of [header.length, 64])
+    await t.rejects(read(inChunks(headers, size)), /the headers of an entry are too long/)
 })

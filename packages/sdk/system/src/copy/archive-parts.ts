@@ -27,10 +27,10 @@ export async function* archiveParts(archive: Archive): AsyncGenerator<ArchivePar
   const upcoming = new Upcoming()
   let hasEnded = false
   for await (const chunk of archive) {
-    if (hasEnded && upcoming.bytes.length >= BLOCK_BYTES) continue
+    if (hasEnded && upcoming.length >= BLOCK_BYTES) continue
     upcoming.add(chunk)
     parser.push(chunk)
-    if (parser.offset === 0 && COMPRESSED.test(upcoming.bytes.toString('hex', 0, MAGIC_BYTES)))
+    if (parser.offset === 0 && COMPRESSED.test(upcoming.peek(MAGIC_BYTES).toString('hex')))
       throw badArchive('the archive is compressed')
     for (let event = parser.next(); event !== undefined; event = parser.next()) {
       if (event.type === 'entry') {
@@ -45,10 +45,10 @@ export async function* archiveParts(archive: Archive): AsyncGenerator<ArchivePar
         upcoming.takeUntil(parser.offset)
       }
     }
-    if (!hasEnded && upcoming.bytes.length > HEADERS_BYTES_MAX) throw badArchive('the headers of an entry are too long')
+    if (!hasEnded && upcoming.length > HEADERS_BYTES_MAX) throw badArchive('the headers of an entry are too long')
   }
   // The parser stops at the first empty block, which may also be a damaged header. The true end has two.
-  if (hasEnded && upcoming.bytes.subarray(0, BLOCK_BYTES).equals(Buffer.alloc(BLOCK_BYTES))) yield { type: 'end' }
+  if (hasEnded && upcoming.peek(BLOCK_BYTES).equals(Buffer.alloc(BLOCK_BYTES))) yield { type: 'end' }
 }
 
 /** The parser is never told that the input has ended, so it calls an archive bad only for having no entries. */
@@ -58,19 +58,30 @@ function refuseUnlessEmpty(code: string, message: string): void {
 
 /** The input from some offset on. That offset may not have arrived yet. */
 class Upcoming {
-  bytes: Buffer = Buffer.alloc(0)
+  /** They are joined only when they are taken, because long headers may arrive in very small chunks. */
+  #chunks: Buffer[] = []
   #offset = 0
   #received = 0
+
+  get length(): number {
+    return Math.max(0, this.#received - this.#offset)
+  }
 
   add(chunk: Buffer): void {
     const wanted = chunk.subarray(Math.max(0, this.#offset - this.#received))
     this.#received += chunk.length
-    this.bytes = this.bytes.length === 0 ? wanted : Buffer.concat([this.bytes, wanted])
+    if (wanted.length > 0) this.#chunks.push(wanted)
+  }
+
+  peek(bytes: number): Buffer {
+    return Buffer.concat(this.#chunks.slice(0, bytes), Math.min(bytes, this.length))
   }
 
   takeUntil(offset: number): Buffer {
-    const taken = this.bytes.subarray(0, offset - this.#offset)
-    this.bytes = this.bytes.subarray(taken.length)
+    const [first, second] = this.#chunks
+    const bytes = first !== undefined && second === undefined ? first : Buffer.concat(this.#chunks)
+    const taken = bytes.subarray(0, offset - this.#offset)
+    this.#chunks = taken.length < bytes.length ? [bytes.subarray(taken.length)] : []
     this.#offset = offset
     return taken
   }
