@@ -20,6 +20,7 @@ interface Host {
   readonly lists?: readonly Member[]
   readonly cpu?: string
   readonly hasPackage?: boolean
+  readonly hasMirror?: boolean
 }
 type Hosts = Readonly<Record<string, Host>>
 
@@ -32,6 +33,7 @@ const surveyOf = (name: string, { address, node, cpu = 'amd64', hasPackage = nod
     `identity ${name}`,
     `clock ${Math.floor(Date.now() / 1_000)}`,
     `architecture ${cpu}`,
+    'system debian 12',
     'systemd yes',
     'memory 4000000',
     'disk 40000000',
@@ -49,7 +51,7 @@ function toolsFor(hosts: Hosts, release = '0.1.4'): Tools {
     if (host === undefined) throw new Error(`${name}: no route`)
     if (script === SURVEY_SCRIPT) return surveyOf(name, host)
     if (script.includes('dpkg-deb')) return `hivemind ${release} amd64`
-    if (script.includes('apt-get')) return ''
+    if (script.includes('apt-get')) return host.hasMirror === false ? 'error no route\nlacks libatomic1' : ''
     options?.onLine?.('listening')
     if (script.includes('perl')) return '0 open\n1 open'
     if (host.lists === undefined) throw new Error(`${name}: no agent`)
@@ -162,4 +164,13 @@ t.test('ufw is opened only together with an HTTPS port that was off', async t =>
       on ? [] : ['hivemind', 'open_port']
     )
   }
+})
+
+t.test('an upgrade does not begin if one node cannot get the library that the release needs', async t => {
+  const hosts = { a, e: { ...e, hasMirror: false } }
+  await t.rejects(upgrade([], hosts, '0.1.8'), {
+    message: 'node e: apt finds no libatomic1 for debian 12, and cannot update its package lists: no route'
+  })
+  t.equal((await upgrade([], hosts, '0.1.7')).plan.nodes.length, 2)
+  t.equal((await upgrade([], { a, e }, '0.1.8')).plan.nodes.length, 2)
 })

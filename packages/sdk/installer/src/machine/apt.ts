@@ -1,4 +1,5 @@
 /** Asks the apt of a machine whether its sources have some packages. It changes nothing there. */
+import { type Machine, onEach } from './machine.ts'
 import { quoted } from './ssh.ts'
 
 export interface Shortage {
@@ -32,3 +33,17 @@ export const parseShortage = (text: string): Shortage => ({
   packages: text.match(/(?<=^lacks ).+/gm) ?? [],
   fetchError: /^error (.+)/m.exec(text)?.[1] ?? ''
 })
+
+/** Asks each machine that has something to install. @returns the answers by destination */
+export async function findShortages(
+  machines: readonly Machine[],
+  packagesFor: (machine: Machine) => readonly string[]
+): Promise<Map<string, Shortage>> {
+  const lacking = machines.filter(machine => packagesFor(machine).length > 0)
+  return new Map(
+    await onEach(lacking, async machine => {
+      const output = await machine.run(shortageScript(packagesFor(machine)))
+      return [machine.destination, parseShortage(output.toString())] as const
+    })
+  )
+}

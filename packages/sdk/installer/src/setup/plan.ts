@@ -121,7 +121,7 @@ export function planSetup<One extends Surveyed>(inventory: Inventory<One>): Setu
   return {
     refusals: [
       ...nodes.flatMap(node =>
-        [...refusalsOf(node, inventory), ...shortageRefusals(node, inventory)].map(
+        [...refusalsOf(node, inventory), ...shortageRefusals(node.machine, inventory.shortages)].map(
           reason => `${node.machine.destination}: ${reason}`
         )
       ),
@@ -278,7 +278,10 @@ function machineRefusals({ machine: { survey }, action, address }: NodePlan, { n
   ].filter(reason => reason !== false)
 }
 
-function shortageRefusals({ machine: { destination, survey } }: NodePlan, { shortages }: Inventory): string[] {
+export function shortageRefusals(
+  { destination, survey }: Surveyed,
+  shortages: ReadonlyMap<string, Shortage>
+): string[] {
   const { packages = [], fetchError = '' } = shortages.get(destination) ?? {}
   if (packages.length === 0) return []
   const lack = `apt finds no ${packages.join(', ')} for ${survey.system}`

@@ -8,8 +8,8 @@ import {
   type PackageSource
 } from '../debian-package.ts'
 import { refusal } from '../errors.ts'
-import { parseShortage, type Shortage, shortageScript } from '../machine/apt.ts'
-import { type Machine, onEach, surveyMachines, type Tools } from '../machine/machine.ts'
+import { findShortages } from '../machine/apt.ts'
+import { type Machine, surveyMachines, type Tools } from '../machine/machine.ts'
 import { type Link, probeLinks } from '../machine/reachability.ts'
 import { type Inventory, packagesToInstall, planSetup, runsReleaseOf, type SetupPlan } from './plan.ts'
 
@@ -77,7 +77,7 @@ export async function prepareSetup(request: SetupRequest, tools: Tools): Promise
       ? findPackages(named, cluster, checkoutPackages(request.checkout, tools.ssh.signal))
       : await givenPackages(packageFiles, gateway)
   tools.reporter.step('checking apt for the packages that the roles need')
-  const shortages = await findShortages(named, packages)
+  const shortages = await findShortages(named, machine => packagesToInstall(machine, packages))
   tools.reporter.step('testing whether the machines can reach each other')
   const links = await probeCluster(named, cluster)
   const inventory = { named, cluster, sources, shortages, packages, needsContext, links }
@@ -99,16 +99,6 @@ export async function probeCluster(named: readonly Machine[], cluster: Cluster |
   const distinct = new Map(named.map(machine => [machine.survey.identity, machine]))
   const empty = [...distinct.values()].filter(({ survey }) => survey.agent === null)
   return await probeLinks([...empty, ...(cluster?.machines ?? [])], cluster?.members.filter(isDialable) ?? [])
-}
-
-async function findShortages(named: readonly Machine[], more: readonly string[]): Promise<Map<string, Shortage>> {
-  const lacking = named.filter(machine => packagesToInstall(machine, more).length > 0)
-  return new Map(
-    await onEach(lacking, async machine => {
-      const output = await machine.run(shortageScript(packagesToInstall(machine, more)))
-      return [machine.destination, parseShortage(output.toString())] as const
-    })
-  )
 }
 
 /**

@@ -72,6 +72,10 @@ function refusalsOf({ member: { version }, machine }: UpgradeNode, release: Rele
   return [...packageRefusals(machine, source), ...(freeDiskBytes < DISK_BYTES_MIN ? [lacksDisk(freeDiskBytes)] : [])]
 }
 
+/** What apt must fetch before it installs a release. Node needs this library from 0.1.8 on. */
+export const librariesToInstall = ({ survey }: Surveyed, { version }: Release): string[] =>
+  isOlder(version, '0.1.8') ? [] : ['libatomic1'].filter(one => !survey.packages.has(one))
+
 const originsOf = ({ sources }: Release): string => [...new Set(sources.map(({ origin }) => origin))].join(', ')
 
 export const upgradePlanText = (

@@ -14,11 +14,20 @@ import {
   receivePackage
 } from '../debian-package.ts'
 import { errorOf, failure, refusal } from '../errors.ts'
+import { findShortages } from '../machine/apt.ts'
 import { type Machine, surveyMachines, type Tools } from '../machine/machine.ts'
 import { quoted } from '../machine/ssh.ts'
 import { STATE_DIR } from '../machine/survey.ts'
+import { shortageRefusals } from '../setup/plan.ts'
 import { faultsOf, obstacleOf, readHealth } from './health.ts'
-import { BACKUP_DIR, planUpgrade, type Release, type UpgradeNode, type UpgradePlan } from './plan.ts'
+import {
+  BACKUP_DIR,
+  librariesToInstall,
+  planUpgrade,
+  type Release,
+  type UpgradeNode,
+  type UpgradePlan
+} from './plan.ts'
 import { hasTaskFailover, readRollbackWarnings } from './rollback.ts'
 
 export interface UpgradeRequest {
@@ -76,9 +85,20 @@ export async function prepareUpgrade(request: UpgradeRequest, tools: Tools): Pro
   const members = cluster.members.toSorted((one, other) => remaining.indexOf(one.name) - remaining.indexOf(other.name))
   const plan = planUpgrade(members, cluster.machines, release)
   if (plan.refusals.length > 0) throw refusal(...cluster.failures, ...plan.refusals)
+  await expectLibraries(plan, release)
   const bringsFailover = hasTaskFailover(release.version) && members.some(({ version }) => !hasTaskFailover(version))
   const warnings = bringsFailover ? await readRollbackWarnings(cluster.seed) : []
   return { cluster, release, plan, warnings, waitMs }
+}
+
+/** Otherwise apt would fail at one node, after the nodes before it have been upgraded. */
+async function expectLibraries({ nodes }: UpgradePlan<Machine>, release: Release): Promise<void> {
+  const machines = nodes.map(({ machine }) => machine)
+  const shortages = await findShortages(machines, machine => librariesToInstall(machine, release))
+  const refusals = nodes.flatMap(({ member, machine }) =>
+    shortageRefusals(machine, shortages).map(reason => `node ${member.name}: ${reason}`)
+  )
+  if (refusals.length > 0) throw refusal(...refusals)
 }
 
 /** @throws {HivemindError} HIVE_INSTALL_UPGRADE_STOPPED with the way back, or HIVE_INSTALL_FAILED if none is needed */
