@@ -5,6 +5,7 @@
  * Writes below `node_modules/.cache`, which `npm ci` empties.
  */
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { Plugin } from 'esbuild'
@@ -20,6 +21,9 @@ const FAMILIES: Readonly<Record<string, readonly string[]>> = {
   tap: ['tap'],
   zod: ['zod'],
   'fast-check': ['fast-check'],
+  // Its releases register their services in one container, so it fails in a process that has loaded `acme-client`,
+  // which brings an older one. The product never loads both, but test files share a process. A bundle has its own.
+  x509: ['@peculiar/x509'],
   libp2p: [
     'libp2p',
     '@multiformats/multiaddr',
@@ -27,6 +31,14 @@ const FAMILIES: Readonly<Record<string, readonly string[]>> = {
       name => `@libp2p/${name}`
     )
   ]
+}
+
+/** Libraries of which the root has another release than the package that uses them. */
+const USERS: Readonly<Record<string, string>> = { '@peculiar/x509': join(ROOT, 'packages/node/agent/package.json') }
+
+function entryOf(name: string): string {
+  const user = USERS[name]
+  return user === undefined ? fileURLToPath(import.meta.resolve(name)) : createRequire(user).resolve(name)
 }
 
 /** Libraries find their own files by `import.meta.url`. */
@@ -48,7 +60,7 @@ export async function bundleLibraries(): Promise<void> {
   const index: Record<string, string> = {}
   for (const [family, names] of Object.entries(FAMILIES)) {
     const entryPoints = names.map(name => ({
-      in: fileURLToPath(import.meta.resolve(name)),
+      in: entryOf(name),
       out: name.replaceAll('/', '-')
     }))
     await build({

@@ -64,6 +64,16 @@ t.test('files share a process, but no hooks, fixtures, roles, variables, folders
   ])
 })
 
+t.test('a file can make an HTTPS certificate after another has loaded the ACME client', async t => {
+  const { passed, processes } = await run(t, [
+    `await import('acme-client'); ${PASSES}`,
+    `
+    import { readKeyPair } from '${import.meta.resolve('../../../packages/node/agent/src/http/listeners/https-certificate.ts')}'
+    t.test('certificate', async t => { await t.resolves(readKeyPair({ file: name => name, writeFile: fs.writeFileSync }, null)) })`
+  ])
+  t.strictSame({ passed, processes }, { passed: [true, true], processes: 1 })
+})
+
 const FAULTS: ReadonlyArray<readonly [body: string, reason: string]> = [
   [`${PASSES}; spawn('sleep', ['infinity'], { stdio: 'ignore' }).unref()`, 'left behind: process'],
   ['', 'before the last test'],
