@@ -91,6 +91,25 @@ for (const [which, definition] of Object.entries({ new: { commonProcessor: 'west
   })
 }
 
+t.test('a guest moves although QEMU is slow to leave its pause before the switchover', { skip }, async t => {
+  const [from, to] = await startGuest(t, {})
+  const { qmp } = (await findProcess(from))!
+  const execute = qmp.execute.bind(qmp)
+  let queriesLeft = 0
+  // QEMU answers at once, but another thread continues the migration. Here it does so only at the third query.
+  qmp.execute = async (command, input) => {
+    if (command === 'migrate-continue' && input?.['state'] === 'pre-switchover') {
+      queriesLeft = 3
+      return {}
+    }
+    if (command === 'query-migrate' && --queriesLeft === 0)
+      await execute('migrate-continue', { state: 'pre-switchover' })
+    return await execute(command, input)
+  }
+  await move(from, to)
+  t.ok(await isIntact(to))
+})
+
 t.test(
   'a guest keeps its processor, its other disks and the variables of UEFI when it moves',
   {

@@ -169,6 +169,7 @@ async function sendMemory(
 ): Promise<void> {
   const progress = new MigrationProgress()
   let hasBegun = false
+  let hasContinued = false
   await setUp(qmp, (await missesWrites(guest, qmp)) ? WHOLE_PAUSE_MS : PAUSE_MS)
   writeRun(guest, { move: moveLabelOf(guest.vm) })
   await qmp.execute('migrate', { uri: `tcp:${host.includes(':') ? `[${host}]` : host}:${memory}` })
@@ -185,9 +186,11 @@ async function sendMemory(
       throw new Failure(`the memory transfer failed: ${state['error-desc']}`)
     }
     hasBegun ||= (ram?.transferred ?? 0) > 0
-    if (status === 'pre-switchover') {
+    // QEMU keeps this status after `migrate-continue` until its migration thread runs again.
+    if (status === 'pre-switchover' && !hasContinued) {
       await mirrors.finish(wait, performance.now() + SWITCH_MS)
       await qmp.execute('migrate-continue', { state: 'pre-switchover' })
+      hasContinued = true
     } else {
       const rounds = ram?.['dirty-sync-count'] ?? 0
       const slowedPercent = state['cpu-throttle-percentage']
