@@ -41,7 +41,7 @@ export const setup = defineCommand({
   examples: [
     'hivemind setup root@10.0.0.1 root@10.0.0.2 root@10.0.0.3',
     'hivemind setup admin@10.0.0.4:2222 --roles hypervisor',
-    'hivemind setup root@10.1.0.1 --cluster staging --package hivemind_0.1.8_amd64.deb'
+    'hivemind setup root@10.1.0.1 --cluster staging --package hivemind_0.1.9_amd64.deb'
   ],
   operands: [
     { name: 'MACHINE', about: '[user@]host[:port], as root or with sudo that needs no password.', many: true }

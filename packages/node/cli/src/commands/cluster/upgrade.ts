@@ -112,8 +112,8 @@ export const upgradeRun = defineCommand({
     'each node. At the first failure it stops with exit code 10 and shows how to roll back; the next run begins at ' +
     'that node. It skips pool machines (use hivemind pool refresh), and does not run hivemind upgrade finish.',
   examples: [
-    'hivemind upgrade run --package hivemind_0.1.8_amd64.deb',
-    'hivemind upgrade run admin@10.0.0.1 admin@10.0.0.2 admin@10.0.0.3 --package hivemind_0.1.8_amd64.deb'
+    'hivemind upgrade run --package hivemind_0.1.9_amd64.deb',
+    'hivemind upgrade run admin@10.0.0.1 admin@10.0.0.2 admin@10.0.0.3 --package hivemind_0.1.9_amd64.deb'
   ],
   operands: [
     {
