@@ -8,6 +8,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import t from 'tap'
+import { saysCurrent } from '../../packages/roles/ssh-proxy/src/ssh-proxy/gate/node-state.ts'
 import { Client, serveEcho } from '../rig/clients/ssh-clients.ts'
 import { freePort, Site, until } from '../rig/index.ts'
 
@@ -42,4 +43,10 @@ t.test('a user reaches the target through the proxy, and a stranger does not', {
   t.not(await eve.ended, 0)
   t.match(eve.errors, /Permission denied/)
   t.equal(echo.greeted(), 1)
+
+  const logins = (): string => readFileSync(`${site.a.dataDir}/roles/ssh-proxy/logins.log`, 'utf8')
+  await until('the failed login', () => logins().includes(' failed '))
+  const before = logins().length
+  await saysCurrent({ host: '127.0.0.1', port })
+  t.match(await until('the question of another proxy', () => logins().slice(before) || null), / refused .*up to date/)
 })

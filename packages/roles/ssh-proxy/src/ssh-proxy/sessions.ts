@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { mkdirSync } from 'node:fs'
 import type { AdminNetwork } from '@hivemind/contracts'
-import { bootId, readIfAny, sendSignal, statOf } from '@hivemind/system'
+import { bootId, commandLineOf, processIds, readIfAny, sendSignal, statOf } from '@hivemind/system'
 import type { Limits } from './limits.ts'
 
 export interface Connection {
@@ -29,7 +29,7 @@ export interface Connection {
 }
 
 /** A listener outlives an update. Raise this when the role must replace those of earlier releases. */
-export const LISTENER_VERSION = 7
+export const LISTENER_VERSION = 8
 
 export interface ListenerState {
   /** Of the listener. */
@@ -106,4 +106,16 @@ export function endSession({ pid, start }: Pick<Connection, 'pid' | 'start'>): b
   const problem = sendSignal(-pid, 'SIGTERM')
   if (problem !== '') throw new Error(`session ${pid}: ${problem}`)
   return true
+}
+
+/**
+ * End the sshd processes of connections whose shell is gone. A shell that was killed leaves them behind, and so does
+ * that of release 0.1.8 after a login timeout. Another daemon may have got the number of such a group since, so only
+ * processes with the title of an sshd count.
+ */
+export function endOrphans(connections: ReadonlyArray<Pick<Connection, 'pid'>>): void {
+  const groups = new Set(connections.map(({ pid }) => pid).filter(pid => startTimeOf(pid) === null))
+  if (groups.size === 0) return
+  for (const pid of processIds())
+    if (groups.has(statOf(pid)?.group ?? 0) && commandLineOf(pid)[0]?.includes('sshd')) sendSignal(pid, 'SIGTERM')
 }

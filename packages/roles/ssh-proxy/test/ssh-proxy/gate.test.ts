@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { hasOthersInGroup } from '@hivemind/system'
 import t from 'tap'
 import { until } from '../../../../../test/rig/until.ts'
 import { probeGuard } from '../../src/ssh-proxy/gate/guard.ts'
@@ -40,14 +41,18 @@ t.test('the question of another proxy is logged, and is a failed login unless it
   const question = 'kex_exchange_identification: client sent invalid protocol identifier "is-current"'
   let now = Date.now()
   t.capture(Date, 'now', () => now)
-  for (const [waitMs, logged] of [
-    [0, /refused .*only checked whether this proxy is up to date\n$/],
-    [2_001, /failed .*closed without a login\n$/]
+  const asked = /refused .*only checked whether this proxy is up to date\n$/
+  const failed = /failed .*closed without a login\n$/
+  for (const [waitMs, line, logged] of [
+    [0, question, asked],
+    [0, `${question} [preauth]`, asked], // Since OpenSSH 10.3.
+    [0, `${question} [preauth]"`, failed],
+    [2_001, question, failed]
   ] as const) {
     rmSync(FILES.log, { force: true })
     const { client } = await visit(t, makeGate())
     now += waitMs
-    client.end(`Connection from 127.0.0.1\r\n${question}\r\n`)
+    client.end(`Connection from 127.0.0.1\r\n${line}\r\n`)
     t.match(await until(() => existsSync(FILES.log) && readFileSync(FILES.log, 'utf8')), logged)
   }
 })
@@ -125,4 +130,14 @@ t.test('a forward stays in the log for at least the days of the setting, and at 
   expireForwards(undefined, Date.UTC(2031, 0))
   expireForwards(1, Date.UTC(2030, 0, 3, 23))
   t.same(readdirSync('forwards'), ['2030-01-02.log', '2030-01-03.log'])
+})
+
+t.test('a session ends if its shell is killed, because nobody could end it later', async t => {
+  const gate = makeGate()
+  writeFileSync(FILES.sshd, '#!/usr/bin/perl\n$0 = "sshd: nobody"; print STDERR while <STDIN>;\n')
+  const { pid, claim } = await visit(t, gate)
+  t.match(await claim('ada'), /accepted/)
+  process.kill(pid, 'SIGKILL')
+  await until(() => gate.connections.length === 0)
+  t.notOk(hasOthersInGroup(pid))
 })

@@ -16,12 +16,18 @@ export const SS = '/usr/bin/ss'
 const REPORT = `my ($sent, $received) = unpack 'x120 Q2', getsockopt STDIN, 6, 11;
 print '{"bytes":', $sent + $received, "}\\n"`
 
-/** $1 is the file for the report, $2 its program, the rest the command. The shell outlives the signal that ends it. */
+/**
+ * $1 is the file for the report, $2 its program, the rest the command. The shell outlives the signal that ends it.
+ *
+ * It ends the rest of its process group when sshd has exited. At `LoginGraceTime`, sshd ends the child that holds the
+ * connection only if it leads the group itself (`grace_alarm_handler` in OpenSSH).
+ */
 const SCRIPT = `trap : TERM
 file=$1 report=$2
 shift 2
 "$@"
 trap '' TERM
+kill -TERM -$$
 exec ${PERL} -e "$report" >> "$file"`
 
 /**

@@ -30,6 +30,7 @@ import {
 } from '../limits.ts'
 import {
   type Connection,
+  endOrphans,
   endSession,
   FILES,
   type ListenerSettings,
@@ -134,6 +135,7 @@ export class Gate implements RequestHandlers {
 
   /** Take over the sessions of an earlier listener. Pending logins are ended, because their output cannot be read. */
   adopt(connections: readonly Connection[]): void {
+    endOrphans(connections)
     for (const connection of connections) {
       if (startTimeOf(connection.pid) !== connection.start) continue
       this.#sessions.set(connection.pid, { ...connection, source: sourceOf(connection.from) })
@@ -284,6 +286,7 @@ export class Gate implements RequestHandlers {
     this.#versions.set(pid, [this.#lines])
     this.#sessions.set(pid, session)
     this.#changed()
+    child.on('exit', (_code, signal) => endOrphans(signal === null ? [] : [session]))
     child.on('close', () => {
       // This event comes after the last line of output.
       if (!this.#dismissed.delete(pid) && this.#sessions.get(pid)?.user === '')
@@ -429,6 +432,7 @@ export class Gate implements RequestHandlers {
 
   #dropEnded(): void {
     const ended = this.connections.filter(({ pid, start }) => startTimeOf(pid) !== start)
+    endOrphans(ended)
     for (const { pid } of ended) {
       this.#sessions.delete(pid)
       if (!this.#sockets.has(pid)) this.#dismissed.delete(pid)

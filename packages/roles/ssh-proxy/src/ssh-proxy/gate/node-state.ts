@@ -14,7 +14,10 @@ const COMMENT = 'current'
 /** It is no identification string, so sshd ends the connection before anybody can try a login. */
 const QUESTION = 'is-current'
 const QUESTION_MS_MAX = 2_000
-const QUESTION_LOGGED = `kex_exchange_identification: client sent invalid protocol identifier "${QUESTION}"`
+/** Since OpenSSH 10.3, the unprivileged child of sshd reads the identification, and its lines get a suffix. */
+const QUESTION_LOGGED = new RegExp(
+  `^kex_exchange_identification: client sent invalid protocol identifier "${QUESTION}"(?: \\[preauth\\])?$`
+)
 
 /** The state as the listener knows it. */
 export class ToldState {
@@ -44,4 +47,4 @@ export const saysCurrent = async (proxy: Endpoint): Promise<boolean> =>
  * @param line - counts from 1. A client can forge the later lines of its sshd, but not the first two
  */
 export const isQuestion = (text: string, line: number, connectedMs: number): boolean =>
-  line === 2 && connectedMs <= QUESTION_MS_MAX && text.trimEnd() === QUESTION_LOGGED
+  line === 2 && connectedMs <= QUESTION_MS_MAX && QUESTION_LOGGED.test(text.trimEnd())
