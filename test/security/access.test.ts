@@ -120,11 +120,17 @@ t.test('a lower permission limits the tokens that a person has', async t => {
 })
 
 t.test('a command that fails after its first write does not say that nothing was changed', async t => {
-  await site.a.run('person add uwe --admin')
-  await site.a.run('access-token create uwe-old --person uwe')
-  await site.a.run('resource create shelf below --parent access-token/uwe-old')
-  t.match(await site.a.try('access-token revoke --person uwe'), {
-    stderr: /HIVE_RESOURCE_PARENT: .*the command had already written entry \d+\)\n.*it is unknown/
+  mkdirSync(site.path('no-links'))
+  site.write(
+    'no-links/index.ts',
+    `import { defineRole } from '@hivemind/role'
+    export const role = defineRole({ name: 'no-links', version: '1.0.0', holders: 'every', reconcile() {},
+      watches: { resources: ['access-token'] }, select: () => 0, checkResource: () => 'no new links' })`
+  )
+  await site.a.run('role enable', site.path('no-links'))
+  t.teardown(async () => await site.a.run('role disable no-links -y'))
+  t.match(await site.a.try('person add uwe --admin'), {
+    stderr: /HIVE_ROLE_DECLINED: .*the command had already written entry \d+\)\n.*it is unknown/
   })
 })
 

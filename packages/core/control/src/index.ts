@@ -6,6 +6,7 @@ export {
   allTokens,
   authorityOf,
   endOfToken,
+  expiryOfToken,
   findLogin,
   hasProof,
   includesPermission,
@@ -14,7 +15,8 @@ export {
   type Permission,
   readAccessToken as readToken,
   TOKEN_KIND,
-  type TokenPermission
+  type TokenPermission,
+  tokensEndingWith
 } from './access/tokens.ts'
 export { checkDeclaredEvent } from './cluster/event-checks.ts'
 export { EVENT_NAME, eventIn } from './cluster/events.ts'

@@ -5,7 +5,7 @@
  * Pure.
  */
 import { readEventTypes, readScope, type TokenScope } from '@hivemind/base'
-import type { RoleWrite } from '../entries/envelope.ts'
+import type { EntryBodies, RoleWrite } from '../entries/envelope.ts'
 import { childrenOf } from '../indexes/child-index.ts'
 import { nameKey } from '../registry/unique-keys.ts'
 import type { Control, Resource } from '../state.ts'
@@ -74,13 +74,22 @@ function ownerOf(control: Registry, { definition: { owner }, createdIndex }: Res
 export const allTokens = ({ resources }: Pick<Control, 'resources'>): readonly Resource[] =>
   [...resources.values()].filter(({ kind, definition }) => kind === TOKEN_KIND && 'owner' in definition)
 
-/** The entry that ends a token. One with resources below it cannot be removed, so it expires. */
-export function endOfToken(control: Pick<Control, 'resources' | 'children'>, token: Resource): TokenEnd {
+/** The tokens and logins that end with a resource: those of a person, or the token itself. */
+export const tokensEndingWith = (control: Pick<Control, 'resources'>, resource: Resource): readonly Resource[] =>
+  allTokens(control).filter(({ id, definition }) =>
+    resource.kind === PERSON_KIND ? definition['owner'] === resource.name : id === resource.id
+  )
+
+export function expiryOfToken(token: Resource): EntryBodies['resource-changed'] {
   const { id, name, tags, parent, keys, version: from } = token
-  if (childrenOf(control, id).length === 0) return { type: 'resource-removed', body: { id, from } }
-  const definition = { ...token.definition, expiresAt: 0 }
-  return { type: 'resource-changed', body: { id, name, tags, parent, keys, from, definition } }
+  return { id, name, tags, parent, keys, from, definition: { ...token.definition, expiresAt: 0 } }
 }
+
+/** The one entry that ends a token. One with resources below it cannot be removed, so it expires. */
+export const endOfToken = (control: Pick<Control, 'resources' | 'children'>, token: Resource): TokenEnd =>
+  childrenOf(control, token.id).length === 0
+    ? { type: 'resource-removed', body: { id: token.id, from: token.version } }
+    : { type: 'resource-changed', body: expiryOfToken(token) }
 type TokenEnd = RoleWrite & { readonly type: 'resource-removed' | 'resource-changed' }
 
 const isPermission = (value: unknown): value is Permission => PERMISSIONS.some(one => one === value)

@@ -15,7 +15,6 @@ import {
   type Control,
   checkVoterOnly,
   checkWriter,
-  endOfToken,
   fenceOf,
   findLogin,
   readToken,
@@ -26,6 +25,7 @@ import { WRITES_WITHOUT_VOTER } from '../../../generated/routes.ts'
 import { timeText } from '../../../os/time.ts'
 import { type Caller, localTokenHolder } from '../../auth/authentication.ts'
 import { askerOf, CUT_OFF, checkAccess, checkOperation, requirePermission } from '../../auth/authorisation.ts'
+import { removeAccess } from '../../call/access-removal.ts'
 import { type Call, type HandlersOf, one } from '../../call/call.ts'
 import { resourceNamed } from '../../call/lookups.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
@@ -213,8 +213,7 @@ async function revokeOwn(call: Call<'logout'>): Promise<string | null> {
   const token = resource === undefined ? null : readToken(resource)
   if (resource === undefined || token?.hash !== shown.hash || token.owner === '') return null
   const allowed = { ...call, caller: { ...caller, actor: `person:${token.owner}`, permission: 'admin' as const } }
-  const { type, body } = endOfToken(node.control(), resource)
-  const { index } = await proposeOne(allowed, draft(allowed, type, body, { reason: 'signed out' }))
+  const { index } = await removeAccess(allowed, resource, { reason: 'signed out' })
   await waitForApplied(call, index)
   return shown.name
 }

@@ -10,10 +10,11 @@ import {
   selects,
   type Tags
 } from '@hivemind/base'
-import { allTokens, type Control, endOfToken, PERSON_KIND, type Resource } from '@hivemind/control'
+import { type Control, PERSON_KIND, type Resource, tokensEndingWith } from '@hivemind/control'
 import { ROLE_SHARES } from '../../../calls/shares.ts'
 import { timeText } from '../../../os/time.ts'
 import { checkDraft, checkOperation } from '../../auth/authorisation.ts'
+import { grantsAccess, removeAccess } from '../../call/access-removal.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { findMember, resourceNamed } from '../../call/lookups.ts'
 import { observationsOf } from '../../call/observations.ts'
@@ -96,8 +97,9 @@ export const handlers: HandlersOf<'resources'> = {
       const { id, kind, name } = before
       const from = version ?? before.version
       const entry = await admitRemoval(call, before, draft(call, 'resource-removed', { id, from }, { reason }))
-      const written = await proposeOne(call, entry)
-      await waitForApplied(call, kind === PERSON_KIND ? await removeTokens(call, name, written.index) : written.index)
+      const isRevocation = grantsAccess(before) && from === before.version
+      const written = await (isRevocation ? removeAccess(call, before, { reason }) : proposeOne(call, entry))
+      await waitForApplied(call, kind === PERSON_KIND ? await removeTokens(call, before, written.index) : written.index)
       return one(call, 'ResourceRemoved', { ...written, resource: { id, kind, name, version: from } }, 'linearizable')
     })
   },
@@ -194,14 +196,11 @@ async function writeLatest<Reply>(
  *
  * @returns the index of the last entry
  */
-async function removeTokens(call: Call<'resource-remove'>, person: string, removal: number): Promise<number> {
-  const control = call.node.control()
-  const drafts = allTokens(control)
-    .filter(({ definition }) => definition['owner'] === person)
-    .map(token => endOfToken(control, token))
-    .map(({ type, body }) => draft(call, type, body, { reason: call.query.reason, cause: String(removal) }))
-  const results = drafts.length === 0 ? [] : await propose(call, drafts).catch(() => [])
-  return Math.max(removal, ...results.map(result => (result.type === 'applied' ? result.index : 0)))
+async function removeTokens(call: Call<'resource-remove'>, person: Resource, removal: number): Promise<number> {
+  const options = { reason: call.query.reason, cause: String(removal) }
+  const tokens = tokensEndingWith(call.node.control(), person)
+  const results = await Promise.allSettled(tokens.map(token => removeAccess(call, token, options)))
+  return Math.max(removal, ...results.map(result => (result.status === 'fulfilled' ? result.value.index : 0)))
 }
 
 /** Drop undefined fields. */
