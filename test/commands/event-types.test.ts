@@ -5,6 +5,7 @@
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { connect } from '@hivemind/api'
 import { defineEvent } from '@hivemind/role'
 import t from 'tap'
 import * as z from 'zod'
@@ -34,6 +35,23 @@ t.test('a declared type is listed and shown', async t => {
   t.match((await site.a.try('event-type list')).stdout, /shop\/sold +shop +yes +admin +cents/)
   t.match((await site.a.try('event-type show shop/sold')).stdout, /may append +admins and the shop role.*"cents"/s)
   t.match((await site.a.try('role show shop')).stdout, /declares +shop\/sold, needs admin/)
+})
+
+t.test('the producer tokens of a type are shown, but not to a producer', async t => {
+  const form = (await site.a.run('access-token create form --events shop/sold,shop/viewed')).trim()
+  await site.a.run('access-token create tracker --events shop/viewed')
+  const { definition } = (await client.call('resource-show', { params: { name: 'access-token/form' } })).item
+  const expired = { kind: 'access-token', name: 'expired', definition: { ...definition, expiresAt: 1 } }
+  await client.call('resource-create', { body: expired })
+  t.match(await site.a.run('event-type show shop/sold'), /may append +admins .*; the producer token form\n/)
+  t.strictSame((await site.a.json('event-type show shop/sold')).item.tokens, ['form'])
+  await site.a.run('agent https on --listen 127.0.0.1:0')
+  const { url, certificate } = (await client.call('https-show')).item
+  const producer = connect({ addr: url, token: form, certificate })
+  t.teardown(() => producer.close())
+  await t.rejects(producer.call('resource-list', { query: { kind: 'access-token' } }), { code: 'HIVE_API_FORBIDDEN' })
+  await site.a.run('access-token revoke form')
+  t.notMatch(await site.a.run('event-type show shop/sold'), /token/)
 })
 
 t.test('a dry run gives the verdict of the append, also with a token on a plain node', async t => {

@@ -76,6 +76,10 @@ t.test('the Events page', { skip: NO_BROWSER }, async t => {
       'shop.noted\tnot declared\tevery node and operator\t\tshop',
       'shop.ordered\tshop\toperators, admins, its owner\tshop\tshop'
     ])
+    await site.a.run('access-token create form --events shop.viewed,shop.ordered')
+    await text(page, 'its owner; the producer token form').waitFor()
+    await text(page, 'every node and operator; the producer token form').waitFor()
+    await site.a.run('access-token revoke form')
     await order('tea')
     await client.log.append({ type: 'shop.noted', payload: { [HTML]: HTML } })
     await text(page, HTML).waitFor()

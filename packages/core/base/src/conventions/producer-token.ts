@@ -1,5 +1,6 @@
 /** The types of events that an access token with the permission `producer` names. Pure. */
 import { NAMES } from '../input/name.ts'
+import type { EventAuthor } from './events.ts'
 
 const TYPES_MAX = 32
 
@@ -20,3 +21,27 @@ export function eventTypesFlaw(types: unknown): string | null {
 /** @returns null if it is no such list */
 export const readEventTypes = (types: unknown): readonly string[] | null =>
   eventTypesFlaw(types) === null ? (types as readonly string[]) : null
+
+/** The resource of an access token. */
+export interface TokenResource {
+  readonly name: string
+  readonly definition: Readonly<Record<string, unknown>>
+}
+
+/** The names of the unexpired producer tokens that name a type. They cannot append it while it `needs` a role. */
+export const producerTokensOf = (
+  { type, needs }: { readonly type: string; readonly needs?: EventAuthor | null },
+  tokens: readonly TokenResource[],
+  now: number
+): string[] =>
+  tokens
+    .filter(({ definition }) => needs !== 'role' && definition['permission'] === 'producer')
+    .filter(
+      ({ definition }) => readEventTypes(definition['events'])?.includes(type) && now < Number(definition['expiresAt'])
+    )
+    .map(({ name }) => name)
+    .sort()
+
+/** Complete a text that says who else may append a type. */
+export const withProducerTokens = (authors: string, names: readonly string[]): string =>
+  names.length === 0 ? authors : `${authors}; the producer token${names.length === 1 ? '' : 's'} ${names.join(', ')}`

@@ -188,6 +188,12 @@ export const recentEvents = (event: string) =>
   })
 
 export const eventTypes = ofAgent('event-type-list', {}, ['roles'], ({ items }) => items)
+export const accessTokens = ofAgent(
+  'resource-list',
+  { query: { kind: 'access-token' } },
+  ['resources/access-token'],
+  ({ items }) => items
+)
 export const consumers = query(['consumers'], ['roles', 'problems'], MEASURED_MS, async () => {
   const nodesOf = (name: string) =>
     call('role-nodes', { params: { name } }).then(

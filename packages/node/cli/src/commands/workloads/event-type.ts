@@ -1,6 +1,6 @@
 /** `hivemind event-type`: shows and removes the types of events that roles have declared. */
 import type { DeclaredEventType } from '@hivemind/api'
-import { EXIT } from '@hivemind/base'
+import { EXIT, producerTokensOf, withProducerTokens } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
 import { announce } from '@hivemind/command/input'
 import {
@@ -82,15 +82,15 @@ export const eventTypeShow = defineCommand({
     return await showOrWatch(context, async () => {
       const reply = await client.call('event-type-show', { params: { type } }).catch(explainAge)
       const { role, enabled, restrictedIndex, producers, consumers, declaredIndex, schema } = reply.item
-      return resultOf(reply, style =>
+      const { items } = await client.call('resource-list', { query: { kind: 'access-token' } })
+      const tokens = producerTokensOf(reply.item, items, Date.now())
+      const authors = authorsText(reply.item) + (restrictedIndex === null ? '' : `, since entry ${restrictedIndex}`)
+      return resultOf({ ...reply, item: { ...reply.item, tokens } }, style =>
         fields(style, [
           ['type', type],
           ['owner', `role ${role}, since entry ${declaredIndex}`],
           ['enabled', enabled ? 'yes' : 'no; appends are still checked'],
-          [
-            'may append',
-            authorsText(reply.item) + (restrictedIndex === null ? '' : `, since entry ${restrictedIndex}`)
-          ],
+          ['may append', withProducerTokens(authors, tokens)],
           ['producers', producers.join(', ') || '-'],
           ['consumers', consumers.join(', ') || '-'],
           ['schema', printable(JSON.stringify(schema))]

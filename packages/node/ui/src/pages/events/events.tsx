@@ -42,8 +42,12 @@ const COLUMNS: ReadonlyArray<Column<EventTypeRow>> = [
 function useEventTypes(): Result<readonly EventTypeRow[]> {
   const { value: declared, ...rest } = useQuery(queries.eventTypes)
   const { value: roles } = useQuery(queries.roles)
-  const value = useMemo(() => declared && eventTypeRows(declared, roles ?? []), [declared, roles])
-  return value === undefined ? rest : { ...rest, value }
+  const { value: tokens, ...ofTokens } = useQuery(queries.accessTokens)
+  const value = useMemo(
+    () => declared && tokens && eventTypeRows(declared, roles ?? [], tokens, Date.now()),
+    [declared, roles, tokens]
+  )
+  return value === undefined ? (declared === undefined ? rest : ofTokens) : { ...rest, value }
 }
 
 /** @param type - by default all types */
@@ -87,7 +91,9 @@ export const EventsPage = (): JSX.Element => (
 export function EventTypePage({ name }: { readonly name: string }): JSX.Element {
   const details = (
     <Loaded result={useEventTypes()}>
-      {rows => <TypeDetails row={rows.find(({ type }) => type === name) ?? { type: name, consumers: [] }} />}
+      {rows => (
+        <TypeDetails row={rows.find(({ type }) => type === name) ?? { type: name, consumers: [], tokens: [] }} />
+      )}
     </Loaded>
   )
   return (

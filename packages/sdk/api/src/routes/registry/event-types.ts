@@ -14,9 +14,14 @@ const declaredType = z
     enabled: z.boolean().meta({
       description: 'Whether an enabled version of that role declares it. Appends are checked either way.'
     }),
-    needs: z.enum(EVENT_AUTHORS).nullable().meta({
-      description: 'Who may append it besides its owner; null for every node and operator.'
-    }),
+    needs: z
+      .enum(EVENT_AUTHORS)
+      .nullable()
+      .meta({
+        description:
+          'Who may append it besides its owner; null for every node and operator. Unless this is role, so may ' +
+          'the producer tokens that name it.'
+      }),
     restrictedIndex: index.nullable().meta({ description: 'Event authors are checked after this log entry.' }),
     schema: z.record(z.string(), jsonValue).meta({ description: 'Schema of its payload, in a subset of JSON Schema.' }),
     producers: strings.meta({ description: 'Enabled roles that list it among the events that they append.' }),
