@@ -25,6 +25,7 @@ export {
   sourceOf,
   withPort
 } from './input/address.ts'
+export { type AddressRange, containsRange, hostBitsFlaw, parseRange } from './input/address-range.ts'
 export { escapeControls } from './input/control-characters.ts'
 export { didYouMean, distance, nearest } from './input/did-you-mean.ts'
 export { failureLine } from './input/failure-line.ts'

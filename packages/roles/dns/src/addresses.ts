@@ -3,6 +3,7 @@
  * datagram is checked, so ranges are compared as bytes.
  */
 import { networkInterfaces } from 'node:os'
+import { parseRange } from '@hivemind/contracts/address-range'
 import { addressRdata } from './wire/rdata.ts'
 
 /** Stands for private addresses, the networks of the node, and the addresses of all other nodes. */
@@ -61,7 +62,7 @@ export class ClientFilter {
   constructor(ranges: readonly string[] | undefined, isNode: (address: string) => boolean = () => false) {
     this.#isNode = isNode
     this.#isOpen = ranges === undefined
-    this.#ranges = (ranges ?? []).map(rangeOf)
+    this.#ranges = (ranges ?? []).flatMap(rangeOf)
   }
 
   /** @param address - as text */
@@ -89,11 +90,12 @@ export class ClientFilter {
   }
 }
 
-function rangeOf(text: string): Range {
-  const [address = '', given] = text.split('/')
+function rangeOf(text: string): readonly Range[] {
+  const range = parseRange(text)
+  if (range === null) return []
+  const { address, prefix } = range
   const bytes = Buffer.from(addressRdata(address), 'latin1')
-  const bits = Number(given ?? bytes.length * 8)
-  return { bytes, whole: bits >> 3, mask: (0xff00 >> (bits & 7)) & 0xff }
+  return [{ bytes, whole: prefix >> 3, mask: (0xff00 >> (prefix & 7)) & 0xff }]
 }
 
 function isWithin({ bytes: range, whole, mask }: Range, bytes: Uint8Array, at: number): boolean {

@@ -7,19 +7,29 @@
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
+import { hostBitsFlaw } from '@hivemind/contracts'
 import { type ConfigCheck, decodeText } from '@hivemind/role'
 import { type Config, listenAddressOf } from './config.ts'
 import { type Key, keyFrom } from './tsig.ts'
 
 /** @returns null. @throws {Error} what is wrong with the settings */
-export async function checkConfig(config: Config, { self, runsHere, present }: ConfigCheck<Config>): Promise<null> {
+export async function checkConfig(
+  config: Config,
+  { self, runsHere, present, stored }: ConfigCheck<Config>
+): Promise<null> {
   checkDriver(config)
+  if (stored !== undefined) checkNetworks(config, stored)
   if (!runsHere) return null
   const listen = requireListenAddress(config, self.name)
   await readKeys(config)
   const inUse = present === null ? null : listenAddressOf(present, self.name)
   await checkAddress(listen, inUse?.port === listen.port)
   return null
+}
+
+function checkNetworks({ clients = [], transfer }: Config, stored: Config | null): void {
+  const flaw = hostBitsFlaw(clients, stored?.clients) ?? hostBitsFlaw(transfer.allow, stored?.transfer.allow)
+  if (flaw !== null) throw new Error(flaw)
 }
 
 export function checkDriver({ driver, zone, zones, reverse }: Config): void {

@@ -1,4 +1,5 @@
 /** Settings of the role. They are stored in the log, so they have no secrets: keys are files on each node. */
+import { isNetwork } from '@hivemind/contracts'
 import { type HostPort, ipFamily, parseHostPort, type RolePort } from '@hivemind/role'
 import * as z from 'zod'
 import { isAnyAddress, LOCAL } from './addresses.ts'
@@ -21,15 +22,9 @@ const address = z.string().superRefine((text, context) => {
 })
 
 /** An address or a range such as `10.0.0.0/8`. */
-const range = z.string().refine(isRange, {
+const range = z.string().refine(isNetwork, {
   error: ({ input }) => `"${input}" is not an address or range; expected for example 10.0.0.5, 10.0.0.0/8 or fd00::/8`
 })
-
-function isRange(text: string): boolean {
-  const [, address = '', bits = '0'] = /^([0-9A-Fa-f:.]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
-  const family = ipFamily(address)
-  return family !== 0 && Number(bits) <= (family === 4 ? 32 : 128)
-}
 
 const ttl = (byDefault: number, of: string): z.ZodDefault<z.ZodInt> =>
   z.int().min(0).max(86_400).default(byDefault).describe(`TTL for ${of}.`)

@@ -1,6 +1,6 @@
 /** The resource `address`: an IP address that one node has at a time, and which node that is. Pure. */
 import { CLOUD_NAMES } from '@hivemind/clouds'
-import { ADDRESS, type DefinitionOf, defineKind, readDefinition } from '@hivemind/contracts'
+import { ADDRESS, type DefinitionOf, defineKind, parseRange, readDefinition } from '@hivemind/contracts'
 import { ipFamily, type ResourceRow } from '@hivemind/role'
 import { parseProbe } from '@hivemind/system'
 import * as z from 'zod'
@@ -50,13 +50,10 @@ export function checkProblem(check: string): string | null {
 
 /** Parse an address with the length of its prefix, such as `203.0.113.10/24`. @throws {Error} when it is invalid */
 export function parseAddress(given: string): Pick<AddressDefinition, 'ip' | 'prefix'> {
-  const [, host = '', length] = /^([^/]*)(?:\/(\d{1,3}))?$/.exec(given.trim()) ?? []
-  const family = ipFamily(host)
-  const longest = family === 4 ? 32 : 128
-  const prefix = length === undefined ? longest : Number(length)
-  if (family === 0 || host.includes('%') || prefix < 1 || prefix > longest)
+  const range = parseRange(given.trim())
+  if (range === null || given.includes('%') || range.prefix < 1)
     throw new Error(`expected an address with a prefix length, such as 203.0.113.10/24; found "${given.slice(0, 80)}"`)
-  return { ip: canonicalIp(host), prefix }
+  return { ip: canonicalIp(range.address), prefix: range.prefix }
 }
 
 /** IPv6 addresses as the system writes them (RFC 5952). */

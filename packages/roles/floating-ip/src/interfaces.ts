@@ -3,8 +3,8 @@
  *
  * Addresses of the role have a lifetime of seconds. Others are never touched.
  */
-import { BlockList } from 'node:net'
 import { networkInterfaces } from 'node:os'
+import { containsRange, parseRange } from '@hivemind/contracts'
 import { ipFamily } from '@hivemind/role'
 import { type ProgramError, quoteOutput, run } from '@hivemind/system'
 import * as z from 'zod'
@@ -78,18 +78,14 @@ export function interfaceProblem({ ip, prefix, interface: name }: Wanted): strin
   const all = networkInterfaces()
   if (name !== '') return all[name] === undefined ? `interface ${name} does not exist or is down` : ''
   const isInNetwork = Object.values(all).some(addresses =>
-    addresses?.some(
-      ({ address, cidr }) => address !== ip && cidr !== null && contains(address, Number(cidr.split('/')[1]), ip)
-    )
+    addresses?.some(({ address, cidr }) => address !== ip && cidr !== null && contains(cidr, ip))
   )
   return isInNetwork ? '' : `no interface has an address in the network of ${ip}/${prefix}; choose one with --interface`
 }
 
-function contains(address: string, prefix: number, ip: string): boolean {
-  if (ipFamily(address) !== ipFamily(ip) || prefix === 0) return false
-  const network = new BlockList()
-  network.addSubnet(address, prefix, ipFamily(ip) === 4 ? 'ipv4' : 'ipv6')
-  return network.check(ip, ipFamily(ip) === 4 ? 'ipv4' : 'ipv6')
+function contains(cidr: string, ip: string): boolean {
+  const network = parseRange(cidr)
+  return network?.family === ipFamily(ip) && network.prefix > 0 && containsRange(network, parseRange(ip))
 }
 
 async function listInterfaces(): Promise<readonly Interface[]> {
@@ -106,7 +102,7 @@ export async function bindingOf({ ip, prefix, interface: name }: Wanted): Promis
   const other = all.find(({ addr_info: rows }) => rows.some(row => row.local === ip && !isOurs(row)))
   if (other !== undefined) throw new Error(`${ip} is already assigned to ${other.ifname}, and not by this role`)
   const hasNeighbour = ({ addr_info: rows }: Interface): boolean =>
-    rows.some(row => row.local !== ip && !isOurs(row) && contains(row.local, row.prefixlen, ip))
+    rows.some(row => row.local !== ip && !isOurs(row) && contains(`${row.local}/${row.prefixlen}`, ip))
   const found = all.find(one => (name === '' ? hasNeighbour(one) : one.ifname === name))
   if (found === undefined) throw new Error(interfaceProblem({ ip, prefix, interface: name }))
   const longest = ipFamily(ip) === 4 ? 32 : 128

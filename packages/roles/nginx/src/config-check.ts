@@ -1,5 +1,6 @@
 /** Checks settings beyond their schema on a node that runs the role: nginx with its modules, and the ports. */
 import { existsSync } from 'node:fs'
+import { hostBitsFlaw } from '@hivemind/contracts'
 import type { ConfigCheck, RolePort } from '@hivemind/role'
 import { addressOf, type Config, httpsPortOf, portOf } from './config.ts'
 import { CERTIFICATES, MODULES, NGINX } from './files.ts'
@@ -24,8 +25,10 @@ export const rolePorts = (config: Config): readonly RolePort[] => [
 
 export async function checkConfig(
   config: Config,
-  { self, runsHere, present }: ConfigCheck<Config>
+  { self, runsHere, present, stored }: ConfigCheck<Config>
 ): Promise<string | null> {
+  const flaw = stored === undefined ? null : hostBitsFlaw(config.trustedProxies, stored?.trustedProxies)
+  if (flaw !== null) return flaw
   if (config.proxyProtocol && config.trustedProxies.length === 0)
     return (
       '"proxyProtocol" needs "trustedProxies": the addresses of the proxies that are trusted to report the ' +

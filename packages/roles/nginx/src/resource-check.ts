@@ -1,5 +1,5 @@
 /** Checks a route or shadow that is written as a resource, and not by a command of this role. Pure. */
-import { ROUTE, SHADOW } from '@hivemind/contracts'
+import { ROUTE, routeNetworksFlaw, SHADOW } from '@hivemind/contracts'
 import type { ResourceRow, ResourceVerdict, ResourceWrite } from '@hivemind/role'
 import { supportsAdminTargets } from './compat.ts'
 import type { Config } from './config.ts'
@@ -43,7 +43,12 @@ export function checkResource(
   const earlier = read({ ...row, definition: before })
   if (typeof after === 'string') return after
   const problem =
-    'host' in after ? (pathProblem(after, config) ?? permissionProblem(after, config) ?? filedUsersProblem(row)) : null
+    'host' in after
+      ? (pathProblem(after, config) ??
+        permissionProblem(after, config) ??
+        filedUsersProblem(row) ??
+        routeNetworksFlaw(definition, before))
+      : null
   if (problem !== null) return problem
   const present = typeof earlier === 'string' ? undefined : earlier
   const shieldProblem = 'host' in after ? guard.shieldProblem({ row, before: stored, after }, view) : null

@@ -4,9 +4,10 @@
  * A device without a link is missing from the list of interfaces, so a rebooting switch looks like a lost address. A
  * node keeps its new address for as long as it has it, so one move to where no peer reaches it would last for good.
  */
-import { BlockList, isIP } from 'node:net'
+import { isIP } from 'node:net'
 import type { NetworkInterfaceInfo } from 'node:os'
 import { type HostNetwork, type HostRoute, hostAddress, isOwnDevice } from '@hivemind/api/host-address'
+import { containsRange, parseRange } from '@hivemind/base'
 
 /** What a node knows of its place in the network. */
 export interface Surroundings {
@@ -63,8 +64,6 @@ const isOfKnownKind = (ip: string, known: readonly string[]): boolean =>
   known.some(other => familyOf(other) === familyOf(ip) && (isLinkLocal(other) || !isLinkLocal(ip)))
 
 function leadsToAny({ destination, prefix }: HostRoute, ips: readonly string[]): boolean {
-  const family = familyOf(destination)
-  const subnet = new BlockList()
-  subnet.addSubnet(destination, prefix, family)
-  return ips.some(ip => familyOf(ip) === family && subnet.check(ip, family))
+  const subnet = parseRange(`${destination}/${prefix}`)
+  return ips.some(ip => familyOf(ip) === familyOf(destination) && containsRange(subnet, parseRange(ip)))
 }

@@ -3,6 +3,7 @@
 import {
   type Consequence,
   hashCostRefusal,
+  hostBitsFlaw,
   listUsers,
   type PrivatePart,
   parseUsers,
@@ -40,6 +41,16 @@ export function routeRules(change: ChangeWith<'release'>): Consequence[] {
   const { losses, notes } = forecastAccess(record, takeover.routed, snapshot.view)
   if (!writesRelease(change) || isOnlyShadow(change)) return note(notes)
   return [...announce('opens', losses), ...note(notes)]
+}
+
+const allowedBy = ({ spec }: NamedSpec): string[] => spec.routes.flatMap(({ settings }) => settings?.allow ?? [])
+
+export function networksWithHostBits({ before, after }: Change): Consequence[] {
+  const stored = before.services.flatMap(allowedBy)
+  return after.services.flatMap(service => {
+    const flaw = hostBitsFlaw(allowedBy(service), stored)
+    return flaw === null ? [] : refuse(`service ${service.name}: allow: ${flaw}`)
+  })
 }
 
 /** @throws {SyntaxError} */

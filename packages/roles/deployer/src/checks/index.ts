@@ -146,6 +146,7 @@ export const CHECKS: readonly Check[] = [
   { run: onlyFor(['new release', 'first start'], access.volumesChangingHands), shownTo: 'admin' },
   { run: ofRelease(access.routeRules), shownTo: 'accepted' },
   { run: ofNewRelease(access.invalidUsers), shownTo: 'anybody' },
+  { run: onlyFor(['apply'], access.networksWithHostBits), shownTo: 'may-change' }, // Other orders repeat stored lists.
   // These orders repeat stored hashes, which keep working.
   { run: ofRelease(access.costlyHashes), shownTo: 'may-change', except: ['rollback', 'restart', 'copy'] },
   // These orders name the users that they bring.

@@ -3,7 +3,7 @@
  *
  * No I/O; the time is a parameter. Malformed input results in an error response or none, never in an exception.
  */
-import { BlockList, isIPv4 } from 'node:net'
+import { type AddressRange, containsRange, parseRange } from '@hivemind/contracts/address-range'
 import { ClientFilter } from '../addresses.ts'
 import { type Key, Signer, signatureError, timeError, type Verified, verify } from '../tsig.ts'
 import { CLASS, OPCODE, RCODE, TCP_BYTES_MAX, TYPE, UDP_BYTES_EDNS, UDP_BYTES_PLAIN } from '../wire/constants.ts'
@@ -51,7 +51,7 @@ export class Responder {
   readonly clients: ClientFilter
   readonly #options: ResponderOptions
   readonly #limiter: ResponseRateLimiter
-  readonly #allowed = new BlockList()
+  readonly #secondaries: ReadonlyArray<AddressRange | null>
   readonly #zones: ReadonlyMap<NameKey, Zone>
   readonly #histories: ReadonlyMap<NameKey, ZoneHistory>
   readonly #order: RecordOrder
@@ -78,11 +78,7 @@ export class Responder {
     this.#limiter = new ResponseRateLimiter(responsesPerSecond, limits, seed)
     this.#cache = new ResponseCache(seed)
     this.#order = new RecordOrder(seed)
-    for (const range of transfers.allow) {
-      const [address = '', bits] = range.split('/')
-      const family = isIPv4(address) ? 'ipv4' : 'ipv6'
-      this.#allowed.addSubnet(address, Number(bits ?? (family === 'ipv4' ? 32 : 128)), family)
-    }
+    this.#secondaries = transfers.allow.map(parseRange)
   }
 
   clearCache(): void {
@@ -258,7 +254,8 @@ export class Responder {
   /** A zone transfer needs an allowed address or the key; if both are configured, it needs both. */
   *#transfer(query: Query, address: string, key: Key | null): Generator<Buffer> {
     const { transfers } = this.#options
-    const byAddress = transfers.allow.length === 0 || this.#allowed.check(address, isIPv4(address) ? 'ipv4' : 'ipv6')
+    const client = parseRange(address)
+    const byAddress = transfers.allow.length === 0 || this.#secondaries.some(range => containsRange(range, client))
     const byKey = transfers.key === null || key !== null
     const histories = this.#histories.get(keyOf(query.name))
     // A transfer reveals every name of the zone, so nobody gets one while neither is configured.

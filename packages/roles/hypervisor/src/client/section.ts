@@ -21,7 +21,7 @@ import {
   stateOf,
   writeResource
 } from '@hivemind/command/configuration'
-import { defaultGateway, freeVxlan, GUEST_KINDS } from '@hivemind/contracts'
+import { defaultGateway, freeVxlan, GUEST_KINDS, ipv4BoundsOf } from '@hivemind/contracts'
 import * as z from 'zod'
 import { NETWORK_DEFAULTS } from '../network-defaults.ts'
 
@@ -44,11 +44,7 @@ const FIELDS = Object.keys(schema.shape)
 /** A spec keeps even the default number of a VXLAN, because in a file a missing number means any free one. */
 const { vxlan: DEFAULT_VXLAN, ...DEFAULTS } = NETWORK_DEFAULTS
 
-function boundsOf({ subnet }: Spec): readonly [first: number, last: number] {
-  const [address = '', prefix] = String(subnet).split('/')
-  const first = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)
-  return [first, first + 2 ** (32 - Number(prefix)) - 1]
-}
+const boundsOf = ({ subnet }: Spec): readonly [first: number, last: number] => ipv4BoundsOf(String(subnet)) ?? [0, 0]
 
 const isBridged = ({ bridge = '' }: Spec): boolean => bridge !== ''
 

@@ -1,4 +1,5 @@
 /** IPv4 networks and addresses as numbers. Pure. */
+import { ipv4BoundsOf, parseRange } from '@hivemind/contracts/address-range'
 import { ipFamily } from '@hivemind/role'
 
 export interface Subnet {
@@ -28,11 +29,12 @@ export const addressOf = (number: number): string =>
 
 /** Parse `10.20.0.0/16`. @returns null when it is no network, or too small or large for guests */
 export function parseSubnet(text: string): Subnet | null {
-  const [, address = '', length = ''] = /^([\d.]+)\/(\d{1,2})$/.exec(text) ?? []
-  const first = numberOf(address)
-  const prefix = Number(length)
-  if (first === null || prefix < 8 || prefix > 30 || first % 2 ** (32 - prefix) !== 0) return null
-  return { first, last: first + 2 ** (32 - prefix) - 1, prefix }
+  const range = parseRange(text)
+  const bounds = ipv4BoundsOf(text)
+  // The text goes to other programs, which may read a prefix such as /016 as an octal number.
+  if (range === null || bounds === null || range.hasHostBits || !/\/\d\d?$/.test(text)) return null
+  const { prefix } = range
+  return prefix < 8 || prefix > 30 ? null : { first: bounds[0], last: bounds[1], prefix }
 }
 
 export const overlaps = (one: Subnet, other: Subnet): boolean => one.first <= other.last && other.first <= one.last

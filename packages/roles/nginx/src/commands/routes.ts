@@ -9,6 +9,7 @@ import {
   parseMatch,
   ROUTE,
   ROUTE_KEY_PREFIX,
+  routeNetworksFlaw,
   TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import { type AskContext, type CommandInput, coversApp, defineAsk, notFound, type ResourceRow } from '@hivemind/role'
@@ -95,15 +96,12 @@ type RouteContext = AskContext<Config, View>
 
 type Definition = ResourceRow['definition']
 
-function fieldsFrom({
-  streaming,
-  spread,
-  compress,
-  weights,
-  directives,
-  ...rest
-}: z.output<typeof options>): Definition {
-  return {
+/** @param stored - the definition of the route, if it exists. @throws if an option is invalid */
+function fieldsFrom(
+  { streaming, spread, compress, weights, directives, ...rest }: z.output<typeof options>,
+  stored: Definition = {}
+): Definition {
+  const fields = {
     ...(rest as Definition),
     ...(streaming === undefined ? {} : { streaming: streaming === 'on' }),
     ...(compress === undefined ? {} : { compress: compress === 'on' }),
@@ -111,6 +109,9 @@ function fieldsFrom({
     ...(weights === undefined ? {} : { groups: readInput(() => parseWeights(weights)) }),
     ...(directives === undefined ? {} : { directives: splitDirectives(directives) })
   }
+  const flaw = routeNetworksFlaw(fields, stored)
+  if (flaw !== null) throw new Error(flaw)
+  return fields
 }
 
 const withoutTurnedOff = (definition: Definition): Definition =>
@@ -283,15 +284,13 @@ function writes(proxy: WebProxy): RouteAsks {
       }),
       async ({ route: text, to, ...rest }, context) => {
         const row = await findRow(text, context)
-        const { fields, notes: kept } = withFiledRules(
-          { ...fieldsFrom(rest), ...(to === undefined ? {} : { to }) },
-          row
-        )
+        const named = fieldsFrom(rest, row.definition)
+        const { fields, notes: kept } = withFiledRules({ ...named, ...(to === undefined ? {} : { to }) }, row)
         await checkRoute({ ...row, definition: changedBy(row, fields, proxy, context) }, proxy, context)
         let removed: readonly string[] = []
         const changed = await context.resources.change({ id: row.id }, now => {
           removed = removedBy(withKeptRules(fields, now.definition), now.definition)
-          return { definition: changedBy(now, fields, proxy, context), tags: withAllowOwner(fieldsFrom(rest), now) }
+          return { definition: changedBy(now, fields, proxy, context), tags: withAllowOwner(named, now) }
         })
         const notes = [
           ...removed,

@@ -3,8 +3,7 @@
  * or an outage. Pure.
  */
 import { createHash } from 'node:crypto'
-import { BlockList } from 'node:net'
-import { PRIVATE_NETWORKS } from '@hivemind/contracts'
+import { containsRange, PRIVATE_NETWORKS, parseRange } from '@hivemind/contracts'
 import { ipFamily } from '@hivemind/role'
 import type { Route } from './route.ts'
 import { parseTargetOf, type ServerTarget } from './target.ts'
@@ -25,14 +24,10 @@ export interface Cluster extends ServerTarget {
   readonly id: string
 }
 
-const PRIVATE = new BlockList()
-// VPNs such as Tailscale use the shared addresses of RFC 6598.
-for (const network of [...PRIVATE_NETWORKS, '100.64.0.0/10']) {
-  const [address = '', length = '128'] = network.split('/')
-  PRIVATE.addSubnet(address, Number(length), ipFamily(address) === 4 ? 'ipv4' : 'ipv6')
-}
+/** VPNs such as Tailscale use the shared addresses of RFC 6598. */
+const PRIVATE = [...PRIVATE_NETWORKS, '100.64.0.0/10'].map(parseRange)
 
-export const isPrivate = (address: string): boolean => PRIVATE.check(address, ipFamily(address) === 4 ? 'ipv4' : 'ipv6')
+export const isPrivate = (address: string): boolean => PRIVATE.some(range => containsRange(range, parseRange(address)))
 
 export const shortHash = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 12)
 

@@ -1,5 +1,5 @@
 /** Where clients come from, and the lists of addresses in the option `from=` of a key (sshd(8)). Pure. */
-import { containsRange, parseRange } from '@hivemind/contracts'
+import { containsRange, isNetwork, parseRange } from '@hivemind/contracts'
 
 /** Names the source of a client: its IPv4 address, or its /64 of IPv6, since one host has all of that. */
 export function sourceOf(address: string): string {
@@ -14,11 +14,11 @@ export const siteOf = (source: string): string =>
 /** Such as `192.0.2.*` or `2001:db8:*`. More than four stars would take long to match. */
 const WILDCARD = /^(?=.*[*?])(?!(?:[^*]*\*){5})(?:[\d.*?]+|[0-9A-Fa-f*?]*:[0-9A-Fa-f:.*?]*)$/
 
-/** @returns the first entry of a `from=` that is no address, range or wildcard for addresses */
+/** @returns the first entry of a `from=` that is no address, range without host bits, or wildcard for addresses */
 export const invalidOrigin = (from: string): string | undefined =>
   from.split(',').find(entry => {
     const pattern = entry.replace(/^!/, '')
-    return !WILDCARD.test(pattern) && (pattern.includes('%') || parseRange(pattern) === null)
+    return !WILDCARD.test(pattern) && (!isNetwork(pattern) || parseRange(pattern)?.hasHostBits)
   })
 
 /** A socket that takes both versions of IP tells an IPv4 address as `::ffff:10.0.0.1`. */

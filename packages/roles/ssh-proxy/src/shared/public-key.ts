@@ -6,6 +6,7 @@
  * Pure.
  */
 import { createHash } from 'node:crypto'
+import { hostBitsFlaw } from '@hivemind/contracts'
 import { invalidOrigin } from './address-ranges.ts'
 
 export interface PublicKey {
@@ -111,10 +112,13 @@ export function parsePublicKeys(given: string): readonly PublicKey[] {
   return keys
 }
 
+/** What looks like the name of a type, also of one that is not supported. No option of authorized_keys does. */
+const TYPE_NAME = /^(?:[a-z0-9]+-)*(?:ssh|ecdsa|rsa)-[\w.@-]{1,64}$/
+
 function takeKey(lines: string[]): PublicKey {
   const { line, ...options } = takeOptions(lines.shift() ?? '')
   const words = line.split(/\s+/)
-  if (words.length === 1 && Object.hasOwn(TYPES, line) && lines[0] !== undefined) {
+  if (words.length === 1 && TYPE_NAME.test(line) && lines[0] !== undefined) {
     lines[0] = `${line} ${lines[0]}`
     return { ...takeKey(lines), ...options }
   }
@@ -122,7 +126,7 @@ function takeKey(lines: string[]): PublicKey {
   const shown = line.length > 40 ? `${line.slice(0, 40)}...` : line
   if (at === -1) throw new Error(`"${shown}" is not a public key; expected a line such as "ssh-ed25519 AAAA... name"`)
   const [type, ...more] = words.splice(0, at)
-  if (more.length > 0 || (type !== undefined && !Object.hasOwn(TYPES, type)))
+  if (more.length > 0 || (type !== undefined && !TYPE_NAME.test(type)))
     throw new Error(`"${shown}" begins with options other than from=; targets are set for groups of users`)
   const bytes = takeBlob(words, lines)
   const fields = fieldsOf(bytes)
@@ -152,6 +156,8 @@ function takeOptions(whole: string): { readonly line: string; readonly from?: st
   if (origins.length > 1) throw new Error('the key has from= twice; expected one list, with commas')
   const invalid = invalidOrigin(from)
   if (invalid === undefined) return { line, from }
+  const flaw = hostBitsFlaw([invalid.replace(/^!/, '')])
+  if (flaw !== null) throw new Error(`from=: ${flaw}`)
   throw new Error(
     `from= has ${JSON.stringify(invalid.slice(0, 60))}; expected an address, a range such as 192.0.2.0/24, or ` +
       '192.0.2.*, since proxies do not look up client host names'

@@ -1,17 +1,22 @@
 /** Settings of the role `ssh-proxy`, and their values for one node. */
+import { hostBitsFlaw } from '@hivemind/contracts'
 import { ipFamily, NAMES } from '@hivemind/role'
 import * as z from 'zod'
 import { GROUP } from '../shared/access.ts'
-import { isDeniable, isTarget } from './gate/targets.ts'
+import { isDeniable, isTarget, parseTarget } from './gate/targets.ts'
 import { DEFAULT_LIMITS, PENDING_MAX } from './limits.ts'
+
+const hostBitsIn = (input: unknown): string | null => hostBitsFlaw([parseTarget(String(input)).host])
 
 const target = z.string().refine(isTarget, {
   error: ({ input }) =>
+    hostBitsIn(input) ??
     `"${String(input)}" is not a valid target; expected HOST:PORT, such as db.internal:5432, [fd00::5]:* or ` +
-    '10.0.0.0/8:22'
+      '10.0.0.0/8:22'
 })
 const denied = z.string().refine(isDeniable, {
   error: ({ input }) =>
+    hostBitsIn(input) ??
     `"${String(input)}" cannot be denied; expected *, an address or a range with a port, such as *:25 or 192.0.2.0/24:*`
 })
 const targets = z.array(target).max(256).default([])

@@ -7,6 +7,12 @@ import { ADA, ECDSA, FIDO, RSA } from '../keys.ts'
 const [type = '', blob = ''] = ADA.split(' ')
 const rsaHex = Buffer.from(RSA.split(' ')[1] ?? '', 'base64').toString('hex')
 const paddedRsa = Buffer.from(rsaHex.replace('00000003010001', '0000000400010001'), 'hex').toString('base64')
+/** The beginning of a key from OpenSSH 10.5. */
+const [newType, newBlob] = [
+  'ssh-mldsa44-ed25519@openssh.com',
+  'AAAAH3NzaC1tbGRzYTQ0LWVkMjU1MTlAb3BlbnNzaC5jb20AAAVAf4Te'
+]
+const UNSUPPORTED = /^keys of type "ssh-mldsa44-ed25519@openssh.com" are not supported; expected ssh-ed25519, /
 
 t.test('a key is read in every form that people paste', t => {
   const [key] = parsePublicKeys(ADA)
@@ -37,6 +43,12 @@ t.test('text that is not a public key is refused with the reason', t => {
     ['ssh-dss AAAAB3NzaC1kc3M= old', /no longer accepts DSA keys/],
     [ADA.slice(0, 50), /incomplete/],
     [`from="10.0.0.0/8",restrict ${ADA}`, /begins with options/],
+    [`restrict ${blob}`, /begins with options/],
+    [`${newType} ${newBlob} ada`, UNSUPPORTED],
+    [`from="10.0.0.0/8" ${newType} ${newBlob}`, UNSUPPORTED],
+    [`${newType}\n${newBlob}`, UNSUPPORTED],
+    [newBlob, UNSUPPORTED],
+    [`ssh-ed2551 ${blob}`, /is labelled as ssh-ed2551, but contains ssh-ed25519/],
     [`from="*.example.org" ${ADA}`, /do not look up client host names/],
     [`ssh-rsa ${blob}`, /is labelled as ssh-rsa, but contains ssh-ed25519/],
     [`${type} ${blob}AAAA`, /followed by other text/],

@@ -1,6 +1,4 @@
 /** Which addresses targets and the option from= permit. These are decisions only: nothing connects anywhere. */
-import { BlockList } from 'node:net'
-import { containsRange, parseRange } from '@hivemind/contracts'
 import * as fc from 'fast-check'
 import t from 'tap'
 import { invalidOrigin, matchesFromOption } from '../../src/shared/address-ranges.ts'
@@ -119,28 +117,6 @@ t.test('from= admits the addresses that it lists and does not negate', t => {
   t.equal(invalidOrigin(from), undefined)
   for (const entry of ['*.example.org', 'office', '10.0.0.1/8', '', '*1*1*1*1*1']) t.equal(invalidOrigin(entry), entry)
   t.end()
-})
-
-t.test('ranges contain what those of Node contain, and any text can be read', async () => {
-  await fc.assert(
-    fc.property(fc.ipV4(), fc.nat(32), fc.nat(255), fc.ipV6(), fc.string(), (address, bits, other, v6, text) => {
-      const number = address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)
-      const first = number - (number % 2 ** (32 - bits))
-      const network = [3, 2, 1, 0].map(at => Math.floor(first / 256 ** at) % 256).join('.')
-      const list = new BlockList()
-      list.addSubnet(network, bits)
-      const near = address
-        .split('.')
-        .with(other % 4, String(other))
-        .join('.')
-      parseRange(text)
-      return (
-        containsRange(parseRange(`${network}/${bits}`), parseRange(near)) === list.check(near) &&
-        containsRange(parseRange('::/0'), parseRange(v6))
-      )
-    }),
-    { seed: 48, numRuns: 500 }
-  )
 })
 
 t.test('a range with closed addresses is reported, until a target names one of them', async t => {

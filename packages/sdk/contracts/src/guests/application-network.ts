@@ -1,5 +1,6 @@
 /** Chooses the subnet and the VXLAN of an application's network, and tells what a new network takes away. Pure. */
 
+import { ipv4BoundsOf } from '../address-range.ts'
 import { readFacts } from '../topic.ts'
 import { HYPERVISOR_OFFERS } from './replica-status.ts'
 
@@ -28,7 +29,10 @@ function rangesOf(text: string, prefix: number): Array<readonly [number, number]
   return bytes === undefined ? [] : [[first, first + size]]
 }
 
-const subnetRanges = (text: string) => rangesOf(text, Number(text.split('/')[1]))
+function subnetRanges(text: string): Array<readonly [number, number]> {
+  const bounds = ipv4BoundsOf(text)
+  return bounds === null ? [] : [[bounds[0], bounds[1] + 1]]
+}
 
 const addressOf = (number: number): string => [24, 16, 8, 0].map(bits => Math.floor(number / 2 ** bits) % 256).join('.')
 
@@ -37,8 +41,8 @@ const addressOf = (number: number): string => [24, 16, 8, 0].map(bits => Math.fl
  * validates. A network on an existing bridge gets `none`, because only its owner knows the router there.
  */
 export function defaultGateway(subnet: string, isBridged: boolean): string {
-  const [address = ''] = subnet.split('/')
-  return isBridged ? 'none' : addressOf(address.split('.').reduce((sum, byte) => sum * 256 + Number(byte), 0) + 1)
+  const [first] = ipv4BoundsOf(subnet) ?? [0]
+  return isBridged ? 'none' : addressOf(first + 1)
 }
 
 /** The smallest VXLAN number that is not in use. */

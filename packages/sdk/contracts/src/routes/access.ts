@@ -1,5 +1,5 @@
 /** The *access rules* of a route: its password, its networks, and the directives that admit or deny clients. Pure. */
-import { containsRange, parseRange } from '../address-range.ts'
+import { containsRange, hostBitsFlaw, parseRange } from '../address-range.ts'
 import { PRIVATE_NETWORKS } from './claim.ts'
 import { UNTAGGED_ALLOW_OWNER } from './compat.ts'
 import { DIRECTIVES_MAX } from './route.ts'
@@ -133,6 +133,17 @@ export function addedNetworks(before: Access, after: Access): string[] {
     return !known.includes(network) && !ranges.some(outer => containsRange(outer, range))
   })
 }
+
+const namedNetworks = ({ allow, directives }: Access): string[] => [
+  ...allow,
+  ...directives.filter(isAddressRule).map(rule => rule.slice(rule.indexOf(' ') + 1))
+]
+
+/** Why the definition of a route may not replace the stored one: it names a new network with host bits. */
+export const routeNetworksFlaw = (
+  definition: Readonly<Record<string, unknown>>,
+  stored: Readonly<Record<string, unknown>>
+): string | null => hostBitsFlaw(namedNetworks(accessIn(definition)), namedNetworks(accessIn(stored)))
 
 /** Complete the rules that a route names with inherited ones. An empty `auth` or `allow` declines that part. */
 export function withInherited(own: Partial<Access>, inherited: Access): Access {

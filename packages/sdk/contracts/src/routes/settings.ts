@@ -2,7 +2,8 @@
  * Parses the route settings that both the balancers and the compiler of Compose files check: the test request (such as
  * `GET /healthz 204`), rates, the cache, and allowed networks. Pure.
  */
-import { ipFamily, parseDuration } from '@hivemind/base'
+import { parseDuration } from '@hivemind/base'
+import { isNetwork } from '../address-range.ts'
 import { type ApplicationSettings, applicationSettings } from './route.ts'
 
 export interface TestRequest {
@@ -79,13 +80,6 @@ export function cacheSeconds(text: string): number {
     throw new SyntaxError(`cache: expected ${(error as Error).message}`)
   }
   throw new SyntaxError(`cache "${text}": expected from 1s to 365d`)
-}
-
-/** An address, alone or with the length of its network. */
-export function isNetwork(text: string): boolean {
-  const [, address = '', length = '0'] = /^([0-9A-Fa-f:.]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
-  const family = ipFamily(address)
-  return family !== 0 && Number(length) <= (family === 4 ? 32 : 128)
 }
 
 /** @throws {SyntaxError} */

@@ -63,6 +63,11 @@ export interface ConfigCheck<Config> {
   readonly runsHere: boolean
   /** Settings with which the role was last ready on this node, so it may use those ports itself; otherwise null. */
   readonly present: Config | null
+  /**
+   * The settings that the cluster has stored, or null if the role is not enabled. It is given only before settings are
+   * written, so a check can refuse a new value and still accept a stored one.
+   */
+  readonly stored?: Config | null
 }
 
 type Inputs = Readonly<Record<string, z.ZodType<Readonly<Record<string, unknown>>>>>

@@ -25,7 +25,8 @@ export async function chooseSettings(
   const taken = proposed === undefined ? null : commandNameProblem(role)
   if (taken !== null) return { refusal: errorOf('HIVE_ROLE_MANIFEST', taken) }
   const present = proposed?.present[role.manifest.name] ?? lastGood?.config ?? null
-  const wanted = await checkSettings(role, raw, { self, runsHere: proposed?.runsHere ?? true, present })
+  const node = { self, runsHere: proposed?.runsHere ?? true, present }
+  const wanted = await checkSettings(role, raw, { ...node, ...storedSettings(role, proposed) })
   if (wanted.problem === null) {
     return { config: { ...initialSettings(role, wanted.config, proposed), ...wanted.config }, unusable: null }
   }
@@ -36,6 +37,13 @@ export async function chooseSettings(
   }
   // With no usable settings to fall back to, the role tries the new ones, and retries after each failure.
   return wanted.config === null ? { refusal: wanted.problem } : { config: wanted.config, unusable: null }
+}
+
+function storedSettings(role: Role, proposed: Begin['proposed']): Pick<ConfigCheck<unknown>, 'stored'> {
+  if (proposed?.enabled === undefined) return {}
+  const raw = proposed.enabled[role.manifest.name]
+  const read = raw === undefined ? null : role.readConfig(raw)
+  return { stored: read === null || 'refusal' in read ? null : read.config }
 }
 
 /**

@@ -5,7 +5,7 @@
  * Node's own reading of `NO_PROXY` knows no networks, no subdomains of a plain name, and no loopback. We read it like
  * Go, so that one list serves us, restic and credential helpers: https://pkg.go.dev/golang.org/x/net/http/httpproxy
  */
-import { BlockList, isIP } from 'node:net'
+import { containsRange, ipFamily, parseRange } from '@hivemind/base'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -67,18 +67,6 @@ function covers(entry: string, target: URL): boolean {
   const [, pattern = entry, port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? []
   if (port !== undefined && port !== (target.port || (target.protocol === 'http:' ? '80' : '443'))) return false
   const host = withoutBrackets(target.hostname).toLowerCase()
-  if (isIP(host) !== 0) return isInNetwork(host, withoutBrackets(pattern))
+  if (ipFamily(host) !== 0) return containsRange(parseRange(withoutBrackets(pattern)), parseRange(host))
   return host === pattern || host.endsWith(pattern.replace(/^(\*?\.)?/, '.'))
-}
-
-/** @param network - an address, with or without the length of a prefix. Any other text contains no address. */
-function isInNetwork(address: string, network: string): boolean {
-  const familyOf = (ip: string): 'ipv4' | 'ipv6' => (isIP(ip) === 4 ? 'ipv4' : 'ipv6')
-  const [, first = network, prefix] = /^(.*)\/(\d+)$/.exec(network) ?? []
-  const bitsMax = isIP(first) === 4 ? 32 : 128
-  const bits = Number(prefix ?? bitsMax)
-  if (isIP(first) === 0 || bits > bitsMax) return false
-  const list = new BlockList()
-  list.addSubnet(first, bits, familyOf(first))
-  return list.check(address, familyOf(address))
 }

@@ -1,4 +1,6 @@
 /** Admission control for every resource that a caller creates, changes or removes: first its rights, then the roles. */
+import { errorOf } from '@hivemind/api'
+import { HivemindError, hostBitsFlaw } from '@hivemind/base'
 import { operatorRightsOf } from '@hivemind/catalogue'
 import { type Draft, type EntryBodies, PRODUCERS_SINCE, type Resource, TOKEN_KIND } from '@hivemind/control'
 import { type CheckTerms, shippedOwnerOf } from '../../roles/inspection/shipped-kinds.ts'
@@ -12,7 +14,8 @@ export type ResourceDraft = Draft & { readonly body: EntryBodies['resource-creat
  * The roles may refuse a resource or amend its definition.
  *
  * @returns the entry with the accepted definition
- * @throws {HivemindError} HIVE_API_FORBIDDEN, HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED, HIVE_UPGRADE_PENDING
+ * @throws {HivemindError} HIVE_API_BAD_REQUEST, HIVE_API_FORBIDDEN, HIVE_ROLE_DECLINED, HIVE_ROLE_UNCHECKED,
+ * HIVE_UPGRADE_PENDING
  */
 export async function admitWrite<Entry extends ResourceDraft>(
   call: AnyCall,
@@ -22,11 +25,12 @@ export async function admitWrite<Entry extends ResourceDraft>(
   const body: EntryBodies['resource-created' | 'resource-changed'] = entry.body
   const control = call.node.control()
   const terms = termsOf(call, kind)
+  const kept = 'from' in body ? control.resources.get(body.id)?.definition : {}
   if (terms.guard !== undefined) {
     // The role may put back fields that the caller has left out. `propose` judges those, in the final entry.
-    const kept = 'from' in body ? control.resources.get(body.id)?.definition : {}
     checkDraft(call.caller, control, { ...entry, body: { ...body, definition: { ...kept, ...body.definition } } })
   }
+  if (kind === TOKEN_KIND) checkTokenNetworks(body.definition, kept)
   if (kind === TOKEN_KIND && body.definition['permission'] === 'producer')
     await checkUpgradeFinished(call.node, PRODUCERS_SINCE, 'a producer token can be created')
   const version = 'from' in body ? body.from + 1 : 1
@@ -41,6 +45,12 @@ export async function admitRemoval(call: AnyCall, resource: Resource, entry: Dra
   if (terms.guard !== undefined && operatorRightsOf(resource.kind).checksRemoval === true)
     await call.node.checkResource(resource, { ...terms, isRemoval: true })
   return entry
+}
+
+function checkTokenNetworks(definition: Resource['definition'], stored: Resource['definition'] = {}): void {
+  const networksIn = ({ from }: Resource['definition']): string[] => (Array.isArray(from) ? from.map(String) : [])
+  const flaw = hostBitsFlaw(networksIn(definition), networksIn(stored))
+  if (flaw !== null) throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `from: ${flaw}`))
 }
 
 function termsOf(call: AnyCall, kind: string): CheckTerms {

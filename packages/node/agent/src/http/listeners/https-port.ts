@@ -4,7 +4,7 @@
  */
 import type { Server } from 'node:http'
 import type { ServerOptions } from 'node:https'
-import type { AddressInfo, BlockList } from 'node:net'
+import type { AddressInfo } from 'node:net'
 import type { SecureContext, TLSSocket } from 'node:tls'
 import { pinProtocol } from '@hivemind/api/endpoint'
 import { HivemindError, parseHostPort, withPort } from '@hivemind/base'
@@ -77,7 +77,7 @@ export class HttpsPort {
   #opened: Opened | null = null
   /** Set while the port should be open and is not. */
   #failed: { readonly settings: HttpsSettings; readonly problem: string } | null = null
-  #monitors: BlockList | null = null
+  #monitors: ReturnType<typeof networksOf> | null = null
   #timer: NodeJS.Timeout | undefined
 
   constructor(options: HttpsPortOptions) {

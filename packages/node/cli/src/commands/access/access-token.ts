@@ -1,6 +1,14 @@
 /** `hivemind access-token`: creates, lists and revokes access tokens. Each is a resource that holds only a hash. */
 import { type Client, newAccessToken } from '@hivemind/api'
-import { EXIT, type ExitCode, ipFamily, readEventTypes, readScope, type TokenScope } from '@hivemind/base'
+import {
+  EXIT,
+  type ExitCode,
+  hostBitsFlaw,
+  parseRange,
+  readEventTypes,
+  readScope,
+  type TokenScope
+} from '@hivemind/base'
 import { type Context, chosen, defineCommand, usageError } from '@hivemind/command'
 import {
   ageText,
@@ -28,13 +36,11 @@ import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 /** Addresses and networks, separated by commas. @throws {HivemindError} HIVE_CLI_USAGE */
 function networksIn(text: string): string[] {
   const networks = text.split(',').map(one => one.trim())
-  for (const network of networks) {
-    const [address = '', bits, ...more] = network.split('/')
-    const widest = ipFamily(address) === 4 ? 32 : 128
-    const fits = ipFamily(address) !== 0 && more.length === 0 && (bits === undefined || /^\d{1,3}$/.test(bits))
-    if (!fits || Number(bits ?? 0) > widest)
-      throw usageError(`--from contains "${network}", expected a network such as 10.0.9.0/24, or an address`)
-  }
+  const wrong = networks.find(network => parseRange(network) === null)
+  if (wrong !== undefined)
+    throw usageError(`--from contains "${wrong}", expected a network such as 10.0.9.0/24, or an address`)
+  const flaw = hostBitsFlaw(networks)
+  if (flaw !== null) throw usageError(`--from: ${flaw}`)
   return networks
 }
 

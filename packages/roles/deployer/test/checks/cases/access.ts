@@ -50,6 +50,11 @@ export const ACCESS: Cases = {
     orders: RELEASES,
     spared: ['remove', 'scale to 0']
   },
+  networksWithHostBits: {
+    next: { routes: [{ host: 'shop.test', port: 80, settings: { allow: ['10.0.0.0/8', '203.0.113.7/3'] } }] },
+    line: /^refusal: service web: allow: 203.0.113.7\/3 has host bits set; write 203.0.113.7 .* or 192.0.0.0\/3/,
+    orders: APPLIES
+  },
   costlyHashes: {
     web: { ...MOUNT, ...withUsers(cheapLine('ann')) },
     templates: { environment: [], secrets: { staff: [{ name: 'KEY', operator: '-', operand: [cheapLine('ann')] }] } },

@@ -41,7 +41,7 @@ function portsOf(port: string): readonly [first: number, last: number] {
 
 export function isTarget(text: string): boolean {
   const [, , length, port = ''] = TARGET.exec(text) ?? []
-  if (length !== undefined && parseRange(parseTarget(text).host) === null) return false
+  if (length !== undefined && parseRange(parseTarget(text).host)?.hasHostBits !== false) return false
   const [first, last] = portsOf(port)
   return first >= 1 && first <= last && last <= PORT_MAX
 }

@@ -1,6 +1,6 @@
 /** The handlers for the HTTPS port of an agent. */
 import { errorOf, type Https, type VoterPort } from '@hivemind/api'
-import { HivemindError, type NodeId, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
+import { HivemindError, hostBitsFlaw, type NodeId, parseHostPort, parsePeerAddress, withPort } from '@hivemind/base'
 import { isShutOut, isUnreachable } from '@hivemind/control'
 import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'
 import { certifiedHost } from '../../listeners/https-certificate.ts'
@@ -37,19 +37,14 @@ export const handlers: HandlersOf<'https'> = {
       body: { on, listen, files, monitors }
     } = call
     const before = https.view()
+    const stored = before?.monitors ?? []
     await https.set(
       !on
         ? null
         : {
             listen: listen === undefined ? (before?.listen ?? defaultListen(call)) : checked(() => hostPort(listen)),
             files: files === undefined ? (before?.files ?? null) : files,
-            monitors:
-              monitors === undefined
-                ? (before?.monitors ?? [])
-                : checked(() => {
-                    networksOf(monitors)
-                    return monitors
-                  })
+            monitors: monitors === undefined ? stored : newMonitors(monitors, stored)
           }
     )
     return one(call, 'HttpsChanged', httpsOf(call))
@@ -91,6 +86,14 @@ export function ownPort(listener: Listener): Port {
 function defaultListen({ node }: AnyCall): string {
   const [first = '0.0.0.0'] = node.agentStatus().listen
   return withPort(parsePeerAddress(first, DEFAULT_PORT).host, DEFAULT_PORT)
+}
+
+/** @throws {HivemindError} HIVE_API_BAD_REQUEST */
+function newMonitors(monitors: readonly string[], stored: readonly string[]): readonly string[] {
+  checked(() => networksOf(monitors))
+  const flaw = hostBitsFlaw(monitors, stored)
+  if (flaw !== null) throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `monitors: ${flaw}`))
+  return monitors
 }
 
 function hostPort(text: string): string {
