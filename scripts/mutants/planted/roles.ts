@@ -141,7 +141,7 @@ export const ROLES: readonly Mutant[] = [
     rows: ['R1'],
     file: 'addresses.ts',
     bug: 'a range of clients such as /12 admits all of /8',
-    text: 'mask: (0xff00 >> (bits & 7)) & 0xff',
+    text: 'mask: (0xff00 >> (prefix & 7)) & 0xff',
     becomes: 'mask: 0'
   },
   {

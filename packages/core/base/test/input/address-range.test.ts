@@ -32,9 +32,8 @@ t.test('a network contains the same addresses as for Node, whatever its host bit
     fc.property(cases, ({ address, prefix, client }) => {
       const list = new BlockList()
       list.addSubnet(address, prefix, familyOf(address))
-      return (
-        containsRange(parseRange(`${address}/${prefix}`), parseRange(client)) === list.check(client, familyOf(client))
-      )
+      const network = parseRange(`${address}/${prefix}`)
+      return [client, address].every(one => containsRange(network, parseRange(one)) === list.check(one, familyOf(one)))
     }),
     SEEDED
   )
