@@ -120,10 +120,12 @@ const scenarios = (names: string): string[] =>
     .split(/\s+/)
     .map(name => `test/${name}.test.ts`)
 
-/** The long suite opens a data directory of each of these releases instead. */
+/** Live upgrades from releases before the last one. The long suite opens their stored data instead. */
 export const BEFORE_RELEASE: readonly string[] = scenarios(`
   upgrade/first-release upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/fifth-release
-  upgrade/sixth-release
+  upgrade/sixth-release upgrade/seventh-release upgrade/eighth-release
+  upgrade/consumers upgrade/deployer-token upgrade/full-stores upgrade/memory-count upgrade/producer-token
+  upgrade/shared-memory upgrade/usage-events applications/earlier-release identity/upgrade monitoring/both-releases
 `)
 
 export type Suite = 'quick' | 'long' | 'release'
@@ -135,7 +137,7 @@ export const suiteOf = (file: string): Suite =>
 export const ABOUT_TIMING: readonly string[] = scenarios(`
   cluster/degraded faults/partitions faults/stopped-leader faults/stuck-disk faults/stalled-voter outages/behind
   upgrade/second-release upgrade/third-release upgrade/fourth-release upgrade/fifth-release upgrade/sixth-release
-  upgrade/seventh-release upgrade/previous-release
+  upgrade/seventh-release upgrade/eighth-release upgrade/previous-release
 `)
 
 export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)

@@ -1,6 +1,6 @@
 /**
- * An earlier release, built from this repository's history, for tests of what the two promises of CONTRIBUTING.md keep:
- * its data opens, and its agents, programs and roles work beside today's.
+ * An earlier release, built from this repository's history, for tests of the three promises in CONTRIBUTING.md, and of
+ * what still works with releases before the last one.
  *
  * Runs git, tar and npm; writes below `tmp`, where later runs find it again. Node runs no TypeScript in node_modules.
  */
@@ -20,7 +20,8 @@ export const RELEASES = {
   '0.1.4': 'ed4e84b6',
   '0.1.5': '4a27cfca',
   '0.1.6': '4e33c2f4',
-  '0.1.7': '49f295efe'
+  '0.1.7': '49f295efe',
+  '0.1.8': '4be7729e4'
 } as const
 export type Version = keyof typeof RELEASES
 

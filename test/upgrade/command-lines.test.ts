@@ -1,5 +1,5 @@
 /**
- * Goal: every command line that worked with a release since 0.1.1 works today, and means the same. Method: the lines
+ * Goal: every command line that worked with the last release works today, and means the same. Method: the lines
  * of its manual, the examples of its commands and a line for each option go to the programs of both releases. Commands
  * of the core are parsed. Those of roles are run against an agent that records the ask, whose input both roles read.
  *
@@ -17,24 +17,17 @@ import t, { type Test } from 'tap'
 import { findCommand } from '../../packages/node/cli/src/program/lookup.ts'
 import { answering, problem } from '../../packages/node/cli/test/answering.ts'
 import { ran, ranLite } from '../../packages/node/cli/test/running.ts'
-import { oldRelease, RELEASES, type Version } from '../rig/old-release.ts'
+import { oldRelease, RELEASES } from '../rig/old-release.ts'
 import { callsIn, PUBLIC_KEY } from './manual.ts'
 import { loadCommandLine, type OldCommandLine, rolesIn, type Words } from './old-command-line.ts'
 
 type Input = Readonly<Record<string, unknown>>
 
-/** How many lines of each manual and of its examples do something; the others only name a command. */
-const LINES = {
-  '0.1.1': { core: 491, roles: 140 },
-  '0.1.2': { core: 579, roles: 229 },
-  '0.1.3': { core: 713, roles: 293 },
-  '0.1.4': { core: 788, roles: 303 },
-  '0.1.5': { core: 808, roles: 310 },
-  '0.1.6': { core: 839, roles: 311 },
-  '0.1.7': { core: 868, roles: 311 }
-} as const
+const VERSION = '0.1.8'
+/** How many lines of its manual and of its examples do something; the others only name a command. */
+const LINES = { core: 816, roles: 280 }
 /** At least so many lines give the settings of a role. */
-const SETTINGS_MIN = { '0.1.1': 11, '0.1.2': 2, '0.1.3': 2, '0.1.4': 2, '0.1.5': 2, '0.1.6': 2, '0.1.7': 2 } as const
+const SETTINGS_MIN = 2
 
 const newRoles = rolesIn(await Promise.all(SHIPPED_ROLES.map(async ({ module }) => await import(module))))
 /** The release that is being compared. */
@@ -112,16 +105,6 @@ const shuffled = (lines: readonly Words[]): Words[] =>
     .sort((one, other) => one.place - other.place)
     .map(({ line }) => line)
 
-/** KEY=VALUE options no longer split at commas, which lost parts of their values. */
-const isCorrected = (name: string, value: string): boolean => name === 'environment' && value.includes(',')
-
-/**
- * Defaults that were corrected, by ask and by role. A value that is typed must still mean the same. The empty reason
- * erased that of a user who was disabled already, and the fixed reserve left a small node no memory for guests.
- */
-const FORMER_INPUTS: Readonly<Record<string, Input>> = { 'user-disable': { reason: '' } }
-const FORMER_SETTINGS: Readonly<Record<string, Input>> = { hypervisor: { reservedMiB: 1_024 } }
-
 const fits = ({ operands }: AnyCommand, count: number): boolean =>
   count >= operands.filter(({ optional }) => optional !== true).length &&
   (count <= operands.length || operands.some(({ many }) => many === true))
@@ -145,10 +128,9 @@ const oldOptions = (command: AnyCommand, words: Words): ReturnType<typeof readOp
 async function compareCore(t: Test, argv: Words): Promise<boolean> {
   const before = await attempt(async () => {
     const found = await old.findCommand(argv, SILENT_IO)
-    const { name = found.command?.name, rest } = found
-    const command = old.core.find(one => one.name === name) as AnyCommand
-    const { options, operands } = oldOptions(command, rest)
-    return fits(command, operands.length) ? { name, options, operands } : null
+    const command = old.core.find(one => one.name === found.command?.name) as AnyCommand
+    const { options, operands } = oldOptions(command, found.rest)
+    return fits(command, operands.length) ? { name: command.name, options, operands } : null
   })
   if (before === null) return false
   const now = await attempt(async () => {
@@ -156,13 +138,7 @@ async function compareCore(t: Test, argv: Words): Promise<boolean> {
     if (found.type !== 'command') return null
     const { command, rest } = found
     const { options, operands } = readOptions({ ...globalOptions, ...command.options }, rest, command.unlisted)
-    // An option that may be repeated now has a list of its one value.
-    const wasList = (name: string): boolean => Array.isArray((before.options as Input)[name])
-    const values = Object.entries(only(before.options, options)).map(([name, value]) => [
-      name,
-      Array.isArray(value) && value.length === 1 && !wasList(name) ? value[0] : value
-    ])
-    return fits(command, operands.length) && { name: command.name, options: Object.fromEntries(values), operands }
+    return fits(command, operands.length) && { name: command.name, options: only(before.options, options), operands }
   })
   t.strictSame(now, before, argv.join(' '))
   return true
@@ -214,9 +190,7 @@ async function compareAsks(t: Test, typed: Words): Promise<boolean> {
   if (typeof before === 'string') return false
   const sentNow = await askOf(ran, argv)
   const withOldFields = (read: Sent | string): unknown =>
-    typeof read === 'string'
-      ? read
-      : { ...read, input: only(before.input as Input, { ...FORMER_INPUTS[read.ask], ...(read.input as Input) }) }
+    typeof read === 'string' ? read : { ...read, input: only(before.input as Input, read.input as Input) }
   t.strictSame(
     {
       today: withOldFields(readBy(newRoles, sentNow)),
@@ -249,55 +223,52 @@ function spellings(name: string, { kind, short, choices, value }: OptionRow, tex
   const names = [`--${name}`, ...(short === undefined ? [] : [`-${short}`])]
   if (kind === 'flag') return names.map(one => [one])
   const values = choices ?? (value === 'FILE' ? [FILE] : { text: texts, duration: ['90m'], count: ['1000'] }[kind])
-  return names.flatMap(one => values.filter(text => !isCorrected(name, text)).map(text => [one, text]))
+  return names.flatMap(one => values.map(text => [one, text]))
 }
 
-for (const version of Object.keys(RELEASES) as Version[]) {
-  if (version === '0.1.0') continue
-  const { root } = oldRelease(RELEASES[version]) ?? {}
-  t.test(`release ${version}`, { skip: root === undefined && 'the history does not contain the commit' }, async t => {
-    old = await loadCommandLine(version, root ?? '')
+const { root } = oldRelease(RELEASES[VERSION]) ?? {}
+t.test(`release ${VERSION}`, { skip: root === undefined && 'the history does not contain the commit' }, async t => {
+  old = await loadCommandLine(root ?? '')
 
-    t.test('the lines of the manual and the examples of commands mean the same', async t => {
-      const counts = { core: 0, roles: 0 }
-      for (const argv of typedLines()) {
-        if (await compareCore(t, argv)) counts.core++
-        else if (await compareAsks(t, argv)) counts.roles++
-      }
-      t.strictSame(counts, LINES[version])
-    })
-
-    t.test('every option of every command means the same', async t => {
-      for (const command of [...old.core, ...old.ofRoles]) {
-        const [compare, texts] = old.core.includes(command) ? [compareCore, ['one,two']] : [compareAsks, SAMPLES]
-        for (const [name, row] of Object.entries(command.options)) {
-          let accepted = 0
-          for (const words of shuffled(spellings(name, row, SAMPLES_BY_OPTION[name] ?? texts)))
-            if (accepted < ACCEPTED_MAX && (await compare(t, [...shortestLine(command, name), ...words]))) accepted++
-          if (accepted === 0) t.fail(`the old program accepts no sample for ${command.name} --${name}`)
-        }
-      }
-    })
-
-    t.test('the settings of roles in the manual mean the same', async t => {
-      for (const argv of typedLines().filter(words => words[0] === 'role' && words.includes('--config'))) {
-        const [name = '', text = ''] = [argv[2], argv[argv.indexOf('--config') + 1]]
-        const before = await attempt(() => old.roles.get(name)?.readConfig(JSON.parse(text)) ?? null)
-        if (before === null || !('config' in before)) continue
-        const now = newRoles.get(name)?.readConfig(JSON.parse(text))
-        const config = now !== undefined && 'config' in now && { ...FORMER_SETTINGS[name], ...(now.config as Input) }
-        t.hasStrict({ config }, before, argv.join(' '))
-      }
-      t.ok(t.count >= SETTINGS_MIN[version], `${t.count} lines`)
-    })
-
-    t.test('hivemind-lite accepts its lines', async t => {
-      const given = { env: { HIVEMIND_ADDR: `unix://${join(directory, 'no-agent.sock')}` }, stop: AbortSignal.abort() }
-      const ofHelp = (await old.ranLite(['--help'], given)).out.match(/(?<=^ {2})[a-z][a-z-]+/gm) ?? []
-      const lines = [...old.code.flatMap(line => callsIn(line, 'hivemind-lite')), ...ofHelp.map(command => [command])]
-      t.ok(lines.length > 10)
-      for (const argv of lines)
-        t.equal((await ranLite(argv, given)).exit, (await old.ranLite(argv, given)).exit, argv.join(' '))
-    })
+  t.test('the lines of the manual and the examples of commands mean the same', async t => {
+    const counts = { core: 0, roles: 0 }
+    for (const argv of typedLines()) {
+      if (await compareCore(t, argv)) counts.core++
+      else if (await compareAsks(t, argv)) counts.roles++
+    }
+    t.strictSame(counts, LINES)
   })
-}
+
+  t.test('every option of every command means the same', async t => {
+    for (const command of [...old.core, ...old.ofRoles]) {
+      const [compare, texts] = old.core.includes(command) ? [compareCore, ['one,two']] : [compareAsks, SAMPLES]
+      for (const [name, row] of Object.entries(command.options)) {
+        let accepted = 0
+        for (const words of shuffled(spellings(name, row, SAMPLES_BY_OPTION[name] ?? texts)))
+          if (accepted < ACCEPTED_MAX && (await compare(t, [...shortestLine(command, name), ...words]))) accepted++
+        if (accepted === 0) t.fail(`the old program accepts no sample for ${command.name} --${name}`)
+      }
+    }
+  })
+
+  t.test('the settings of roles in the manual mean the same', async t => {
+    for (const argv of typedLines().filter(words => words[0] === 'role' && words.includes('--config'))) {
+      const [name = '', text = ''] = [argv[2], argv[argv.indexOf('--config') + 1]]
+      const before = await attempt(() => old.roles.get(name)?.readConfig(JSON.parse(text)) ?? null)
+      if (before === null || !('config' in before)) continue
+      const now = newRoles.get(name)?.readConfig(JSON.parse(text))
+      const config = now !== undefined && 'config' in now && now.config
+      t.hasStrict({ config }, before, argv.join(' '))
+    }
+    t.ok(t.count >= SETTINGS_MIN, `${t.count} lines`)
+  })
+
+  t.test('hivemind-lite accepts its lines', async t => {
+    const given = { env: { HIVEMIND_ADDR: `unix://${join(directory, 'no-agent.sock')}` }, stop: AbortSignal.abort() }
+    const ofHelp = (await old.ranLite(['--help'], given)).out.match(/(?<=^ {2})[a-z][a-z-]+/gm) ?? []
+    const lines = [...old.code.flatMap(line => callsIn(line, 'hivemind-lite')), ...ofHelp.map(command => [command])]
+    t.ok(lines.length > 10)
+    for (const argv of lines)
+      t.equal((await ranLite(argv, given)).exit, (await old.ranLite(argv, given)).exit, argv.join(' '))
+  })
+})

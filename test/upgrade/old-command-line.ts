@@ -1,4 +1,4 @@
-/** The command line and the shipped roles of an earlier release, loaded from its sources into this process. */
+/** The command line and the shipped roles of the last release, loaded from its sources into this process. */
 import { join } from 'node:path'
 import type { AnyCommand, CommandIo, globalOptions, readOptions } from '@hivemind/command'
 import type { Role } from '@hivemind/role'
@@ -7,9 +7,7 @@ import { codeInManual } from './manual.ts'
 
 export type Words = readonly string[]
 
-/** Release 0.1.1 gives the name of the command, and later ones the command. */
 interface Found {
-  readonly name?: string
   readonly command?: AnyCommand
   readonly rest: Words
 }
@@ -33,60 +31,31 @@ export interface OldCommandLine extends Exports {
   readonly code: Words
 }
 
-const IN_ALL = ['certificates', 'dns', 'fleet', 'floating-ip', 'host', 'nginx', 'package-server']
-const indexesOf = (...names: Words): Words => names.map(name => `${name}/src/index`)
-const SINCE_THIRD = [
-  ...['placement', 'hypervisor'].map(name => `hypervisor/src/${name}/index`),
-  ...['accounts', 'ssh-proxy'].map(name => `ssh-proxy/src/${name}/index`),
-  ...indexesOf(...IN_ALL, 'deployer', 'notifier')
+/** Where the release has the `Exports` of its program. */
+const PROGRAM: Words = [
+  'sdk/command/src/index',
+  'node/cli/src/program/client-commands',
+  'node/cli/test/running',
+  'node/cli/src/program/lookup',
+  'node/cli/src/role-commands/commands'
 ]
-const FRAMEWORK = [
-  'cli/src/commands/index',
-  'cli/test/running',
-  'cli/src/framework/command-lookup',
-  'cli/src/framework/options'
-]
-const IN_LAYERS = {
-  program: [
-    'sdk/command/src/index',
-    'node/cli/src/program/client-commands',
-    'node/cli/test/running',
-    'node/cli/src/program/lookup',
-    'node/cli/src/role-commands/commands'
-  ],
-  roles: [...SINCE_THIRD, ...indexesOf('backup')].map(path => `roles/${path}`)
-}
-
-/** Where each release has the `Exports` of its program, and its roles. */
-const SOURCES = {
-  '0.1.1': {
-    program: [...FRAMEWORK, 'cli/src/framework/role-commands'],
-    roles: [
-      'hypervisor/src/placement/role',
-      'ssh-proxy/src/quota-role',
-      ...indexesOf(...IN_ALL, 'hypervisor', 'ssh-proxy')
-    ].map(path => `role-${path}`)
-  },
-  '0.1.2': {
-    program: [...FRAMEWORK, 'cli/src/framework/roles/commands'],
-    roles: SINCE_THIRD.map(path => `role-${path}`)
-  },
-  '0.1.3': IN_LAYERS,
-  '0.1.4': IN_LAYERS,
-  '0.1.5': IN_LAYERS,
-  '0.1.6': IN_LAYERS,
-  '0.1.7': IN_LAYERS
-} as const
+const ROLES: Words = [
+  ...['placement', 'hypervisor'].map(name => `hypervisor/src/${name}`),
+  ...['accounts', 'ssh-proxy'].map(name => `ssh-proxy/src/${name}`),
+  ...'certificates dns fleet floating-ip host nginx package-server deployer notifier backup'
+    .split(' ')
+    .map(name => `${name}/src`)
+].map(folder => `roles/${folder}/index`)
 
 export const rolesIn = (modules: readonly object[]): ReadonlyMap<string, Role> =>
   new Map((modules as ReadonlyArray<{ readonly role: Role }>).map(({ role }) => [role.manifest.name, role]))
 
 /** @param root - its checkout */
-export async function loadCommandLine(version: keyof typeof SOURCES, root: string): Promise<OldCommandLine> {
+export async function loadCommandLine(root: string): Promise<OldCommandLine> {
   const load = async (paths: Words): Promise<object[]> =>
     await Promise.all(paths.map(async path => await import(join(root, 'packages', `${path}.ts`))))
-  const exports: Exports = Object.assign({}, ...(await load(SOURCES[version].program)))
-  const roles = rolesIn(await load(SOURCES[version].roles))
+  const exports: Exports = Object.assign({}, ...(await load(PROGRAM)))
+  const roles = rolesIn(await load(ROLES))
   return {
     ...exports,
     roles,

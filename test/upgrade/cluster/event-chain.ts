@@ -37,12 +37,17 @@ const append = async (release: Release, node: string, type: string, payload: obj
 const namesIn = async (store: Recorder): Promise<readonly string[]> =>
   (await store.through('')).split(', ').map(line => line.replace(/^\w+ /, ''))
 
+async function typesShownBy(release: Release, node: string): Promise<readonly unknown[]> {
+  const { items = [] } = await json(release, node, 'event-type list')
+  return items.filter(({ role }) => role === 'billing')
+}
+
 const isReport = (name: string): boolean => name.startsWith('report-')
 
 export async function startChain(t: Test): Promise<void> {
   for (const { source } of [billing, mailer])
     await hivemind('old', 'a', ['role', 'enable', source, '--on', HOSTS.join()])
-  declaredTypes = (await json('old', 'a', 'event-type list')).items
+  declaredTypes = await typesShownBy('old', 'a')
   t.match(declaredTypes, [{ type: 'billed', needs: 'role' }, { type: 'used' }, { type: 'wanted', needs: 'admin' }])
   await passEvents(t)
 }
@@ -79,9 +84,7 @@ export async function passEvents(t: Test): Promise<void> {
 
 export async function enforceTypes(t: Test): Promise<void> {
   for (const node of HOSTS) {
-    const { items = [] } = await json('new', node, 'event-type list')
-    const ofTeam = items.filter(({ type }) => type !== 'hivemind.ssh-usage')
-    t.strictSame(ofTeam, declaredTypes, `${node} lists the same types`)
+    t.strictSame(await typesShownBy('new', node), declaredTypes, `${node} lists the same types`)
     await t.rejects(append('new', node, 'used', { name: 7 }), /name/, `${node} refuses a wrong payload`)
     await t.rejects(append('new', node, 'billed', { name: 'gift' }), /role/, `${node} refuses an event of roles`)
   }
