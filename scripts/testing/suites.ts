@@ -147,7 +147,7 @@ export const ALWAYS_IN_GATE: readonly string[] = [
   'test/security/',
   ...inPackage('sim', 'simulations'),
   ...scenarios(`
-    upgrade/data-directories upgrade/previous-release limits/stored-json limits/low-space
+    stored/releases upgrade/previous-release limits/stored-json limits/low-space
     faults/failing-sync faults/frozen-disk faults/full-disk faults/full-disk-restart faults/full-disk-roles
     faults/partitions faults/power-cut faults/role-holders faults/stopped-leader faults/stuck-disk faults/wrong-clock
     faults/mixed faults/calendar faults/consumers consumers/changes consumers/each consumers/postgres-changes
@@ -158,7 +158,7 @@ export const isAlwaysInGate = (file: string): boolean => ALWAYS_IN_GATE.some(pat
 
 /** A lost write or an open door is a fault even if it shows in one run of a hundred, so these get no second run. */
 const SAFETY: readonly RegExp[] = [
-  /^test\/(security|faults|recovery|backups|upgrade)\//,
+  /^test\/(security|faults|recovery|backups|upgrade|stored)\//,
   /^packages\/(core\/(?!net\/)|tools\/sim\/)/,
   /property|crash|survives|exactly-once|unique-keys|[/-]lease|fenc|losses|copied/,
   /permission|access|rights|scope|secret|privacy|forged|strangers|own-headers/

@@ -1,24 +1,25 @@
 /**
- * `npm run record:data -- [VERSION...]`: lets earlier releases write the archives of this folder again. Each has the
- * data directory of a single voter, with a snapshot and a log after it, the code of a team's role, and what the release
- * has shown of its data.
+ * `npm run record:data -- VERSION...`: lets releases write their folders here. Each has the data directory of a single
+ * voter, with a snapshot and a log after it, the code of a team's role, and what the release has shown of its data.
  *
  * Needs root and the git history. Runs agents, cp and tar.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, globSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { type Node, Site, until } from '../../rig/index.ts'
-import { oldRelease, RELEASES, type Version } from '../../rig/old-release.ts'
+import { dirname, join } from 'node:path'
+import { type Node, Site, until } from '../rig/index.ts'
+import { oldRelease, RELEASES, type Version } from '../rig/old-release.ts'
+import { addWideEvent, fillAllRoles } from './all-roles.ts'
 import {
   addStoredNode,
-  archiveOf,
+  COMPLETE,
+  fileOf,
   HOME,
   hasAccessControl,
   historyOf,
-  RECORDED,
   type Recorded,
+  type RecordedState,
   SECRET,
   shownLists,
   typeInside
@@ -26,8 +27,8 @@ import {
 
 /** An idle agent takes a snapshot once a thousand entries have come. */
 const EVENTS_BEFORE_SNAPSHOT = 1_000
-/** These files have paths of the machine, and no agent reads them. */
-const LEFT_OUT = ['agent.log', 'compile-cache']
+/** No agent reads the first two, and tar cannot store sockets. */
+const LEFT_OUT = ['data/agent.log', 'data/compile-cache', 'data/roles/*/*.sock']
 
 /** As a team wrote it for the first release. */
 const roleFor = (version: Version): string => `import { writeFile } from 'node:fs/promises'
@@ -98,22 +99,36 @@ async function changeState(node: Node, version: Version): Promise<string | null>
   return (await typeInside(node, 'access-token create laptop --person ann --permission operator')).trim()
 }
 
-async function write(node: Node, version: Version): Promise<Recorded> {
+async function saveCluster(node: Node, version: Version): Promise<void> {
+  await typeInside(node, `backup save ${HOME}/cluster.hivebak`)
+  const { item } = JSON.parse(await typeInside(node, `backup verify ${HOME}/cluster.hivebak -o json`))
+  const { index, stateHash, chain }: RecordedState = item.meta
+  writeFileSync(fileOf(version, 'state'), `${JSON.stringify({ index, stateHash, chain }, null, 2)}\n`)
+}
+
+async function write(site: Site, version: Version): Promise<Recorded> {
+  const node = await addStoredNode(site)
+  const isComplete = COMPLETE.includes(version)
   const snapshots = (): number =>
     readFileSync(join(node.dataDir, 'agent.log'), 'utf8').split('snapshot taken').length - 1
   let recorded: Recorded
   await typeInside(node, 'init --name a --cluster stored --listen 127.0.0.1:7400 --wait 3m')
   try {
     await fillState(node, version)
+    if (isComplete) await fillAllRoles(site, node)
     await append(
       node,
       Array.from({ length: EVENTS_BEFORE_SNAPSHOT }, (_, at) => at + 1)
     )
     await until('a snapshot', () => snapshots() === 1)
     const accessToken = await changeState(node, version)
+    if (isComplete) {
+      await addWideEvent(site, node)
+      await saveCluster(node, version)
+    }
     recorded = { lists: await shownLists(node, version), history: await historyOf(node), accessToken, atMs: Date.now() }
   } finally {
-    await typeInside(node, 'agent stop')
+    await typeInside(node, isComplete ? 'agent stop --processes --guests --wait 3m' : 'agent stop')
   }
   if (snapshots() !== 1) throw new Error('a second snapshot has left no entries that only the log has')
   return recorded
@@ -122,8 +137,15 @@ async function write(node: Node, version: Version): Promise<Recorded> {
 /** @throws {Error} if a file names a folder of this machine */
 function checkPaths(folder: string, paths: readonly string[]): void {
   const patterns = paths.flatMap(path => ['-e', `${realpathSync(path)}/`])
-  const { status, stdout } = spawnSync('grep', ['-rlF', ...patterns, folder], { encoding: 'utf8' })
+  const { status, stdout } = spawnSync('grep', ['-rlF', '--devices=skip', ...patterns, folder], { encoding: 'utf8' })
   if (status !== 1) throw new Error(`these files have one of the paths ${paths.join(', ')}:\n${stdout}`)
+}
+
+/** Move files of a folder into an archive. */
+function pack(archive: string, folder: string, name: string): void {
+  const form = ['--use-compress-program=gzip -9', '--sparse', '--sort=name', '--numeric-owner']
+  execFileSync('tar', ['--create', ...form, '--file', archive, '-C', folder, name])
+  rmSync(join(folder, name), { recursive: true })
 }
 
 async function record(version: Version, scratch: string): Promise<void> {
@@ -133,27 +155,31 @@ async function record(version: Version, scratch: string): Promise<void> {
   const written = site.directory
   chmodSync(written, 0o755) // The archive keeps this mode.
   const packed = join(scratch, 'packed')
-  const recorded = await write(await addStoredNode(site), version)
-  writeFileSync(join(written, 'recorded.json'), JSON.stringify(recorded))
-  for (const name of LEFT_OUT) rmSync(join(written, 'data', name), { recursive: true, force: true })
-  // The role must write these again under the agent that is tested.
-  for (const name of ['greetings', 'secret']) rmSync(join(written, name), { force: true })
-  // The log reserves its space with zeros.
+  mkdirSync(dirname(fileOf(version, 'dataDirectory')), { recursive: true })
+  site.write('recorded.json', JSON.stringify(await write(site, version)))
+  // The role must write the last two again under the agent that is tested.
+  for (const name of globSync([...LEFT_OUT, 'greetings', 'secret'], { cwd: written }))
+    rmSync(join(written, name), { recursive: true })
+  // The log and the disks reserve their space with zeros.
   execFileSync('cp', ['--archive', '--sparse=always', written, packed])
-  checkPaths(packed, [old.root, join(import.meta.dirname, '../../..'), written, scratch, homedir()])
-  const form = ['--gzip', '--sparse', '--sort=name']
-  execFileSync('tar', ['--create', ...form, '--file', archiveOf(version), '-C', packed, '.'])
+  checkPaths(packed, [old.root, join(import.meta.dirname, '../..'), written, scratch, homedir()])
+  if (COMPLETE.includes(version)) {
+    pack(fileOf(version, 'repository'), packed, 'repository')
+    pack(fileOf(version, 'clusterBackup'), packed, 'cluster.hivebak')
+  }
+  pack(fileOf(version, 'dataDirectory'), packed, '.')
 }
 
+const isRelease = (word: string): word is Version => word in RELEASES
 const wanted = process.argv.slice(2)
-const unknown = wanted.filter(word => !RECORDED.some(version => version === word))
-if (unknown.length > 0) throw new Error(`expected some of ${RECORDED.join(', ')}, found ${unknown.join(', ')}`)
+if (wanted.length === 0 || !wanted.every(isRelease))
+  throw new Error(`expected some of ${Object.keys(RELEASES).join(', ')}, found "${wanted.join(' ')}"`)
 
-for (const version of RECORDED.filter(one => wanted.length === 0 || wanted.includes(one))) {
+for (const version of wanted) {
   const scratch = mkdtempSync(join(tmpdir(), 'hm-'))
   try {
     await record(version, scratch)
-    process.stdout.write(`wrote ${archiveOf(version)}\n`)
+    process.stdout.write(`recorded ${version}\n`)
   } finally {
     rmSync(scratch, { recursive: true })
   }

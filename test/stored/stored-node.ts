@@ -1,22 +1,41 @@
 /**
- * The node whose data directory is checked in: where it runs, and what is compared. `record.ts` lets an earlier release
- * write it, and `../data-directories.test.ts` opens it.
+ * The node whose data is checked in: where it runs, and what is compared. `record.ts` lets a release write it, and
+ * `releases.test.ts` opens it.
  *
  * The data has absolute paths and an address. So each command runs in namespaces of its own, where these are the same
  * on every machine. That needs root.
  */
-import { dirname, join } from 'node:path'
-import { expectOk, type Node, type RunOptions, run, type Site } from '../../rig/index.ts'
-import type { Version } from '../../rig/old-release.ts'
+import { dirname, join, relative } from 'node:path'
+import { type Command, parse } from '../rig/commands.ts'
+import { expectOk, type Node, type RunOptions, run, type Site } from '../rig/index.ts'
+import type { Version } from '../rig/old-release.ts'
 
-export const RECORDED: readonly Version[] = ['0.1.0', '0.1.1', '0.1.2', '0.1.3', '0.1.4', '0.1.5']
-export const archiveOf = (version: Version): string => join(import.meta.dirname, `${version}.tar.gz`)
+/** The recordings of these releases also have what `all-roles.ts` adds, a repository and a cluster backup. */
+export const COMPLETE: readonly Version[] = ['0.1.8']
+
+/** The files in the folder of a release. Only a complete recording has more than the first. */
+export const FILES = {
+  dataDirectory: 'data-directory.tar.gz',
+  repository: 'repository.tar.gz',
+  clusterBackup: 'cluster-backup.tar.gz',
+  state: 'state.json'
+} as const
+export const fileOf = (version: Version, file: keyof typeof FILES): string =>
+  join(import.meta.dirname, version, FILES[file])
 
 /** Where the node sees the content of its archive. */
 export const HOME = '/var/opt'
 export const SECRET = 'a secret of the team'
 
-const ENTER = `mount --bind "$0" ${HOME} && echo a > /proc/sys/kernel/hostname && ip link set lo up && exec "$@"`
+/** Where it sees Node and its checkout. Roles store the paths of their programs, which an upgrade leaves the same. */
+const PROGRAMS = '/var/local'
+
+/** Its arguments are the site, the checkout, Node, and the command. */
+const ENTER = `mount --bind "$0" ${HOME} && mount -t tmpfs none ${PROGRAMS} && cd ${PROGRAMS} &&
+  mkdir hivemind && mount --bind "$1" hivemind && touch node && mount --bind "$2" node && cd / && shift 2 &&
+  echo a > /proc/sys/kernel/hostname && ip link set lo up && exec "$@"`
+/** Replaces the Node that `run` names. */
+const WITH_OWN_NODE = ['sh', '-c', `exec ${PROGRAMS}/node "$@"`]
 
 type Row = Readonly<Record<string, unknown>>
 /** The rows that each command has shown. */
@@ -40,6 +59,9 @@ const LISTS_SINCE_SECOND = {
   'person list': ['name', 'permission'],
   'access-token list': ['name', 'person', 'permission', 'expiresAt']
 }
+const LISTS_OF_ALL_ROLES = {
+  'event-type list': ['type', 'role', 'needs', 'schema']
+}
 const ENTRY_FIELDS = ['index', 'term', 'epoch', 'kind', 'type', 'payload', 'at', 'actor', 'reason']
 
 /** Release 0.1.0 had no secrets, people or access tokens. */
@@ -51,6 +73,13 @@ export interface Recorded {
   readonly history: History
   readonly accessToken: string | null
   readonly atMs: number
+}
+
+/** The file `state.json`: what the release has written into its cluster backup. */
+export interface RecordedState {
+  readonly index: number
+  readonly stateHash: string
+  readonly chain: string
 }
 
 export interface History {
@@ -70,7 +99,8 @@ const pick = (row: Row, fields: readonly string[]): Row =>
 
 const listsOf = (version: Version): Readonly<Record<string, readonly string[]>> => ({
   ...LISTS,
-  ...(hasAccessControl(version) && LISTS_SINCE_SECOND)
+  ...(hasAccessControl(version) && LISTS_SINCE_SECOND),
+  ...(COMPLETE.includes(version) && LISTS_OF_ALL_ROLES)
 })
 
 /** Only the fields that must never change. @throws {Error} for an empty list, which would prove nothing */
@@ -86,22 +116,27 @@ export const storedFields = (lists: Lists, version: Version): Lists =>
 /** The node sees the directory of its site as `HOME`, so its data directory is the one of a node named `data`. */
 export const addStoredNode = (site: Site): Promise<Node> => site.add('data')
 
-/** Type a command in the namespaces of the node. @param line - words without spaces in them @throws when it fails */
-export async function typeInside(node: Node, line: string, given: RunOptions = {}): Promise<string> {
-  const enter = [
-    'unshare',
-    '--mount',
-    '--propagation=slave',
-    '--net',
-    '--uts',
-    'sh',
-    '-c',
-    ENTER,
-    dirname(node.dataDir)
-  ]
-  const prefix = [...enter, ...(given.prefix ?? [])]
+interface InsideOptions extends RunOptions {
+  /** The process whose network the command shares. By default it gets a new one. */
+  readonly beside?: number
+}
+
+/** Type a command in the namespaces of the node. @throws when it fails */
+export async function typeInside(
+  node: Node,
+  line: Command[0],
+  { beside, ...given }: InsideOptions = {}
+): Promise<string> {
+  const checkout = node.hivemind.replace(/\/packages\/(node\/)?cli\/bin\/hivemind\.js$/, '')
+  const network = beside === undefined ? ['unshare', '--net'] : ['nsenter', '--net', `--target=${beside}`]
+  const enter = ['unshare', '--mount', '--propagation=slave', '--uts', 'sh', '-c', ENTER]
+  const paths = [dirname(node.dataDir), checkout, process.execPath]
+  const prefix = [...network, ...enter, ...paths, ...(given.prefix ?? []), ...WITH_OWN_NODE]
+  const program = join(PROGRAMS, 'hivemind', relative(checkout, node.hivemind))
   const env = { HIVEMIND_DATA_DIR: `${HOME}/data`, ...given.env }
-  return expectOk(await run([...line.split(' '), '--timeout', '60s'], node.hivemind, { ...given, env, prefix })).stdout
+  const { words } = parse([line])
+  const patient = words.toSpliced(words.includes('--') ? words.indexOf('--') : words.length, 0, '--timeout', '60s')
+  return expectOk(await run(patient, program, { ...given, env, prefix })).stdout
 }
 
 /** @param version - the release that has written the data */
