@@ -7,6 +7,7 @@
 export { backoffMs, formatDecimalSize, formatExactSize, formatSize } from '@hivemind/base'
 export { ANSWER_MS, ConnectProbes, type Endpoint, firstAnswer, localAddressFor, SelfCheck } from './connect-probes.ts'
 export { onDisk } from './copy/names.ts'
+export { type ReadRange, tarHeaders } from './copy/tar-headers.ts'
 export { lastLines, quoteError, quoteOutput } from './evidence.ts'
 export {
   expectWritable,

@@ -1,8 +1,5 @@
 /** Goal: an archive gives the same parts however it is cut into chunks, and only a complete one has an end. */
 import { deepStrictEqual } from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
-import { truncateSync } from 'node:fs'
-import { join } from 'node:path'
 import * as fc from 'fast-check'
 import t from 'tap'
 import { createSync, Pax, WriteEntry } from 'tar'
@@ -23,10 +20,10 @@ function* inChunks(bytes: Buffer, size: number): Generator<Buffer> {
 }
 
 async function read(archive: Archive) {
-  const entries: Array<{ path: string; headers: string; text: string }> = []
+  const entries: Array<{ path: string; text: string }> = []
   let isComplete = false
   for await (const part of archiveParts(archive)) {
-    if (part.type === 'entry') entries.push({ path: part.entry.path, headers: String(part.headers), text: '' })
+    if (part.type === 'entry') entries.push({ path: part.entry.path, text: '' })
     if (part.type === 'content') entries.at(-1)!.text += part.bytes
     isComplete = part.type === 'end'
   }
@@ -50,18 +47,6 @@ t.test('the size of the chunks changes nothing', async () => {
       }
     ),
     { seed: 1 }
-  )
-})
-
-t.test('the headers of a sparse file have its true name', async t => {
-  const name = 'disk'.repeat(40)
-  const cwd = t.testdir({ first: 'one', [name]: '' })
-  truncateSync(join(cwd, name), 2 ** 20)
-  const archive = execFileSync('tar', ['-c', '--format=posix', '--sparse', 'first', name], { cwd })
-  const { entries } = await read(inChunks(archive, 100))
-  t.strictSame(
-    entries.map(({ headers }) => headers.includes(` GNU.sparse.name=${name}\n`)),
-    [false, true]
   )
 })
 

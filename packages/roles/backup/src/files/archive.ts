@@ -6,6 +6,7 @@ import { PassThrough } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { type FilesMessage, type LeftOutFile, type RepositoryAccess, VOLUME_BACKUP } from '@hivemind/contracts'
 import { notFound } from '@hivemind/role'
+import { type ReadRange, tarHeaders } from '@hivemind/system'
 import { type ResticOptions, resticMessages, resticStream } from '@hivemind/system/restic'
 import * as z from 'zod'
 
@@ -19,8 +20,6 @@ const BLOCK_BYTES = 512
 /** As Base64, this fits into one value of a stream. */
 const PART_BYTES = 196_608
 const LEFT_OUT_MAX = 10_000
-/** GNU tar gives the entry of a sparse file a made-up path, and keeps the true one in this field. */
-const SPARSE_NAME = /^\d+ GNU\.sparse\.name=(.*)$/m
 const IN_REST =
   'it is a sparse file or an unusual link, which can be recovered only by restoring the volume, for example with --as'
 
@@ -87,9 +86,24 @@ async function list({ access, snapshot, options }: SnapshotSource, path: string)
 }
 
 async function* namesInRest(source: SnapshotSource): AsyncGenerator<string> {
-  const { archiveParts } = await import('@hivemind/system/copy')
-  for await (const part of archiveParts(dump(source, VOLUME_BACKUP.rest)))
-    if (part.type === 'entry') yield SPARSE_NAME.exec(part.headers.toString())?.[1] ?? part.entry.path
+  await using chunks = dump(source, VOLUME_BACKUP.rest)
+  for await (const { name, isExtension } of tarHeaders(rangesOf(chunks))) if (!isExtension) yield name
+}
+
+/** Reads ranges of a stream, and drops the bytes between them. @throws if the stream ends before a range does */
+function rangesOf(chunks: AsyncIterator<Buffer>): ReadRange {
+  let held: Buffer = Buffer.alloc(0)
+  let end = 0
+  return async (start, bytes) => {
+    const fromStart = (): Buffer => held.subarray(Math.max(0, start - (end - held.length)))
+    while (end < start + bytes) {
+      const { done, value } = await chunks.next()
+      if (done === true) throw new Error(`${VOLUME_BACKUP.rest} is damaged: the archive is compressed or incomplete`)
+      held = end <= start ? value : Buffer.concat([fromStart(), value])
+      end += value.length
+    }
+    return fromStart().subarray(0, bytes)
+  }
 }
 
 /** restic runs only as fast as its output is taken, and ends when the caller stops. */

@@ -11,8 +11,7 @@ const MAGIC_BYTES = 4
 export type Archive = AsyncIterable<Buffer> | Iterable<Buffer>
 
 export type ArchivePart =
-  /** `headers` has all blocks that describe the entry, also the fields that the parser drops. */
-  | { readonly type: 'entry'; readonly entry: EntryData; readonly headers: Buffer }
+  | { readonly type: 'entry'; readonly entry: EntryData }
   /** An entry of an unknown type has no content and no end. */
   | { readonly type: 'content'; readonly bytes: Buffer }
   | { readonly type: 'entry-end' }
@@ -34,15 +33,14 @@ export async function* archiveParts(archive: Archive): AsyncGenerator<ArchivePar
       throw badArchive('the archive is compressed')
     for (let event = parser.next(); event !== undefined; event = parser.next()) {
       if (event.type === 'entry') {
-        const headers = upcoming.takeUntil(parser.offset)
-        upcoming.takeUntil(parser.offset + Math.ceil(event.entry.size / BLOCK_BYTES) * BLOCK_BYTES)
-        yield { type: 'entry', entry: event.entry, headers }
+        upcoming.dropUntil(parser.offset + Math.ceil(event.entry.size / BLOCK_BYTES) * BLOCK_BYTES)
+        yield { type: 'entry', entry: event.entry }
       } else if (event.type === 'body')
         yield { type: 'content', bytes: Buffer.from(event.data.buffer, event.data.byteOffset, event.data.length) }
       else if (event.type === 'entryEnd') yield { type: 'entry-end' }
       else {
         hasEnded = true
-        upcoming.takeUntil(parser.offset)
+        upcoming.dropUntil(parser.offset)
       }
     }
     if (!hasEnded && upcoming.length > HEADERS_BYTES_MAX) throw badArchive('the headers of an entry are too long')
@@ -58,7 +56,7 @@ function refuseUnlessEmpty(code: string, message: string): void {
 
 /** The input from some offset on. That offset may not have arrived yet. */
 class Upcoming {
-  /** They are joined only when they are taken, because long headers may arrive in very small chunks. */
+  /** They are joined only when they are dropped, because long headers may arrive in very small chunks. */
   #chunks: Buffer[] = []
   #offset = 0
   #received = 0
@@ -77,12 +75,11 @@ class Upcoming {
     return Buffer.concat(this.#chunks.slice(0, bytes), Math.min(bytes, this.length))
   }
 
-  takeUntil(offset: number): Buffer {
+  dropUntil(offset: number): void {
     const [first, second] = this.#chunks
     const bytes = first !== undefined && second === undefined ? first : Buffer.concat(this.#chunks)
-    const taken = bytes.subarray(0, offset - this.#offset)
-    this.#chunks = taken.length < bytes.length ? [bytes.subarray(taken.length)] : []
+    const rest = bytes.subarray(offset - this.#offset)
+    this.#chunks = rest.length > 0 ? [rest] : []
     this.#offset = offset
-    return taken
   }
 }

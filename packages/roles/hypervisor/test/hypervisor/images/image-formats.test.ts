@@ -1,6 +1,7 @@
 /** What we parse ourselves: references of images, credentials, and the headers of archives. */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { open, truncate } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import * as fc from 'fast-check'
@@ -136,6 +137,33 @@ t.test('files and links are found in each format of tar', async t => {
     t.same(contents, [long, 'short', 'short'], format)
   }
   t.equal(await indexOf(tarArchive([{ type: 'file', name: './etc/passwd' }])), null, 'the archive of a system')
+})
+
+t.test('a file is found behind a sparse file with a long map, which is not taken for a plain file', async t => {
+  const cwd = t.testdir({ sparse: '', last: 'text' })
+  await using sparse = await open(join(cwd, 'sparse'), 'r+')
+  for (let part = 0; part < 30; part++) await sparse.write('data', part * 65_536)
+  for (const format of ['gnu', 'posix']) {
+    const archive = execFileSync('tar', ['--create', '--sparse', `--format=${format}`, 'sparse', 'last'], { cwd })
+    const found = [...((await indexOf(archive)) ?? [])]
+    const contents = found.map(([name, { start, bytes }]) => [name, archive.toString('utf8', start, start + bytes)])
+    t.strictSame(contents, [['last', 'text']], format)
+  }
+})
+
+t.test('a file is found behind one of over 8 GiB', async t => {
+  const bytes = 9 * 2 ** 30
+  const cwd = t.testdir({ large: '' })
+  await truncate(join(cwd, 'large'), bytes)
+  const last = tarArchive([{ type: 'file', name: 'last', text: 'text' }])
+  for (const [format, start] of Object.entries({ gnu: 512, posix: 1_536 })) {
+    const head = execFileSync('sh', ['-c', `tar --create --format=${format} large | head -c ${start}`], { cwd })
+    const index = await indexTar(async (at, length) =>
+      (at < start ? head.subarray(at) : last.subarray(at - start - bytes)).subarray(0, length)
+    )
+    const expected = { large: { start, bytes }, last: { start: start + bytes + 512, bytes: 4 } }
+    t.strictSame(Object.fromEntries(index ?? []), expected, format)
+  }
 })
 
 t.test('damaged headers end the search, with a result or a clear error', async t => {
