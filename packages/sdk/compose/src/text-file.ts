@@ -1,9 +1,8 @@
 /** Reads the files of a project, up to a size. */
-import { closeSync, openSync, readSync } from 'node:fs'
 import { decodeText } from '@hivemind/base'
+import { readAtMost } from '@hivemind/system'
 import { type Place, refuse } from './remarks.ts'
 
-const CHUNK_BYTES = 65_536
 const CAUSES: Readonly<Record<string, string>> = {
   ENOENT: 'there is no such file',
   ENOTDIR: 'there is no such file',
@@ -11,29 +10,13 @@ const CAUSES: Readonly<Record<string, string>> = {
   EACCES: 'permission denied'
 }
 
-/**
- * Read up to a limit, so that an endless pipe or device does no harm.
- *
- * @returns the content, or why it cannot be read
- */
+/** @returns the content, or why it cannot be read */
 export function readBytes(path: string, bytesMax: number): Buffer | string {
-  let descriptor: number | undefined
   try {
-    descriptor = path === '-' ? 0 : openSync(path, 'r')
-    const chunks: Buffer[] = []
-    for (let total = 0; total <= bytesMax;) {
-      const chunk = Buffer.allocUnsafe(CHUNK_BYTES)
-      const length = readSync(descriptor, chunk)
-      if (length === 0) return Buffer.concat(chunks)
-      chunks.push(chunk.subarray(0, length))
-      total += length
-    }
-    return `it is too large; expected at most ${bytesMax} bytes`
+    return readAtMost(path === '-' ? 0 : path, bytesMax)
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException
     return CAUSES[code] ?? message
-  } finally {
-    if (descriptor !== undefined && path !== '-') closeSync(descriptor)
   }
 }
 

@@ -4,7 +4,7 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { invariant } from '@hivemind/base'
-import { run } from '@hivemind/system'
+import { readAtMost, run } from '@hivemind/system'
 import { refusal } from './errors.ts'
 import type { Machine, Surveyed } from './machine/machine.ts'
 import { findDamage } from './package-damage.ts'
@@ -87,9 +87,12 @@ export async function givenPackages(paths: readonly string[], reader: Machine): 
   return [...new Map(sources.map(source => [source.architecture, source])).values()]
 }
 
+/** Several times the size of a real package. */
+const PACKAGE_BYTES_MAX = 512 * 2 ** 20
+
 /** A machine reads the package's fields, because this computer may have no dpkg. */
 async function givenPackage(path: string, reader: Machine): Promise<PackageSource> {
-  const content = await readFile(path).catch(({ message }: Error) => {
+  const content = await Promise.try(readAtMost, path, PACKAGE_BYTES_MAX).catch(({ message }: Error) => {
     throw refusal(`cannot read the package: ${message}`)
   })
   const damage = await findDamage(content)

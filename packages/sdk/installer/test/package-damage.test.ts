@@ -1,6 +1,6 @@
 /** Goal: a damaged package is refused, and no intact one. Method: packages of the real dpkg-deb, cut and changed. */
 import { execFileSync } from 'node:child_process'
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { chmodSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { findProgram } from '@hivemind/system'
 import * as fc from 'fast-check'
@@ -50,4 +50,12 @@ t.test('a package with changed bytes is refused before a machine reads it', { sk
       message: `the package ${path} is damaged: ${damage}; download or build it again`
     })
   }
+})
+
+t.test('a file that is far too large for a package is refused', async t => {
+  writeFileSync(path, '')
+  truncateSync(path, 513 * 2 ** 20)
+  await t.rejects(givenPackages([path], {} as never), {
+    message: 'cannot read the package: it is too large; expected at most 536870912 bytes'
+  })
 })

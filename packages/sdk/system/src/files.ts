@@ -9,6 +9,7 @@ import {
   fsyncSync,
   openSync,
   readFileSync,
+  readSync,
   renameSync,
   rmSync,
   writeFileSync
@@ -167,4 +168,26 @@ export async function expectWritable(directory: string, file: string): Promise<v
     if (error.code === 'EROFS' || error.code === 'EIO') throw error
   })
   await opened?.close()
+}
+
+/**
+ * Read a file that a user has named. It may be a pipe or a device, whose size says nothing and which may never end.
+ *
+ * @param file - a path, or an open file such as 0 for stdin
+ * @throws {RangeError} as soon as it has more than `bytesMax`
+ */
+export function readAtMost(file: string | number, bytesMax: number): Buffer {
+  const descriptor = typeof file === 'number' ? file : openSync(file, 'r')
+  try {
+    let bytes = Buffer.alloc(65_536)
+    for (let length = 0; length <= bytesMax;) {
+      if (length === bytes.length) bytes = Buffer.concat([bytes], Math.min(4 * length, bytesMax + 1))
+      const added = readSync(descriptor, bytes, { offset: length })
+      if (added === 0) return bytes.subarray(0, length)
+      length += added
+    }
+    throw new RangeError(`it is too large; expected at most ${bytesMax} bytes`)
+  } finally {
+    if (descriptor !== file) closeSync(descriptor)
+  }
 }

@@ -13,6 +13,7 @@ export {
   expectWritable,
   isOutOfSpace,
   type ReplaceOptions,
+  readAtMost,
   readIfAny,
   removeDurably,
   renameDurably,

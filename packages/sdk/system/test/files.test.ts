@@ -1,8 +1,9 @@
 /** Replacing files. */
+import { randomBytes } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { readIfAny, replaceFile, replaceFileSync } from '../src/index.ts'
+import { readAtMost, readIfAny, replaceFile, replaceFileSync } from '../src/index.ts'
 
 for (const replace of [replaceFile, replaceFileSync]) {
   t.test(`${replace.name} leaves only the new content, for its owner`, async t => {
@@ -48,4 +49,15 @@ t.test('a missing file is null, and an unreadable one an error', async t => {
   t.equal(readIfAny(`${path}-empty`), '')
   mkdirSync(path)
   t.throws(() => readIfAny(path), { code: 'EISDIR' })
+})
+
+t.test('readAtMost returns a file of exactly its limit, and refuses one more byte', async t => {
+  const file = join(t.testdir(), 'file')
+  for (const size of [0, 1, 65_535, 65_536, 65_537, 262_144, 300_000]) {
+    const content = randomBytes(size)
+    writeFileSync(file, content)
+    t.ok(readAtMost(file, size).equals(content), `${size} bytes`)
+    writeFileSync(file, 'x', { flag: 'a' })
+    t.throws(() => readAtMost(file, size), { message: `it is too large; expected at most ${size} bytes` })
+  }
 })

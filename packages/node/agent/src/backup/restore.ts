@@ -7,7 +7,7 @@
  */
 
 import { hash } from 'node:crypto'
-import { chmodSync, createReadStream, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { chmodSync, createReadStream, lstatSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import {
   decodeText,
@@ -22,7 +22,7 @@ import {
 } from '@hivemind/base'
 import { type Control, type ControlSnapshot, importState, nextLineage } from '@hivemind/control'
 import { type Db, openDb } from '@hivemind/db'
-import { renameDurably } from '@hivemind/system'
+import { readAtMost, renameDurably } from '@hivemind/system'
 import { type Base, openWal, type StoredEntry, type Wal } from '@hivemind/wal'
 import { encodeState } from '@hivemind/wire'
 import { chooseAddresses } from '../addresses/node-addresses.ts'
@@ -230,14 +230,11 @@ async function append(wal: Wal, rows: readonly StoredEntry[]): Promise<void> {
 }
 
 function readExport(file: string): { readonly chain: string; readonly state: ControlSnapshot } {
-  const found = statSync(file, { throwIfNoEntry: false })
-  if (found === undefined || found.size > EXPORT_BYTES_MAX)
-    throw wrongFormat(`${file} ${found === undefined ? 'does not exist' : `has ${found.size} bytes`}`)
   let parsed: unknown
   try {
-    parsed = parseJson(decodeText(readFileSync(file)))
+    parsed = parseJson(decodeText(readAtMost(file, EXPORT_BYTES_MAX)))
   } catch (cause) {
-    throw wrongFormat(`${file} is not JSON: ${(cause as Error).message}`, cause)
+    throw wrongFormat(`${file} cannot be read as JSON: ${(cause as Error).message}`, cause)
   }
   const { kind, item } = Object(parsed) as { readonly kind?: unknown; readonly item?: unknown }
   const { chain, state } = Object(kind === 'State' ? item : parsed) as Partial<Record<'chain' | 'state', unknown>>

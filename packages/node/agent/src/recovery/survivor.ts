@@ -5,13 +5,14 @@
  * A data directory stays locked until it is closed, so no agent can start on it.
  */
 
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { decodeText, HivemindError, type Index, LIMITS, parseJson, index as toIndex } from '@hivemind/base'
 import { type Control, importState, type Outcome, start, step } from '@hivemind/control'
 import type { Db } from '@hivemind/db'
 import type { ReplacedVoters, ReportedEntry, SurvivorReport } from '@hivemind/kernel'
 import type { Identity } from '@hivemind/net'
+import { readAtMost } from '@hivemind/system'
 import { openWal, type StoredEntry, type Wal } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
 import { errorOf } from '../errors.ts'
@@ -249,13 +250,11 @@ const FIELDS: Readonly<Record<Exclude<keyof SurvivorReport, 'version'>, Check>> 
  * @throws {HivemindError} HIVE_RECOVER_REPORT naming the field that is wrong
  */
 export function readReport(path: string): SurvivorReport {
-  const { size } = statSync(path)
-  if (size > BYTES_MAX) throw reportError(path, `it has ${size} bytes, at most ${BYTES_MAX} are allowed`)
   let found: unknown
   try {
-    found = parseJson(decodeText(readFileSync(path)))
+    found = parseJson(decodeText(readAtMost(path, BYTES_MAX)))
   } catch (cause) {
-    throw reportError(path, `it is not JSON: ${(cause as Error).message}`)
+    throw reportError(path, `it cannot be read as JSON: ${(cause as Error).message}`)
   }
   const envelope = found as { readonly kind?: unknown; readonly item?: unknown } | null
   const report = (envelope?.kind === 'SurvivorReport' ? envelope.item : found) as Record<string, unknown> | null

@@ -75,6 +75,11 @@ const INPUT_ROWS: ReadonlyArray<readonly [string, string, string]> = [
     'other encodings (the error gives the byte position)'
   ],
   [
+    'size of a file or stdin',
+    'text up to 64 MiB, unless the command has a lower limit; any number of lines for `log append -` and `route replay`',
+    'more, also from a pipe or a device (the error gives the limit)'
+  ],
+  [
     'JSON, or `@FILE` where a command says so',
     'values that JSON represents exactly',
     'duplicate keys; numbers that would lose precision, such as `1234567890123456789`: send them as text'

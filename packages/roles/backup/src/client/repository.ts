@@ -1,9 +1,7 @@
 /** Reads what opens a repository: its location, the keys of its server, and the recovery key. */
-import { readFileSync } from 'node:fs'
 import { encodeRecoveryKey, parseRecoveryKey } from '@hivemind/api'
-import { decodeText } from '@hivemind/base'
 import { type Context, usageError } from '@hivemind/command'
-import { readRecoveryKey } from '@hivemind/command/input'
+import { readRecoveryKey, readText } from '@hivemind/command/input'
 import { backupLocation } from '@hivemind/contracts'
 import { accessProblem, S3_VARIABLES } from '@hivemind/system/restic'
 
@@ -38,14 +36,6 @@ export function parseKeys(text: string): Record<string, string> {
     keys[name] = value
   }
   return keys
-}
-
-function readText(file: string): string {
-  try {
-    return decodeText(readFileSync(file === '-' ? 0 : file))
-  } catch (cause) {
-    throw usageError(`cannot read ${file}: ${(cause as Error).message}`)
-  }
 }
 
 /** @throws {HivemindError} HIVE_CLI_USAGE */

@@ -14,6 +14,8 @@ type Chunks = AsyncIterable<Buffer>
 
 /** Enough for a recorded request with the largest body. Longer lines are truncated. */
 const LINE_BYTES_MAX = 524_288
+/** A file with so many bytes in one line is no log, and may never end. */
+const UNBROKEN_BYTES_MAX = 64 * 2 ** 20
 
 const HEAD_BYTES = 4
 const GZIP = '1f8b'
@@ -25,12 +27,15 @@ const BYTE_ORDER_MARK = /^\xef\xbb\xbf/
 /** The lines, without their ends. @throws when the file cannot be read or unpacked */
 export async function* linesOf(source: AsyncIterable<string | Uint8Array>): AsyncGenerator<string> {
   let rest = ''
+  let unbrokenBytes = 0
   let endedWithReturn = false
   for await (const chunk of asUtf8(unpacked(source))) {
     if (chunk.length === 0) continue
     const text = chunk.toString('latin1')
     const lines = text.slice(endedWithReturn && text.startsWith('\n') ? 1 : 0).split(/\r\n|\n|\r/)
     endedWithReturn = text.endsWith('\r')
+    unbrokenBytes = lines.length > 1 ? 0 : unbrokenBytes + chunk.length
+    if (unbrokenBytes > UNBROKEN_BYTES_MAX) throw new Error(`a line is longer than ${UNBROKEN_BYTES_MAX} bytes`)
     lines[0] = rest.length < LINE_BYTES_MAX ? rest + lines[0] : rest
     rest = lines.pop() ?? ''
     for (const line of lines) yield cleaned(line)

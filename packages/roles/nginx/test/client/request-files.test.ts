@@ -158,3 +158,7 @@ t.test('files are laid on top of each other from their first requests, at any sp
   const tracks = [track(0, line(0, '/a'), line(4, '/b')), track(2_000, line(500, '/job'), line(503, '/end'))]
   t.equal(await timeline(overlay(tracks, 2), 0), '0 /a, 1000 /job, 2000 /b, 2500 /end')
 })
+
+t.test('a line of over 64 MiB is refused, since it may never end', async t => {
+  await t.rejects(timeline(filesOf(Buffer.alloc(65 * 2 ** 20)).read('-')), /a line is longer than 67108864 bytes/)
+})

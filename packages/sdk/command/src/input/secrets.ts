@@ -2,15 +2,18 @@
  * Reads secrets and recovery keys from a file, stdin or the terminal. They are never arguments, which the process list
  * and the history of the shell would show.
  */
-import { readFileSync } from 'node:fs'
 import { Writable } from 'node:stream'
 import { HivemindError, LIMITS } from '@hivemind/base'
+import { readAtMost } from '@hivemind/system'
 import type { Context } from '../context.ts'
 import { errorOf } from '../errors.ts'
 import { usageError } from '../options.ts'
 import { openPrompt } from './confirm.ts'
 
 type Terminal = Pick<Context, 'io' | 'progress'>
+
+/** Above the limit of a secret, so that the refusal of a value that is a little too long can give its size. */
+const INPUT_BYTES_MAX = 2 * LIMITS.secretBytesMax
 
 /**
  * The value of a secret: the bytes of a file, what is typed, or stdin. After a single line on stdin the line end is
@@ -47,7 +50,7 @@ export async function readRecoveryKey(context: Terminal, file: string | undefine
 
 function readBytes(file: string): Buffer {
   try {
-    return readFileSync(file === '-' ? 0 : file)
+    return readAtMost(file === '-' ? 0 : file, INPUT_BYTES_MAX)
   } catch (cause) {
     throw usageError(`cannot read ${file === '-' ? 'stdin' : file}: ${(cause as Error).message}`)
   }
@@ -59,7 +62,7 @@ async function readStdin({ io }: Pick<Terminal, 'io'>): Promise<Buffer> {
   for await (const chunk of io.stdin) {
     chunks.push(Buffer.from(chunk as Uint8Array))
     bytes += chunk.length
-    if (bytes > 2 * LIMITS.secretBytesMax) break // It is refused for its size.
+    if (bytes > INPUT_BYTES_MAX) throw usageError(`stdin is too large; expected at most ${INPUT_BYTES_MAX} bytes`)
   }
   return Buffer.concat(chunks)
 }

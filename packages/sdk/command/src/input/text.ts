@@ -1,7 +1,7 @@
 /** Reads what users give as text: files, stdin and JSON arguments. All of them accept UTF-8 and UTF-16. */
-import { readFileSync, statSync } from 'node:fs'
 import type { CallArguments } from '@hivemind/api'
 import { decodeText, encodingOf, parseJson } from '@hivemind/base'
+import { readAtMost } from '@hivemind/system'
 import { usageError } from '../options.ts'
 
 type JsonObject = NonNullable<NonNullable<CallArguments<'resource-change'>[0]['body']>['definition']>
@@ -15,9 +15,7 @@ const LF = 10
 /** Read a text file, or stdin for `-`. @throws {HivemindError} HIVE_CLI_USAGE */
 export function readText(path: string): string {
   try {
-    const size = path === '-' ? 0 : statSync(path).size
-    if (size > FILE_BYTES_MAX) throw new RangeError(`it is ${size} bytes long; the limit is ${FILE_BYTES_MAX}`)
-    return decodeText(readFileSync(path === '-' ? 0 : path))
+    return decodeText(readAtMost(path === '-' ? 0 : path, FILE_BYTES_MAX))
   } catch (cause) {
     throw usageError(`cannot read ${path === '-' ? 'stdin' : path}: ${(cause as Error).message}`)
   }
@@ -77,7 +75,8 @@ export async function* textLines(stream: AsyncIterable<string | Uint8Array>): As
 
 /** The chunks of a stream as UTF-8. UTF-16 only comes from files, so it is read to its end and converted at once. */
 async function* utf8Chunks(stream: AsyncIterable<string | Uint8Array>): AsyncGenerator<Buffer> {
-  let start = Buffer.alloc(0)
+  const held: Buffer[] = []
+  let bytes = 0
   let isUtf8 = false
   for await (const piece of stream) {
     const chunk = Buffer.from(piece as Uint8Array)
@@ -85,11 +84,12 @@ async function* utf8Chunks(stream: AsyncIterable<string | Uint8Array>): AsyncGen
       yield chunk
       continue
     }
-    start = Buffer.concat([start, chunk])
-    if (start.length > FILE_BYTES_MAX) throw new SyntaxError(`UTF-16 input is limited to ${FILE_BYTES_MAX} bytes`)
-    if (start.length < 2 || encodingOf(start) !== 'utf-8') continue
+    held.push(chunk)
+    bytes += chunk.length
+    if (bytes > FILE_BYTES_MAX) throw new SyntaxError(`UTF-16 input is limited to ${FILE_BYTES_MAX} bytes`)
+    if (bytes < 2 || encodingOf(Buffer.concat(held.slice(0, 2), 2)) !== 'utf-8') continue
     isUtf8 = true
-    yield start
+    yield* held
   }
-  if (!isUtf8) yield Buffer.from(decodeText(start))
+  if (!isUtf8) yield Buffer.from(decodeText(Buffer.concat(held)))
 }

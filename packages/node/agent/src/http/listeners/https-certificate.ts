@@ -1,9 +1,10 @@
 /** The certificate of the HTTPS port: one that the agent makes for itself and keeps, or files that an admin names. */
 import { createPrivateKey, webcrypto, X509Certificate } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { errorOf } from '@hivemind/api'
 import { pinFor } from '@hivemind/api/endpoint'
 import { HivemindError, ipFamily } from '@hivemind/base'
+import { readAtMost } from '@hivemind/system'
 
 export interface KeyPair {
   /** PEM, perhaps with the certificates of authorities after it. */
@@ -27,6 +28,7 @@ const FILES = { certificate: 'https-certificate.pem', key: 'https-key.pem' } as 
 const VALID_MS = 20 * 365 * 86_400_000
 /** The name in every certificate that an agent makes, for clients that must check one, such as Prometheus. */
 const COMMON_NAME = 'hivemind'
+const PEM_BYTES_MAX = 2 ** 20
 
 /** @throws {HivemindError} HIVE_API_CERTIFICATE naming the file and what is wrong with it */
 export async function readKeyPair(directory: Directory, files: CertificateFiles | null): Promise<KeyPair> {
@@ -45,7 +47,8 @@ const readFiles = (files: CertificateFiles): KeyPair =>
 
 function readPem(path: string): string {
   try {
-    return readFileSync(path, 'utf8')
+    if (!statSync(path).isFile()) throw new Error('it is not a file') // A pipe would block the agent.
+    return readAtMost(path, PEM_BYTES_MAX).toString()
   } catch (cause) {
     throw certificateError(`${path} cannot be read: ${(cause as Error).message}`, cause)
   }
