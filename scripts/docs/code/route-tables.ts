@@ -137,10 +137,11 @@ export const WRITES_WITHOUT_VOTER: ReadonlySet<RouteName> = ${setOf(routes, rout
 
 const handlersFile = (nouns: readonly Noun[]): string => `${MADE_BY}
 import type { Handlers } from '../call/call.ts'
+import { withCurrentState } from '../call/current-state.ts'
 ${lines(nouns, ({ variable, file }) => `import { handlers as ${variable} } from './${file}'`)}
 
 /** The handlers of all routes. */
-export const HANDLERS: Handlers = {
+export const HANDLERS: Handlers = withCurrentState({
 ${lines(nouns, ({ variable }) => `  ...${variable},`)}
-}
+})
 `

@@ -8,7 +8,7 @@ import { defineErrors, EXIT } from './error.ts'
 export const errors = defineErrors({
   HIVE_TIMEOUT: {
     about: 'The deadline passed before an answer arrived. A write may still take effect.',
-    hint: 'Check the log for the change, then try again with a longer --timeout.',
+    hint: 'Use a longer --timeout. Repeat a write only if it is harmless for it to take effect twice.',
     exit: EXIT.timeout,
     status: 504,
     changed: 'unknown',
@@ -44,7 +44,7 @@ export const errors = defineErrors({
   },
   HIVE_TUNNEL_CUT: {
     about: 'The connection for exec, run, cp or forward closed before the command finished.',
-    hint: 'Check the network, and that the token is still valid: hivemind auth whoami. Then run the command again.',
+    hint: 'Check the network, and that the token is still valid: hivemind auth whoami.',
     exit: EXIT.unreachable,
     status: 502,
     changed: 'unknown',

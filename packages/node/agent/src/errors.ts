@@ -189,7 +189,7 @@ export const errors = defineErrors({
     retry: 'no'
   },
   HIVE_NODE_BEHIND: {
-    about: 'This node is behind the leader, and could not verify the access token with the leader.',
+    about: 'This node is behind the leader, so it cannot decide on a change, or could not verify the access token.',
     hint: 'Try again, or use another node.',
     exit: 8,
     status: 503,

@@ -200,6 +200,10 @@ export const teamRole = (name: string, commands: readonly object[]): Answers => 
   'command-list': () => ({ items: [{ role: name, commands }] })
 })
 
+const ACCESS = { actor: 'local:root', permission: 'admin', node: 'a', votes: true, token: null, decision: null }
+/** The mock has applied every write, at whichever index a test puts it. */
+const INDEX_AFTER_WRITES = 1_000_000
+
 const STANDARD: Answers = {
   status: () => ({ item: status() }),
   'convergence-wait': () => ({ items: [] }),
@@ -233,6 +237,7 @@ export async function answering(answers: Answers = {}): Promise<Answering> {
   const folder = mkdtempSync(join(tmpdir(), 'hive-'))
   const path = join(folder, 'agent.sock')
   const asked: Asked[] = []
+  let hasWritten = false
   const server = createServer((request, response) => {
     const url = new URL(request.url ?? '/', 'http://agent')
     let text = ''
@@ -247,11 +252,15 @@ export async function answering(answers: Answers = {}): Promise<Answering> {
         if (found === null) throw new Error(`no route ${request.method} ${url.pathname}`)
         const body = text === '' ? undefined : (JSON.parse(text) as unknown)
         const one = { ...found, query: Object.fromEntries(url.searchParams), body }
+        // Every command that writes begins with this call.
+        if (found.route === 'access-show' && one.query['consistency'] !== undefined)
+          return send(response, found.route, { item: ACCESS }, META.index)
         // Every command that writes ends with this call, so only tests that answer it themselves see it.
         if (found.route !== 'convergence-wait' || found.route in answers) asked.push(one)
         const answer = answers[found.route] ?? STANDARD[found.route]
         if (answer === undefined) throw new Error(`the test has no answer for ${found.route}`)
-        send(response, found.route, answer(one))
+        hasWritten ||= request.method !== 'GET'
+        send(response, found.route, answer(one), hasWritten ? INDEX_AFTER_WRITES : META.index)
       })
   })
   await new Promise<void>(listening => {
@@ -276,7 +285,7 @@ function routeOf(method: string, path: string): { route: RouteName; params: Reco
   return null
 }
 
-function send(response: ServerResponse, route: RouteName, answer: Answer): void {
+function send(response: ServerResponse, route: RouteName, answer: Answer, index: number): void {
   if ('problem' in answer) {
     response.writeHead(answer.problem.status, { 'content-type': 'application/problem+json' })
     response.end(JSON.stringify(answer.problem))
@@ -288,7 +297,7 @@ function send(response: ServerResponse, route: RouteName, answer: Answer): void 
   } else {
     const { response: schema } = contract[route]
     const kind = (schema as unknown as { shape: { kind: { value: string } } }).shape.kind.value
-    const whole = { apiVersion: API_VERSION, kind, meta: META, ...answer }
+    const whole = { apiVersion: API_VERSION, kind, meta: { ...META, index }, ...answer }
     schema.parse(whole)
     response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(whole))
   }

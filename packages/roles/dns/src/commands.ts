@@ -28,6 +28,6 @@ export const asksOf = (holder: ServerHolder): Readonly<Record<string, Ask>> => (
       holder.server.update(true)
       return listZones(holder.server)
     },
-    { needs: 'operator', ownNode: true }
+    { needs: 'operator', ownNode: true, allowsStale: true }
   )
 })

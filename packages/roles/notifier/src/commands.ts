@@ -41,7 +41,8 @@ async function sendTest(context: NotifierContext): Promise<object[]> {
 
 export const asks: Readonly<Record<string, Ask<Config, NotifierView>>> = {
   'notice-test': defineAsk(z.strictObject({}), async (_input, context) => await sendTest(context), {
-    needs: 'operator'
+    needs: 'operator',
+    allowsStale: true
   })
 }
 

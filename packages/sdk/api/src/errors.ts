@@ -13,7 +13,7 @@ export const errors = defineErrors({
   },
   HIVE_UNKNOWN_OUTCOME: {
     about: 'The connection failed after a write was sent, so its outcome is unknown.',
-    hint: 'Check the log to see whether it was written before you send it again.',
+    hint: 'The write may still take effect. Repeat it only if it is harmless for it to take effect twice.',
     exit: EXIT.timeout,
     status: 504,
     changed: 'unknown',

@@ -33,13 +33,30 @@ const NOT_AWAITED: ReadonlySet<RouteName> = new Set([
   'sign-on-finish'
 ])
 
+/** Routes that are no `GET`, and whose success need not mean a change: an append may have had each event refused. */
+const MAY_CHANGE_NOTHING: ReadonlySet<RouteName> = new Set([
+  'role-describe',
+  'role-code-send',
+  'role-code-share',
+  'log-append'
+])
+
 export class CallRecord {
+  /**
+   * Set by a command that is not repeatable: the options with which a second run cannot do the work twice. It is empty
+   * if the user has given them.
+   */
+  exactRetry: readonly string[] | null = null
+  /** Set by a command that is not repeatable: what to do if it fails now, and may have changed something. */
+  ownHint: string | null = null
   /** The highest rank of permission that a successful call needed. */
   #needed = 0
   /** The last entry that the command wrote; 0 for none. */
   #written = 0
   /** Whether a request has ended without telling if it has changed something. */
   #isInDoubt = false
+  /** Whether a request for a change has been accepted. */
+  #isAccepted = false
   #changedAtMs: number | null = null
   #isAwaited = true
   /** Set when a token is shown on a socket, where the account has rights of its own. */
@@ -66,9 +83,10 @@ export class CallRecord {
       ...client,
       call: async (route, ...args) => {
         const sentAtMs = performance.now()
-        const reply = await client.call(route, ...args).catch(noteDoubt)
-        if (PATHS[route].method !== 'GET' && !NOT_AWAITED.has(route) && !isDryRun(args[0]))
-          this.#changedAtMs ??= sentAtMs
+        const changes = PATHS[route].method !== 'GET' && !isDryRun(args[0])
+        const reply = await client.call(route, ...args).catch(changes ? noteDoubt : undefined)
+        this.#isAccepted ||= changes && !MAY_CHANGE_NOTHING.has(route)
+        if (changes && !NOT_AWAITED.has(route)) this.#changedAtMs ??= sentAtMs
         if (route === 'agent-stop' || route === 'leave') this.skipWait() // No agent is left to ask.
         if (route !== 'log-append' || !this.#isProduced(args[0])) note(route)
         this.#written = writtenBy(reply) || this.#written
@@ -76,9 +94,16 @@ export class CallRecord {
       },
       askRole: async request => {
         const sentAtMs = performance.now()
-        const reply = await client.askRole(request).catch(request.reads === true ? undefined : noteDoubt)
-        if (request.reads !== true && request.dryRun !== true) this.#changedAtMs ??= sentAtMs
+        const changes = request.reads !== true && request.dryRun !== true
+        const reply = await client.askRole(request).catch(changes ? noteDoubt : undefined)
+        this.#isAccepted ||= changes
+        if (changes) this.#changedAtMs ??= sentAtMs
         return reply
+      },
+      openTunnel: async request => {
+        const opened = await client.openTunnel(request).catch(noteDoubt)
+        this.#isAccepted = true
+        return opened
       },
       backup: options => {
         note('backup-save')
@@ -127,7 +152,8 @@ export class CallRecord {
 
   /** An error that says "nothing was changed" knows only its own call, and not the earlier ones of the command. */
   withWrites(error: ErrorDetails): ErrorDetails {
-    if (error.changed !== 'no' || (this.#written === 0 && !this.#isInDoubt)) return error
+    const invitesRepetition = this.#isAccepted && error.retry === 'yes'
+    if (error.changed !== 'no' || (this.#written === 0 && !this.#isInDoubt && !invitesRepetition)) return error
     const earlier =
       this.#written === 0
         ? 'an earlier request may have taken effect'

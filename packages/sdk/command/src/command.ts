@@ -75,6 +75,10 @@ export interface Command<Table extends OptionTable = OptionTable> {
   readonly permission?: CommandPermission | undefined
   /** Whether the command supports `--watch`. */
   readonly watches?: true
+  /** Whether the command changes nothing, although it does not support `--watch`. */
+  readonly reads?: true
+  /** Whether a team's role has declared the command. It may then have the name of a shipped one. */
+  readonly isOfTeam?: true
   /** Whether the command works on the data directory of this machine, and so only on Linux and not in a context. */
   readonly isLocal?: true
   /**

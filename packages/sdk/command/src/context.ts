@@ -4,9 +4,10 @@ import type { Client, RouteName } from '@hivemind/api'
 import { type ExitCode, HivemindError } from '@hivemind/base'
 import { CallRecord } from './call-record.ts'
 import type { AnyCommand } from './command.ts'
+import { withCurrentReads } from './current-reads.ts'
 import { type Credentials, destinationOf, ownDestinationOf } from './discovery/credentials.ts'
 import { type AgentLocation, type Environment, findAgent } from './discovery/discovery.ts'
-import { errorOf } from './errors.ts'
+import { errorOf, errors } from './errors.ts'
 import { type GlobalValues, outputFormat } from './options.ts'
 import { type Form, type Output, outputTo } from './terminal/output.ts'
 import { Progress } from './terminal/progress.ts'
@@ -59,7 +60,8 @@ export interface Context {
   readonly closing: Array<() => unknown>
 }
 
-export function contextOf(io: CommandIo, globals: GlobalValues, program: Program): Context {
+/** @param needsCurrentState - whether the client fails unless its agent has caught up with the leader */
+export function contextOf(io: CommandIo, globals: GlobalValues, program: Program, needsCurrentState: boolean): Context {
   const { env } = io
   const styleOptions = { noColor: globals['no-color'], ascii: globals.ascii, env }
   const form = formOf(globals, env)
@@ -78,12 +80,17 @@ export function contextOf(io: CommandIo, globals: GlobalValues, program: Program
     const connected = await dial(addr, globals.timeout, credentials)
     closing.push(() => connected.close())
     const showsToken = Boolean(credentials.token) && location.addr.startsWith('unix:')
-    return await calls.watch(withLoadingTime(connected, globals.timeout), await import('@hivemind/api'), showsToken)
+    const api = await import('@hivemind/api')
+    const reading = needsCurrentState ? await withCurrentReads(connected, api, io.stop) : connected
+    return await calls.watch(withLoadingTime(reading, globals.timeout), api, showsToken)
   }
   const connectOnce = async (reach: Reach = 'cluster'): Promise<Client> => {
     const location = locate()
     if (client === null && location.from === 'lab') progress.hint(`(using the lab agent at ${location.addr})`)
-    client ??= open(location, reach)
+    client ??= open(location, reach).catch((error: unknown) => {
+      client = null // A command that waits for a quorum connects again.
+      throw error
+    })
     return await client
   }
   return {
@@ -133,7 +140,7 @@ export const isWide = ({ globals, io: { env } }: Pick<Context, 'globals' | 'io'>
   outputFormat(globals, env) !== 'table'
 
 /** Throw HIVE_CLI_INTERRUPTED after Ctrl-C. */
-export function throwIfInterrupted(stop: AbortSignal, hint: string): void {
+export function throwIfInterrupted(stop: AbortSignal, hint: string = errors.HIVE_CLI_INTERRUPTED.hint): void {
   if (stop.aborted) throw new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', 'stopped waiting', { hint }))
 }
 

@@ -3,6 +3,7 @@
  *
  * Both programs load this entry point at each start, so it must import nothing that is slow to load.
  */
+export type { CallRecord } from './call-record.ts'
 export * from './command.ts'
 export * from './context.ts'
 export * from './discovery/contexts.ts'

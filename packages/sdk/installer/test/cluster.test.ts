@@ -18,6 +18,7 @@ interface Host {
   readonly address: string
   readonly node?: string
   readonly lists?: readonly Member[]
+  readonly isStale?: boolean
   readonly cpu?: string
   readonly hasPackage?: boolean
   readonly hasMirror?: boolean
@@ -57,7 +58,7 @@ function toolsFor(hosts: Hosts, release = '0.1.4'): Tools {
     if (host.lists === undefined) throw new Error(`${name}: no agent`)
     if (/role\W+list/.test(script)) return JSON.stringify({ items: [ROLE] })
     if (/cron\W+list/.test(script)) return JSON.stringify({ items: [JOB] })
-    return JSON.stringify({ items: host.lists, item: { remaining: [] } })
+    return JSON.stringify({ items: host.lists, item: { remaining: [] }, meta: { stale: host.isStale === true } })
   }
   return { ssh: { run, signal: new AbortController().signal }, reporter: { hint() {}, step() {} } } as never
 }
@@ -103,6 +104,11 @@ t.test('a machine that joins a cluster keeps its own package, and gives it to no
 
 t.test('an upgrade takes its order and its backup from a voter', async t => {
   t.equal((await upgrade(['e'], { a, e })).cluster.seed.destination, 'a')
+})
+
+t.test('a voter that is behind is not believed that no node needs the upgrade', async t => {
+  t.strictSame((await upgrade([], { a, e }, '0.1.3')).plan.nodes, [])
+  await t.rejects(upgrade([], { a: { ...a, isStale: true }, e }, '0.1.3'), /a is behind or has no quorum/)
 })
 
 t.test('only the plan of an upgrade that brings 0.1.6 names the jobs that will prevent a rollback', async t => {

@@ -143,6 +143,14 @@ export const errors = defineErrors({
     changed: 'unknown',
     retry: 'no'
   },
+  HIVE_ROLE_STALE: {
+    about: 'The node of the role did not catch up with the leader in time, so the role has not begun the request.',
+    hint: 'Try again, or choose another holder with --on NODE. To see which node is behind: hivemind problems',
+    exit: 8,
+    status: 503,
+    changed: 'no',
+    retry: 'yes'
+  },
   HIVE_SECRET_BINARY: {
     about: 'A secret is not text.',
     hint: 'Read it with context.secretBytes.',

@@ -129,8 +129,14 @@ const afterEarlierLines = (error: ErrorDetails, line: number): ErrorDetails => (
   ...error,
   changed: 'unknown',
   retry: 'no',
-  hint: `${error.hint} The lines before line ${line} were appended, so do not send them again.`
+  hint:
+    `The lines before line ${line} were appended, so do not send them again. ` +
+    (error.changed === 'no' ? `Send the rest, from line ${line}.` : error.hint)
 })
+
+/** The other lines are appended all the same, so the command as a whole must not be repeated. */
+const forOneLine = (error: ErrorDetails): ErrorDetails =>
+  error.retry === 'no' ? error : { ...error, retry: 'no', hint: `Send only this line again. ${error.hint}` }
 
 /** Send a batch and show its results. @returns the number of refused events */
 async function sendBatch(
@@ -143,9 +149,9 @@ async function sendBatch(
   const results = await sender.send(batch.map(({ event }) => event)).catch((error: unknown): AppendResult[] => {
     if (!(error instanceof HivemindError)) throw error
     if (breaksDeclaration(error)) return [{ type: 'refused', problem: problemOf(error.details, '') }]
-    throw new HivemindError(
-      atLine(hasAppended ? afterEarlierLines(error.details, lineAt(0)) : error.details, lineAt(0))
-    )
+    const details = hasAppended ? afterEarlierLines(error.details, lineAt(0)) : error.details
+    context.calls.ownHint = details.hint
+    throw new HivemindError(atLine(details, lineAt(0)))
   })
   for (const [at, result] of results.entries())
     if (result.type === 'refused' || !sender.isDryRun) showResult(context, result, lineAt(at))
@@ -155,5 +161,5 @@ async function sendBatch(
 function showResult({ output, progress }: Context, result: AppendResult, line: number): void {
   if (output.form !== 'table') output.write(`${JSON.stringify({ ...result, line })}\n`)
   else if (result.type === 'appended') output.write(`${logPositionText(output.style, result)}\n`)
-  else progress.error(atLine(errorFromProblem(result.problem), line))
+  else progress.error(atLine(forOneLine(errorFromProblem(result.problem)), line))
 }

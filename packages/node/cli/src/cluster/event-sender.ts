@@ -26,12 +26,14 @@ const refuseUnverified = (result: AppendResult): AppendResult =>
     ? { type: 'refused', problem: problemOf(unverifiedError(result.index), '') }
     : result
 
+const IN_DOUBT = 'The event may still be appended, so do not send it a second time. Look for it with: hivemind log tail'
+
 /** An attempt whose response was lost may be committed later, whatever the next one is told. */
 const inDoubt = (error: ErrorDetails): ErrorDetails => ({
   ...error,
   changed: 'unknown',
   retry: 'no',
-  hint: `${error.hint} The event may still be appended, so check hivemind log tail before you send it again.`
+  hint: IN_DOUBT
 })
 
 /** A final refusal is about the event itself, so the lost attempt was refused too. */
@@ -39,6 +41,10 @@ const withDoubt = (result: AppendResult): AppendResult =>
   result.type === 'refused' && result.problem.retry !== 'no'
     ? { type: 'refused', problem: problemOf(inDoubt(errorFromProblem(result.problem)), '') }
     : result
+
+/** The leader may have stored an event that it has not confirmed in time. */
+const withOwnDoubt = (result: AppendResult): AppendResult =>
+  result.type === 'refused' && result.problem.changed === 'unknown' ? withDoubt(result) : refuseUnverified(result)
 
 export class EventSender {
   readonly isDryRun: boolean
@@ -53,6 +59,8 @@ export class EventSender {
     this.#context = context
     this.#reason = options.reason
     this.isDryRun = options.dryRun
+    if (options.dryRun) context.calls.exactRetry = []
+    else context.calls.ownHint = IN_DOUBT
   }
 
   /** Whether the agent has answered with its own state. It does not for a producer's token, which may read nothing. */
@@ -82,7 +90,7 @@ export class EventSender {
       try {
         const { items, meta } = await client.call('log-append', { body })
         this.#mayRead = meta.index > 0
-        const results = items.map(attempt === 1 ? refuseUnverified : withDoubt)
+        const results = items.map(attempt === 1 ? withOwnDoubt : withDoubt)
         if (results.some(one => one.type === 'refused' && spoilsSession(one.problem))) this.#session = newSession()
         return results
       } catch (error) {

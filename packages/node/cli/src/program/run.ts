@@ -16,7 +16,9 @@ import {
 import { errorJson, errorText, styleOf, terminalText } from '@hivemind/command/output'
 import { needsLinux, requireLinux } from '../agent/linux.ts'
 import { explainUnreachable } from '../agent/unreachable.ts'
+import { effectOf } from './effects.ts'
 import { type Found, findCommand } from './lookup.ts'
+import { withSafeAdvice } from './retry-advice.ts'
 
 /** Run one command line, without the program's own name. Never rejects. */
 export async function run(argv: readonly string[], io: CommandIo): Promise<ExitCode> {
@@ -59,7 +61,8 @@ async function perform(argv: readonly string[], io: CommandIo): Promise<ExitCode
     throw usageError(`"${command.name}" does not support --watch`, 'Remove -w.')
   // A role of an earlier release may have an option of that name, which is then its own.
   const globals = command.options['context'] === undefined ? options : { ...options, context: undefined }
-  const context = contextOf(io, globals, PROGRAM)
+  const effect = effectOf(command, operands)
+  const context = contextOf(io, globals, PROGRAM, effect.needsCurrentState)
   if (command.isLocal === true && context.location.context !== undefined)
     throw usageError(
       `"${command.name}" works only on the local machine, but the context "${context.location.context.name}" is a ` +
@@ -77,8 +80,11 @@ async function perform(argv: readonly string[], io: CommandIo): Promise<ExitCode
     if (context.calls.tokenWarning !== null) context.progress.print(context.calls.tokenWarning)
     return exit
   } catch (cause) {
-    const error = await explainUnreachable(cause, context.location, io.env)
-    throw error instanceof HivemindError ? new HivemindError(context.calls.withWrites(error.details), { cause }) : error
+    const error = detailsOf(await explainUnreachable(cause, context.location, io.env), io)
+    const whole = context.calls.withWrites(error)
+    // A final refusal has a known outcome, and its hint says what must change first.
+    const isFinal = error.changed === 'no' && error.retry === 'no'
+    throw new HivemindError(isFinal ? whole : withSafeAdvice(whole, effect, context.calls, argv), { cause })
   } finally {
     context.progress.clear()
     for (const close of context.closing) await close()

@@ -59,6 +59,7 @@ export function commandOf(role: string, declared: RoleCommand): AnyCommand {
     operands: positional.map((field, at) => operandOf(field, at === positional.length - 1)),
     options: { ...listed, ...standard },
     unlisted: { ...unlisted, ...(isFree('dry-run') && { 'dry-run': checkOption }) },
+    ...(!writes(command) && !isSession(command) && { reads: true }),
     ...(!writes(command) && !isSession(command) && command.format !== 'lines' && { watches: true }),
     async run({ options: given, operands }, context) {
       const input = inputOf(positional, named, given, operands, context.io.stderr)

@@ -1,6 +1,6 @@
 /** The commands of a team's roles. Only the agent knows them, and it may be absent. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Client, Role } from '@hivemind/api'
+import type { Client, Role, RoleCommands } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type AnyCommand, type CommandIo, destinationOf, dial, findAgent, type GlobalValues } from '@hivemind/command'
@@ -65,10 +65,14 @@ const isPlain = ({ name, options }: AnyCommand): boolean =>
   [name, ...Object.keys(options)].every(word => /^[A-Za-z][\w -]*$/.test(word))
 
 async function commandsOf(client: Client, role: string): Promise<TeamCommands> {
+  const ofTeam = (declared: RoleCommands['commands'][number]): AnyCommand => ({
+    ...commandOf(role, declared),
+    isOfTeam: true
+  })
   try {
     const { items } = await client.call('command-list', { query: { role } }, { deadlineMs: LIST_MS })
     return {
-      commands: items.flatMap(item => item.commands.map(one => commandOf(role, one))).filter(isPlain),
+      commands: items.flatMap(item => item.commands.map(ofTeam)).filter(isPlain),
       silent: []
     }
   } catch (error) {

@@ -81,6 +81,15 @@ t.test('scale waits for the new replicas, also after a release that has failed',
   t.same([inputs, show.calls.length], [[input, input], 2], 'the dry run comes first')
 })
 
+t.test('a rollback or restart whose order times out is not advised to be repeated', async t => {
+  const late = { problem: problem({ code: 'HIVE_TIMEOUT', changed: 'unknown', hint: 'Try again.' }) }
+  for (const verb of ['rollback', 'restart']) {
+    const app = await cluster(t, { [`app-${verb}`]: inTurn(item(PLAN), late) })
+    const { err } = await app(`${verb} shop`)
+    t.match(err, /do not simply retry.*See the outcome with: hivemind app history shop/s, verb)
+  }
+})
+
 t.test('a rollback, restart or promotion that does not serve exits with 1', async t => {
   for (const verb of ['rollback', 'restart', 'promote']) {
     const app = await cluster(t, {

@@ -22,6 +22,8 @@ const PASTED = 'pasted '
 const UNREACHED = 'HIVE_AGENT_UNREACHABLE'
 /** A role tells of an unknown object only by this exit code. */
 const EXIT_NOT_FOUND = 5
+/** Replaces the agent's hint, which may advise a retry. */
+const IN_DOUBT = 'The change may still have been applied, or may follow. A second try could make it twice.'
 
 export class ApiError extends Error {
   /** 0 when the agent was not reached. */
@@ -101,20 +103,19 @@ async function send(path: string, init: RequestInit, session: string | null): Pr
     code = 'HIVE_API_INTERNAL',
     detail = `the response has status ${response.status}`,
     hint,
+    changed,
     exit,
     issue
   } = Object(await response.json().catch(() => null)) as Partial<Problem>
   if (code === UNREACHED) throw unreached(init)
-  throw new ApiError(exit === EXIT_NOT_FOUND ? 404 : response.status, code, detail, hint, issue)
+  const advice = changed === 'unknown' && isWrite(init) ? IN_DOUBT : hint
+  throw new ApiError(exit === EXIT_NOT_FOUND ? 404 : response.status, code, detail, advice, issue)
 }
 
-const unreached = ({ method = 'GET' }: RequestInit): ApiError =>
-  new ApiError(
-    0,
-    UNREACHED,
-    'the agent does not answer',
-    method === 'GET' ? '' : 'The change may still have been applied.'
-  )
+const isWrite = ({ method = 'GET' }: RequestInit): boolean => method !== 'GET'
+
+const unreached = (init: RequestInit): ApiError =>
+  new ApiError(0, UNREACHED, 'the agent does not answer', isWrite(init) ? IN_DOUBT : '')
 
 /** A call that needs no token. */
 async function post<Answer>(path: string, body: object, signal: AbortSignal | null = null): Promise<Answer> {

@@ -67,7 +67,8 @@ async function sendOrder(
   } catch (error) {
     if (!(error instanceof HivemindError) || error.details.changed !== 'unknown') throw error
     if ((await progressOf(context, planned, MAY_GO_ON)).phase !== 'failed') return planned // Only the answer was lost.
-    throw new HivemindError({ ...error.details, hint: MAY_GO_ON })
+    context.calls.ownHint = MAY_GO_ON
+    throw error
   }
 }
 

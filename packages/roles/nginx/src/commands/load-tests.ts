@@ -53,7 +53,7 @@ export function loadTestAsks(proxy: WebProxy, reservations: Reservations): Route
           replay = await prepareReplay(input, proxy, context)
           yield* replay.run(context.signal)
         }),
-      options
+      { ...options, allowsStale: true }
     ),
     'route-replay-part': defineAsk(
       replayPart,

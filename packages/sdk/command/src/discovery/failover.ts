@@ -33,7 +33,7 @@ interface Candidate {
   readonly client: Client
 }
 interface Answer extends Candidate {
-  /** Whether it accepts the token, votes, and has a leader. */
+  /** Whether it accepts the token, votes, has a leader, and is not behind it. */
   readonly isWorking: boolean
   /** The name of its node, if it accepts the token. */
   readonly node?: string
@@ -112,7 +112,11 @@ async function bestAnswer(candidates: readonly Candidate[], signal: AbortSignal 
 async function probe(candidate: Candidate, signal: AbortSignal | undefined): Promise<Answer> {
   try {
     const { item, meta } = await candidate.client.call('access-show', {}, { ...(signal && { signal }) })
-    return { ...candidate, node: item.node, isWorking: item.votes && meta.leader !== null && !meta.degraded }
+    return {
+      ...candidate,
+      node: item.node,
+      isWorking: item.votes && meta.leader !== null && !meta.degraded && !meta.stale
+    }
   } catch (error) {
     // Only the errors of a connection have a cause. An agent that refuses this call may still accept a login.
     if (error instanceof HivemindError && error.cause === undefined) return { ...candidate, isWorking: false }

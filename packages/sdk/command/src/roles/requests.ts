@@ -19,7 +19,6 @@ const FILE_MS = 60_000
 /** Time for a role to start again on its node. */
 const START_MS = 8_000
 const RETRY_MS = 200
-const AGAIN = 'Run the same command again to finish it.'
 
 export interface SendOptions extends Pick<RoleRequest, 'reason' | 'dryRun'> {
   /** The node to ask first, or `all`. */
@@ -112,7 +111,7 @@ async function whenStarted<Answer>(
       if (!isStarting || performance.now() > endMs) throw error
     }
     await pause(RETRY_MS, signal)
-    throwIfInterrupted(context.io.stop, AGAIN)
+    throwIfInterrupted(context.io.stop)
   }
 }
 
@@ -132,7 +131,7 @@ export async function lastValue(reply: RoleReply, role: string, { output, progre
     if (typeof value === 'string' && output.form === 'table') progress.step(value)
     last = { value }
   }
-  throwIfInterrupted(io.stop, AGAIN)
+  throwIfInterrupted(io.stop)
   progress.clear()
   if (last !== null) return last.value
   throw new HivemindError(

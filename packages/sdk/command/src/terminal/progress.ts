@@ -10,7 +10,7 @@ const REPEAT_MS = 10_000
 /** An error as text. */
 export function errorText(error: ErrorDetails, style: Style): string {
   const outcome = error.changed === 'no' ? 'nothing was changed' : 'it is unknown whether anything was changed'
-  const caution = error.changed === 'no' ? 'a retry alone will not help' : 'check that before you retry'
+  const caution = error.changed === 'no' ? 'a retry alone will not help' : 'follow the hint, and do not simply retry'
   const again = error.retry === 'yes' ? 'you can retry the same command' : caution
   // A refused file or setup has a line for each reason. In other messages, a line end may be that of a hostile name.
   const lines = /^HIVE_(FILE|INSTALL)_REFUSED$/.test(error.code) ? error.message.split('\n') : [error.message]

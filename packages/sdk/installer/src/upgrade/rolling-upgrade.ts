@@ -57,7 +57,7 @@ const PREVIOUS = `${STATE_DIR}/previous.deb`
 const UPGRADING = `${STATE_DIR}/upgrading`
 /** Every node is older than this release, so `upgrade status` puts all of them in order. */
 const FUTURE_RELEASE = '999999.0.0'
-const order = z.object({ item: z.object({ remaining: z.array(z.string()) }) })
+const order = z.object({ item: z.object({ remaining: z.array(z.string()) }), meta: z.object({ stale: z.boolean() }) })
 /** A problem is listed only when it has lasted ten seconds. */
 const STEADY_MS = 12_000
 const POLL_MS = 3_000
@@ -80,11 +80,16 @@ export async function prepareUpgrade(request: UpgradeRequest, tools: Tools): Pro
   if (sources[0] === undefined) throw refusal('there is no package to install; add --package FILE')
   const release = { version: sources[0].version, sources }
   const {
-    item: { remaining }
+    item: { remaining },
+    meta: { stale }
   } = await cluster.seed.ask(['upgrade', 'status', '--to', FUTURE_RELEASE], order)
   const members = cluster.members.toSorted((one, other) => remaining.indexOf(one.name) - remaining.indexOf(other.name))
   const plan = planUpgrade(members, cluster.machines, release)
   if (plan.refusals.length > 0) throw refusal(...cluster.failures, ...plan.refusals)
+  if (stale && plan.nodes.length === 0)
+    throw refusal(
+      `${cluster.seed.destination} is behind or has no quorum, so it cannot tell which release each node runs`
+    )
   await expectLibraries(plan, release)
   const bringsFailover = hasTaskFailover(release.version) && members.some(({ version }) => !hasTaskFailover(version))
   const warnings = bringsFailover ? await readRollbackWarnings(cluster.seed) : []

@@ -42,6 +42,11 @@ export interface AskOptions<Input = never, View = never> extends PermissionOptio
   readonly local?: boolean
   /** Whether it can be answered from the view, `resources.find` and `history` alone, and so while no holder answers. */
   readonly fromLog?: boolean
+  /**
+   * Whether it runs without a quorum, and on a node that is behind. Otherwise an ask that changes something first waits
+   * for a current view, unless it is `local`.
+   */
+  readonly allowsStale?: boolean
   /** Whether it changes nothing if `context.dryRun` is set. Without it, `--dry-run` is refused. */
   readonly dryRun?: boolean
   /** Whether its command sends a dry run first, to tell the user what it takes away. It needs `dryRun`. */
@@ -142,6 +147,7 @@ export function broadcastsOf<Config, View>(
     {
       input: delivered,
       reads: false,
+      allowsStale: true,
       async answer({ value, from }: z.output<typeof delivered>, context: Context<unknown>) {
         await receive(value, from, context as Context<Config, View>)
       }

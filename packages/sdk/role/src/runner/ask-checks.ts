@@ -62,6 +62,22 @@ export function checkAsk(
   return { ask, input }
 }
 
+/**
+ * Whether an ask must wait for a current view, because it could answer "nothing to do" from an old one. That does not
+ * apply to keystrokes, which have `audit: false`, or to a role that follows neither resources nor events.
+ */
+export function needsCurrentView({ manifest: { watches, consumes } }: Role, ask: Ask): boolean {
+  if (ask.reads || ask.local === true || ask.allowsStale === true || ask.audit === false) return false
+  return watches.resources.length > 0 || consumes !== undefined
+}
+
+/** The error for an ask that has not begun, because the view could not be refreshed. */
+export function staleViewError(error: unknown): HivemindError {
+  const { details } = askError(error)
+  if (details.code === 'HIVE_DEGRADED') return new HivemindError({ ...details, changed: 'no' })
+  return roleError('HIVE_ROLE_STALE', `the role cannot confirm that its view is current: ${details.message}`)
+}
+
 export const callerOf = ({ author = '', asker, reason }: AskTerms): Caller => ({
   author,
   isAdmin: asker === undefined || missingRight({ needs: 'admin' }, asker) === null,

@@ -30,7 +30,7 @@ import type { ResourceRow, StateChanges } from '../state/state.ts'
 import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-tracker.ts'
 import { type ActionRequest, type ActionResult, interrupted, runAction } from './actions.ts'
 import { ActivityCounter } from './activity.ts'
-import { askError, callerOf, checkAsk } from './ask-checks.ts'
+import { askError, callerOf, checkAsk, needsCurrentView, staleViewError } from './ask-checks.ts'
 import { runConsumer } from './consumers.ts'
 import { type Call, makeContext } from './context-factory.ts'
 import {
@@ -272,6 +272,7 @@ export class Runner {
   async ask(name: string, given: unknown, caller: AskCaller): Promise<unknown> {
     const { ask, input } = checkAsk(this.#role, name, given, caller)
     const { standby = false, dryRun = false } = caller
+    if (this.#input !== null && needsCurrentView(this.#role, ask)) await this.#refreshView(this.#input, caller.signal)
     const state = standby ? STANDBY : this.#input
     if (state === null)
       throw roleError('HIVE_ROLE_ELSEWHERE', `role ${this.#role.manifest.name} is not currently active on this node`)
@@ -300,6 +301,14 @@ export class Runner {
         this.#host.emit(failureEvent(`ask ${name} failed`, error))
       }
       throw askError(error)
+    }
+  }
+
+  async #refreshView(input: RunnerInput, cancel: AbortSignal): Promise<void> {
+    try {
+      await this.#context(input, AbortSignal.any([this.signal, cancel]), {}).refresh()
+    } catch (error) {
+      throw staleViewError(error)
     }
   }
 

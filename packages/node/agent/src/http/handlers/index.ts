@@ -1,5 +1,6 @@
 // Made by `npm run fix` from the definitions in packages/sdk/api/src/routes; edit there.
 import type { Handlers } from '../call/call.ts'
+import { withCurrentState } from '../call/current-state.ts'
 import { handlers as https } from './access/https.ts'
 import { handlers as sessions } from './access/sessions.ts'
 import { handlers as signOn } from './access/sign-on.ts'
@@ -40,7 +41,7 @@ import { handlers as roles } from './workloads/roles.ts'
 import { handlers as tasks } from './workloads/tasks.ts'
 
 /** The handlers of all routes. */
-export const HANDLERS: Handlers = {
+export const HANDLERS: Handlers = withCurrentState({
   ...https,
   ...sessions,
   ...signOn,
@@ -79,4 +80,4 @@ export const HANDLERS: Handlers = {
   ...roleNodes,
   ...roles,
   ...tasks,
-}
+})

@@ -240,7 +240,12 @@ function saveKey(key: string, file: RecoveryKeyFile): void {
 }
 
 /** Say which key to keep after a failure. */
-function withKeyAdvice(error: unknown, key: string | null, { output }: Context, file?: RecoveryKeyFile): unknown {
+function withKeyAdvice(
+  error: unknown,
+  key: string | null,
+  { output, calls }: Context,
+  file?: RecoveryKeyFile
+): unknown {
   if (!(error instanceof HivemindError)) return error
   const { details } = error
   const place = file === undefined ? (output.form === 'table' ? 'above' : key) : `in ${file.path}`
@@ -252,6 +257,7 @@ function withKeyAdvice(error: unknown, key: string | null, { output }: Context, 
         ? 'Run the command again: the cluster may be using a key that was not shown.'
         : `Keep the old key and ${named}. If the rotation has begun, the leader finishes it; hivemind backup verify ` +
           '--recovery-key-file shows which key a new backup needs.'
+  calls.ownHint = hint
   return new HivemindError({ ...details, hint }, { cause: error })
 }
 

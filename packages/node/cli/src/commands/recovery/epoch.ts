@@ -117,6 +117,7 @@ export const epochBump = defineCommand({
   async run({ options }, context) {
     const client = await context.client()
     const from = options.from ?? (await client.call('epoch-show')).item.epoch
+    context.calls.exactRetry = options.from === undefined ? ['--from', String(from)] : []
     const requireApproval = options['require-approval']
     const effect = `increase the epoch from ${from} to ${from + 1}${requireApproval ? ', and shut out all absent nodes' : ''}`
     await confirm(context, options.yes, String(from + 1), effect)

@@ -1,4 +1,5 @@
 /** `hivemind task`: runs an action of a role on its nodes, and follows the results. */
+import { randomBytes } from 'node:crypto'
 import { EXIT } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
 import { selectorOption } from '@hivemind/command/input'
@@ -36,10 +37,12 @@ export const taskRun = defineCommand({
     reason: reasonOption
   },
   async run({ operands: [role = '', action = ''], options }, context) {
-    const { wait, detach, id, reason } = options
+    // The ID is chosen here, so that it is known even if no answer arrives.
+    const { wait, detach, id = `T${randomBytes(5).toString('hex')}`, reason } = options
+    context.calls.exactRetry = options.id === undefined ? ['--id', id] : []
     const client = await context.client()
     const reply = await client.call('task-add', {
-      body: { ...taskOf(role, action, options), ...reasonOf(reason), ...(id === undefined ? {} : { id }) }
+      body: { ...taskOf(role, action, options), ...reasonOf(reason), id }
     })
     const { task, index, unchanged = false } = reply.item
     const targets = task.targets === 1 ? 'one target' : `${task.targets} targets`

@@ -80,6 +80,10 @@ export const routes = {
         .meta({
           description: 'Also report whether the caller may use this route.'
         }),
+      consistency: z
+        .literal('linearizable')
+        .optional()
+        .meta({ description: 'First catch up with the leader, so that later reads are current too. Since 0.1.9.' }),
       kind: z.string().min(1).max(63).optional().meta({ description: 'For resource routes: the resource kind.' }),
       role: z.string().min(1).max(63).optional().meta({ description: 'For role-ask: the role.' }),
       needs: z

@@ -27,6 +27,7 @@ import { type Caller, localTokenHolder } from '../../auth/authentication.ts'
 import { askerOf, CUT_OFF, checkAccess, checkOperation, requirePermission } from '../../auth/authorisation.ts'
 import { removeAccess } from '../../call/access-removal.ts'
 import { type Call, type HandlersOf, one } from '../../call/call.ts'
+import { requireCurrentState } from '../../call/current-state.ts'
 import { resourceNamed } from '../../call/lookups.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
@@ -34,14 +35,15 @@ type AccessCall = Call<'access-show'>
 
 export const handlers: HandlersOf<'sessions'> = {
   /** Runs the same checks as the routes do, so that `hivemind auth can` predicts what they will answer. */
-  'access-show'(call) {
+  async 'access-show'(call) {
     const {
       caller: { actor, permission, scope, token },
       node,
-      query: { route }
+      query: { route, consistency }
     } = call
+    if (consistency !== undefined) await requireCurrentState(call)
     const { self, name } = node.view()
-    return one(call, 'Access', {
+    const item = {
       actor,
       permission,
       node: name,
@@ -49,7 +51,8 @@ export const handlers: HandlersOf<'sessions'> = {
       token: tokenOf(call, token),
       decision: route === undefined ? null : decide(call, route),
       ...(scope && { scope })
-    })
+    }
+    return one(call, 'Access', item, consistency)
   },
 
   async login(call) {

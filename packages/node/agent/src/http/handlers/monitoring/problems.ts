@@ -14,7 +14,7 @@ import { scopedViewOf } from '../../auth/scoped-view.ts'
 import { stepMarker } from '../../auth/step-rights.ts'
 import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { resourceNamed } from '../../call/lookups.ts'
-import { catchUp, draft, newResourceId, proposeOne, waitForApplied } from '../../call/write-commands.ts'
+import { draft, newResourceId, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 type MuteCall = Call<'problem-mute'> | Call<'problem-unmute'>
 
@@ -32,7 +32,6 @@ export const handlers: HandlersOf<'problems'> = {
   },
 
   async 'problem-mute'(call) {
-    await catchUp(call)
     requireMuteSupport(call.node.view().members)
     const { role, type, object, forMs, reason } = call.body
     const { problems } = await call.node.monitor.problems(call.deadlineMs)
@@ -54,7 +53,6 @@ export const handlers: HandlersOf<'problems'> = {
 
   /** Unmuting cannot hide a problem, so an operator may also end a mute that an admin has set. */
   async 'problem-unmute'(call) {
-    await catchUp(call)
     const { type, object, reason } = call.body
     const stored = resourceNamed(call.node.control(), MUTE_KIND, muteNameOf(call))
     if (stored === undefined) throw notFound(`the problem ${type} of ${object} is not muted`)

@@ -27,7 +27,6 @@ export const handlers: HandlersOf<'event-types'> = {
       params: { type },
       query: { reason }
     } = call
-    await catchUp(call)
     requireType(call, type)
     const written = await proposeOne(call, draft(call, 'event-type-removed', { type }, { reason }))
     await waitForApplied(call, written.index)

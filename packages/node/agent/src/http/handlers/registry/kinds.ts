@@ -23,7 +23,6 @@ export const handlers: HandlersOf<'kinds'> = {
 
   async 'kind-define'(call) {
     const { name: kind, schema, revision, dryRun, reason } = call.body
-    await catchUp(call)
     const from = revision ?? call.node.control().kinds.get(kind)?.revision ?? 0
     const entry = draft(call, 'kind-defined', { kind, schema, from }, { reason })
     const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
@@ -33,7 +32,6 @@ export const handlers: HandlersOf<'kinds'> = {
 
   async 'kind-remove'(call) {
     const { name: kind } = call.params
-    await catchUp(call)
     const { revision: from } = requireKind(call, kind)
     const written = await proposeOne(call, draft(call, 'kind-removed', { kind, from }, { reason: call.query.reason }))
     await waitForApplied(call, written.index)

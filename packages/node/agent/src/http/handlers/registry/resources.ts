@@ -107,7 +107,6 @@ export const handlers: HandlersOf<'resources'> = {
   /** All entries go to the leader in one request. Each has its own outcome, so a refused one affects no other. */
   async 'resource-batch'(call) {
     const { resources, dryRun = false } = call.body
-    await catchUp(call)
     const { steps, errors } = await checkAll(call)
     const accepted = steps.flatMap((step, at) => (step === null || errors[at] !== null ? [] : [{ at, step }]))
     if (dryRun) {
@@ -177,7 +176,6 @@ async function writeLatest<Reply>(
   expectedVersion: number | undefined,
   write: (latest: Resource) => Promise<Reply>
 ): Promise<Reply> {
-  await catchUp(call) // It may have been changed through another agent a moment ago.
   const { id } = requireResource(call, name)
   for (let conflicts = 0; ; conflicts++) {
     try {

@@ -39,7 +39,6 @@ export const handlers: HandlersOf<'secrets'> = {
 
   async 'secret-remove'(call) {
     const { name } = call.params
-    await catchUp(call)
     const { version: from } = requireSecret(call, name)
     const written = await proposeOne(call, draft(call, 'secret-removed', { name, from }, { reason: call.query.reason }))
     await waitForApplied(call, written.index)

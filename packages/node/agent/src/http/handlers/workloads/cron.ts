@@ -30,7 +30,6 @@ export const handlers: HandlersOf<'cron'> = {
     const { name: id, schedule, zone, catchUp: missed, overlaps, jitterMs, task, dryRun, reason } = call.body
     const [next = null] = await call.node.nextRuns({ schedule, zone, paused: false, tickedAt: wallMs(0) }, 1)
     const { role, action, input, any, queue, holds, tries, selector } = task
-    if (!call.node.control().roles.has(role)) await catchUp(call) // Its manifest says who may run the action.
     const members = await Promise.all(task.members.map(async name => (await memberNamed(call, name)).id))
     const fact = {
       id,

@@ -70,7 +70,6 @@ export const handlers: HandlersOf<'processes'> = {
   async 'process-add'(call) {
     const { node, roles, dryRun, reason } = call.body
     const member = await memberNamed(call, node)
-    await catchUp(call)
     const fact = await entryBodyOf(call, member, roles)
     const plan = planProcesses(call.node.control(), fact)
     if ('code' in plan) throw new HivemindError(plan)
@@ -93,7 +92,6 @@ export const handlers: HandlersOf<'processes'> = {
 
   async 'process-want'(call) {
     const { wanted, dryRun, reason } = call.body
-    await catchUp(call)
     const { resource } = requireProcess(call, call.params.name)
     const fact = { id: resource.id, from: resource.version, wanted }
     const place = await writeUnlessDryRun(
@@ -109,7 +107,6 @@ export const handlers: HandlersOf<'processes'> = {
 
   async 'process-update'(call) {
     const { revision, dryRun, reason } = call.body
-    await catchUp(call)
     const control = call.node.control()
     const found = requireProcess(call, call.params.name)
     const { id, version: from } = found.resource
@@ -130,7 +127,6 @@ export const handlers: HandlersOf<'processes'> = {
 
   async 'process-remove'(call) {
     const { force, dryRun, reason = '' } = call.query
-    await catchUp(call)
     const found = requireProcess(call, call.params.name)
     const process = shownOf(call, found, await statusesOf(call, [found]))
     const forced = force === 'true'

@@ -75,7 +75,6 @@ export const handlers: HandlersOf<'role-consumers'> = {
       body: { consumer, to, node: named, reason }
     } = call
     const untilMs = performance.now() + call.deadlineMs * WAITING_SHARE
-    await catchUp(call)
     const role = requireRole(call, name)
     const spec = requireConsumer(role, consumer)
     const chosen = named === undefined ? null : await chooseHolder(call, role, named, '--node')

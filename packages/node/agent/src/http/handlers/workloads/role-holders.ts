@@ -45,7 +45,6 @@ export const handlers: HandlersOf<'role-holders'> = {
       params: { name },
       body: { to }
     } = call
-    await catchUp(call)
     const role = requireRole(call, name)
     if (role.holders === 0) {
       const hint = `Choose its nodes: hivemind role update ${name} --on NAMES.`

@@ -82,7 +82,6 @@ export const handlers: HandlersOf<'roles'> = {
   async 'role-update'(call) {
     const { source, config, nodes } = call.body
     if (nodes !== undefined) return await moveRole(call, await choosePlacement(call, nodes))
-    await catchUp(call)
     const role = requireRole(call, call.params.name)
     const from = role.revision
     const where = source ?? { ...role.source }
@@ -116,7 +115,6 @@ export const handlers: HandlersOf<'roles'> = {
 
   async 'role-update-decide'(call) {
     const { go, reason } = call.body
-    await catchUp(call)
     const { id: name, version, revision, update } = requireRole(call, call.params.name)
     const fact = { role: name, revision: update?.revision ?? revision, go }
     const written = await proposeOne(call, draft(call, 'role-update-decided', fact, { reason }))
@@ -141,7 +139,6 @@ export const handlers: HandlersOf<'roles'> = {
 
   async 'role-disable'(call) {
     const { member, reason } = call.query
-    await catchUp(call)
     const role = requireRole(call, call.params.name)
     const written = await proposeOne(
       call,
@@ -376,7 +373,6 @@ async function choosePlacement(
   const members: NodeId[] = []
   for (const name of names) members.push((await memberNamed(call, name)).id)
   const selector = parseSelector(text)
-  await catchUp(call)
   if (selector.length === 0) return { members: [...new Set(members)] }
   if (names.length === 0 && supportsRoleSelectors(call.node.control())) return { members: [], selector: text.trim() }
   const found = [...call.node.control().members.values()].filter(

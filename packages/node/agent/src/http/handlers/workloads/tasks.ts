@@ -72,7 +72,6 @@ export const handlers: HandlersOf<'tasks'> = {
   async 'task-add'(call) {
     const id = call.body.id ?? `T${randomBytes(5).toString('hex')}`
     const { role, action, input, any, queue, holds, tries, reason } = call.body
-    if (!call.node.control().roles.has(role)) await catchUp(call) // Its manifest says who may run the action.
     const members = any ? [] : await selectMembers(call, role)
     const wanted: EntryBodies['task-added'] = { id, role, action, input, members, any, queue, holds, triesMax: tries }
     const entry = draft(call, 'task-added', { ...wanted, ...chooseTargets(call.node.control(), wanted) }, { reason })
@@ -85,7 +84,6 @@ export const handlers: HandlersOf<'tasks'> = {
 
   async 'task-retry'(call) {
     const { id } = call.params
-    await catchUp(call) // The role may have moved a moment ago.
     const control = call.node.control()
     const task = control.tasks.get(id)
     const moves = task !== undefined && isLeftBehind(control, task)
@@ -96,7 +94,6 @@ export const handlers: HandlersOf<'tasks'> = {
 
   async 'task-cancel'(call) {
     const { id } = call.params
-    await catchUp(call) // The task may have been lost a moment ago.
     const control = call.node.control()
     const known = control.tasks.get(id)
     // Every release can cancel a task that blocks its queue.
@@ -167,7 +164,6 @@ async function selectMembers(call: Call<'task-add'>, role: string): Promise<read
   for (const name of names) members.push((await memberNamed(call, name)).id)
   const selector = parseSelector(text)
   if (selector.length === 0) return [...new Set(members)]
-  await catchUp(call)
   const found = selectHolders(call.node.control(), role, members, selector)
   if (found.length > 0) return found
   throw new HivemindError(
