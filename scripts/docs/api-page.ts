@@ -53,7 +53,8 @@ and the routes under \`/v1/prometheus\`.
 
 Send bodies as \`application/json\`, up to ${API_LIMITS.bodyBytesMax / 2 ** 20} MiB and
 ${API_LIMITS.bodyValuesMax.toLocaleString('en')} JSON values. Each object, list and scalar counts as one value.
-An append to the log may have ${API_LIMITS.appendValuesMax.toLocaleString('en')}.
+An append to the log may have ${API_LIMITS.appendValuesMax.toLocaleString('en')}, within the
+[limits of each event](../how-to/events.md#limits).
 A larger request gets \`HIVE_API_TOO_LARGE\`, and a token that exceeds its
 [budget of pending calls](security.md#work-in-progress-and-rates) gets \`HIVE_BUSY\`.
 

@@ -144,6 +144,7 @@ export const runsAlone = (file: string): boolean => ABOUT_TIMING.includes(file)
 
 /** Files and folders. The upgrade from the previous release also restores a backup and promotes a standby. */
 export const ALWAYS_IN_GATE: readonly string[] = [
+  'test/gate/',
   'test/security/',
   ...inPackage('sim', 'simulations'),
   ...scenarios(`

@@ -24,10 +24,19 @@ export const errors = defineErrors({
     changed: 'no',
     retry: 'yes'
   },
+  HIVE_EVENT_TOO_COMPLEX: {
+    about:
+      'The payload of an event has too many different keys, too many objects and lists, or a key that is too long.',
+    hint: 'Send a large map as a list of objects with the same keys, or split the event.',
+    exit: EXIT.usage,
+    status: 413,
+    changed: 'no',
+    retry: 'no'
+  },
   HIVE_LOW_SPACE: {
     about:
       'No majority of the voters has enough disk space. The cluster refuses events, and also resources and keys ' +
-      'written by operators or non-voting nodes.',
+      'written by operators, custom roles or non-voting nodes.',
     hint: 'Free some space on the disks of these voters, and try again a few seconds later.',
     exit: EXIT.failure,
     status: 507,

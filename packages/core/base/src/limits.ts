@@ -26,6 +26,13 @@ export const LIMITS = {
   /** Type and JSON payload of an event. Keep larger data in a store, and its name in the log. */
   eventTypeBytesMax: 128,
   eventBytesMax: 1024 * 1024,
+  /**
+   * The structure of a new event, which decides how long every agent needs to parse it (`bench -- large-appends`). A
+   * new sequence of keys takes V8 about 1.5 µs for each key, and it hashes keys of 16,384 characters by their length.
+   */
+  eventKeysMax: 10_000,
+  eventKeyLengthMax: 8_192,
+  eventContainersMax: 150_000,
   /** The reason that an operator gives. */
   reasonBytesMax: 1_024,
   /** The stored payload of an entry: an event plus its envelope. */

@@ -10,6 +10,7 @@ export {
   findLogin,
   hasProof,
   includesPermission,
+  isAdminActor,
   PERMISSIONS,
   PERSON_KIND,
   type Permission,

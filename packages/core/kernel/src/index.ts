@@ -1,6 +1,15 @@
 export { nextGrant, obstacleToHolding } from './assignments/role-assignment.ts'
 export { failureFact } from './assignments/role-failures.ts'
-export { lowSpaceError, shortageText, spaceFact, votersShortOfSpace } from './consensus/disk-space.ts'
+export {
+  isRemoval,
+  lowSpaceError,
+  refusedFrom,
+  type Shortage,
+  type SpaceLevel,
+  shortageText,
+  spaceFact,
+  votersShortOfSpace
+} from './consensus/disk-space.ts'
 export {
   degradedReason,
   hasLostQuorum,

@@ -138,6 +138,8 @@ export interface Wal {
   full(): HivemindError | null
   /** Disk usage in bytes, including the preallocated segment. */
   sizeBytes(): number
+  /** How much more the log can take if its disk has this many bytes free. It allocates only whole segments. */
+  roomBytes(freeBytes: number): number
   close(): Promise<void>
 }
 

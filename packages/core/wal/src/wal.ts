@@ -184,6 +184,10 @@ class DiskWal implements Wal {
     return this.#writer.full
   }
 
+  roomBytes(freeBytes: number): number {
+    return this.#writer.roomBytes(freeBytes)
+  }
+
   sizeBytes(): number {
     return this.#writer.sizeBytes()
   }

@@ -80,7 +80,7 @@ export function createLocalNode(parts: LocalNodeParts): LocalNode {
         stateAgeMs: parts.stateAge.msAt(status.lagTicks)
       }
     },
-    votersShortOfSpace: () => votersShortOfSpace(kernel),
+    votersShortOfSpace: level => votersShortOfSpace(kernel, level),
     control: () => runtime.control(),
     brokenLinks: () => brokenLinks(kernel),
     workingLeader: () => workingLeader(kernel),

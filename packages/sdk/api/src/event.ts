@@ -1,14 +1,13 @@
 /** Validation of events, used by the client before sending and by the agent before appending. */
-import { type ErrorDetails, HivemindError, LIMITS, NAMES } from '@hivemind/base'
+import { type ErrorDetails, HivemindError, LIMITS, NAMES, valueFlaw } from '@hivemind/base'
 import { errorOf } from './errors.ts'
-import { valueFlaw } from './json-values.ts'
 import { API_LIMITS } from './limits.ts'
 
 const TYPE = NAMES.event.pattern
 
-/** Whether an error says that the declaration of a type has refused one event, for its payload or its author. */
+/** Whether an error says that one event was refused by itself, for its payload or its author. */
 export const breaksDeclaration = ({ code }: { readonly code: string }): boolean =>
-  code === 'HIVE_EVENT_INVALID' || code === 'HIVE_EVENT_FORBIDDEN'
+  code === 'HIVE_EVENT_INVALID' || code === 'HIVE_EVENT_FORBIDDEN' || code === 'HIVE_EVENT_TOO_COMPLEX'
 
 /** Whether an error says that somebody else may have used the session, so that further events need a new one. */
 export const spoilsSession = ({ code }: { readonly code: string }): boolean =>
@@ -42,19 +41,6 @@ export function eventJson(type: string, payload: unknown): string {
   throw new HivemindError(
     errorOf('HIVE_API_TOO_LARGE', `event "${type}" has ${bytes} bytes; the maximum is ${LIMITS.eventBytesMax}`)
   )
-}
-
-/**
- * Validate an event that was parsed from JSON, without serialising it if possible.
- *
- * @returns the approximate size of its payload
- * @throws {HivemindError} HIVE_API_BAD_REQUEST, HIVE_API_TOO_LARGE
- */
-export function checkEvent(type: string, payload: unknown): number {
-  // A character takes at most six bytes in JSON, so a short text always fits.
-  const fits = typeof payload === 'string' && type.length + 6 * payload.length + 2 <= LIMITS.eventBytesMax
-  return (fits && type.length <= LIMITS.eventTypeBytesMax && TYPE.test(type) ? payload : eventJson(type, payload))
-    .length
 }
 
 function serialise(type: string, payload: unknown): string {

@@ -38,6 +38,8 @@ export const API_TIMES = {
   deadlineMs: 10_000,
   /** Time that a client waits after its deadline, so that the timeout error of the agent can arrive. */
   graceMs: 250,
+  /** Time in which a request, or a line of NDJSON RPC, must arrive. */
+  requestMs: 30_000,
   /** The longest wait for nodes and roles to follow a change. */
   convergenceMs: 10_000,
   /** Keepalive interval of an idle stream. */

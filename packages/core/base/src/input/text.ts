@@ -30,7 +30,7 @@ export function decodeText(bytes: Uint8Array, firstLine = 1): string {
 
 function encodingProblem(bytes: Uint8Array, encoding: Encoding, firstLine: number): string {
   const before = textBeforeError(bytes, encoding)
-  const at = encoding === 'utf-8' ? new TextEncoder().encode(before).length : before.length * 2
+  const at = encodedLength(before, encoding)
   const found = `0x${(bytes[at] ?? 0).toString(16).padStart(2, '0')}`
   return (
     `byte ${at + 1} is ${found}, which is not ${encoding === 'utf-8' ? 'UTF-8' : 'UTF-16'} ` +
@@ -38,24 +38,23 @@ function encodingProblem(bytes: Uint8Array, encoding: Encoding, firstLine: numbe
   )
 }
 
-/** The valid characters at the start, by binary search for the longest prefix that can be decoded. */
+/** The valid characters at the start. The invalid block is found first, and then the invalid byte in it. */
 function textBeforeError(bytes: Uint8Array, encoding: Encoding): string {
   let text = ''
-  let valid = 0
-  let invalid = bytes.length + 1
-  while (invalid - valid > 1) {
-    const middle = Math.floor((valid + invalid) / 2)
+  for (const step of [4_096, 1]) {
+    const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: true })
     try {
-      text = new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes.subarray(0, middle), {
-        stream: true
-      })
-      valid = middle
+      for (let at = encodedLength(text, encoding); at < bytes.length; at += step)
+        text += decoder.decode(bytes.subarray(at, at + step), { stream: true })
     } catch {
-      invalid = middle
+      // The text has all that came before this step.
     }
   }
   return text
 }
+
+const encodedLength = (text: string, encoding: Encoding): number =>
+  encoding === 'utf-8' ? new TextEncoder().encode(text).length : text.length * 2
 
 /** `line 3 column 14`, both from 1. */
 export function lineAndColumn(text: string, at: number, firstLine = 1): string {

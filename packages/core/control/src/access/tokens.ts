@@ -169,3 +169,10 @@ export function authorityOf(control: Registry, name: string, hash: string, now: 
   const permission = includesPermission(own, token.permission) ? token.permission : own
   return { actor: `person:${token.owner}`, permission, ...from }
 }
+
+/** Whether the actor of an entry is an admin or root on a node, or a role that writes for one of them. */
+export function isAdminActor(control: Registry, actor: string): boolean {
+  const [, type, name = ''] = /^(account|local|person|token):([^@ ]+)/.exec(actor) ?? []
+  if (type !== 'person' && type !== 'token') return type !== undefined
+  return found(control, type === 'person' ? PERSON_KIND : TOKEN_KIND, name)?.definition['permission'] === 'admin'
+}

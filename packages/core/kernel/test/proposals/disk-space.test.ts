@@ -1,20 +1,20 @@
 /** What the leader refuses while no majority of the voters has disk space, and what it still accepts. */
 import { fenceOf } from '@hivemind/control'
 import t from 'tap'
-import { degradedReason, spaceFact } from '../../src/index.ts'
+import { degradedReason, type SpaceLevel, spaceFact } from '../../src/index.ts'
 import { draft } from '../fixtures/drafts.ts'
 import { events, Writers } from '../fixtures/writers.ts'
 
 const one = (type: string, body: unknown) => [draft(type, body, {}, 0)]
 const note = (id: string) => ({ id, kind: 'note', name: id, definition: {}, tags: {}, parent: '', keys: [] })
 
-function report(cluster: Writers, nodes: string, isLow = true): void {
-  for (const id of nodes) cluster.give(cluster.at(id), { type: 'publish', facts: [spaceFact(isLow)] })
+function report(cluster: Writers, nodes: string, level: SpaceLevel = 'low'): void {
+  for (const id of nodes) cluster.give(cluster.at(id), { type: 'publish', facts: [spaceFact(level)] })
   cluster.run(2)
 }
 
 /** @returns a function that makes a write of the role on a node */
-function enableRole(cluster: Writers, role: string, source: object) {
+function enableRole(cluster: Writers, role: string, source: object, more: object = {}) {
   cluster.write(
     'a',
     one('role-enabled', {
@@ -30,12 +30,17 @@ function enableRole(cluster: Writers, role: string, source: object) {
       watches: { members: false, resources: [] },
       config: {},
       from: 0,
-      proposes: { events: ['*'], resources: ['note'], keys: [] }
+      proposes: { events: ['*'], resources: ['note'], keys: [] },
+      ...more
     })
   )
-  return (member: string, type: string, body: unknown) => {
+  return (member: string, type: string, body: unknown, actor = `role:${role}@${member}`) => {
     const fence = fenceOf(cluster.at('a').kernel.control, role, cluster.at(member).id)
-    return cluster.write(member, one('role-wrote', { role, member, fence, fact: { type, body } }))
+    const wrote = one('role-wrote', { role, member, fence, fact: { type, body } })
+    return cluster.write(
+      member,
+      wrote.map(written => ({ ...written, actor }))
+    )
   }
 }
 
@@ -49,7 +54,7 @@ t.test('events are refused while a majority of the voters is low on space, whoev
     Array(3).fill('HIVE_LOW_SPACE')
   )
   t.match([...cluster.answers.values()].at(-1), { error: { changed: 'no', message: /voters a, c are nearly full/ } })
-  report(cluster, 'a', false)
+  report(cluster, 'a', 'enough')
   t.equal(cluster.write('m', events(1)), 'written')
   t.equal(cluster.at('a').kernel.control.eventCount, 2)
 })
@@ -69,7 +74,7 @@ t.test('voters still write resources and keys, and other nodes only remove them'
   t.equal(cluster.write('m', one('resource-removed', { id: 'old', from: 2 })), 'written')
 })
 
-t.test("a team's role is refused like its node, and a shipped role is not", async t => {
+t.test("a team's role is refused unless it writes for an admin, and a shipped role is not", async t => {
   const cluster = new Writers()
   const team = enableRole(cluster, 'fleet', { type: 'path', at: '/opt/fleet' })
   const shipped = enableRole(cluster, 'host', { type: 'package', at: 'host' })
@@ -77,9 +82,42 @@ t.test("a team's role is refused like its node, and a shipped role is not", asyn
   const event = { event: 'tick', payload: 1 }
   t.equal(team('b', 'event-appended', event), 'HIVE_LOW_SPACE')
   t.equal(team('m', 'resource-created', note('one')), 'HIVE_LOW_SPACE')
-  t.equal(team('b', 'resource-created', note('two')), 'written')
+  t.equal(team('b', 'resource-created', note('two')), 'HIVE_LOW_SPACE')
+  t.equal(team('b', 'resource-created', note('two'), 'account:root@a via role:fleet@b'), 'written')
+  t.equal(team('m', 'resource-created', note('one'), 'account:root@a via role:fleet@m'), 'HIVE_LOW_SPACE')
   t.equal(shipped('m', 'event-appended', event), 'written')
   t.equal(shipped('m', 'resource-created', note('three')), 'written')
+})
+
+t.test('a role with consumers can finish its batch, until only the last part of the reserve is left', async t => {
+  const cluster = new Writers('abc', '0.1.8')
+  const consumes = [{ name: 'mail', events: ['signed-up'], from: 'now', resumes: false }]
+  const team = enableRole(cluster, 'mailer', { type: 'path', at: '/opt/mailer' }, { consumes })
+  const writes = (name: string) => [
+    team('m', 'event-appended', { event: 'sent', payload: 1 }),
+    team('b', 'resource-created', note(name))
+  ]
+  report(cluster, 'abc')
+  t.strictSame(writes('one'), ['written', 'written'])
+  report(cluster, 'ab', 'last')
+  t.strictSame(writes('two'), ['HIVE_LOW_SPACE', 'HIVE_LOW_SPACE'])
+  t.equal(team('b', 'resource-removed', { id: 'one', from: 1 }), 'written')
+})
+
+t.test('the last part of the reserve is open only to admins and removals', async t => {
+  const cluster = new Writers()
+  const shipped = enableRole(cluster, 'host', { type: 'package', at: 'host' })
+  report(cluster, 'a', 'last')
+  report(cluster, 'bc')
+  t.equal(shipped('b', 'resource-created', note('one')), 'written', 'a majority still has more room')
+  report(cluster, 'b', 'last')
+  t.equal(shipped('b', 'resource-created', note('two')), 'HIVE_LOW_SPACE')
+  t.equal(shipped('b', 'resource-created', note('two'), 'token:unknown@a via role:host@b'), 'HIVE_LOW_SPACE')
+  t.equal(shipped('b', 'resource-created', note('two'), 'account:root@a via role:host@b'), 'written')
+  t.equal(shipped('m', 'resource-removed', { id: 'one', from: 1 }), 'written')
+  for (const type of ['consumer-checkpointed', 'task-begun', 'task-reported'])
+    t.equal(cluster.write('b', one(type, {})), 'HIVE_LOW_SPACE', type)
+  t.equal(cluster.write('b', one('resource-created', note('three'))), 'written')
 })
 
 t.test('a repeated event gets its first answer, also while its entry is not committed', async t => {
@@ -87,7 +125,7 @@ t.test('a repeated event gets its first answer, also while its entry is not comm
   const applied = cluster.send('a', events(1, null, 'applied'))
   report(cluster, 'b')
   const open = cluster.send('a', events(1, null, 'open'))
-  cluster.give(cluster.at('a'), { type: 'publish', facts: [spaceFact(true)] })
+  cluster.give(cluster.at('a'), { type: 'publish', facts: [spaceFact('low')] })
   const again = ['applied', 'open', 'new'].map(session => cluster.send('a', events(1, null, session)))
   cluster.run(2)
   t.strictSame(

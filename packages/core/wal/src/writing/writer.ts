@@ -124,6 +124,13 @@ export class Writer {
     return this.segments.reduce((sum, segment) => sum + segment.fileBytes, this.#preallocation.bytes)
   }
 
+  roomBytes(freeBytes: number): number {
+    const { segmentBytes } = this.#sizes
+    // A segment is allocated only while another one would fit.
+    const segments = Math.max(0, Math.floor(freeBytes / segmentBytes) - 1)
+    return this.#active.fileBytes - this.#cursor.position + this.#preallocation.bytes + segments * segmentBytes
+  }
+
   /** Delete all entries and continue after `base`. Only for maintenance jobs. */
   async restartAt(base: Base): Promise<void> {
     const old = this.segments.slice()

@@ -9,6 +9,7 @@ import { HivemindError, LIMITS } from '@hivemind/base'
 
 export interface AppendSize {
   readonly events: number
+  /** Their weight, in which many small values count for more than their text (admission/events.ts). */
   readonly bytes: number
 }
 

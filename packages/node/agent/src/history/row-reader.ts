@@ -4,6 +4,7 @@ import type { NodeView } from '@hivemind/kernel'
 import type { StoredEntry, Wal } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
 import PQueue from 'p-queue'
+import { mapInSlices } from '../os/slices.ts'
 import type { LogRow } from './log-rows.ts'
 
 export const READ_BYTES_MAX = 8 * 1024 * 1024
@@ -43,7 +44,7 @@ export class RowReader {
       recent === null
         ? await this.#diskReads.add(() => this.#wal.read(from, through, bytesMax))
         : firstWithin(recent, bytesMax)
-    return entries.map(entry => this.#rowOf(entry))
+    return await mapInSlices(entries, entry => this.#rowOf(entry))
   }
 
   #rowOf(entry: StoredEntry): LogRow {

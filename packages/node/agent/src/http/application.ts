@@ -6,49 +6,37 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { API_LIMITS, errorOf, PATHS, problemOf, STREAM_ROUTES, TEXT_ROUTES, TUNNEL_PATH } from '@hivemind/api'
-import { decodeText, HivemindError, type NodeId, parseJson } from '@hivemind/base'
+import { API_LIMITS, errorOf, problemOf, TUNNEL_PATH } from '@hivemind/api'
+import { HivemindError, type NodeId } from '@hivemind/base'
 import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
 import { AppendBatcher } from '../events/append-batcher.ts'
 import { AppendQueue } from '../events/append-queue.ts'
 import type { Log } from '../os/logging.ts'
-import {
-  ANONYMOUS,
-  authenticate,
-  type Caller,
-  callerResolver,
-  claimantOf,
-  hostOf,
-  type Transport,
-  tokenHolder
-} from './auth/authentication.ts'
-import { authorise, checkAccess } from './auth/authorisation.ts'
-import { guardRemoteCallers, hasLostRights } from './auth/remote-callers.ts'
+import { ANONYMOUS, callerResolver, claimantOf, type Listener } from './auth/authentication.ts'
 import { TokenAuthority } from './auth/token-authority.ts'
 import type { Service } from './call/call.ts'
 import { type DelegatedCall, delegate } from './call/delegation.ts'
-import { ForwardedReads, forwardingMember } from './call/forwarded-reads.ts'
+import { ForwardedReads } from './call/forwarded-reads.ts'
 import { TokenUses } from './call/token-use.ts'
 import { readIndexOnce } from './call/write-commands.ts'
+import { Gate, LOAD_LIMITS } from './gate/gate.ts'
+import { addGateHooks } from './gate/hooks.ts'
 import { HANDLERS } from './handlers/index.ts'
 import type { HttpsPort } from './listeners/https-port.ts'
 import { ReadIndexBatcher } from './read-index-batching.ts'
 import { logAccess, requestIdOf } from './routing/access-log.ts'
+import { answerDelegated } from './routing/delegated-calls.ts'
 import { auditError, detailsOf } from './routing/failed-calls.ts'
-import { checkValueCount, countValues } from './routing/json-limit.ts'
-import { LOAD_LIMITS, type Load, limitLoad, limitUnreadAnswers } from './routing/load-limits.ts'
 import { RpcServer } from './routing/ndjson-rpc.ts'
-import { addRoutes, carryOut, parseDeadline } from './routing/router.ts'
+import { addRoutes, limitUnreadAnswers } from './routing/router.ts'
 import type { HttpOptions } from './server.ts'
 import { ChangeWatcher } from './streams/change-watcher.ts'
-import { whileAuthorised } from './streams/delegated-streams.ts'
 import { LiveFollowers } from './streams/live-followers.ts'
 import { LogPages } from './streams/log-pages.ts'
 import { StalledReaders } from './streams/stalled-readers.ts'
-import { Streamed } from './streams/streamed.ts'
 
 export interface Application {
-  readonly load: Load
+  readonly gate: Pick<Gate, 'isIdle'>
   route(request: IncomingMessage, response: ServerResponse): void
   /** Switch a connection to NDJSON RPC, or to the WebSocket of a tunnel. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void
@@ -61,13 +49,12 @@ export interface Application {
 
 export interface Listeners {
   readonly https: HttpsPort
-  /** Which listener a request came from. */
-  readonly transportOf: (request: IncomingMessage) => Transport
+  readonly listenerOf: (request: IncomingMessage) => Listener
 }
 
 export async function openApplication(
   { node, tcp, log, peers, audit, limits = LOAD_LIMITS }: HttpOptions,
-  { https, transportOf }: Listeners,
+  { https, listenerOf }: Listeners,
   stopping: AbortSignal
 ): Promise<Application> {
   const { tickMs } = node.agentStatus()
@@ -98,26 +85,23 @@ export async function openApplication(
   const app = application(log, audit)
   logAccess(app, log)
   const uses = new TokenUses(node, async call => await delegation(ANONYMOUS, call, NO_VOTER))
-  const authentication = {
+  const callerOf = callerResolver({
     uses,
-    transportOf,
+    listenerOf,
     token: tcp?.token ?? null,
     control: () => node.control(),
     now: () => node.now(),
-    isMonitor: (address: string | undefined) => https.isMonitor(address)
-  }
-  authenticate(app, authentication)
-  const callerOf = callerResolver(authentication)
-  guardRemoteCallers(app, { https, transportOf, callerOf, isRevoked: caller => service.tokens.isRevoked(caller) })
-  const load = limitLoad(app, limits, stopping)
-  limitUnreadAnswers(app, service.stalledReaders)
-  authorise(app)
-  addRoutes(app, service, HANDLERS, load)
+    isMonitor: address => https.isMonitor(address)
+  })
+  const gate = new Gate({ node, tokens: service.tokens, https, callerOf, listenerOf, limits, stopping })
+  addGateHooks(app, gate, stopping)
+  limitUnreadAnswers(app, service)
+  addRoutes(app, service, HANDLERS, gate)
   await app.ready()
-  const upgrades = { service, handlers: HANDLERS, load, callerOf, audit }
+  const upgrades = { service, handlers: HANDLERS, gate, audit }
   const rpc = new RpcServer(upgrades)
   return {
-    load,
+    gate,
     upgrade(request, socket, head) {
       if (request.url !== TUNNEL_PATH) return rpc.upgrade(request, socket, head)
       import('./routing/tunnel-server.ts')
@@ -128,7 +112,7 @@ export async function openApplication(
     route: (request, response) => {
       app.routing(request, response)
     },
-    answerDelegated: async (call, from) => await answerDelegated(service, uses, call, from),
+    answerDelegated: async (call, from) => await answerDelegated({ ...upgrades, uses }, call, from),
     close: () => app.close()
   }
 }
@@ -169,8 +153,6 @@ function application(log: Log, audit: HttpOptions['audit']): FastifyInstance {
       sendError(error, request, reply)
     }
   })
-  app.removeContentTypeParser(['text/plain', 'application/json'])
-  parseJsonBodies(app)
   app.setErrorHandler((error, request, reply) => sendError(error, request, reply))
   app.setNotFoundHandler((request, reply) => {
     sendError(
@@ -180,55 +162,4 @@ function application(log: Log, audit: HttpOptions['audit']): FastifyInstance {
     )
   })
   return app
-}
-
-const PROTOTYPE_KEY = new HivemindError(
-  errorOf('HIVE_API_BAD_REQUEST', 'body: the keys __proto__ and constructor.prototype are not allowed')
-)
-
-/** Other texts need no second parse. An escape can spell any key. */
-const MAY_CHANGE_PROTOTYPE = /__proto__|constructor|\\u/
-
-/** Parse JSON bodies strictly. Invalid UTF-8, duplicate keys and numbers that would lose digits are errors. */
-function parseJsonBodies(app: FastifyInstance): void {
-  const parseChecked = app.getDefaultJsonParser('error', 'error') // Rejects keys that would change a prototype.
-  app.addContentTypeParser('application/json', { parseAs: 'buffer' }, (request, body: Buffer, done) => {
-    try {
-      const text = decodeText(body) // It may be UTF-16, so the values are counted in the decoded text.
-      checkValueCount(countValues(Buffer.from(text)), request.routeOptions.config.route)
-      const value = text === '' ? undefined : parseJson(text)
-      if (value !== undefined && !MAY_CHANGE_PROTOTYPE.test(text)) return done(null, value)
-      // The text is valid JSON by now, so fastify's own message would mislead.
-      void parseChecked(request, text, (error, checked) => done(error && text !== '' ? PROTOTYPE_KEY : error, checked))
-    } catch (cause) {
-      if (cause instanceof HivemindError) return done(cause)
-      done(new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `body: ${(cause as Error).message}`)))
-    }
-  })
-}
-
-/**
- * Authenticate and carry out a delegated call. The caller gets no token here, so the call is not delegated again.
- *
- * @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN, HIVE_API_NO_ROUTE, or the error of the route
- */
-async function answerDelegated(service: Service, uses: TokenUses, call: DelegatedCall, from: NodeId): Promise<unknown> {
-  const { route, params, query, body, token, deadlineMs, accept = '' } = call
-  if (!Object.hasOwn(PATHS, route) || TEXT_ROUTES.has(route) || STREAM_ROUTES.has(route))
-    throw new HivemindError(errorOf('HIVE_API_NO_ROUTE', `"${route.slice(0, 60)}" has no single answer`))
-  const { node, tokens } = service
-  const control = node.control()
-  // The other node could lie about its caller's address, so a token's networks are compared with the node's own.
-  const holderNow = (): Caller => tokenHolder(token, node.control(), node.now(), hostOf(control.members.get(from)))
-  const holder = holderNow()
-  if (holder.permission !== null) uses.note(token, holder.actor)
-  const caller = forwardingMember(control, call, from) ?? { ...holder, token: '' }
-  checkAccess(caller, route)
-  checkValueCount(countValues(Buffer.from(JSON.stringify(body ?? null))), route)
-  const request = { id: requestIdOf({ headers: {} }), headers: { accept: accept } }
-  const reply = { code: () => undefined, header: () => undefined }
-  const given = { params, query, body, caller, deadlineMs: parseDeadline(deadlineMs, service.tickMs), request, reply }
-  const answer = await carryOut(route, service, HANDLERS, given)
-  if (!(answer instanceof Streamed) || caller.shown === undefined) return answer
-  return whileAuthorised(answer, async () => hasLostRights(holder, holderNow()) || (await tokens.isRevoked(holder)))
 }

@@ -2,26 +2,27 @@
  * The HTTP server of the API: opens the listeners, passes their requests to the application, and shuts down gracefully.
  *
  * The application is loaded with the first call, so this file must not import fastify, zod or any handler. A call then
- * passes through `auth/` and `routing/` to its handler in `handlers/`, which works with `call/`.
+ * passes through `gate/` and `routing/` to its handler in `handlers/`, which works with `call/`.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { ServerOptions } from 'node:https'
 import type { Duplex } from 'node:stream'
-import { errorOf, problemOf } from '@hivemind/api'
+import { API_TIMES, errorOf, problemOf } from '@hivemind/api'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { VoterAccess } from '../calls/peer-calls.ts'
 import type { Handlers } from '../calls/table.ts'
 import type { Log } from '../os/logging.ts'
 import type { LocalNode } from '../status/local-node.ts'
 import type { Application } from './application.ts'
-import type { Transport } from './auth/authentication.ts'
+import type { Listener } from './auth/authentication.ts'
 import { valuesOf } from './call/delegation.ts'
+import type { LoadLimits } from './gate/gate.ts'
 import { serveConsole } from './listeners/console-files.ts'
 import { HttpsPort } from './listeners/https-port.ts'
 import type { SettingsDirectory } from './listeners/https-settings.ts'
+import { PipelinedRequests } from './listeners/pipelining.ts'
 import { isDeleted, listenTcp, listenUnix } from './listeners/sockets.ts'
 import { requestIdOf } from './routing/access-log.ts'
-import type { LoadLimits } from './routing/load-limits.ts'
 import { endWithProblem } from './routing/raw-problem.ts'
 
 export interface HttpOptions {
@@ -64,12 +65,12 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   const stopping = new AbortController()
   const application = new ApplicationLoader(options, stopping.signal)
   const { https } = application
-  const unix = application.serve('unix')
+  const unix = application.serve({ transport: 'unix' })
   await listenUnix(unix, socketPath)
   const fixed = [unix]
   let tcpPort: number | null = null
   if (tcp !== undefined) {
-    const second = application.serve('tcp')
+    const second = application.serve({ transport: 'tcp' })
     fixed.push(second)
     tcpPort = await listenTcp(second, tcp.host, tcp.port).catch(async error => {
       await close(unix)
@@ -115,7 +116,7 @@ async function stopAll(
   const all = Promise.all(servers.map(close))
   // Idle connections are closed at once, the others when their calls are answered or the grace period is over.
   const sweep = setInterval(() => {
-    if (loaded()?.load.calls.isIdle ?? true) for (const one of servers) one.closeIdleConnections()
+    if (loaded()?.gate.isIdle ?? true) for (const one of servers) one.closeIdleConnections()
   }, 10)
   const cut = setTimeout(() => {
     for (const one of servers) one.closeAllConnections()
@@ -137,7 +138,7 @@ const { createServer } = process.getBuiltinModule('node:http')
 const TIMEOUTS = {
   keepAliveTimeout: 60_000,
   headersTimeout: 10_000,
-  requestTimeout: 30_000,
+  requestTimeout: API_TIMES.requestMs,
   connectionsCheckingInterval: 5_000,
   // TCP probes find a lost client whose stream is silent. Node sends ten of them, one in each second.
   keepAlive: true,
@@ -149,7 +150,7 @@ class ApplicationLoader {
   readonly https: HttpsPort
   readonly #options: HttpOptions
   readonly #stopping: AbortSignal
-  readonly #transports = new WeakMap<IncomingMessage, Transport>()
+  readonly #listeners = new WeakMap<IncomingMessage, Listener>()
   #loading: Promise<Application> | null = null
   /** Null before the first call. */
   loaded: Application | null = null
@@ -158,24 +159,30 @@ class ApplicationLoader {
     this.#options = options
     this.#stopping = stopping
     const { directory, log } = options
-    this.https = new HttpsPort({ directory, log, serve: tls => this.serve('https', tls) })
+    this.https = new HttpsPort({
+      directory,
+      log,
+      serve: (tls, closed) => this.serve({ transport: 'https', closed }, tls)
+    })
   }
 
   load(): Promise<Application> {
-    const transportOf = (request: IncomingMessage): Transport => this.#transports.get(request) ?? 'https'
+    const listenerOf = (request: IncomingMessage): Listener => this.#listeners.get(request) ?? { transport: 'https' }
     this.#loading ??= import('./application.ts')
-      .then(one => one.openApplication(this.#options, { https: this.https, transportOf }, this.#stopping))
+      .then(one => one.openApplication(this.#options, { https: this.https, listenerOf }, this.#stopping))
       .then(opened => (this.loaded = opened))
     return this.#loading
   }
 
   /** A server that answers with the application, and does not listen yet. */
-  serve(transport: Transport, tls?: ServerOptions): Server {
+  serve(listener: Listener, tls?: ServerOptions): Server {
     const { log } = this.#options
+    const pipelined = new PipelinedRequests()
     return server(
       (request, response) => {
-        if (serveConsole(request, response, { keepsConnection: transport !== 'https', log })) return
-        this.#transports.set(request, transport)
+        if (!pipelined.admit(request, response)) return
+        if (serveConsole(request, response, { keepsConnection: listener.transport !== 'https', log })) return
+        this.#listeners.set(request, listener)
         if (this.loaded !== null) return this.loaded.route(request, response)
         this.load().then(
           ({ route }) => {
@@ -187,7 +194,7 @@ class ApplicationLoader {
         )
       },
       (request, socket, head) => {
-        this.#transports.set(request, transport)
+        this.#listeners.set(request, listener)
         socket.on('error', () => undefined) // Its `close` follows.
         this.load().then(
           ({ upgrade }) => {

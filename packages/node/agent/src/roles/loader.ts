@@ -33,6 +33,7 @@ import { MessageLog } from './reach/message-log.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 import type { RoleReports } from './role-reports.ts'
 import type { Roles, RolesOptions } from './roles.ts'
+import { spaceReader } from './space-reader.ts'
 
 /** The longest time that a role waits for a secret. */
 const SECRET_MS = 10_000
@@ -129,6 +130,7 @@ export class RoleLoader {
       now: () => runtime.wallClock.now(),
       reach: async () => await this.reach(),
       degraded: () => isDegraded(kernel),
+      votersShortOfSpace: spaceReader({ kernel, runtime }),
       stateAge: rest.stateAge,
       behindNat: rest.behindNat,
       development,

@@ -365,6 +365,7 @@ export class Roles {
       development,
       control,
       events,
+      votersShortOfSpace: this.#node.votersShortOfSpace,
       checkedWrites: this.#checkedWrites,
       answer: this.#requests.answer,
       isNodeRemoved: () => this.#isNodeRemoved || this.#node.control().tombstones.has(self.id),

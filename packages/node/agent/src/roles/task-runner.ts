@@ -229,7 +229,8 @@ export class TaskRunner {
     const body = { task, target, attempt, member: this.#options.self.id, outcome, result, problem }
     for (;;) {
       const written = await this.#write('task-reported', body)
-      if (typeof written === 'number' || (written.changed === 'no' && written.retry === 'no')) break
+      if (typeof written === 'number') break
+      if (written.changed === 'no' && written.retry === 'no' && written.code !== 'HIVE_LOW_SPACE') break
       if (this.#stopped) return
       await new Promise(resolve => setTimeout(resolve, RETRY_MS).unref())
     }

@@ -3,7 +3,7 @@
 import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
 import type { Control, ControlSnapshot, CronJob, Draft, Role } from '@hivemind/control'
 import type { FactsView } from '@hivemind/feed'
-import type { Answer, BrokenLink, ClockStep, ClusterStatus, NodeView, Request } from '@hivemind/kernel'
+import type { Answer, BrokenLink, ClockStep, ClusterStatus, NodeView, Request, Shortage } from '@hivemind/kernel'
 import type { ResourceRow } from '@hivemind/role/protocol'
 import type { Broadcasts } from '../calls/broadcasts.ts'
 import type { debugClient } from '../debug/debug-calls.ts'
@@ -104,7 +104,7 @@ export interface LocalNode {
       readonly stateAgeMs?: number
     }
   /** The voters that are so short of disk space that the cluster keeps the rest for admins. Only a voter knows them. */
-  votersShortOfSpace(): readonly string[]
+  votersShortOfSpace(level?: Shortage): readonly string[]
   /** All broken links on a voter; on another node its own. */
   brokenLinks(): readonly BrokenLink[]
   /** The leader, even if only other voters reach it. */

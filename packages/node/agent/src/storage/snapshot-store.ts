@@ -5,11 +5,12 @@
  * The node's own snapshot waits for the log, so a received one may be newer. If the older one were saved last, it would
  * end before the log begins, and the next start would find the state lost.
  */
-import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises'
+import { setTimeout as pause } from 'node:timers/promises'
 import { HivemindError, type Index } from '@hivemind/base'
 import type { ControlSnapshot } from '@hivemind/control'
 import type { Db, Snapshot } from '@hivemind/db'
 import { concatStateSteps, encodeStateSlices } from '@hivemind/wire'
+import { runInSlices } from '../os/slices.ts'
 
 /** Retry interval when the disk is full. */
 const RETRY_MS = 5_000
@@ -67,30 +68,9 @@ export class SnapshotStore {
   }
 }
 
-/** Longest time that a slice blocks the event loop. A leader sends a heartbeat every few tens of milliseconds. */
-const SLICE_MS = 4
-
 /** @throws {HivemindError} HIVE_WIRE_TOO_LARGE */
 export async function encodeSnapshot(snapshot: ControlSnapshot): Promise<Uint8Array> {
   const slices: Uint8Array[] = []
-  await runInSlices(encodeStateSlices(snapshot), slice => {
-    slices.push(slice)
-  })
+  await runInSlices(encodeStateSlices(snapshot).map(slice => slices.push(slice)))
   return await runInSlices(concatStateSteps(slices))
-}
-
-/** Run a generator and let the event loop continue between its steps. @returns its result */
-async function runInSlices<Step, End>(
-  steps: Generator<Step, End, void>,
-  take: (step: Step) => void = () => {}
-): Promise<End> {
-  let sinceMs = performance.now()
-  for (;;) {
-    const { done, value } = steps.next()
-    if (done === true) return value
-    take(value)
-    if (performance.now() - sinceMs < SLICE_MS) continue
-    await nextTurn()
-    sinceMs = performance.now()
-  }
 }

@@ -1,21 +1,22 @@
 /** One token leaves a part of each limit of an agent to the others, and all of them leave a reserve to admins. */
+import { IncomingMessage } from 'node:http'
 import { Socket } from 'node:net'
 import { PassThrough } from 'node:stream'
 import { type Claimant, LIMITS, nodeId } from '@hivemind/base'
 import { encodeCallFrame } from '@hivemind/wire'
-import fastify from 'fastify'
 import t from 'tap'
 import { PeerCalls } from '../../src/calls/peer-calls.ts'
+import type { Caller } from '../../src/http/auth/authentication.ts'
 import { checkDraft } from '../../src/http/auth/authorisation.ts'
-import { admitCall, admitConnection, limitLoad, openStream } from '../../src/http/routing/load-limits.ts'
+import { Gate, type GateOptions } from '../../src/http/gate/gate.ts'
 import { StreamedAnswer } from '../../src/roles/process/pending-calls.ts'
 import { roleCallHandlers } from '../../src/roles/reach/handlers.ts'
 import { FakeNode } from '../http/fixtures/fake-node.ts'
 
 const BUSY = { code: 'HIVE_BUSY' }
-const CI = { actor: 'token:ci', permission: 'operator', isAdmin: false } as const
-const OTTO = { actor: 'person:otto', permission: 'operator', isAdmin: false } as const
-const ANN = { actor: 'person:ann', permission: 'admin', isAdmin: true } as const
+const CI = { name: '', token: '', actor: 'token:ci', permission: 'operator', isAdmin: false } as const
+const OTTO = { name: '', token: '', actor: 'person:otto', permission: 'operator', isAdmin: false } as const
+const ANN = { name: '', token: '', actor: 'person:ann', permission: 'admin', isAdmin: true } as const
 type Who = Claimant & { readonly permission: string }
 
 /** How many each caller gets, one caller after the other. */
@@ -33,25 +34,34 @@ async function sharesOf<Caller>(callers: readonly Caller[], take: (caller: Calle
   return counts
 }
 
-const newLoad = () => limitLoad(fastify(), { calls: 8, bodyBytes: 80, streams: 8 }, new AbortController().signal)
+const newGate = () =>
+  new Gate({
+    limits: { calls: 8, bodyBytes: 80, streams: 8 },
+    stopping: new AbortController().signal,
+    listenerOf: () => ({ transport: 'tcp' })
+  } as unknown as GateOptions)
+const admitCall = (gate: Gate, caller: Caller, bytes: number) => gate.admitCall({ caller, route: 'log-append', bytes })
 
 t.test('a token has half of the connections, calls, bytes and streams of an agent', async t => {
-  const load = newLoad()
-  const other = newLoad()
+  const gate = newGate()
+  const other = newGate()
   const callers = [CI, OTTO, ANN]
-  t.strictSame(await sharesOf(callers, caller => admitCall(load, caller, 0)), [4, 3, 1])
+  const connect = (caller: Caller) => gate.admitConnection(caller, new IncomingMessage(new Socket()))
+  t.strictSame(await sharesOf(callers, caller => admitCall(gate, caller, 0)), [4, 3, 1])
   t.strictSame(await sharesOf(callers, caller => admitCall(other, caller, 20)), [2, 1, 1])
-  t.strictSame(await sharesOf(callers, caller => openStream(load, caller)), [4, 3, 1])
-  t.strictSame(await sharesOf(callers, caller => admitConnection(load, caller, new Socket())), [896, 672, 224])
+  t.strictSame(await sharesOf(callers, caller => gate.openStream(caller)), [4, 3, 1])
+  t.strictSame(await sharesOf(callers, caller => gate.openUpgraded(caller)), [512, 384, 128])
+  t.strictSame(await sharesOf(callers, connect), [896, 672, 224])
 })
 
 t.test('a call that has ended or was refused does not count', async t => {
-  const load = newLoad()
-  const end = admitCall(load, CI, 40)
-  t.throws(() => admitCall(load, CI, 1), BUSY)
+  const gate = newGate()
+  const end = admitCall(gate, CI, 40)
+  t.throws(() => admitCall(gate, CI, 1), BUSY)
   end()
   end()
-  t.ok(load.calls.isIdle && load.bodyBytes.isIdle)
+  t.ok(gate.isIdle)
+  t.doesNotThrow(() => gate.holdInput(CI, 40))
 })
 
 t.test('a token of any name has 24 streams of a role, and those that it has left do not count', async t => {

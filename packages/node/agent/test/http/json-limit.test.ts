@@ -1,30 +1,9 @@
 /** Every route refuses a request with too many JSON values. */
 import { PATHS, permissionOf, type RouteName } from '@hivemind/api'
-import { draw, prng } from '@hivemind/base'
 import t from 'tap'
-import { countValues } from '../../src/http/routing/json-limit.ts'
 import { raw, startServer } from './fixtures/server.ts'
 
 const objects = (count: number): Array<Record<string, never>> => Array(count).fill({})
-
-t.test('the count equals the number of values that JSON.parse builds', async t => {
-  const chance = { prng: prng(1) }
-  const some = <Item>(make: () => Item): Item[] => Array.from({ length: draw(chance, 4) }, make)
-  const text = (): string => some(() => '"\\,[]{} é'[draw(chance, 9)]).join('')
-  const value = (): unknown =>
-    [text, () => null, () => -1.5, () => some(value), () => Object.fromEntries(some(() => [text(), value()]))][
-      draw(chance, 5)
-    ]?.()
-  const texts = Array.from({ length: 2_000 }, () => JSON.stringify(value(), null, draw(chance, 2)))
-  t.strictSame(
-    [...texts, '[ ]', '{\n}'].filter(json => {
-      let built = 0
-      JSON.parse(json, () => built++)
-      return built !== countValues(Buffer.from(json))
-    }),
-    []
-  )
-})
 
 t.test('every route with a body refuses one value too many', async t => {
   const server = await startServer(t)

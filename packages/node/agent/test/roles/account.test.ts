@@ -147,6 +147,7 @@ function runRole(t: Test, dataDirectory: string, over: Partial<Role>, code: stri
     hostFacts: () => null,
     endedGrants: () => [],
     catchUp: async () => true,
+    votersShortOfSpace: () => [],
     silentMs: async () => null,
     keepError() {},
     calls: new PeerCalls(),

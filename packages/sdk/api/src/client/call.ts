@@ -1,7 +1,6 @@
 /** Calls a route of the API, with a deadline, and classifies failures. */
-import { type ErrorDetails, HivemindError } from '@hivemind/base'
+import { type ErrorDetails, HivemindError, valueFlaw } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
-import { valueFlaw } from '../json-values.ts'
 import { API_TIMES, DEADLINE_HEADER } from '../limits.ts'
 import { PATHS, type RouteName, TEXT_ROUTES } from '../paths.ts'
 import type { CallOptions } from '../types.ts'

@@ -1,12 +1,23 @@
 /** Splits chunks of NDJSON into lines, for both ends of NDJSON RPC. */
+import { GrowingBuffer } from '@hivemind/base'
+
+const NEWLINE = 10
+
 export class NdjsonReader {
   readonly #bytesMax: number
-  #pieces: Buffer[] = []
-  #bytes = 0
+  readonly #unfinished: GrowingBuffer
+  /** How much of the present line has been thrown away; 0 for nothing. */
+  #droppedBytes = 0
 
   /** @param bytesMax - limit for a line */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
+    this.#unfinished = new GrowingBuffer(bytesMax)
+  }
+
+  /** The memory that the unfinished line takes. */
+  get heldBytes(): number {
+    return this.#unfinished.capacity
   }
 
   /**
@@ -21,18 +32,29 @@ export class NdjsonReader {
   /** Like `take`, for text whose encoding must be checked. */
   takeBytes(chunk: Buffer): readonly Buffer[] | null {
     const lines: Buffer[] = []
-    let from = 0
-    for (let end = chunk.indexOf(10); end !== -1; end = chunk.indexOf(10, from)) {
-      if (this.#bytes + end - from > this.#bytesMax) return null
-      this.#pieces.push(chunk.subarray(from, end))
-      lines.push(this.#pieces.length === 1 ? chunk.subarray(from, end) : Buffer.concat(this.#pieces))
-      this.#pieces = []
-      this.#bytes = 0
-      from = end + 1
+    for (let from = 0; from < chunk.length;) {
+      const end = chunk.indexOf(NEWLINE, from)
+      const piece = chunk.subarray(from, end === -1 ? chunk.length : end)
+      if (this.#droppedBytes + this.#unfinished.length + piece.length > this.#bytesMax) return null
+      from += piece.length + 1
+      if (this.#droppedBytes > 0) this.#droppedBytes = end === -1 ? this.#droppedBytes + piece.length : 0
+      else if (end !== -1 && this.#unfinished.length === 0) lines.push(piece)
+      else {
+        this.#unfinished.add(piece)
+        if (end !== -1) lines.push(this.#takeUnfinished())
+      }
     }
-    if (from === chunk.length) return lines
-    this.#pieces.push(chunk.subarray(from))
-    this.#bytes += chunk.length - from
-    return this.#bytes > this.#bytesMax ? null : lines
+    return lines
+  }
+
+  /** Give up the unfinished line, and ignore the rest of it. @returns what has arrived of it */
+  dropLine(): Buffer {
+    this.#droppedBytes += this.#unfinished.length
+    return this.#takeUnfinished()
+  }
+
+  #takeUnfinished(): Buffer {
+    const { buffer, length } = this.#unfinished.take()
+    return Buffer.from(buffer, 0, length)
   }
 }

@@ -1,7 +1,6 @@
 /** Schemas that the routes of many nouns share: numbers, names, times, and the most common parts of requests. */
-import { LIMITS, NAMES, type NameForm, tagProblem } from '@hivemind/base'
+import { LIMITS, NAMES, type NameForm, tagProblem, valueFlaw } from '@hivemind/base'
 import * as z from 'zod'
-import { valueFlaw } from '../json-values.ts'
 
 export const index = z
   .int()

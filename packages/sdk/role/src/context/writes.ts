@@ -1,5 +1,5 @@
 /** `context.propose` and `context.proposeAll`: the writes of a role to the log, under its fence. */
-import { HivemindError, LIMITS, type Numbering } from '@hivemind/base'
+import { excessError, HivemindError, LIMITS, type Numbering } from '@hivemind/base'
 import { errorOf, type Refusal, refusalError } from '../errors.ts'
 import type { LogPosition, RoleFact } from '../state/state.ts'
 import type { SendRequest } from './requests.ts'
@@ -31,8 +31,18 @@ export const makePropose =
   (send: SendWrite, signal: AbortSignal, cause: string): Propose =>
   async (fact, options = {}) => {
     signal.throwIfAborted()
+    const excess = excessOf(fact)
+    if (excess !== null) throw excess
     return await untilAborted(send(fact, causeText(options.cause) ?? cause, reasonText(options.reason)), signal)
   }
+
+/** The agent would refuse such an event too, but only after it has spent long on parsing it. */
+function excessOf(fact: RoleFact): HivemindError | null {
+  if (fact.type !== 'event-appended') return null
+  const { event, payload } = Object(fact.body) as Partial<typeof fact.body>
+  const error = excessError(String(event), JSON.stringify(payload) ?? '')
+  return error && new HivemindError(error)
+}
 
 /** The cause as an entry contains it. */
 export function causeText(cause: WriteOptions['cause']): string | undefined {
@@ -110,8 +120,8 @@ export type BatchAnswer = ReadonlyArray<(LogPosition & { readonly repeated?: tru
  * The next batch is sent only when this node has applied the last one, so no queue builds up in front of them.
  */
 export const BATCH_MAX = 100
-/** The JSON of a batch stays well below the longest line of a role. */
-const BATCH_CHARACTERS_MAX = 800_000
+/** An agent parses any JSON of this length in about 30 ms. A longer write is sent alone. */
+const BATCH_CHARACTERS_MAX = 150_000
 
 export function* batchesOf<Fact>(facts: readonly Fact[]): Generator<readonly Fact[], void, void> {
   let [batch, characters]: [Fact[], number] = [[], 0]
@@ -145,8 +155,9 @@ export const makeProposeAll =
     for (const batch of batchesOf(explained)) {
       signal.throwIfAborted()
       const input: BatchInput = { facts: batch, cause: causeText(options.cause) ?? cause }
+      const excess = batch.length === 1 ? excessOf(batch[0] as RoleFact) : null
       try {
-        results.push(...(await request(BATCH_REQUEST, input)).map(resultOf))
+        results.push(...(excess === null ? (await request(BATCH_REQUEST, input)).map(resultOf) : [{ error: excess }]))
       } catch (error) {
         if (results.length === 0 || signal.aborted || !(error instanceof HivemindError)) throw error
         return [...results, ...facts.slice(results.length).map(() => ({ error }))]

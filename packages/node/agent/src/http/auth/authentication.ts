@@ -7,15 +7,29 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
+import { isDeepStrictEqual } from 'node:util'
 import { READ_ONLY_HEADER, readAccessToken } from '@hivemind/api'
 import { type Claimant, parsePeerAddress, type TokenScope } from '@hivemind/base'
-import { authorityOf, type Control, hasProof, type Member, type TokenPermission } from '@hivemind/control'
-import type { FastifyInstance } from 'fastify'
+import {
+  authorityOf,
+  type Control,
+  hasProof,
+  includesPermission,
+  type Member,
+  type TokenPermission
+} from '@hivemind/control'
 import { accountActor, LOCAL_TCP_ACTOR } from '../../audit/actors.ts'
 import { isValidFrom } from '../../os/networks.ts'
 import type { LocalNode } from '../../status/local-node.ts'
 
 export type Transport = 'unix' | 'tcp' | 'https'
+
+/** Where a request came from. */
+export interface Listener {
+  readonly transport: Transport
+  /** Aborted when an admin turns the port off, or moves it. */
+  readonly closed?: AbortSignal
+}
 
 export interface Caller {
   /** For the access log: `unix`, `tcp`, `nobody`, or who owns the access token. */
@@ -44,12 +58,6 @@ export interface Caller {
   readonly monitors?: true
 }
 
-declare module 'fastify' {
-  interface FastifyRequest {
-    caller: Caller
-  }
-}
-
 export const ANONYMOUS: Caller = { name: 'nobody', actor: 'nobody', permission: null, token: '' }
 const SOCKET_PEER: Caller = { name: 'unix', actor: accountActor(), permission: 'admin', token: '', isLocal: true }
 const BEARER: Caller = { name: 'tcp', actor: LOCAL_TCP_ACTOR, permission: 'admin', token: '', isLocal: true }
@@ -60,9 +68,12 @@ export const claimantOf = ({ actor, permission }: Pick<Caller, 'actor' | 'permis
   isAdmin: permission === 'admin'
 })
 
+export const hasLostRights = (before: Caller, { permission, scope }: Caller): boolean =>
+  before.permission !== null &&
+  (permission === null || !includesPermission(permission, before.permission) || !isDeepStrictEqual(scope, before.scope))
+
 export interface AuthenticationOptions {
-  /** Which listener a request came from. */
-  readonly transportOf: (request: IncomingMessage) => Transport
+  readonly listenerOf: (request: IncomingMessage) => Listener
   /** The token of the local TCP listener; null when there is none. */
   readonly token: string | null
   /** Whether metrics and health are open to an address. */
@@ -73,19 +84,9 @@ export interface AuthenticationOptions {
   readonly now: () => number
 }
 
-/** Set the caller of every request. */
-export function authenticate(app: FastifyInstance, options: AuthenticationOptions): void {
-  const callerOf = callerResolver(options)
-  app.decorateRequest('caller')
-  app.addHook('onRequest', async (request, reply) => {
-    request.caller = callerOf(request.raw)
-    if (wantsReadOnly(request.raw)) reply.header(READ_ONLY_HEADER, 'true')
-  })
-}
-
 /** Find the caller by the listener and the token. */
 export function callerResolver({
-  transportOf,
+  listenerOf,
   token,
   isMonitor,
   uses,
@@ -95,7 +96,7 @@ export function callerResolver({
   const expected = token === null ? null : digest(token)
   const callerOf = (request: IncomingMessage): Caller => {
     const shown = bearerOf(request.headers.authorization)
-    const transport = transportOf(request)
+    const { transport } = listenerOf(request)
     if (transport === 'unix') return shown === '' ? SOCKET_PEER : { ...SOCKET_PEER, token: shown }
     if (transport === 'tcp' && expected !== null && timingSafeEqual(digest(shown), expected)) return BEARER
     const { remoteAddress } = request.socket
@@ -109,7 +110,7 @@ export function callerResolver({
 }
 
 /** A read-only console sends this header. Even root on the socket is then a viewer, and cannot download a backup. */
-const wantsReadOnly = ({ headers }: IncomingMessage): boolean => headers[READ_ONLY_HEADER] !== undefined
+export const wantsReadOnly = ({ headers }: IncomingMessage): boolean => headers[READ_ONLY_HEADER] !== undefined
 
 /** Reduce a caller to a viewer. Its local rights go, and so does its token, with which a voter would do more. */
 export function asViewer(caller: Caller): Caller {

@@ -7,37 +7,16 @@ import { HivemindError, invariant } from '@hivemind/base'
 import type { Operation } from '@hivemind/catalogue'
 import { adminsPartOf, checkVoterOnly, type Draft, includesPermission, type Permission } from '@hivemind/control'
 import type { Asker } from '@hivemind/role/protocol'
-import type { FastifyInstance } from 'fastify'
-import { checkReserves } from '../../calls/reserves.ts'
+import { checkReserves } from '../../admission/reserves.ts'
 import { MONITOR_ROUTES } from '../../generated/routes.ts'
 import type { Applied, LocalNode } from '../../status/local-node.ts'
 import { type Caller, localTokenHolder } from './authentication.ts'
 import { closedOperation, closedPartOf } from './operator-writes.ts'
 import { checkProducerRoute } from './producers.ts'
 
-declare module 'fastify' {
-  interface FastifyContextConfig {
-    route?: RouteName
-  }
-}
-
-/** The values of `Sec-Fetch-Site` for a request from another origin (Fetch Metadata Request Headers, 2.3). */
-const OTHER_SITES: ReadonlySet<string> = new Set(['cross-site', 'same-site'])
 export const CUT_OFF = 'without a quorum, tokens are limited to viewer access'
 const DEPLOYER_HINT =
   'A deployer can use plan, apply, why, problems and most app commands. Its scope: hivemind auth whoami.'
-const OTHER_SITE_HINT = "Open the console at the agent's own address."
-
-export function authorise(app: FastifyInstance): void {
-  app.addHook('onRequest', async ({ caller, routeOptions, method, headers }) => {
-    checkAccess(caller, routeOptions.config.route)
-    // Another site has no token, but it could make its visitors' browsers call the sign-in routes, which need none.
-    if (method !== 'GET' && OTHER_SITES.has(String(headers['sec-fetch-site']))) {
-      const message = 'this request came from a page on another site'
-      throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', message, { hint: OTHER_SITE_HINT }))
-    }
-  })
-}
 
 /**
  * @param route - undefined for a path that no route has

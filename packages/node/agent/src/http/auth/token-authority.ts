@@ -13,10 +13,9 @@ import { isValidFrom } from '../../os/networks.ts'
 import { awaitElection } from '../../status/election.ts'
 import type { LocalNode } from '../../status/local-node.ts'
 import type { ReadIndexBatcher } from '../read-index-batching.ts'
-import { ANONYMOUS, asViewer, type Caller, localTokenHolder, tokenHolder } from './authentication.ts'
+import { ANONYMOUS, asViewer, type Caller, hasLostRights, localTokenHolder, tokenHolder } from './authentication.ts'
 import { CUT_OFF, checkAccess } from './authorisation.ts'
 import { LeaderConfirmations } from './leader-confirmations.ts'
-import { hasLostRights } from './remote-callers.ts'
 
 /** How long a confirmation is valid, and thus how long a revoked token may still write on a node that is cut off. */
 const CONFIRMED_MS = 2_000

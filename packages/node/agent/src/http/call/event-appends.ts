@@ -2,32 +2,66 @@
  * Appends the events of a call. The leader checks each against its declared type, and refuses only that event, because
  * a client may have packed the appends of many callers into one request.
  */
-import { type AppendResult, errorOf as apiErrorOf, breaksDeclaration, checkEvent, problemOf } from '@hivemind/api'
+import { type AppendResult, errorOf as apiErrorOf, breaksDeclaration, problemOf, type Reply } from '@hivemind/api'
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { type Draft, errorOf } from '@hivemind/control'
 import { isAgentSession, lowSpaceError } from '@hivemind/kernel'
+import { checkPayload } from '../../admission/events.ts'
+import { mapInSlices } from '../../os/slices.ts'
 import { localTokenHolder } from '../auth/authentication.ts'
 import { checkDraft } from '../auth/authorisation.ts'
 import { forbidden, foreignType, ownSession, producerError, producerName } from '../auth/producers.ts'
+import { type Part, partsOf, resultsOf } from './append-parts.ts'
 import type { Call } from './call.ts'
 import { type EventResult, proposeEvents } from './repeated-events.ts'
 import { catchUp, draft, waitForApplied } from './write-commands.ts'
 
 type Append = Call<'log-append'>
 
-/** @throws {HivemindError} if the request fails as a whole, or its only event breaks the contract of its type */
+/** @throws {HivemindError} if the request fails as a whole, or its only event is refused for its payload or author */
 export async function appendEvents(given: Append): Promise<AppendResult[]> {
   const call = withProducer(given)
   const { events, session = '', dryRun } = call.body
   checkSession(session)
   // All sizes are checked before the first event is proposed, so a refused request has changed nothing.
-  const bytes = events.reduce((sum, { type, payload }) => sum + checkEvent(type, payload), 0)
-  if (dryRun === true) return await checkEvents(call)
-  leaveTokensToVoters(call)
-  const results = await call.appends.run({ events: events.length, bytes }, call.deadlineMs, (deadlineMs, release) =>
+  const payloads = events.map(({ type, payload }) => checkPayload(type, payload))
+  const parts = partsOf(call, payloads)
+  const index = dryRun === true ? await catchUp(call) : null
+  const denied = denialOf(call)
+  const append = async (part: Part): Promise<AppendResult[]> => {
+    if (part.error !== null) return [errorResult(call, part.error)]
+    if (denied !== null) return await delegatePart(call, part, denied)
+    if (index !== null) return await checkPart(call, part, index)
+    return (await appendPart(part)).map(result => resultOf(call, result))
+  }
+  const [only] = parts
+  if (only !== undefined && parts.length === 1) {
+    if (denied !== null && only.error === null) throw denied
+    return await append(only)
+  }
+  if (denied === null) return await resultsOf(parts.map(append))
+  // The queue of appends keeps the order of parts here, but delegated ones could overtake each other.
+  const inTurn: Array<Promise<AppendResult[]>> = []
+  for (const part of parts) inTurn.push(inTurn.at(-1)?.then(() => append(part)) ?? append(part))
+  return await resultsOf(inTurn)
+}
+
+async function delegatePart(call: Append, { call: { body } }: Part, denied: HivemindError): Promise<AppendResult[]> {
+  const { caller, deadlineMs } = call
+  try {
+    const answer = await call.delegate(caller, { route: 'log-append', body, token: caller.token, deadlineMs }, denied)
+    return (answer as Reply<'log-append'>).items
+  } catch (error) {
+    // The voter cannot know that the request has other events.
+    if (error instanceof HivemindError && breaksDeclaration(error)) return [errorResult(call, error.details)]
+    throw error
+  }
+}
+
+function appendPart({ call, bytes, weight }: Part): Promise<readonly EventResult[]> {
+  return call.appends.run({ events: call.body.events.length, bytes: weight }, call.deadlineMs, (deadlineMs, release) =>
     proposeInWindow(deadlineMs === call.deadlineMs ? call : { ...call, deadlineMs }, bytes, release)
   )
-  return results.map(result => resultOf(call, result))
 }
 
 /**
@@ -56,13 +90,11 @@ function checkSession(session: string): void {
 }
 
 /** Give the leader's verdicts, without appending anything. */
-async function checkEvents(call: Append): Promise<AppendResult[]> {
+async function checkPart(call: Append, part: Part, index: number): Promise<AppendResult[]> {
   const { node, caller } = call
-  const index = await catchUp(call)
-  leaveTokensToVoters(call)
   const shortOfSpace = node.votersShortOfSpace()
   if (shortOfSpace.length > 0) throw new HivemindError(lowSpaceError(shortOfSpace))
-  return draftsOf(call).map(one => {
+  return await mapInSlices(draftsOf(part.call), (one): AppendResult => {
     checkDraft(caller, node.control(), one)
     const error = node.precheck(one)
     if (error !== null) return errorResult(call, error)
@@ -82,14 +114,12 @@ function needsPermission({ node }: Append, type: string): boolean {
   return needs === 'operator' || needs === 'admin'
 }
 
-/**
- * The leader believes only voters about a caller. @throws {HivemindError} HIVE_WRITE_DENIED, which delegates the call
- */
-function leaveTokensToVoters(call: Append): void {
+/** The leader believes only voters about a caller. @returns HIVE_WRITE_DENIED if a voter must carry out the call */
+function denialOf(call: Append): HivemindError | null {
   const { node, caller, body } = call
   const restricted = caller.token === '' ? undefined : body.events.find(({ type }) => needsPermission(call, type))
-  if (restricted === undefined || node.control().voters.includes(node.view().self)) return
-  throw new HivemindError(errorOf('HIVE_WRITE_DENIED', `only a voter can check the permission for ${restricted.type}`))
+  if (restricted === undefined || node.control().voters.includes(node.view().self)) return null
+  return new HivemindError(errorOf('HIVE_WRITE_DENIED', `only a voter can check the permission for ${restricted.type}`))
 }
 
 function draftsOf(call: Append): Draft[] {

@@ -2,11 +2,11 @@
  * Finds an event that reuses the session and sequence number of a different one. A session remembers only where its
  * commands were applied, so the agent compares the event with the entry there.
  */
-import { isDeepStrictEqual } from 'node:util'
 import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Draft, eventIn } from '@hivemind/control'
 import type { ProposeResult } from '@hivemind/kernel'
+import { mapInSlices } from '../../os/slices.ts'
 import type { AnyCall } from './call.ts'
 import { propose } from './write-commands.ts'
 
@@ -49,13 +49,28 @@ async function compare({ node }: AnyCall, draft: Draft, result: Applied, endMs: 
     return { type: 'refused', error: errorOf('HIVE_UNKNOWN_OUTCOME', `${used}, which has not reached this node yet`) }
   }
   if (index < node.firstIndex()) return { ...result, unverified: true }
-  const [row] = await node.readLog(index, 1)
-  if (row?.envelope?.type === draft.type && isDeepStrictEqual(contentOf(row.envelope), contentOf(draft))) return result
+  const [isSame] = await mapInSlices(
+    await node.readLog(index, 1),
+    ({ envelope }) => envelope?.type === draft.type && isSameJson(contentOf(envelope), contentOf(draft))
+  )
+  if (isSame === true) return result
   return { type: 'refused', error: errorOf('HIVE_SESSION_REUSED', `${used}, which has a different type or payload`) }
 }
 
-/** An entry has passed through JSON, which turns -0 into 0. */
 function contentOf(entry: Draft): unknown {
   const { event, payload } = eventIn(entry) ?? {}
-  return JSON.parse(JSON.stringify([event, payload]))
+  return [event, payload]
+}
+
+/** `isDeepStrictEqual` is several times slower, and tells -0 from the 0 that it has become in the entry. */
+function isSameJson(one: unknown, other: unknown): boolean {
+  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return one === other
+  if (Array.isArray(one))
+    return Array.isArray(other) && one.length === other.length && one.every((item, at) => isSameJson(item, other[at]))
+  const keys = Object.keys(one)
+  return (
+    !Array.isArray(other) &&
+    keys.length === Object.keys(other).length &&
+    keys.every(key => Object.hasOwn(other, key) && isSameJson(Reflect.get(one, key), Reflect.get(other, key)))
+  )
 }

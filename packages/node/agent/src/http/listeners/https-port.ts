@@ -42,8 +42,8 @@ const ANONYMOUS_LIMITS = { connections: 256, ms: 10_000 } as const
 export interface HttpsPortOptions {
   readonly directory: SettingsDirectory
   readonly log: Log
-  /** Create a server that answers API calls. */
-  readonly serve: (options: ServerOptions) => Server
+  /** Create a server that answers API calls until `closed` is aborted, and then ends its upgraded connections. */
+  readonly serve: (options: ServerOptions, closed: AbortSignal) => Server
 }
 
 /** The state of the port, as `hivemind agent https` shows it. */
@@ -74,6 +74,7 @@ interface Opened {
 export class HttpsPort {
   readonly #options: HttpsPortOptions
   readonly #anonymous = new AnonymousConnections(ANONYMOUS_LIMITS)
+  readonly #closers = new WeakMap<Server, AbortController>()
   #opened: Opened | null = null
   /** Set while the port should be open and is not. */
   #failed: { readonly settings: HttpsSettings; readonly problem: string } | null = null
@@ -123,8 +124,9 @@ export class HttpsPort {
     const before = this.#opened
     if (settings !== null) await this.#open(settings)
     else this.stop()
+    // On a full disk the settings cannot be written, but the old port must not stay open unseen.
+    if (before !== null && before.server !== this.#opened?.server) this.#close(before.server)
     writeHttpsSettings(this.#options.directory, this.#opened?.settings ?? null)
-    if (before !== null && before.server !== this.#opened?.server) closeSoon(before.server)
   }
 
   /** Null when the port is off. */
@@ -181,7 +183,10 @@ export class HttpsPort {
   }
 
   async #listen({ listen }: HttpsSettings, { certificate: cert, key }: KeyPair): Promise<Server> {
-    const server = this.#options.serve({ ...LIMITS, cert, key, ALPNCallback: negotiator(() => this.#opened?.own) })
+    const closer = new AbortController()
+    const ALPNCallback = negotiator(() => this.#opened?.own)
+    const server = this.#options.serve({ ...LIMITS, cert, key, ALPNCallback }, closer.signal)
+    this.#closers.set(server, closer)
     server.maxConnections = CONNECTIONS_MAX
     server.on('connection', socket => this.#anonymous.add(socket))
     server.on('tlsClientError', (_error, socket) => socket.destroy())
@@ -209,6 +214,12 @@ export class HttpsPort {
     }
   }
 
+  #close(server: Server): void {
+    this.#closers.get(server)?.abort()
+    server.close()
+    setTimeout(() => server.closeAllConnections(), GRACE_MS).unref()
+  }
+
   /** Read the certificate files again. */
   async #renew(): Promise<void> {
     if (this.#opened === null) return
@@ -233,9 +244,3 @@ const negotiator = (findOwn: () => OwnCertificate | null | undefined): ServerOpt
 /** Replace the certificate of a server. Existing connections are not affected. */
 const secure = (server: Server, { certificate: cert, key }: KeyPair): void =>
   (server as import('node:https').Server).setSecureContext({ cert, key, minVersion: LIMITS.minVersion })
-
-function closeSoon(server: Server): void {
-  server.close()
-  server.closeIdleConnections()
-  setTimeout(() => server.closeAllConnections(), GRACE_MS).unref()
-}

@@ -1,14 +1,23 @@
 /** The router: registers every route with fastify, validates a request against its definition, and runs its handler. */
 import { Readable } from 'node:stream'
-import { DEADLINE_HEADER, errorOf, PATHS, permissionOf, type RouteName } from '@hivemind/api'
+import {
+  DEADLINE_HEADER,
+  errorOf,
+  PATHS,
+  permissionOf,
+  type RouteName,
+  STREAM_ROUTES,
+  TEXT_ROUTES
+} from '@hivemind/api'
 import { type RouteRequest, requestOf } from '@hivemind/api/requests'
 import { HivemindError } from '@hivemind/base'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import type { AuditLog } from '../../audit/audit-log.ts'
 import { producerError } from '../auth/producers.ts'
 import { type Call, defaultDeadlineMs, type Handlers, type Service } from '../call/call.ts'
+import type { Gate } from '../gate/gate.ts'
 import { writeDirectly } from '../streams/direct-write.ts'
 import { type Connection, Streamed } from '../streams/streamed.ts'
-import { type Load, openStream } from './load-limits.ts'
 import { readWithAge } from './stale-reads.ts'
 
 /** The longest deadline that a caller may set. */
@@ -16,7 +25,18 @@ const DEADLINE_MS_MAX = 600_000
 /** The largest body for a route that needs no token. */
 const OPEN_BODY_BYTES_MAX = 4_096
 
-export function addRoutes(app: FastifyInstance, service: Service, handlers: Handlers, load: Load): void {
+/** What the ways in beside plain HTTP work with. */
+export interface WayIn {
+  readonly service: Service
+  readonly handlers: Handlers
+  readonly gate: Gate
+  readonly audit: Pick<AuditLog, 'record'> | undefined
+}
+
+/** Whether a route has one answer, in JSON. */
+export const hasOneAnswer = (name: RouteName): boolean => !TEXT_ROUTES.has(name) && !STREAM_ROUTES.has(name)
+
+export function addRoutes(app: FastifyInstance, service: Service, handlers: Handlers, gate: Gate): void {
   for (const name of Object.keys(PATHS) as RouteName[]) {
     const { method, path } = PATHS[name]
     const url = path.replace(/\{(\w+)\}/g, ':$1')
@@ -32,7 +52,7 @@ export function addRoutes(app: FastifyInstance, service: Service, handlers: Hand
         const answer = await carryOut(name, service, handlers, given)
         if (!(answer instanceof Streamed)) return answer
         try {
-          return await send(answer, service, reply, openStream(load, caller))
+          return await send(answer, service, reply, gate.openStream(caller))
         } catch (error) {
           answer.pieces(AbortSignal.abort()) // Tell its source, such as a role, that nobody will read the stream.
           throw error
@@ -40,6 +60,21 @@ export function addRoutes(app: FastifyInstance, service: Service, handlers: Hand
       }
     })
   }
+}
+
+/** Smaller answers fit into the buffers of a connection. */
+const LARGE_ANSWER_CHARACTERS = 256 * 1024
+
+/** Count the large answers to reads until their clients have taken them. A read can be repeated. */
+export function limitUnreadAnswers(app: FastifyInstance, { stalledReaders }: Service): void {
+  app.addHook('onSend', (request, reply, payload, done) => {
+    if (request.method !== 'GET' || typeof payload !== 'string' || payload.length < LARGE_ANSWER_CHARACTERS)
+      return done()
+    const bytes = Buffer.from(payload)
+    const slices = stalledReaders.slices(bytes, () => reply.raw.destroy())
+    reply.header('content-length', bytes.length)
+    done(null, Readable.from(slices, { objectMode: false }))
+  })
 }
 
 const partsOf = ({ params, query, body }: FastifyRequest): Parts => ({ params, query, body })

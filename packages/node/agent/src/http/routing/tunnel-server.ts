@@ -9,22 +9,20 @@ import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { API_LIMITS, errorOf, type Problem, problemOf, type Reply } from '@hivemind/api'
-import { checkParsed, HivemindError } from '@hivemind/base'
+import { HivemindError } from '@hivemind/base'
 import { SILENCE_MS, type TunnelOffer } from '@hivemind/system/tunnel'
 import { createWebSocketStream, type WebSocket, WebSocketServer } from 'ws'
 import { connectToRole, relay } from '../../calls/tunnel-relay.ts'
 import { explainRefusedTunnel } from '../../compat.ts'
-import { type Caller, claimantOf, localTokenHolder } from '../auth/authentication.ts'
-import { checkAccess } from '../auth/authorisation.ts'
-import { ERROR_MS, hasLostRights, RECHECK_MS } from '../auth/remote-callers.ts'
+import { runInSlices } from '../../os/slices.ts'
+import { type Caller, claimantOf, hostOf, localTokenHolder } from '../auth/authentication.ts'
 import { findMember } from '../call/lookups.ts'
+import { RECHECK_MS, UNAUTHENTICATED_MS } from '../gate/gate.ts'
+import { readBody } from '../gate/json-input.ts'
 import { logCall, requestIdOf } from './access-log.ts'
 import { auditError, detailsOf } from './failed-calls.ts'
-import { checkValueCount, countValues } from './json-limit.ts'
-import { admitCall, admitConnection, openStream } from './load-limits.ts'
-import { type RpcServerOptions, rejectPrototypeKey } from './ndjson-rpc.ts'
 import { endWithProblem } from './raw-problem.ts'
-import { carryOut, parseDeadline } from './router.ts'
+import { carryOut, parseDeadline, type WayIn } from './router.ts'
 
 const ROUTE = 'role-ask'
 /** The time for the first message, during which the connection holds a part of the budget for bodies. */
@@ -32,11 +30,14 @@ const FIRST_MESSAGE_MS = 10_000
 const server = new WebSocketServer({
   noServer: true,
   clientTracking: false,
-  maxPayload: API_LIMITS.tunnelMessageBytesMax
+  maxPayload: API_LIMITS.tunnelMessageBytesMax,
+  // Each piece of an unfinished message takes some hundred bytes. A message in packets of 512 bytes still fits.
+  maxBufferedChunks: 512,
+  maxFragments: 512
 })
 
 export class TunnelConnection {
-  readonly #options: RpcServerOptions
+  readonly #options: WayIn
   readonly #request: IncomingMessage
   readonly #caller: Caller
   readonly #id: string
@@ -46,10 +47,10 @@ export class TunnelConnection {
   readonly #opening = Promise.withResolvers<void>()
   #hasAsked = false
 
-  constructor(options: RpcServerOptions, request: IncomingMessage) {
+  constructor(options: WayIn, request: IncomingMessage) {
     this.#options = options
     this.#request = request
-    this.#caller = options.callerOf(request)
+    this.#caller = options.gate.callerOf(request)
     this.#id = requestIdOf(request)
   }
 
@@ -61,7 +62,7 @@ export class TunnelConnection {
       this.#admit()
     } catch (error) {
       const problem = this.#refusal(error)
-      if (problem.status === 401) await sleep(Math.max(0, ERROR_MS - (performance.now() - this.#beganMs)))
+      if (problem.status === 401) await sleep(Math.max(0, UNAUTHENTICATED_MS - (performance.now() - this.#beganMs)))
       return endWithProblem(socket, problem)
     }
     this.#watch()
@@ -69,29 +70,27 @@ export class TunnelConnection {
   }
 
   #admit(): void {
-    const {
-      load,
-      service: { https, stopping }
-    } = this.#options
-    const { socket, headers } = this.#request
-    checkAccess(this.#caller, ROUTE)
+    const { gate } = this.#options
+    const request = this.#request
+    const caller = this.#caller
+    const bytes = API_LIMITS.tunnelMessageBytesMax
+    request.socket.once('close', () => this.#opening.resolve())
+    void this.#opening.promise.then(gate.admitCall({ caller, route: ROUTE, bytes, request }))
     // Browsers let every site open a WebSocket, and always name that site. Not even the console needs a tunnel.
-    if (headers.origin !== undefined) {
+    if (request.headers.origin !== undefined) {
       const hint = 'Use the command line, or a client that sends no Origin header.'
       throw new HivemindError(errorOf('HIVE_API_FORBIDDEN', 'a web page may not open a tunnel', { hint }))
     }
-    if (stopping.aborted) throw new HivemindError(errorOf('HIVE_AGENT_STOPPING', 'the agent is shutting down'))
-    admitConnection(load, this.#caller, socket)
-    https.recognise(socket)
-    socket.once('close', openStream(load, this.#caller))
-    void this.#opening.promise.then(admitCall(load, this.#caller, API_LIMITS.tunnelMessageBytesMax))
+    gate.admitConnection(caller, request)
+    request.socket.once('close', gate.openStream(caller))
   }
 
-  /** Cut the connection when the agent stops, the caller loses its rights, or the client is lost or late. */
+  /** Cut the connection when the gate says so, the agent stops, or the client is lost or late. */
   #watch(): void {
     const { socket } = this.#request
-    const { tokens, tickMs, stopping } = this.#options.service
-    let before = this.#holder()
+    const { gate, service } = this.#options
+    const { tokens, tickMs, stopping } = service
+    const unwatch = gate.watch(this.#holder(), this.#request, () => socket.destroy())
     let bytesRead = 0
     let silentMs = 0
     let ageMs = 0
@@ -100,28 +99,25 @@ export class TunnelConnection {
       bytesRead = socket.bytesRead
       ageMs += RECHECK_MS
       const isLate = this.#hasAsked ? silentMs > SILENCE_MS : ageMs >= FIRST_MESSAGE_MS
-      const now = this.#holder()
-      if (isLate || hasLostRights(before, now) || tokens.hasLapsed(this.#caller, tickMs)) socket.destroy()
-      void tokens.isRevoked(now).then(isRevoked => isRevoked && socket.destroy())
-      before = now // This node may learn of a new token later than the voter that has accepted it.
+      if (isLate || tokens.hasLapsed(this.#caller, tickMs)) socket.destroy()
     }, RECHECK_MS).unref()
     stopping.addEventListener('abort', () => socket.destroy(), { signal: this.#closed.signal })
     socket.once('close', () => {
+      unwatch()
       clearInterval(timer)
-      this.#opening.resolve()
       this.#closed.abort()
     })
   }
 
   /** On the socket of a node that does not vote, it is the token that permits a tunnel to another node. */
   #holder(): Caller {
-    const {
-      callerOf,
-      service: { node }
-    } = this.#options
+    const { node } = this.#options.service
     const { isLocal, token } = this.#caller
-    if (isLocal !== true || node.control().voters.includes(node.view().self)) return callerOf(this.#request)
-    return localTokenHolder(node, token)
+    const { voters, members } = node.control()
+    const { self } = node.view()
+    if (isLocal !== true || token === '' || voters.includes(self)) return this.#caller
+    // A token that this node does not know yet is watched too.
+    return { ...localTokenHolder(node, token), shown: { token, address: hostOf(members.get(self)) } }
   }
 
   async #serve(client: WebSocket): Promise<void> {
@@ -131,7 +127,9 @@ export class TunnelConnection {
     try {
       const [message] = (await once(client, 'message', { signal })) as [Buffer]
       this.#hasAsked = true
-      const { role: name, ask, input, on, deadlineMs } = parseRequest(message)
+      // The schema of the route checks the fields.
+      const asked = Object(await runInSlices(readBody(message, ROUTE))) as Partial<Record<string, unknown>>
+      const { role: name, ask, input, on, deadlineMs } = asked
       params = { name, ask }
       const { node, ticket } = await this.#ask(params, { input, on }, deadlineMs)
       const toRole = await this.#connect(node, ticket)
@@ -197,18 +195,5 @@ export class TunnelConnection {
     const ms = Math.round(performance.now() - this.#beganMs)
     const who = this.#caller.name
     logCall(this.#options.service.log, { req: this.#id, method: 'GET', route: ROUTE, status, ms, who }, true)
-  }
-}
-
-/** The schema of the route checks the fields. */
-function parseRequest(message: Buffer): Partial<Record<string, unknown>> {
-  checkValueCount(countValues(message), ROUTE)
-  try {
-    const text = message.toString()
-    const request: unknown = JSON.parse(text, rejectPrototypeKey)
-    checkParsed(request, text)
-    return Object(request) as Partial<Record<string, unknown>>
-  } catch (cause) {
-    throw new HivemindError(errorOf('HIVE_API_BAD_REQUEST', `first message: ${(cause as Error).message}`))
   }
 }

@@ -1,23 +1,25 @@
 /** A stream that another node has delegated ends with its token. That node cannot be trusted to end it. */
 import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
-import { RECHECK_MS } from '../auth/remote-callers.ts'
 import { Streamed } from './streamed.ts'
 
-/** @returns a stream that fails with HIVE_API_UNAUTHENTICATED once `isLost` has resolved to true */
-export function whileAuthorised(answer: Streamed, isLost: () => Promise<boolean>): Streamed {
+/** Begins to count and watch a stream, and calls `end` when its token ends. @returns a function that stops both */
+type Supervise = (end: () => void) => () => void
+
+/** @returns a stream that fails with HIVE_API_UNAUTHENTICATED once its token has ended */
+export function whileAuthorised(answer: Streamed, supervise: Supervise): Streamed {
   return new Streamed(answer.media, (disconnected, connection) => {
     const lost = new AbortController()
-    return untilLost(answer.pieces(AbortSignal.any([disconnected, lost.signal]), connection), lost, isLost)
+    return untilLost(answer.pieces(AbortSignal.any([disconnected, lost.signal]), connection), lost, supervise)
   })
 }
 
 async function* untilLost<Piece>(
   pieces: AsyncIterable<Piece>,
   lost: AbortController,
-  isLost: () => Promise<boolean>
+  supervise: Supervise
 ): AsyncGenerator<Piece, void, void> {
-  const recheck = setInterval(() => void isLost().then(isSo => isSo && lost.abort()), RECHECK_MS).unref()
+  const release = supervise(() => lost.abort())
   try {
     for await (const piece of pieces) {
       if (lost.signal.aborted) break
@@ -26,7 +28,7 @@ async function* untilLost<Piece>(
   } catch (error) {
     if (!lost.signal.aborted) throw error
   } finally {
-    clearInterval(recheck)
+    release()
   }
   if (lost.signal.aborted)
     throw new HivemindError(

@@ -59,6 +59,8 @@ export interface DeliveryOptions {
   /** Where it can go on after its successors. */
   readonly waitOf: (record: Consumer, retirement: Retirement, reached: number) => Promise<Obstacle>
   readonly tenure: () => Tenure
+  /** Why it may get no batch now, although nothing is wrong with it; empty if it may. */
+  readonly pause: (spec: ConsumerSpec) => string
   /** The last entry that can be read. */
   readonly end: () => Index
   readonly nowMs: () => number
@@ -67,6 +69,7 @@ export interface DeliveryOptions {
 
 const NO_OBSTACLE = { entry: null, error: '', skipTo: null } as const
 const RECHECK_MS = 10_000
+const PAUSE_MS = 1_000
 /** A replay may take only a moment, but somebody should learn that the store has lost data. */
 const REWIND_SHOWN_MS = 15 * 60_000
 
@@ -84,6 +87,7 @@ export class Delivery {
   #ahead: Promise<EventBatch | null> | null = null
   #narrowing: Narrowing | null = null
   #obstacle: Obstacle | null = null
+  #pause = ''
   /** The session in which a stack was logged last. */
   #tracedIn: number | null = null
   #failures = 0
@@ -146,7 +150,8 @@ export class Delivery {
     }
     if (this.#awaitsAdmin(record)) return { ...known, ...NO_OBSTACLE, state: 'unconfirmed' }
     if (this.#obstacle !== null) return { ...known, ...this.#obstacle }
-    return { ...known, ...NO_OBSTACLE, state: this.#after !== null && this.#hasRole() ? 'running' : 'starting' }
+    const state = this.#after !== null && this.#hasRole() ? 'running' : 'starting'
+    return { ...known, ...NO_OBSTACLE, error: this.#pause, state }
   }
 
   /** `resume` takes over the store, which may still belong to the cluster that was backed up. */
@@ -217,6 +222,7 @@ export class Delivery {
     if (isMoved) {
       this.#clearObstacle()
       this.#rewind = null
+      this.#pause = ''
     }
     try {
       const checkpoint = this.#progress ?? (await this.#writer.load(record))
@@ -287,7 +293,12 @@ export class Delivery {
       scanned: { index: scanned }
     } = batch
     if (scanned <= after) throw new Error(`entry ${after + 1} cannot be read at present`)
+    this.#pause = events.length === 0 ? '' : this.#options.pause(this.#spec)
     if (events.length === 0) return this.#advance(batch)
+    if (this.#pause !== '') {
+      this.#retryAtMs = this.#options.nowMs() + PAUSE_MS
+      return
+    }
     if (role.session() === null) return role.wake()
     const applying = role.apply(events, this.#progress?.applied ?? null)
     if (scanned < this.#end()) this.#ahead = this.#read(scanned).catch(() => null) // An error comes again in its turn.

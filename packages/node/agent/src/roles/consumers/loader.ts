@@ -20,6 +20,16 @@ export class ConsumerLoader {
     return this.#loaded
   }
 
+  /** Whether the role is applying events. */
+  get isBusy(): boolean {
+    return this.#loaded?.isBusy === true
+  }
+
+  /** Whether the writes of its batch may be waiting for space. */
+  get mayAwaitSpace(): boolean {
+    return this.isBusy && this.#node.votersShortOfSpace().length > 0
+  }
+
   update(terms: ConsumerTerms): void {
     if (terms.fence !== this.#terms?.fence) this.#sessions++ // The role's stores must learn of the new fence.
     this.#terms = terms

@@ -14,7 +14,9 @@ import {
   type Role,
   roleAt
 } from '@hivemind/control'
+import { shortageText } from '@hivemind/kernel'
 import type { ConsumerCall, FromAgent, FromRole, Restriction } from '@hivemind/role/protocol'
+import { votersAwaitedBy } from '../../admission/reserves.ts'
 import { failureFields } from '../process/failure-fields.ts'
 import { type ConsumerStatus, STALLED_MS } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
@@ -55,6 +57,9 @@ const FLUSH_MS = 2_000
 
 const stallText = ({ type }: RunningCall, ms: number): string =>
   `${type} has made no progress for over ${Math.round(ms / 1_000)} s`
+
+const pauseText = (voters: readonly string[]): string =>
+  voters.length === 0 ? '' : `it waits for space, because ${shortageText(voters)}`
 
 export class RoleConsumers {
   readonly #node: NodeServices
@@ -160,6 +165,7 @@ export class RoleConsumers {
       {
         events,
         tenure: () => ({ fence, isOutdated: this.#isOutdated() }),
+        pause: present => pauseText(votersAwaitedBy(this.#node, this.#terms.role, present)),
         nowMs: this.#host.nowMs,
         end: () => appliedIndex.value,
         record: () => consumerAt(control(), role, name, self.id),

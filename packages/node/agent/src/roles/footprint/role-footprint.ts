@@ -165,7 +165,7 @@ export async function cleanUp(
 ): Promise<string | null> {
   const { self, main, directory, log, topics } = options
   const { account, ...code } = await options.prepare(role)
-  const messages = new RoleMessages(options, new PendingCalls(), new RunningActions(() => {}))
+  const messages = new RoleMessages(options, new PendingCalls(), new RunningActions(() => {}), () => false)
   const { promise, resolve } = Promise.withResolvers<string | null>()
   const process = new RoleProcess({
     role: role.id,

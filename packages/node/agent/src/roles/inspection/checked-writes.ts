@@ -10,7 +10,7 @@ import { type Control, type Draft, type EntryBodies, kindIn, precheck } from '@h
 import type { Answer } from '@hivemind/kernel'
 import { type ResourceRow, roleErrorOf } from '@hivemind/role/protocol'
 import PQueue from 'p-queue'
-import { checkReserves } from '../../calls/reserves.ts'
+import { checkReserves } from '../../admission/reserves.ts'
 import { explainError } from '../code/manifest-changes.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { isOfTeam } from '../process/withheld-errors.ts'

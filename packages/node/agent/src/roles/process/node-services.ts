@@ -11,6 +11,7 @@ import type { Answer, EndedGrant, Request } from '@hivemind/kernel'
 import type { ClusterProblems, StateAge } from '@hivemind/role/protocol'
 import type { Wal } from '@hivemind/wal'
 import type { NatTable } from '../../addresses/nat-table.ts'
+import type { SpaceSource } from '../../admission/reserves.ts'
 import type { Audit } from '../../audit/audit-log.ts'
 import type { Broadcasts } from '../../calls/broadcasts.ts'
 import type { PeerCalls } from '../../calls/peer-calls.ts'
@@ -21,7 +22,7 @@ import type { AppliedIndex } from '../../storage/applied-index.ts'
 import type { Development } from '../development.ts'
 import type { Topics } from './state-updates.ts'
 
-export interface NodeServices {
+export interface NodeServices extends SpaceSource {
   readonly self: { readonly id: NodeId; readonly name: string }
   readonly dataDirectory: string
   readonly log: Pick<Logger, 'info' | 'warn'>

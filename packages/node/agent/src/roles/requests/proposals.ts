@@ -4,6 +4,7 @@
  * The answer to a write is held back until the role's process was sent the state that contains it.
  */
 import { randomBytes } from 'node:crypto'
+import { setTimeout as delay } from 'node:timers/promises'
 import { type ErrorDetails, HivemindError, type Numbering } from '@hivemind/base'
 import {
   checkNumberCounts,
@@ -22,8 +23,9 @@ import {
   type FromRole,
   type RequestOutput
 } from '@hivemind/role/protocol'
+import { checkRoleWrite } from '../../admission/events.ts'
+import { roleSpaceError } from '../../admission/reserves.ts'
 import { actorFor } from '../../audit/actors.ts'
-import { entrySize } from '../../calls/drafts.ts'
 import { AppendQueue } from '../../events/append-queue.ts'
 import { explainError } from '../code/manifest-changes.ts'
 import type { NodeServices } from '../process/node-services.ts'
@@ -34,6 +36,7 @@ import type { RoleRequestHandler, ViewRequestName } from './role-requests.ts'
 const PROPOSALS_MAX = 64
 const BATCHES_MAX = 4
 const PROPOSAL_MS = 10_000
+const SPACE_RETRY_MS = 1_000
 const REFRESH_MS = 5_000
 /** A node that is further behind than that is overloaded or cut off. */
 const VIEW_MS = 10_000
@@ -50,7 +53,8 @@ export interface WriteChecks {
   check(draft: Draft, imported: ImportedKinds): Promise<ErrorDetails | null>
 }
 
-export interface WritingNode extends Pick<NodeServices, 'self' | 'request' | 'control' | 'events'> {
+export interface WritingNode
+  extends Pick<NodeServices, 'self' | 'request' | 'control' | 'events' | 'votersShortOfSpace'> {
   readonly checkedWrites: WriteChecks
 }
 type Proposal = FromRole & { readonly type: 'propose' }
@@ -70,6 +74,7 @@ export class Proposals {
   /** As the present process has announced them. */
   importedKinds: ImportedKinds = []
   readonly #node: WritingNode
+  readonly #isConsuming: () => boolean
   readonly #queue = new AppendQueue()
   /** Resolves when the latest write that needs a check has been answered; null if it has. */
   #lastChecked: Promise<void> | null = null
@@ -79,8 +84,10 @@ export class Proposals {
   #sentIndex = Infinity
   readonly #unseen = new Set<Unseen>()
 
-  constructor(node: WritingNode) {
+  /** @param isConsuming - whether the role is applying a batch of events */
+  constructor(node: WritingNode, isConsuming: () => boolean = () => false) {
     this.#node = node
+    this.#isConsuming = isConsuming
   }
 
   async propose(role: string, proposal: Proposal, send: (message: ProposalAnswer) => void): Promise<void> {
@@ -187,16 +194,28 @@ export class Proposals {
     const numbered = drafts.find(isNumbered)?.body as EntryBodies['role-wrote'] | undefined
     const error = numbered && checkNumberCounts(this.#node.control(), numbered) // An earlier leader would not check.
     if (error) return { type: 'refused', error }
-    const sizes = drafts.map(entrySize)
+    const sizes = drafts.map(checkRoleWrite)
     const fitting = drafts.filter((_, at) => typeof sizes[at] === 'number')
     const bytes = sizes.filter(size => typeof size === 'number').reduce((sum, size) => sum + size, 0)
     const answer: Answer =
-      fitting.length === 0 ? { type: 'proposed', results: [] } : await this.#sendInTurn(fitting, bytes)
+      fitting.length === 0 ? { type: 'proposed', results: [] } : await this.#sendIfSpace(fitting, bytes)
     if (answer.type !== 'proposed') return answer
     const results = [...answer.results]
     for (const [at, error] of sizes.entries())
       if (typeof error !== 'number') results.splice(at, 0, { type: 'refused', error })
     return { type: 'proposed', results }
+  }
+
+  /** The writes for a batch wait for space, because a handler that fails would repeat what it has done before. */
+  async #sendIfSpace(drafts: readonly Draft[], bytes: number): Promise<Answer> {
+    for (;;) {
+      const error = this.#isConsuming() ? null : roleSpaceError(this.#node, this.#node.control(), drafts)
+      const answer: Answer = error === null ? await this.#sendInTurn(drafts, bytes) : { type: 'refused', error }
+      const lacksSpace =
+        answer.type === 'refused' && answer.error.code === 'HIVE_LOW_SPACE' && answer.error.changed === 'no'
+      if (!lacksSpace || !this.#isConsuming()) return answer
+      await delay(SPACE_RETRY_MS, null, { ref: false })
+    }
   }
 
   async #sendInTurn(drafts: readonly Draft[], bytes: number): Promise<Answer> {
@@ -285,7 +304,7 @@ export const checkWrites =
     const answer: Array<BatchAnswer[number]> = []
     for (const { type, body } of facts) {
       const draft = draftOf(self, role.id, { fence, fact: { type, body }, cause })
-      const size = entrySize(draft)
+      const size = checkRoleWrite(draft)
       const error =
         (typeof size === 'number' ? null : size) ??
         precheck(control(), draft) ??

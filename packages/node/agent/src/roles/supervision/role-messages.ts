@@ -49,30 +49,37 @@ type RoleMessage = Extract<FromRole, { readonly type: MessageType }>
 type WriteAnswer = ProposalAnswer | Reply<'propose-all'>
 type Caller = Pick<DesiredState, 'role' | 'control'> & {
   readonly isWorking: boolean
-  /** Whether it is applying events. To write a total after each batch is no loop. */
-  readonly isConsuming?: boolean
 }
 
 export class RoleMessages {
   readonly #options: RoleSupervisorOptions
   readonly #calls: PendingCalls
   readonly #actions: RunningActions
+  readonly #isConsuming: () => boolean
   readonly proposals: Proposals
   readonly writes = new WriteWatch()
 
-  constructor(options: RoleSupervisorOptions, calls: PendingCalls, actions: RunningActions) {
+  /** @param isConsuming - whether the role is applying a batch of events */
+  constructor(
+    options: RoleSupervisorOptions,
+    calls: PendingCalls,
+    actions: RunningActions,
+    isConsuming: () => boolean
+  ) {
+    this.#isConsuming = isConsuming
     this.#options = options
     this.#calls = calls
     this.#actions = actions
-    this.proposals = new Proposals(options)
+    this.proposals = new Proposals(options, isConsuming)
   }
 
   /** @returns how the message breaks the protocol, so that the process must end; or null */
   receive(message: RoleMessage, caller: Caller, send: (message: FromAgent) => void): string | null {
     const { role } = caller
+    const isForBatch = this.#isConsuming() // To write a total after each batch is no loop.
     const confirm = (answer: WriteAnswer): void => {
       send(answer)
-      if (caller.isConsuming === true) return
+      if (isForBatch) return
       for (const fact of ownWrites(message, answer)) this.writes.wrote(fact)
     }
     switch (message.type) {

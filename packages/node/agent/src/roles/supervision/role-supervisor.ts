@@ -80,7 +80,7 @@ export class RoleSupervisor {
     this.#stateAge = node.stateAge
     this.#sleep = new RoleSleep(options.quietMs)
     this.#clocks = new StepWatch(options.now)
-    this.#messages = new RoleMessages(options, this.#calls, this.#actions)
+    this.#messages = new RoleMessages(options, this.#calls, this.#actions, () => this.#consumers.isBusy)
     this.#launch = new LaunchPreparation({
       locate: options.locate,
       prepare: options.prepare,
@@ -123,9 +123,9 @@ export class RoleSupervisor {
     if (fence !== null) this.#consumers.update({ role, fence, mayWait: this.#mayWait, limitMs: this.#watch.limitMs })
   }
 
-  /** Whether the role owes no progress, because it may be waiting for a quorum or resting at a breakpoint. */
+  /** Whether the role owes no progress, because it may be waiting for a quorum, for space or at a breakpoint. */
   get #mayWait(): boolean {
-    return this.#desired.degraded || this.#process?.mayRest === true
+    return this.#desired.degraded || this.#process?.mayRest === true || this.#consumers.mayAwaitSpace
   }
 
   #checkProgress(): void {
@@ -505,8 +505,7 @@ export class RoleSupervisor {
         return
       default: {
         const process = this.#process
-        const isConsuming = this.#consumers.loaded?.isBusy === true
-        const caller = { ...this.#desired, isWorking: this.#phase === 'working', isConsuming }
+        const caller = { ...this.#desired, isWorking: this.#phase === 'working' }
         const violation = this.#messages.receive(message, caller, answer => process?.send(answer))
         if (violation !== null) process?.kill(violation)
       }

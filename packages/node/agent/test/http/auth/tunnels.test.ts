@@ -4,7 +4,7 @@ import { mock } from 'node:test'
 import { connect, TUNNEL_PATH } from '@hivemind/api'
 import t from 'tap'
 import { WebSocket } from 'ws'
-import { LOAD_LIMITS } from '../../../src/http/routing/load-limits.ts'
+import { LOAD_LIMITS } from '../../../src/http/gate/gate.ts'
 import { raw, startServer } from '../fixtures/server.ts'
 
 const ASK = { role: 'hypervisor', ask: 'exec' }

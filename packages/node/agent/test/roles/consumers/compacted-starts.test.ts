@@ -38,6 +38,7 @@ async function stateOn(log: MemoryLog, node: string, applied: string | null = nu
       isLatecomer: (record: Consumer) => isLatecomer(log.control, record),
       waitOf: () => Promise.reject(new Error('it has no successor')),
       tenure: () => ({ fence: index(1), isOutdated: false }),
+      pause: () => '',
       nowMs: () => 0,
       warn() {},
       checkpoints: { read: async ({ checkpoint }) => ({ ...checkpoint, applied }), async write() {} },

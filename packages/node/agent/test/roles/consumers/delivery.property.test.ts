@@ -112,6 +112,7 @@ class Model {
         isLatecomer: () => false,
         waitOf: () => Promise.reject(new Error('it has no successor')),
         tenure: () => ({ fence: toIndex(1), isOutdated: false }),
+        pause: () => '',
         events: {
           check: position => log.check(position),
           first: () => log.first(),

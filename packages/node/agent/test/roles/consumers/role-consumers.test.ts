@@ -34,6 +34,7 @@ async function makeHolder(log = new MemoryLog(false)) {
     events: log,
     appliedIndex: log.applied,
     degraded: () => world.degraded,
+    votersShortOfSpace: () => [],
     log: { warn() {} },
     async request(request: Request & { type: 'propose' }) {
       const body = request.drafts[0]?.body as EntryBodies['consumer-checkpointed']

@@ -16,7 +16,7 @@ t.test('a call without progress is a stall, a restart names its event, and a mov
   const kills: string[] = []
   let nowMs = 0
   const consumers = new RoleConsumers(
-    { ...node, events: log, appliedIndex: log.applied } as never,
+    { ...node, events: log, appliedIndex: log.applied, votersShortOfSpace: () => [] } as never,
     {
       session: () => 1,
       isAsleep: () => false,

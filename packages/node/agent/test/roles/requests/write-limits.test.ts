@@ -17,6 +17,7 @@ function makeWriter() {
   const proposals = new Proposals({
     self: { id: nodeId('a'), name: 'a' },
     control: start,
+    votersShortOfSpace: () => [],
     checkedWrites: new CheckedWrites({ control: start, catchUp: async () => true, checkResource: async () => null }),
     events: {} as WritingNode['events'],
     request(request) {

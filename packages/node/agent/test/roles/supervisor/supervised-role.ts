@@ -124,6 +124,7 @@ export function supervise(t: Test, first: Partial<DesiredState> = {}, settings: 
     events: log,
     appliedIndex: log.applied,
     degraded: () => false,
+    votersShortOfSpace: () => [],
     stateAge: () => ({ ms: 0, behind: false }),
     log: { info() {}, warn() {} },
     now: () => wallMs(Date.now()),

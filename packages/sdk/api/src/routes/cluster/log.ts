@@ -134,7 +134,7 @@ export const routes = {
   'log-append': {
     about:
       'Append events. The response has a log position or an error for each event, in the same order. ' +
-      'A declared type can refuse an event with HIVE_EVENT_INVALID or HIVE_EVENT_FORBIDDEN.',
+      'A single event can be refused with HIVE_EVENT_INVALID, HIVE_EVENT_FORBIDDEN or HIVE_EVENT_TOO_COMPLEX.',
     method: 'POST',
     path: '/v1/log',
     permission: 'operator',

@@ -6,6 +6,7 @@ import { rowOf, rowWithOutcome } from '../../../history/log-rows.ts'
 import { readPosition } from '../../../history/position.ts'
 import { READ_BYTES_MAX } from '../../../history/row-reader.ts'
 import type { Matches } from '../../../history/search-index.ts'
+import { mapInSlices } from '../../../os/slices.ts'
 import type { LocalNode } from '../../../status/local-node.ts'
 import { metaOf } from '../../../status/status.ts'
 import { PRODUCER_META } from '../../auth/producers.ts'
@@ -143,12 +144,13 @@ async function readMatches(
   for (const { index, resource } of found) {
     if (isFull(bytes)) return { items, omitted: index }
     const named = resource?.name ? { object: resource.kind ? `${resource.kind}/${resource.name}` : resource.name } : {}
-    for (const stored of await node.readLog(index, 1)) {
+    const rows = await mapInSlices(await node.readLog(index, 1), stored => {
       const row = rowWithOutcome(stored, node.events)
       const member = removed.get(Object(row.payload).member)
-      items.push({ ...shape(row), ...named, ...(member !== undefined && { member }) })
       bytes += stored.bytes
-    }
+      return { ...shape(row), ...named, ...(member !== undefined && { member }) }
+    })
+    items.push(...rows)
   }
   return { items, omitted: null }
 }

@@ -1,7 +1,18 @@
-/** Keeps the last part of the cluster's registry, tasks, cron jobs and disk space for admins and roles. Pure. */
-import { HivemindError, LIMITS, type Stock, stockRefusal } from '@hivemind/base'
-import { type Control, type Draft, type EntryBodies, errorFromCode } from '@hivemind/control'
-import { lowSpaceError } from '@hivemind/kernel'
+/**
+ * Keeps the last part of the cluster's registry, tasks, cron jobs and disk space for admins. The leader guards the disk
+ * too (kernel/src/consensus/disk-space.ts), but knows neither the caller of a write nor what a role is doing. Pure.
+ */
+import { type ErrorDetails, HivemindError, LIMITS, type Stock, stockRefusal } from '@hivemind/base'
+import {
+  type ConsumerSpec,
+  type Control,
+  type Draft,
+  type EntryBodies,
+  errorFromCode,
+  isShippedRole,
+  type Role
+} from '@hivemind/control'
+import { isRemoval, lowSpaceError, refusedFrom, type Shortage } from '@hivemind/kernel'
 
 type Applied = Readonly<Pick<Control, 'resources' | 'definitionBytes' | 'keys' | 'jobs' | 'pending'>>
 type Content = Pick<Draft, 'type' | 'body'>
@@ -60,8 +71,29 @@ const REPEATABLE: ReadonlySet<string> = new Set([
   'cron-added'
 ])
 
+export interface SpaceSource {
+  /** The voters whose disks are nearly full, if every quorum needs one of them; otherwise none. */
+  votersShortOfSpace(level?: Shortage): readonly string[]
+}
+
 /** Check the entry of a caller who is no admin. @throws {HivemindError} HIVE_LOW_SPACE */
-export function checkDiskReserve(node: { votersShortOfSpace(): readonly string[] }, { type }: Draft): void {
-  const voters = REPEATABLE.has(type) ? node.votersShortOfSpace() : []
+export function checkDiskReserve(node: SpaceSource, { type }: Draft): void {
+  const voters = isRemoval(type) ? [] : node.votersShortOfSpace(REPEATABLE.has(type) ? 'low' : 'last')
   if (voters.length > 0) throw new HivemindError(lowSpaceError(voters))
+}
+
+/** Why a role cannot write this while it applies no events; null if it can. */
+export function roleSpaceError(node: SpaceSource, control: Control, drafts: readonly Draft[]): ErrorDetails | null {
+  const isGuarded = drafts.some(draft => refusedFrom(control, draft, { isVoter: true, mayBeInBatch: false }) === 'low')
+  const voters = isGuarded ? node.votersShortOfSpace() : []
+  return voters.length > 0 ? lowSpaceError(voters) : null
+}
+
+/**
+ * The voters for whose space a consumer must wait before it gets another batch. Its backlog could otherwise use up the
+ * reserve with its writes, and `each` repeats its effects if its checkpoints cannot be written.
+ */
+export function votersAwaitedBy(node: SpaceSource, role: Role, { each }: ConsumerSpec): readonly string[] {
+  const mayWrite = Object.values(role.proposes).some(names => names.length > 0)
+  return each === true || (mayWrite && !isShippedRole(role)) ? node.votersShortOfSpace() : []
 }

@@ -9,8 +9,8 @@ interface Flaw {
 }
 
 /**
- * Find a value that would be stored as another one, or that is nested deeper than the limit. The key `__proto__`
- * is found too, because the agent would refuse the whole request, with the events of other callers in its batch.
+ * Find a value that would be stored as another one, or that is nested deeper than the limit. A key that would change a
+ * prototype is found too, because the agent would refuse the whole request, with the events of other callers.
  *
  * @param name - of the whole value, for the path
  * @returns a sentence with the path of the value, or null
@@ -29,10 +29,18 @@ function findFlaw(value: unknown, levelsLeft: number): Flaw | null {
   if (value instanceof Map || value instanceof Set)
     return { path: '', problem: 'is a Map or Set, which JSON cannot represent; send an object or an array' }
   if (typeof (value as { toJSON?: unknown }).toJSON === 'function') return null // It writes itself, such as a Date.
-  for (const key of Object.keys(value)) {
-    if (key === '__proto__') return { path: '', problem: 'has the key __proto__, which the API refuses' }
+  const forbidden = prototypeKeyOf(value)
+  if (forbidden !== null) return { path: '', problem: `has the key ${forbidden}, which the API refuses` }
+  for (const key of Array.isArray(value) ? value.keys() : Object.keys(value)) {
     const flaw = findFlaw((value as Readonly<Record<string, unknown>>)[key], levelsLeft - 1)
     if (flaw !== null) return { ...flaw, path: `${Array.isArray(value) ? `[${key}]` : `.${key}`}${flaw.path}` }
   }
   return null
+}
+
+/** @returns the key with which a careless merge of this object would change a prototype; null if it has none */
+function prototypeKeyOf(value: object): string | null {
+  if (Object.hasOwn(value, '__proto__')) return '__proto__'
+  const isForbidden = Object.hasOwn(value, 'constructor') && Object.hasOwn(Object(value.constructor), 'prototype')
+  return isForbidden ? 'constructor.prototype' : null
 }

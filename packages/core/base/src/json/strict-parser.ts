@@ -4,8 +4,9 @@
  * Pure. `JSON.parse` rounds long numbers, turns `1e400` into infinity and keeps only the last of two equal keys. Here
  * each is an error that names the field and its position.
  */
-import { isKeptNumber } from './json-number.ts'
-import { lineAndColumn } from './text.ts'
+
+import { lineAndColumn } from '../input/text.ts'
+import { isKeptNumber } from './number.ts'
 
 /**
  * Parse a JSON text. A byte order mark at its start is ignored.
@@ -17,6 +18,15 @@ export function parseJson(text: string, firstLine = 1): unknown {
   const json = text.startsWith('\ufeff') ? text.slice(1) : text
   const value = parsed(json)
   checkParsed(value, json, firstLine)
+  return value
+}
+
+/** As `parseJson`, in steps, so that other work can run between them. */
+export function* parseJsonSteps(json: string): Generator<void, unknown, void> {
+  const value = parsed(json)
+  yield
+  const problem = value !== undefined && isWrittenAs(value, json) ? null : yield* problemSteps(json, 1)
+  if (problem !== null) throw new SyntaxError(problem)
   return value
 }
 
@@ -66,9 +76,9 @@ interface Flaw {
 
 const LEVELS_MAX = 1_000
 const SPACE = /[ \t\n\r]*/y
-/** All characters from the space, except the quote and the backslash. */
-const PLAIN = /[ !#-[\]-\uffff]*/y
-const ESCAPE = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y
+/** Escapes, and all characters from the space except the quote and the backslash. Each round takes stack space. */
+const CONTENT = /(?:[ !#-[\]-\uffff]+|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})){0,1024}/y
+const VALUES_PER_STEP = 1_024
 const SCALAR = /[^\s,:"[\]{}]*/y
 
 /** The end of what a sticky expression matches. */
@@ -79,9 +89,18 @@ function endOf(form: RegExp, text: string, from: number): number {
 
 /** What is invalid in a JSON text, or would be changed by `JSON.parse`; null for nothing. */
 export function jsonProblem(text: string, firstLine = 1): string | null {
+  const steps = problemSteps(text, firstLine)
+  for (;;) {
+    const { done, value } = steps.next()
+    if (done === true) return value
+  }
+}
+
+function* problemSteps(text: string, firstLine: number): Generator<void, string | null, void> {
   const levels: Level[] = []
   let next: number | Flaw = endOf(SPACE, text, 0)
-  while (typeof next === 'number') {
+  for (let count = 1; typeof next === 'number'; count++) {
+    if (count % VALUES_PER_STEP === 0) yield
     next = scanValue(text, next, levels)
     if (typeof next === 'number') next = scanToValue(text, endOf(SPACE, text, next), levels)
     if (next === text.length && levels.length === 0) return null
@@ -146,9 +165,8 @@ function scanKey(text: string, at: number, level: Level, levels: readonly Level[
 /** @returns the position after the closing quote */
 function scanString(text: string, from: number): number | Flaw {
   for (let at = from + 1; ;) {
-    at = endOf(PLAIN, text, at)
-    if (text[at] === '"') return at + 1
-    const end = endOf(ESCAPE, text, at)
+    const end = endOf(CONTENT, text, at)
+    if (text[end] === '"') return end + 1
     if (end === at)
       return expected(text, at, at < text.length ? 'a valid character or escape in a string' : 'a closing quote')
     at = end

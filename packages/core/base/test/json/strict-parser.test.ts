@@ -2,7 +2,7 @@
 import * as fc from 'fast-check'
 import t from 'tap'
 import { parseJson } from '../../src/index.ts'
-import { jsonProblem } from '../../src/input/json.ts'
+import { jsonProblem } from '../../src/json/strict-parser.ts'
 
 const LOST = 'which a JSON number cannot keep exactly; write it as text, in quotes'
 

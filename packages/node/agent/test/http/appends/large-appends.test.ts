@@ -1,0 +1,69 @@
+/** A costly append is parsed event by event and proposed in parts, with the same results as a cheap one. */
+import { API_LIMITS, errorOf } from '@hivemind/api'
+import { LIMITS } from '@hivemind/base'
+import t from 'tap'
+import { raw, startServer, type TestServer } from '../fixtures/server.ts'
+
+/** Each is heavier than half of the window. */
+const rows = (id: number) => Array.from({ length: 4_000 }, () => ({ id }))
+const eventsOf = (...payloads: unknown[]) => payloads.map(payload => ({ type: 'x', payload }))
+const tooWide = Object.fromEntries(Array.from({ length: LIMITS.eventKeysMax + 1 }, (_, at) => [`k${at}`, 1]))
+
+const post = async (server: TestServer, body: string) =>
+  JSON.parse((await raw(server, 'POST', '/v1/log', { body })).text)
+const written = ({ node }: TestServer) =>
+  node.rows.slice(2).map(({ envelope }) => [envelope?.sequence, Object(envelope?.body).payload])
+
+t.test('the parts keep their order and their sequence numbers, and a repetition appends nothing', async t => {
+  const server = await startServer(t)
+  const body = JSON.stringify({ events: eventsOf(rows(1), tooWide, rows(3), 4), session: 'one', sequence: 11 }, null, 1)
+  for (const _attempt of [1, 2]) {
+    const { items } = await post(server, body)
+    t.strictSame(
+      items.map(({ index, problem }: never) => index ?? Object(problem).code),
+      [3, 'HIVE_EVENT_TOO_COMPLEX', 4, 5]
+    )
+  }
+  t.strictSame(written(server), [
+    [11, rows(1)],
+    [13, rows(3)],
+    [14, 4]
+  ])
+})
+
+t.test('a single event that is too complex fails the request', async t => {
+  const answer = await post(await startServer(t), JSON.stringify({ events: eventsOf(tooWide) }))
+  t.match(answer, { status: 413, code: 'HIVE_EVENT_TOO_COMPLEX', changed: 'no', detail: /more than 10000 keys/ })
+})
+
+t.test('a request fails if a later part does, and does not say that nothing was changed', async t => {
+  const server = await startServer(t)
+  let proposals = 0
+  server.node.before = async ({ type }) => {
+    if (type === 'propose' && ++proposals === 2) server.node.error = errorOf('HIVE_LOW_SPACE', 'the disk is full')
+  }
+  const answer = await post(server, JSON.stringify({ events: eventsOf(rows(1), rows(2), rows(3)) }))
+  t.match(answer, { code: 'HIVE_LOW_SPACE', changed: 'unknown' })
+  t.ok(written(server).length > 0)
+})
+
+t.test('a flaw anywhere in a costly request refuses all of it', async t => {
+  const server = await startServer(t)
+  const costly = JSON.stringify({ type: 'x', payload: Array(20_000).fill(0) })
+  const flaws: Array<[string, RegExp]> = [
+    [`{"events":[${costly},{"type":"x","payload":{"a":1,"a":2}}]}`, /events\[1\]\.payload: a is there twice/],
+    [`{"events":[${costly},{"type":"x","payload":1,"payload":2}]}`, /payload is there twice/],
+    [`{"events":[${costly},{"type":"x","payload":1e400}]}`, /cannot keep exactly/],
+    [`{"events":[${costly},{"type":"x","payload":{"__proto__":1}}]}`, /__proto__/],
+    [`{"events":[${costly},{"type":"x","payload":{"constructor":{"prototype":1}}}]}`, /constructor\.prototype/],
+    [`{"events":[${costly},{"type":"x","payload":"${'x'.repeat(LIMITS.eventBytesMax)}"}]}`, /maximum is 1048576/],
+    [`{"events":[${costly},{"type":"x","payload":1,"more":1}]}`, /events\.1.*more/],
+    [`{"events":[${costly},]}`, /events\[1\]: expected a JSON value/],
+    [`{"events":[${costly}],"events":[]}`, /events is there twice/],
+    [`{"events":[${costly}]} x`, /expected the end/],
+    [`{"events":[${costly}${',{"type":"x","payload":1}'.repeat(API_LIMITS.batchEventsMax + 9)}]}`, /512/],
+    [`{"reason":${costly},"events":[]}`, /too much JSON outside/]
+  ]
+  for (const [body, detail] of flaws) t.match(await post(server, body), { changed: 'no', detail })
+  t.strictSame(written(server), [])
+})
