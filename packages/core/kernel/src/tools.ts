@@ -18,7 +18,7 @@ import type {
 export interface Tools {
   /** @throws {HivemindError} if it exceeds a limit of an entry */
   readonly encodeEnvelope: (envelope: Envelope) => Uint8Array
-  /** @returns null when the bytes are not an envelope */
+  /** The payload of an event may be left out. @returns null when the bytes are not an envelope */
   readonly decodeEnvelope: (bytes: Uint8Array) => Envelope | null
   /** Ed25519 over the digest's canonical bytes with this node's key. */
   readonly signDigest: (digest: Digest) => SignedDigest

@@ -10,11 +10,14 @@ import type { Draft, Envelope } from '@hivemind/control'
 import { BOUNDS } from './bounds.ts'
 import { malformed, tooLarge } from './errors.ts'
 import { fastDecodeEnvelope, fastEncodeEnvelope } from './fast-path/envelope.ts'
+import { withoutPayload } from './fast-path/skipped-payload.ts'
 import { count, name, text, wallField } from './fields.ts'
 import { hivemind } from './generated/messages.js'
 import { decodeMessage, encodedBytes } from './protobuf.ts'
 
 const BODY_BYTES_MAX = LIMITS.entryBytesMax
+/** Up to this size, an entry is parsed faster than its payload is skipped, and no JSON in it is costly. */
+const SMALL_ENTRY_BYTES = 640
 
 /**
  * Encode an envelope as the payload of an entry.
@@ -22,9 +25,10 @@ const BODY_BYTES_MAX = LIMITS.entryBytesMax
  * @throws {HivemindError} HIVE_WIRE_TOO_LARGE, HIVE_WIRE_RANGE or HIVE_WIRE_MALFORMED if it could not be decoded again
  */
 export function encodeEnvelope(envelope: Envelope): Uint8Array {
-  const fast = fastEncodeEnvelope(envelope)
+  const json = jsonOf(envelope.body)
+  const fast = fastEncodeEnvelope(envelope, json)
   if (fast !== null) return fast
-  const raw = fromDraft(envelope)
+  const raw = withBody(envelope, json)
   raw.at = count(envelope.at, 'envelope at')
   // The log keeps thousands of payloads in memory. Without a copy, each could keep a pool of Node's buffers alive.
   return encodedBytes('envelope', hivemind.Envelope.encode(raw), LIMITS.entryBytesMax).slice()
@@ -35,6 +39,27 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope | null {
   const found = readEnvelope(bytes)
   return 'envelope' in found ? found.envelope : null
 }
+
+/** As `decodeEnvelope`, for readers that ignore the payload of an event: it may be null. */
+export function decodeWithoutPayload(bytes: Uint8Array): Envelope | null {
+  if (bytes.length <= SMALL_ENTRY_BYTES) return decodeEnvelope(bytes)
+  try {
+    const raw = decodeMessage('envelope', hivemind.Envelope, bytes, LIMITS.entryBytesMax)
+    const body = raw.body ?? new Uint8Array(0)
+    const rest = isUtf8(body) ? withoutPayload(raw.type ?? '', textOf(body), body.length) : null
+    return {
+      ...fields(raw),
+      body: bodyOf(rest === null ? body : Buffer.from(rest)),
+      at: wallField(raw.at, 'envelope at')
+    }
+  } catch (error) {
+    if (error instanceof HivemindError) return null
+    throw error
+  }
+}
+
+const textOf = ({ buffer, byteOffset, byteLength }: Uint8Array): string =>
+  Buffer.from(buffer, byteOffset, byteLength).toString('utf8')
 
 /** Decode an envelope, or say why it is invalid. Never throws. */
 export function readEnvelope(bytes: Uint8Array): { readonly envelope: Envelope } | { readonly error: ErrorDetails } {
@@ -50,8 +75,12 @@ export function readEnvelope(bytes: Uint8Array): { readonly envelope: Envelope }
 }
 
 /** @throws {HivemindError} when a receiver would reject it */
-export function fromDraft(draft: Draft): hivemind.Envelope.$Properties {
-  return { ...fields(draft), body: bodyBytes(draft.body) }
+export const fromDraft = (draft: Draft): hivemind.Envelope.$Properties => withBody(draft, jsonOf(draft.body))
+
+function withBody(draft: Draft, json: string): hivemind.Envelope.$Properties {
+  const body = Buffer.from(json)
+  checkDepth(body)
+  return { ...fields(draft), body }
 }
 
 /** @throws {HivemindError} HIVE_WIRE_RANGE, HIVE_WIRE_TOO_LARGE, HIVE_WIRE_MALFORMED */
@@ -74,7 +103,7 @@ function fields(from: hivemind.Envelope.$Properties | Draft): Omit<Draft, 'body'
   }
 }
 
-function bodyBytes(body: unknown): Uint8Array {
+function jsonOf(body: unknown): string {
   let json: string | undefined
   try {
     json = JSON.stringify(body)
@@ -82,9 +111,7 @@ function bodyBytes(body: unknown): Uint8Array {
     throw malformed(`envelope body cannot be JSON: ${String(cause)}`, { cause })
   }
   if (json === undefined) throw malformed(`envelope body is ${typeof body}, a JSON value expected`)
-  const bytes = Buffer.from(json)
-  checkDepth(bytes)
-  return bytes
+  return json
 }
 
 /**
@@ -96,7 +123,7 @@ function bodyOf(bytes: Uint8Array): unknown {
   checkDepth(bytes)
   let body: unknown
   try {
-    body = JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8'))
+    body = JSON.parse(textOf(bytes))
   } catch {
     throw malformed(`envelope body of ${bytes.length} bytes is not JSON`)
   }
@@ -119,12 +146,12 @@ function checkDepth(json: Uint8Array): void {
   }
 }
 
-/** @returns the position of the closing quote: the first one after an even number of backslashes */
+/** @returns the position of the closing quote. A search is faster than a loop, unless it stops at many escapes. */
 function endOfString(json: Uint8Array, from: number): number {
-  for (let at = json.indexOf(QUOTE, from); at >= 0; at = json.indexOf(QUOTE, at + 1)) {
-    let before = at
-    while (before > from && json[before - 1] === BACKSLASH) before--
-    if ((at - before) % 2 === 0) return at
-  }
-  return json.length
+  const quote = json.indexOf(QUOTE, from)
+  if (quote < 0) return json.length
+  if (json[quote - 1] !== BACKSLASH) return quote
+  let at = from
+  while (at < json.length && json[at] !== QUOTE) at += json[at] === BACKSLASH ? 2 : 1
+  return at
 }

@@ -8,14 +8,15 @@
  *   and call.ts the requests of agents to each other.
  * - state.ts and msgpack.ts have the applied state.
  * - fast-path/ has faster code for the two messages that every write needs. It can be removed without other changes
- *   than its calls in frame.ts and envelope.ts. Its raw-event.ts reads events for consumers without parsing payloads.
+ *   than its calls in frame.ts and envelope.ts. Its raw-event.ts and skipped-payload.ts read events without
+ *   parsing their payloads.
  *
  * The schemas are in proto/; generate.ts generates src/generated/ from them.
  */
 
 export { BOUNDS } from './bounds.ts'
 export { configurationOf, type EntryKind, entryOf } from './entry.ts'
-export { decodeEnvelope, encodeEnvelope, readEnvelope } from './envelope.ts'
+export { decodeEnvelope, decodeWithoutPayload, encodeEnvelope, readEnvelope } from './envelope.ts'
 export { errors } from './errors.ts'
 export { type RawEvent, readRawEvent } from './fast-path/raw-event.ts'
 export { decodeFrame, encodeFrame } from './frame.ts'

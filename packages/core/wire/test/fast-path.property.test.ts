@@ -8,7 +8,7 @@ import { clusterId, epoch, index, term, wallMs } from '@hivemind/base'
 import type { Envelope } from '@hivemind/control'
 import * as fc from 'fast-check'
 import { test } from 'tap'
-import { fromDraft, readEnvelope } from '../src/envelope.ts'
+import { encodeEnvelope, fromDraft, readEnvelope } from '../src/envelope.ts'
 import { fastDecodeAppend, fastEncodeAppend } from '../src/fast-path/append-frame.ts'
 import { fastDecodeEnvelope, fastEncodeEnvelope } from '../src/fast-path/envelope.ts'
 import { hivemind } from '../src/generated/messages.js'
@@ -47,7 +47,7 @@ const generated = (one: Envelope): Uint8Array =>
 test('common envelopes have the same bytes as with generated code', async () => {
   await fc.assert(
     fc.property(envelope, one => {
-      const bytes = fastEncodeEnvelope(one)
+      const bytes = fastEncodeEnvelope(one, JSON.stringify(one.body))
       if (bytes === null || Buffer.compare(bytes, generated(one)) !== 0) throw new Error('the bytes differ')
       if (!isDeepStrictEqual(fastDecodeEnvelope(bytes), one)) throw new Error('it is decoded differently')
     }),
@@ -59,7 +59,7 @@ test('events with an object as their payload have the same bytes too', async () 
   await fc.assert(
     fc.property(envelope, fc.jsonValue({ maxDepth: 2 }), (others, payload) => {
       const one = { ...others, type: 'event-appended', body: { event: 'x', payload: { payload } } }
-      const bytes = fastEncodeEnvelope(one)
+      const bytes = fastEncodeEnvelope(one, JSON.stringify(one.body))
       if (bytes === null || Buffer.compare(bytes, generated(one)) !== 0) throw new Error('the bytes differ')
     }),
     { ...runs, seed: 20_271 }
@@ -90,13 +90,16 @@ test('uncommon envelopes are left to generated code', t => {
     { type: 'config-set', body: { values: [1] } },
     { body: [] },
     { body: null },
-    { body: { event: 'x', payload: [1n] } },
     { body: { payload: JSON.parse(`${'['.repeat(72)}${']'.repeat(72)}`) } },
-    { body: { event: 'x', payload: 1n } },
     { body: { event: 'x', payload: 'x'.repeat(200_000) } },
     { body: { event: 'x', toJSON: () => 1 } }
   ]
-  for (const part of uncommon) t.equal(fastEncodeEnvelope({ ...plain, ...part }), null, Object.keys(part).join())
+  for (const part of uncommon) {
+    const one = { ...plain, ...part }
+    t.equal(fastEncodeEnvelope(one, JSON.stringify(one.body)), null, Object.keys(part).join())
+  }
+  for (const payload of [1n, [1n]])
+    t.throws(() => encodeEnvelope({ ...plain, body: { event: 'x', payload } }), { code: 'HIVE_WIRE_MALFORMED' })
   const nested = { ...plain, body: { event: 'x', payload: { items: [{ id: 1 }] } } }
   t.strictSame(fastDecodeEnvelope(generated(nested)), nested, 'the decoder takes a nested body')
   const tooDeep = `${'{"a":['.repeat(36)}{}${']}'.repeat(36)}`

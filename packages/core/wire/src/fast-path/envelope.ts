@@ -170,14 +170,10 @@ let slab = new Uint8Array(0)
 let slabUsed = 0
 const scratch = Buffer.alloc(SLAB_PAYLOAD_BYTES_MAX + FIELDS_BYTES_MAX)
 
-/** @returns null when the envelope is not a common one */
-export function fastEncodeEnvelope(envelope: Envelope): Uint8Array | null {
-  // Other entries can be large, and would then be serialised twice.
-  const isFlatBody = isFlat(envelope.body)
-  if (!(isFlatBody || envelope.type === 'event-appended') || !isCommon(envelope)) return null
-  const json = jsonOf(envelope.body)
-  if (json === undefined || json.length * 3 > SLAB_PAYLOAD_BYTES_MAX || !(isFlatBody || isShallowObject(json)))
-    return null
+/** @param json - its body. @returns null when the envelope is not a common one */
+export function fastEncodeEnvelope(envelope: Envelope, json: string): Uint8Array | null {
+  if (json.length * 3 > SLAB_PAYLOAD_BYTES_MAX || !isCommon(envelope)) return null
+  if (!isFlat(envelope.body) && !(envelope.type === 'event-appended' && isShallowObject(json))) return null
   const { type, version, txid, actor, cause, reason, trace, session, sequence } = envelope
   let at = writeText(0, TYPE, type)
   at = writeVarintField(scratch, at, VERSION, version)
@@ -194,15 +190,6 @@ export function fastEncodeEnvelope(envelope: Envelope): Uint8Array | null {
   at = writeVarint(scratch, at + 1, Buffer.byteLength(json))
   at += scratch.write(json, at, 'utf8')
   return copyToSlab(at)
-}
-
-/** @returns undefined for what JSON cannot express; generated code then says why */
-function jsonOf(body: unknown): string | undefined {
-  try {
-    return JSON.stringify(body)
-  } catch {
-    return undefined
-  }
 }
 
 /** Whether texts and numbers are within their limits, and the body has no `toJSON`. */

@@ -41,7 +41,7 @@ const EVENT_START = String.raw`\{"event":"(${NAME})","payload":`
 const ROLE_FIELDS = `"role":${STRING},"member":${STRING},"fence":(?:${NUMBER})`
 
 /** The text before and after the payload, by the type of the entry. */
-const SURROUNDINGS = new Map<string, { readonly before: RegExp; readonly after: RegExp }>([
+export const SURROUNDINGS = new Map<string, { readonly before: RegExp; readonly after: RegExp }>([
   [
     'event-appended',
     {
@@ -96,7 +96,7 @@ export function readRawEvent(bytes: Uint8Array): RawEvent | null {
 }
 
 /** @returns -1 unless the sticky pattern matches at `from` */
-function endOfMatch(pattern: RegExp, text: string, from: number): number {
+export function endOfMatch(pattern: RegExp, text: string, from: number): number {
   pattern.lastIndex = from
   return pattern.test(text) ? pattern.lastIndex : -1
 }

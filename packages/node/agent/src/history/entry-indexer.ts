@@ -10,7 +10,7 @@ import { type Envelope, eventIn } from '@hivemind/control'
 import type { Db, EventRow } from '@hivemind/db'
 import type { AppliedRow } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'
-import { decodeEnvelope } from '@hivemind/wire'
+import { decodeWithoutPayload } from '@hivemind/wire'
 
 const READ_BYTES = 1024 * 1024
 /** Rows to keep in memory while a write is in progress; with more, they are read from the log later. */
@@ -122,7 +122,7 @@ export class EntryIndexer<Row> {
     const { index, rowsOf, wal } = this.#options
     const entries = await wal.read(from, through, READ_BYTES)
     const rows = entries.flatMap(entry => {
-      const envelope = entry.kind === 'command' ? decodeEnvelope(entry.payload) : null
+      const envelope = entry.kind === 'command' ? decodeWithoutPayload(entry.payload) : null
       return envelope === null ? [] : rowsOf(entry.index, envelope)
     })
     await index.add(rows, entries.at(-1)?.index ?? through)

@@ -12,6 +12,7 @@ import { type Control, eventIn } from '@hivemind/control'
 import type { BlockSummary, Db, ResourceName } from '@hivemind/db'
 import type { Wal } from '@hivemind/wal'
 import { decodeEnvelope } from '@hivemind/wire'
+import { mapInSlices } from '../os/slices.ts'
 
 export const BLOCK_ENTRIES = 1_024
 /** Small parts, so that decoding them does not delay the agent. */
@@ -133,13 +134,13 @@ export class SearchIndex {
       const rows = await wal.read(toIndex(next), last, READ_BYTES)
       if (rows.length === 0) throw new Error(`the log ends before entry ${next}, although ${end} was applied`)
       next += rows.length
-      for (const { index, kind, payload } of rows) {
+      await mapInSlices(rows, ({ index, kind, payload }) => {
         const envelope = kind === 'noop' ? null : decodeEnvelope(payload)
-        if (envelope === null) continue
+        if (envelope === null) return
         const texts = textsIn(envelope.body).filter(({ length }) => length <= TEXT_MAX)
         const resource = resourceIn(envelope.type, envelope.body)
         entries.push({ index, actor: envelope.actor, texts, event: eventIn(envelope)?.event, resource })
-      }
+      })
     }
     if (!this.#named.has(block)) await db.putResourceNames(namesIn(entries))
     if (last === lastOf(block)) this.#named.add(block)
@@ -153,11 +154,11 @@ const namesIn = (entries: readonly Entry[]): readonly ResourceName[] =>
   )
 
 function summaryOf(entries: readonly Entry[]): BlockSummary {
-  const texts = new Set(
-    entries.flatMap(({ texts, resource }) =>
-      resource === null ? texts : [...texts, resource.name, `${resource.kind}/${resource.name}`]
-    )
-  )
+  const texts = new Set<string>()
+  for (const { texts: own, resource } of entries) {
+    for (const text of own) if (texts.size <= TEXTS_MAX) texts.add(text)
+    if (resource !== null) texts.add(resource.name).add(`${resource.kind}/${resource.name}`)
+  }
   return {
     actors: [...new Set(entries.map(({ actor }) => actor))],
     texts: texts.size > TEXTS_MAX ? null : [...texts].map(text => crc32(text))

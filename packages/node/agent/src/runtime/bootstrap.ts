@@ -12,7 +12,7 @@ import type { Entry } from '@hivemind/raft'
 import type { Wal } from '@hivemind/wal'
 import {
   advertisedAddressBytes,
-  decodeEnvelope,
+  decodeWithoutPayload,
   digestBytes,
   encodeEnvelope,
   signedContentsBytes
@@ -137,7 +137,7 @@ export async function persistMembership(
 /** Encoding and signatures for the kernel, which is pure and imports neither `wire` nor `net`. */
 export const kernelTools = (identity: Identity): Tools => ({
   encodeEnvelope,
-  decodeEnvelope,
+  decodeEnvelope: decodeWithoutPayload,
   signDigest: digest => ({ digest, signer: identity.id, signature: signBytes(identity, digestBytes(digest)) }),
   verifyDigest: ({ digest, signer, signature }) => verifySignature(signer, digestBytes(digest), signature),
   signAddresses: advertised => ({ advertised, signature: signBytes(identity, advertisedAddressBytes(advertised)) }),
