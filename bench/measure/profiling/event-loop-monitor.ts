@@ -18,6 +18,8 @@ export interface EventLoopDelay {
   readonly number: number
   readonly p99Ms: number
   readonly maxMs: number
+  /** The most CPU time that the main thread has used between two timers. Other processes add nothing to it. */
+  readonly cpuMaxMs: number
 }
 
 const RESOLUTION_MS = 5
@@ -27,6 +29,7 @@ const profiles = process.env['HIVEMIND_PROFILE']
 function monitor(into: string): void {
   const histogram = monitorEventLoopDelay({ resolution: RESOLUTION_MS })
   histogram.enable()
+  const takeCpuMaxMs = watchCpuTime()
   let number = 0
   let session: Session | null = null
   process.on('SIGUSR2', () => {
@@ -34,12 +37,30 @@ function monitor(into: string): void {
     const delay: EventLoopDelay = {
       number: ++number,
       p99Ms: delayMs(histogram.percentile(99)),
-      maxMs: delayMs(histogram.max)
+      maxMs: delayMs(histogram.max),
+      cpuMaxMs: takeCpuMaxMs()
     }
     histogram.reset()
     if (profiles !== undefined) session = session === null ? startProfile() : saveProfile(session, profiles, number)
     writeFileSync(join(into, `${process.pid}.json`), JSON.stringify(delay))
   })
+}
+
+/** @returns a function that gives the maximum since its last call */
+function watchCpuTime(): () => number {
+  let lastMs = Infinity
+  let maxMs = 0
+  setInterval(() => {
+    const { user, system } = process.threadCpuUsage()
+    const usedMs = (user + system) / 1_000
+    maxMs = Math.max(maxMs, usedMs - lastMs)
+    lastMs = usedMs
+  }, RESOLUTION_MS).unref()
+  return () => {
+    const result = maxMs
+    maxMs = 0
+    return result
+  }
 }
 
 function startProfile(): Session {
