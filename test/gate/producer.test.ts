@@ -12,7 +12,7 @@ import { Connection, openPort, upgraded } from './connections.ts'
 const MIB = 1024 * 1024
 const SHARE_MIB = API_LIMITS.bodyBytesPendingMax / 2 / MIB
 const CONNECTIONS = 200
-/** The connections themselves, and the code that they have made the agent compile. */
+/** The buffers of TLS, and the code that the agent compiles meanwhile. */
 const OTHER_MIB = 12
 const EVENT = { type: 'signed-up', payload: 1 }
 
@@ -26,7 +26,9 @@ t.afterEach(() => Promise.all(opened.splice(0).map(connection => connection.clos
 const createToken = async (name: string): Promise<string> =>
   (await site.a.run(`access-token create ${name} --events signed-up`)).trim()
 
+/** V8 frees buffers only after a collection, so the first probe still counts those that are garbage. */
 async function retainedMiB(): Promise<number> {
+  await heaps.of(site.a.pid)
   const { retainedBytes, bufferBytes } = await until('the probe', () => heaps.of(site.a.pid))
   return Math.round((retainedBytes + bufferBytes) / MIB)
 }
@@ -48,9 +50,9 @@ const allClosed = () => until('the end of all connections', () => opened.every((
 t.test('unfinished lines take one share, which the revocation frees', async t => {
   const token = await createToken('lines')
   const client = await busyClient(token)
-  const before = await retainedMiB()
   const unfinished = Buffer.from(`{"id":1,"call":"log-append","body":"${'x'.repeat(4_000_000)}`)
   await openMany(CONNECTIONS, () => upgraded(port, token))
+  const before = await retainedMiB()
   await Promise.all(opened.map(connection => connection.write(unfinished)))
   const grown = (await retainedMiB()) - before
   t.ok(grown <= SHARE_MIB + OTHER_MIB, `the agent has grown by ${grown} MiB`)

@@ -8,10 +8,16 @@ import { type ErrorDetails, errorFactory } from '../error.ts'
 import { errors } from '../errors.ts'
 import { LIMITS } from '../limits.ts'
 
-const [QUOTE, COMMA, COLON, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [...'",:[]{}'].map(one =>
-  one.charCodeAt(0)
-)
+const QUOTE = 0x22
+const COMMA = 0x2c
+const COLON = 0x3a
+const BACKSLASH = 0x5c
+const OPEN_LIST = 0x5b
+const CLOSE_LIST = 0x5d
+const OPEN_OBJECT = 0x7b
+const CLOSE_OBJECT = 0x7d
 const SPACE = 0x20
+const SHORT_STRING_LENGTH = 24
 /** The repetition has a limit, because each round takes stack space. */
 const STRING_CONTENT = /(?:[^"\\]+|\\.){0,1024}/sy
 /** An escape of this many characters stands for one byte or more. */
@@ -19,7 +25,12 @@ const ESCAPE_LENGTH_MAX = 6
 
 /** @returns the position of the quote that closes a string, or the end of the text */
 function closingQuote(json: string, openingQuote: number): number {
-  for (let at = openingQuote + 1; ; at = STRING_CONTENT.lastIndex) {
+  // Most strings are so short that a loop is faster than the expression.
+  let from = openingQuote + 1
+  for (const end = from + SHORT_STRING_LENGTH; from < end; from += json.charCodeAt(from) === BACKSLASH ? 2 : 1)
+    if (json.charCodeAt(from) === QUOTE) return from
+  if (from >= json.length) return json.length
+  for (let at = from; ; at = STRING_CONTENT.lastIndex) {
     STRING_CONTENT.lastIndex = at
     STRING_CONTENT.test(json)
     if (json.charCodeAt(STRING_CONTENT.lastIndex) === QUOTE) return STRING_CONTENT.lastIndex
@@ -139,9 +150,8 @@ export function cutField(json: string, name: string): { readonly value: string; 
 
 /** @returns the first items of a list, up to `limit`; null if the text is no list, or an empty one */
 export function splitList(json: string, limit: number): readonly string[] | null {
-  const list = json.trim()
-  if (!/^\[\s*[^\s\]]/.test(list) || !list.endsWith(']')) return null
-  const members = membersAt(list, 0).take(limit).toArray()
-  const isWhole = members.length === limit || members.at(-1)?.[1] === list.length - 1
-  return isWhole ? members.map(([from, end]) => list.slice(from, end)) : null
+  if (!/^[ \t\n\r]*\[\s*[^\s\]]/.test(json)) return null
+  const members = membersAt(json, json.indexOf('[')).take(limit).toArray()
+  const isWhole = members.length === limit || /^\][ \t\n\r]*$/.test(json.slice(members.at(-1)?.[1]))
+  return isWhole ? members.map(([from, end]) => json.slice(from, end)) : null
 }

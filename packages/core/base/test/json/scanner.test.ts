@@ -47,8 +47,8 @@ t.test('a list is split into its items', async t => {
   t.strictSame(wrong, [])
   t.strictSame(splitList('[1,2,3]', 2), ['1', '2'])
   t.strictSame(
-    ['[ ]', '{"a":1}', '[1] [2]', '[1}', '[[1]'].map(json => splitList(json, 9)),
-    Array(5).fill(null)
+    ['[ ]', '{"a":1}', '[1] [2]', '[1}', '[[1]', '\u00a0[1]', '[1]\u00a0'].map(json => splitList(json, 9)),
+    Array(7).fill(null)
   )
 })
 

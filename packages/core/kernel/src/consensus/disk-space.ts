@@ -24,10 +24,10 @@ import { isKnownCommand } from './in-flight-commands.ts'
 
 const KEY = 'low-space'
 
-/** `last` means that the log has reached the last part of the reserve. */
-export type SpaceLevel = 'enough' | 'low' | 'last'
+/** Each is worse than the one before. `last` means that the log has reached the last part of the reserve. */
+export type SpaceLevel = 'enough' | 'low' | 'tight' | 'last'
 export type Shortage = Exclude<SpaceLevel, 'enough'>
-const FACT_VALUES = { low: 1, last: 2 } as const
+const FACT_VALUES = { low: 1, tight: 2, last: 3 } as const
 
 export const spaceFact = (level: SpaceLevel): Publication => ({
   key: KEY,
@@ -97,7 +97,7 @@ export function refusedFrom(
   const isRepeatable = REPEATABLE.has(written) && (!isVoter || (isOfRole && !isForAdmin))
   const isPadded = !isVoter && (JSON.stringify(body)?.length ?? 0) > REPORT_CHARACTERS_MAX
   if (written === 'event-appended' || isRepeatable || isPadded)
-    return mayBeInBatch && role?.consumes !== undefined ? 'last' : 'low'
+    return mayBeInBatch && role?.consumes !== undefined ? 'tight' : 'low'
   return ROUTINE.has(type) ? 'last' : null
 }
 
@@ -106,10 +106,10 @@ export function spaceError(kernel: Kernel, requester: Requester, drafts: readonl
   const short = requester.type === 'own' ? [] : votersShortOfSpace(kernel)
   if (short.length === 0) return null
   const isVoter = requester.type !== 'peer' || kernel.control.voters.includes(requester.peer)
-  const isLast = votersShortOfSpace(kernel, 'last').length > 0
+  const reached = (['low', 'tight', 'last'] as const).filter(level => votersShortOfSpace(kernel, level).length > 0)
   const isRefused = (draft: Draft): boolean => {
     const from = refusedFrom(kernel.control, draft, { isVoter, mayBeInBatch: true })
-    return (from === 'low' || (from === 'last' && isLast)) && !isKnownCommand(kernel, draft)
+    return from !== null && reached.includes(from) && !isKnownCommand(kernel, draft)
   }
   return drafts.some(isRefused) ? lowSpaceError(short) : null
 }

@@ -89,7 +89,7 @@ t.test("a team's role is refused unless it writes for an admin, and a shipped ro
   t.equal(shipped('m', 'resource-created', note('three')), 'written')
 })
 
-t.test('a role with consumers can finish its batch, until only the last part of the reserve is left', async t => {
+t.test('a role with consumers can finish its batch, until little of the reserve is left', async t => {
   const cluster = new Writers('abc', '0.1.8')
   const consumes = [{ name: 'mail', events: ['signed-up'], from: 'now', resumes: false }]
   const team = enableRole(cluster, 'mailer', { type: 'path', at: '/opt/mailer' }, { consumes })
@@ -99,7 +99,7 @@ t.test('a role with consumers can finish its batch, until only the last part of 
   ]
   report(cluster, 'abc')
   t.strictSame(writes('one'), ['written', 'written'])
-  report(cluster, 'ab', 'last')
+  report(cluster, 'ab', 'tight')
   t.strictSame(writes('two'), ['HIVE_LOW_SPACE', 'HIVE_LOW_SPACE'])
   t.equal(team('b', 'resource-removed', { id: 'one', from: 1 }), 'written')
 })
@@ -108,7 +108,7 @@ t.test('the last part of the reserve is open only to admins and removals', async
   const cluster = new Writers()
   const shipped = enableRole(cluster, 'host', { type: 'package', at: 'host' })
   report(cluster, 'a', 'last')
-  report(cluster, 'bc')
+  report(cluster, 'bc', 'tight')
   t.equal(shipped('b', 'resource-created', note('one')), 'written', 'a majority still has more room')
   report(cluster, 'b', 'last')
   t.equal(shipped('b', 'resource-created', note('two')), 'HIVE_LOW_SPACE')

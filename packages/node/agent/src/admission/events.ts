@@ -32,7 +32,9 @@ export class CheckedPayload {
     this.error = error
   }
 
+  /** For a delegated call. A refused payload must not turn into null there. */
   toJSON(): unknown {
+    if (this.error !== null) throw new HivemindError(this.error)
     return this.value
   }
 }

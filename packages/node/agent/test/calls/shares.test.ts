@@ -56,12 +56,26 @@ t.test('a token has half of the connections, calls, bytes and streams of an agen
 
 t.test('a call that has ended or was refused does not count', async t => {
   const gate = newGate()
-  const end = admitCall(gate, CI, 40)
+  const admission = admitCall(gate, CI, 40)
   t.throws(() => admitCall(gate, CI, 1), BUSY)
-  end()
-  end()
+  admission.end()
+  admission.end()
   t.ok(gate.isIdle)
   t.doesNotThrow(() => gate.holdInput(CI, 40))
+})
+
+t.test('a call counts while its input is in use, although its client has left', async t => {
+  const gate = newGate()
+  const admission = admitCall(gate, CI, 40)
+  await admission.during(async () => {
+    admission.end()
+    t.throws(() => gate.holdInput(CI, 1), BUSY)
+  })
+  t.ok(gate.isIdle)
+  await t.rejects(
+    admission.during(async () => {}),
+    { code: 'HIVE_CANCELLED' }
+  )
 })
 
 t.test('a token of any name has 24 streams of a role, and those that it has left do not count', async t => {

@@ -7,6 +7,7 @@ import { API_LIMITS, CALLS_PATH, CALLS_PROTOCOL, connect, STREAM_ROUTES, TEXT_RO
 import { contract, type RouteContract } from '@hivemind/api/contract'
 import { HivemindError } from '@hivemind/base'
 import t from 'tap'
+import { LOAD_LIMITS } from '../../src/http/gate/gate.ts'
 import { newSocketPath, startServer, type TestServer } from './fixtures/server.ts'
 
 const UPGRADE = { connection: 'Upgrade', upgrade: CALLS_PROTOCOL }
@@ -168,7 +169,7 @@ t.test('a call that parsing would change silently is refused, as over HTTP', asy
 })
 
 t.test('the load limits of HTTP apply', async t => {
-  const run = await startServer(t, { limits: { calls: 1, bodyBytes: 100, streams: 1 } })
+  const run = await startServer(t, { limits: { calls: 1, bodyBytes: 2_000, streams: 1 } })
   const release = Promise.withResolvers<void>()
   run.node.before = () => release.promise
   const socket = await openRpc(run)
@@ -177,7 +178,7 @@ t.test('the load limits of HTTP apply', async t => {
   const later = answers(socket, '', 1)
   release.resolve()
   t.match(await later, [{ id: 1, status: 200 }])
-  const large = JSON.stringify({ events: [{ type: 'x', payload: 'x'.repeat(100) }] })
+  const large = JSON.stringify({ events: [{ type: 'x', payload: 'x'.repeat(2_000) }] })
   t.match(await answers(socket, `{"id":3,"call":"log-append","body":${large}}\n`, 1), [{ id: 3, status: 429 }])
   socket.destroy()
 })
@@ -268,4 +269,15 @@ t.test('a line with too many JSON values is refused, and the connection stays', 
     const [answer] = await answers(socket, `${JSON.stringify(line)}\n`, 1)
     t.strictSame([answer?.id, answer?.status], [id, 413])
   }
+})
+
+t.test('a line counts against the share while its call waits, also without a body', async t => {
+  const run = await startServer(t, { limits: { ...LOAD_LIMITS, bodyBytes: 1_000_000 } })
+  const { promise, resolve: proceed } = Promise.withResolvers<void>()
+  run.node.before = () => promise
+  t.teardown(proceed)
+  const line = (id: number): string => `{"id":${id},"call":"log-read","note":"${'x'.repeat(400_000)}"}\n`
+  const socket = await openRpc(run)
+  t.match(await answers(socket, [1, 2, 3].map(line).join(''), 1), { 0: { problem: { code: 'HIVE_BUSY' } } })
+  socket.destroy()
 })

@@ -8,7 +8,7 @@ import { type Draft, errorOf } from '@hivemind/control'
 import { isAgentSession, lowSpaceError } from '@hivemind/kernel'
 import { checkPayload } from '../../admission/events.ts'
 import { mapInSlices } from '../../os/slices.ts'
-import { localTokenHolder } from '../auth/authentication.ts'
+import { type Caller, localTokenHolder } from '../auth/authentication.ts'
 import { checkDraft } from '../auth/authorisation.ts'
 import { forbidden, foreignType, ownSession, producerError, producerName } from '../auth/producers.ts'
 import { type Part, partsOf, resultsOf } from './append-parts.ts'
@@ -30,7 +30,7 @@ export async function appendEvents(given: Append): Promise<AppendResult[]> {
   const denied = denialOf(call)
   const append = async (part: Part): Promise<AppendResult[]> => {
     if (part.error !== null) return [errorResult(call, part.error)]
-    if (denied !== null) return await delegatePart(call, part, denied)
+    if (denied !== null) return await delegatePart(call, part)
     if (index !== null) return await checkPart(call, part, index)
     return (await appendPart(part)).map(result => resultOf(call, result))
   }
@@ -46,10 +46,16 @@ export async function appendEvents(given: Append): Promise<AppendResult[]> {
   return await resultsOf(inTurn)
 }
 
-async function delegatePart(call: Append, { call: { body } }: Part, denied: HivemindError): Promise<AppendResult[]> {
+async function delegatePart(call: Append, { call: { body } }: Part): Promise<AppendResult[]> {
   const { caller, deadlineMs } = call
+  // After HIVE_WRITE_DENIED, the router would delegate the whole request.
+  const unreached = new HivemindError(apiErrorOf('HIVE_TIMEOUT', 'no voter could be reached', { changed: 'no' }))
   try {
-    const answer = await call.delegate(caller, { route: 'log-append', body, token: caller.token, deadlineMs }, denied)
+    const answer = await call.delegate(
+      caller,
+      { route: 'log-append', body, token: caller.token, deadlineMs },
+      unreached
+    )
     return (answer as Reply<'log-append'>).items
   } catch (error) {
     // The voter cannot know that the request has other events.
@@ -164,6 +170,15 @@ function errorResult({ body, caller, request }: Append, error: ErrorDetails): Ap
   if (body.events.length === 1 && breaksDeclaration(error)) throw new HivemindError(error)
   return {
     type: 'refused',
-    problem: problemOf(caller.permission === 'producer' ? producerError(error) : error, request.id)
+    problem: problemOf(appendError(caller, body.session, error), request.id)
   }
+}
+
+/** An error of an append as its caller gets it. Without a session, a retry could append the events twice. */
+export function appendError({ permission }: Caller, session: unknown, error: ErrorDetails): ErrorDetails {
+  const shown = permission === 'producer' ? producerError(error) : error
+  if (session !== undefined || shown.changed === 'no') return shown
+  const hint =
+    'The events may still be appended, so do not send them again. With a session and a sequence, a retry is safe.'
+  return { ...shown, retry: 'no', hint }
 }

@@ -11,10 +11,11 @@ import { API_LIMITS, errorOf, PATHS, type RouteName } from '@hivemind/api'
 import { HivemindError, isTokenActor, LIMITS, SharedLimit } from '@hivemind/base'
 import { mapInSlices } from '../../os/slices.ts'
 import type { LocalNode } from '../../status/local-node.ts'
-import { type Caller, claimantOf, hasLostRights, type Listener, tokenHolder } from '../auth/authentication.ts'
+import { asViewer, type Caller, claimantOf, hasLostRights, type Listener, tokenHolder } from '../auth/authentication.ts'
 import { checkAccess } from '../auth/authorisation.ts'
 import type { TokenAuthority } from '../auth/token-authority.ts'
 import type { HttpsPort } from '../listeners/https-port.ts'
+import { Admission, type Release } from './admission.ts'
 
 /** What may be in progress at once. One token gets half of each. */
 export interface LoadLimits {
@@ -35,9 +36,6 @@ export const RECHECK_MS = 2_000
 /** The fixed duration of a 401 over HTTPS, so that the timing does not reveal what is wrong with a token. */
 export const UNAUTHENTICATED_MS = 50
 const HERE = 'this agent'
-
-/** Gives back a part of a share, or ends a watch. It may be called again. */
-export type Release = () => void
 
 export interface GateOptions {
   readonly node: Pick<LocalNode, 'control' | 'now'>
@@ -66,6 +64,7 @@ interface Watch {
   readonly end: () => void
 }
 
+const NOTHING: Release = () => {}
 const halved = (all: number, unit: string): SharedLimit => new SharedLimit({ unit, all, each: all / 2 })
 
 export class Gate {
@@ -118,22 +117,19 @@ export class Gate {
    *
    * @throws {HivemindError} HIVE_API_UNAUTHENTICATED, HIVE_API_FORBIDDEN, HIVE_BUSY; as `checkOpen`
    */
-  admitCall({ caller, route, bytes, request }: Arrival): Release {
+  admitCall({ caller, route, bytes, request }: Arrival): Admission {
     const isProbe = route !== undefined && PATHS[route].access === 'probe'
     if (!isProbe) this.checkOpen(request)
     checkAccess(caller, route)
     // Anonymous callers must not use up the limits of others. They need none of their own: they sign in with a small
     // body, over one of a few connections.
-    if (isProbe || caller.permission === null) return () => {}
-    const endCall = this.#calls.take(claimantOf(caller), HERE)
+    if (isProbe || caller.permission === null) return new Admission(NOTHING, () => NOTHING)
+    const admission = new Admission(this.#calls.take(claimantOf(caller), HERE), more => this.holdInput(caller, more))
     try {
-      const endInput = this.holdInput(caller, bytes)
-      return () => {
-        endCall()
-        endInput()
-      }
+      admission.hold(bytes)
+      return admission
     } catch (error) {
-      endCall()
+      admission.end()
       throw error
     }
   }
@@ -158,7 +154,7 @@ export class Gate {
    * A caller on this machine depends on neither.
    */
   watch(holder: Caller, request: IncomingMessage | undefined, end: () => void): Release {
-    if (holder.shown === undefined) return () => {}
+    if (holder.shown === undefined) return NOTHING
     const watch = { holder, request, end }
     this.#watches.add(watch)
     this.#timer ??= setInterval(() => this.#recheckAll(), RECHECK_MS).unref()
@@ -174,7 +170,8 @@ export class Gate {
   async #recheck(watch: Watch): Promise<void> {
     const { node, tokens } = this.#options
     const { holder, request, end } = watch
-    const present = tokenHolder(holder.shown?.token ?? '', node.control(), node.now(), holder.shown?.address)
+    const owner = tokenHolder(holder.shown?.token ?? '', node.control(), node.now(), holder.shown?.address)
+    const present = holder.readsOnly === true ? asViewer(owner) : owner
     // This node may learn of a new token later than the voter that has accepted it.
     if (holder.permission === null && present.permission !== null) watch.holder = present
     const isOver = this.#isPortClosed(request) || hasLostRights(holder, present) || (await tokens.isRevoked(holder))

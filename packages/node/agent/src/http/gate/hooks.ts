@@ -8,12 +8,14 @@ import { GrowingBuffer, HivemindError } from '@hivemind/base'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { runInSlices } from '../../os/slices.ts'
 import { type Caller, wantsReadOnly } from '../auth/authentication.ts'
-import { type Gate, type Release, UNAUTHENTICATED_MS } from './gate.ts'
+import type { Admission, Release } from './admission.ts'
+import { type Gate, UNAUTHENTICATED_MS } from './gate.ts'
 import { readBody } from './json-input.ts'
 
 declare module 'fastify' {
   interface FastifyRequest {
     caller: Caller
+    admission: Admission
   }
   interface FastifyContextConfig {
     route?: RouteName
@@ -29,6 +31,7 @@ export function addGateHooks(app: FastifyInstance, gate: Gate, stopping: AbortSi
   const isHttps = (request: IncomingMessage): boolean => gate.listenerOf(request).transport === 'https'
   const watchConnection = connectionWatcher(gate)
   app.decorateRequest('caller')
+  app.decorateRequest('admission')
   app.addHook('onRequest', async (request, reply) => {
     const { raw, routeOptions } = request
     const caller = gate.callerOf(raw)
@@ -43,7 +46,8 @@ export function addGateHooks(app: FastifyInstance, gate: Gate, stopping: AbortSi
     }
     if (caller.shown !== undefined) watchConnection(request, reply)
     const { route } = routeOptions.config
-    reply.raw.once('close', gate.admitCall({ caller, route, bytes: bodyBytesOf(request), request: raw }))
+    request.admission = gate.admitCall({ caller, route, bytes: bodyBytesOf(request), request: raw })
+    reply.raw.once('close', () => request.admission.end())
     checkSite(request)
   })
   app.addHook('onSend', async ({ raw }, reply) => {
@@ -54,7 +58,8 @@ export function addGateHooks(app: FastifyInstance, gate: Gate, stopping: AbortSi
   app.removeContentTypeParser(['text/plain', 'application/json'])
   app.addContentTypeParser('application/json', async (request: FastifyRequest) => {
     const bytes = await receiveBody(request)
-    return await runInSlices(readBody(bytes, request.routeOptions.config.route))
+    const { admission, routeOptions } = request
+    return await admission.during(() => runInSlices(readBody(bytes, routeOptions.config.route, admission)))
   })
 }
 

@@ -19,6 +19,7 @@ import {
   valueFlaw
 } from '@hivemind/base'
 import { checkPayloadText, checkPayloadValue } from '../../admission/events.ts'
+import type { Admission } from './admission.ts'
 
 type Steps<Result> = Generator<void, Result, void>
 
@@ -29,25 +30,28 @@ const MAY_CHANGE_PROTOTYPE = /__proto__|constructor|\\u/
 /** The strict parser's own limit. */
 const LEVELS_MAX = 1_000
 
-/** Whether a text can be parsed in one step. */
-export function isCheap(json: string): boolean {
-  if (json.length <= LIMITS.eventKeyLengthMax) return true
-  if (json.length > CHEAP.characters) return false
+/** An empty object takes three bytes of text, and about this much memory once it is parsed. */
+const BYTES_PER_VALUE = 64
+
+/** @returns the memory that the values of a text will take, if it can be parsed in one step; otherwise null */
+export function cheapBytesOf(json: string): number | null {
+  if (json.length > CHEAP.characters) return null
   const { values, longestKey } = measureJson(json)
-  return values <= CHEAP.values && longestKey <= LIMITS.eventKeyLengthMax
+  return values <= CHEAP.values && longestKey <= LIMITS.eventKeyLengthMax ? values * BYTES_PER_VALUE : null
 }
 
-/** @throws {HivemindError} HIVE_API_TOO_LARGE */
-export function checkValueCount(json: string, route: RouteName | undefined): void {
+/** Check the number of values in a text, and count their memory. @throws {HivemindError} HIVE_API_TOO_LARGE, HIVE_BUSY */
+export function holdValues(json: string, route: RouteName | undefined, admission: Admission): void {
   const { values } = measureJson(json)
   const most = route === 'log-append' ? API_LIMITS.appendValuesMax : API_LIMITS.bodyValuesMax
   if (values > most) throw tooLarge(`the request has ${values} JSON values, and at most ${most} are allowed`)
+  admission.hold(values * BYTES_PER_VALUE)
 }
 
-/** The body of an HTTP request; undefined if it is empty. @throws as `readJson` */
-export function* readBody(bytes: Uint8Array, route: RouteName | undefined): Steps<unknown> {
+/** The body of a request; undefined if it is empty. @throws as `readJson` */
+export function* readBody(bytes: Uint8Array, route: RouteName | undefined, admission: Admission): Steps<unknown> {
   const json = orBadRequest('body', () => decodeText(bytes))
-  return json === '' ? undefined : yield* readJson(json, route, 'body')
+  return json === '' ? undefined : yield* readJson(json, route, admission)
 }
 
 /** @throws {HivemindError} HIVE_API_BAD_REQUEST that names the first invalid byte */
@@ -55,27 +59,28 @@ export function checkUtf8(bytes: Uint8Array, what: string): void {
   if (!isUtf8(bytes)) orBadRequest(what, () => decodeText(bytes))
 }
 
-/**
- * @param what - names the text in an error
- * @throws {HivemindError} HIVE_API_BAD_REQUEST, HIVE_API_TOO_LARGE
- */
-export function* readJson(json: string, route: RouteName | undefined, what: string): Steps<unknown> {
-  if (isCheap(json)) return readCheapJson(json, what)
+/** Parse a body. @throws {HivemindError} HIVE_API_BAD_REQUEST, HIVE_API_TOO_LARGE, HIVE_BUSY */
+export function* readJson(json: string, route: RouteName | undefined, admission: Admission): Steps<unknown> {
+  const cheapBytes = cheapBytesOf(json)
+  if (cheapBytes !== null) {
+    admission.hold(cheapBytes)
+    return readCheapJson(json, 'body')
+  }
   yield
-  checkValueCount(json, route)
+  holdValues(json, route, admission)
   yield
-  const value = route === 'log-append' ? yield* readAppend(json) : yield* parseInSteps(json, what)
+  const value = route === 'log-append' ? yield* readAppend(json) : yield* parseInSteps(json, 'body')
   yield // What the caller does next gets a turn of its own.
   return value
 }
 
 /** @throws {HivemindError} HIVE_API_BAD_REQUEST, or HIVE_API_TOO_LARGE if the text is not cheap */
 function readOuterJson(json: string, what: string): Record<string, unknown> {
-  if (isCheap(json)) return Object(readCheapJson(json, what)) as Record<string, unknown>
+  if (cheapBytesOf(json) !== null) return Object(readCheapJson(json, what)) as Record<string, unknown>
   throw tooLarge(`${what} has too much JSON outside the payloads of its events`)
 }
 
-/** @throws {HivemindError} HIVE_API_BAD_REQUEST */
+/** @param what - names the text in an error. @throws {HivemindError} HIVE_API_BAD_REQUEST */
 export function readCheapJson(json: string, what: string): unknown {
   const value = orBadRequest(what, () => parseJson(json))
   checkKeys(value, json, what)

@@ -6,8 +6,9 @@ import { type Caller, hostOf, tokenHolder } from '../auth/authentication.ts'
 import type { DelegatedCall } from '../call/delegation.ts'
 import { forwardingMember } from '../call/forwarded-reads.ts'
 import type { TokenUses } from '../call/token-use.ts'
-import type { Gate, Release } from '../gate/gate.ts'
-import { checkValueCount } from '../gate/json-input.ts'
+import type { Admission, Release } from '../gate/admission.ts'
+import type { Gate } from '../gate/gate.ts'
+import { holdValues } from '../gate/json-input.ts'
 import { whileAuthorised } from '../streams/delegated-streams.ts'
 import { Streamed } from '../streams/streamed.ts'
 import { requestIdOf } from './access-log.ts'
@@ -32,30 +33,25 @@ export async function answerDelegated(
   const holder = tokenHolder(token, control, node.now(), hostOf(control.members.get(from)))
   if (holder.permission !== null) uses.note(token, holder.actor)
   const caller = forwardingMember(control, call, from) ?? { ...holder, token: '' }
-  const releases = [gate.admitCall({ caller, route, bytes: 0 })]
+  const admission = gate.admitCall({ caller, route, bytes: 0 })
   try {
-    await runInSlices(admitBody(gate, caller, call, releases))
+    await runInSlices(holdInput(call, admission))
     const request = { id: requestIdOf({ headers: {} }), headers: { accept } }
     const reply = { code: () => undefined, header: () => undefined }
     const given = { params, query, body, caller, deadlineMs: parseDeadline(deadlineMs, tickMs), request, reply }
     const answer = await carryOut(route, service, handlers, given)
     return answer instanceof Streamed ? whileAuthorised(answer, end => superviseStream(gate, caller, end)) : answer
   } finally {
-    for (const release of releases) release()
+    admission.end()
   }
 }
 
-/** The body was parsed with its frame, so only its text tells its size. */
-function* admitBody(
-  gate: Gate,
-  caller: Caller,
-  { route, body }: DelegatedCall,
-  releases: Release[]
-): Generator<void, void, void> {
+/** The input was parsed with its frame, so only its text tells its size. */
+function* holdInput({ route, params, query, body }: DelegatedCall, admission: Admission): Generator<void, void, void> {
   const json = JSON.stringify(body) ?? ''
-  releases.push(gate.holdInput(caller, json.length))
+  admission.hold(json.length + JSON.stringify([params, query]).length)
   yield
-  checkValueCount(json, route)
+  holdValues(json, route, admission)
   yield
 }
 

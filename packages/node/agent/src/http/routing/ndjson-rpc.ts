@@ -20,7 +20,7 @@ import { CALLS_PATH, CALLS_PROTOCOL, errorOf, PATHS, problemOf, type RouteName }
 import { HivemindError } from '@hivemind/base'
 import type { Caller } from '../auth/authentication.ts'
 import type { ReplyHead } from '../call/call.ts'
-import type { Release } from '../gate/gate.ts'
+import type { Admission, Release } from '../gate/admission.ts'
 import { Streamed } from '../streams/streamed.ts'
 import { AccessLogSampler, type CallRecord } from './access-log.ts'
 import { auditError, detailsOf } from './failed-calls.ts'
@@ -31,7 +31,7 @@ import { CallLines, headOf, type RpcRequest, readLine } from './rpc-lines.ts'
 const { STATUS_CODES } = process.getBuiltinModule('node:http')
 
 /** How long the calls in progress get to be answered when the gate ends their connection. */
-const GRACE_MS = 3_000
+const GRACE_MS = 2_000
 /** So much of its answers may wait on each connection before they are counted. */
 const UNCOUNTED_BYTES_MAX = 16 * 1024
 
@@ -147,16 +147,17 @@ class RpcConnection {
     releaseLine()
     const call = this.#callOf(head)
     if (call === null) return this.cut()
-    let release: Release = () => {}
+    let admission: Admission | undefined
     try {
       const { name, caller } = call
       if (name === null || !hasOneAnswer(name)) throw noRouteError(head.call)
-      const size = head.body === undefined ? 0 : bytes.length
-      release = gate.admitCall({ caller, route: name, bytes: size, request: this.#request })
-      const line = yield* readRest(name)
-      void this.#answer(call, (id, reply) => this.#carryOut(name, caller, line, id, reply).finally(release))
+      admission = gate.admitCall({ caller, route: name, bytes: bytes.length, request: this.#request })
+      const line = yield* readRest(name, admission)
+      void this.#answer(call, (id, reply) =>
+        this.#carryOut(name, caller, line, id, reply).finally(() => admission?.end())
+      )
     } catch (error) {
-      release()
+      admission?.end()
       void this.#answer(call, () => Promise.reject(error))
     }
   }

@@ -13,8 +13,8 @@ import { type RouteRequest, requestOf } from '@hivemind/api/requests'
 import { HivemindError } from '@hivemind/base'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { AuditLog } from '../../audit/audit-log.ts'
-import { producerError } from '../auth/producers.ts'
 import { type Call, defaultDeadlineMs, type Handlers, type Service } from '../call/call.ts'
+import { appendError } from '../call/event-appends.ts'
 import type { Gate } from '../gate/gate.ts'
 import { writeDirectly } from '../streams/direct-write.ts'
 import { type Connection, Streamed } from '../streams/streamed.ts'
@@ -49,7 +49,7 @@ export function addRoutes(app: FastifyInstance, service: Service, handlers: Hand
         const deadlineMs = parseDeadline(request.headers[DEADLINE_HEADER], service.tickMs)
         const { caller } = request
         const given = { ...partsOf(request), caller, deadlineMs, request, reply }
-        const answer = await carryOut(name, service, handlers, given)
+        const answer = await request.admission.during(() => carryOut(name, service, handlers, given))
         if (!(answer instanceof Streamed)) return answer
         try {
           return await send(answer, service, reply, gate.openStream(caller))
@@ -103,9 +103,8 @@ export async function carryOut(
   try {
     return await runOrDelegate(name, service, handlers, given)
   } catch (error) {
-    if (name !== 'log-append' || given.caller.permission !== 'producer' || !(error instanceof HivemindError))
-      throw error
-    throw new HivemindError(producerError(error.details), { cause: error })
+    if (name !== 'log-append' || !(error instanceof HivemindError)) throw error
+    throw new HivemindError(appendError(given.caller, Object(given.body).session, error.details), { cause: error })
   }
 }
 
@@ -126,6 +125,7 @@ async function runOrDelegate(name: RouteName, service: Service, handlers: Handle
     } = given
     const mayDelegate = token !== '' || permissionOf(name) === 'none'
     if (!(error instanceof HivemindError) || error.code !== 'HIVE_WRITE_DENIED' || !mayDelegate) throw error
+    if (error.details.changed !== 'no') throw error // The voter would do the same again.
     const { accept = '' } = given.request.headers
     return await service.delegate(call.caller, { route: name, params, query, body, token, deadlineMs, accept }, error)
   }

@@ -6,8 +6,8 @@ import type { Socket } from 'node:net'
 import { API_LIMITS, API_TIMES, errorOf, NdjsonReader, type RouteName } from '@hivemind/api'
 import { cutField, HivemindError } from '@hivemind/base'
 import { runInSlices } from '../../os/slices.ts'
-import type { Release } from '../gate/gate.ts'
-import { checkUtf8, isCheap, readCheapJson, readJson } from '../gate/json-input.ts'
+import type { Admission, Release } from '../gate/admission.ts'
+import { cheapBytesOf, checkUtf8, readCheapJson, readJson } from '../gate/json-input.ts'
 
 type Steps<Result> = Generator<void, Result, void>
 
@@ -144,19 +144,21 @@ export class CallLines {
 export interface ReadLine {
   /** The call, whose body may be left out. It has no id if the line is unreadable. */
   readonly head: RpcRequest
-  /** The whole call. @throws {HivemindError} HIVE_API_BAD_REQUEST, HIVE_API_TOO_LARGE */
-  readonly readRest: (route: RouteName) => Steps<RpcRequest>
+  /** The whole call. @throws {HivemindError} HIVE_API_BAD_REQUEST, HIVE_API_TOO_LARGE, HIVE_BUSY */
+  readonly readRest: (route: RouteName, admission: Admission) => Steps<RpcRequest>
 }
 
 /** A costly body is parsed only when the gate has let its call in. */
 export function* readLine(bytes: Buffer): Steps<ReadLine> {
   const text = bytes.toString()
   let field: ReturnType<typeof cutField> = null
-  if (!isCheap(text)) {
+  let headBytes = cheapBytesOf(text)
+  if (headBytes === null) {
     yield
     field = cutField(text, 'body')
     yield
-    if (field === null || !isCheap(field.rest)) return unreadable(headOf(bytes), tooLargeError())
+    headBytes = field && cheapBytesOf(field.rest)
+    if (headBytes === null) return unreadable(headOf(bytes), tooLargeError())
   }
   const outer = field?.rest ?? text
   try {
@@ -164,8 +166,9 @@ export function* readLine(bytes: Buffer): Steps<ReadLine> {
     const head = Object(readCheapJson(outer, 'call')) as RpcRequest
     return {
       head,
-      *readRest(route) {
-        return field === null ? head : { ...head, body: yield* readJson(field.value, route, 'body') }
+      *readRest(route, admission) {
+        admission.hold(headBytes)
+        return field === null ? head : { ...head, body: yield* readJson(field.value, route, admission) }
       }
     }
   } catch (error) {

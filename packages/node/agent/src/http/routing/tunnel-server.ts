@@ -17,6 +17,7 @@ import { explainRefusedTunnel } from '../../compat.ts'
 import { runInSlices } from '../../os/slices.ts'
 import { type Caller, claimantOf, hostOf, localTokenHolder } from '../auth/authentication.ts'
 import { findMember } from '../call/lookups.ts'
+import type { Admission } from '../gate/admission.ts'
 import { RECHECK_MS, UNAUTHENTICATED_MS } from '../gate/gate.ts'
 import { readBody } from '../gate/json-input.ts'
 import { logCall, requestIdOf } from './access-log.ts'
@@ -43,8 +44,6 @@ export class TunnelConnection {
   readonly #id: string
   readonly #beganMs = performance.now()
   readonly #closed = new AbortController()
-  /** Resolved when the tunnel is open or the connection has closed. Until then, it counts as a call with a body. */
-  readonly #opening = Promise.withResolvers<void>()
   #hasAsked = false
 
   constructor(options: WayIn, request: IncomingMessage) {
@@ -58,24 +57,26 @@ export class TunnelConnection {
   async accept(head: Buffer): Promise<void> {
     const { socket } = this.#request
     if (socket.destroyed) return
+    let admission: Admission
     try {
-      this.#admit()
+      admission = this.#admit()
     } catch (error) {
       const problem = this.#refusal(error)
       if (problem.status === 401) await sleep(Math.max(0, UNAUTHENTICATED_MS - (performance.now() - this.#beganMs)))
       return endWithProblem(socket, problem)
     }
     this.#watch()
-    server.handleUpgrade(this.#request, socket, head, client => void this.#serve(client))
+    server.handleUpgrade(this.#request, socket, head, client => void this.#serve(client, admission))
   }
 
-  #admit(): void {
+  /** Until the tunnel is open, it also counts as a call with a body. */
+  #admit(): Admission {
     const { gate } = this.#options
     const request = this.#request
     const caller = this.#caller
     const bytes = API_LIMITS.tunnelMessageBytesMax
-    request.socket.once('close', () => this.#opening.resolve())
-    void this.#opening.promise.then(gate.admitCall({ caller, route: ROUTE, bytes, request }))
+    const admission = gate.admitCall({ caller, route: ROUTE, bytes, request })
+    request.socket.once('close', () => admission.end())
     // Browsers let every site open a WebSocket, and always name that site. Not even the console needs a tunnel.
     if (request.headers.origin !== undefined) {
       const hint = 'Use the command line, or a client that sends no Origin header.'
@@ -83,6 +84,7 @@ export class TunnelConnection {
     }
     gate.admitConnection(caller, request)
     request.socket.once('close', gate.openStream(caller))
+    return admission
   }
 
   /** Cut the connection when the gate says so, the agent stops, or the client is lost or late. */
@@ -120,7 +122,7 @@ export class TunnelConnection {
     return { ...localTokenHolder(node, token), shown: { token, address: hostOf(members.get(self)) } }
   }
 
-  async #serve(client: WebSocket): Promise<void> {
+  async #serve(client: WebSocket, admission: Admission): Promise<void> {
     const { signal } = this.#closed
     let params: unknown
     client.on('error', () => client.terminate())
@@ -128,15 +130,17 @@ export class TunnelConnection {
       const [message] = (await once(client, 'message', { signal })) as [Buffer]
       this.#hasAsked = true
       // The schema of the route checks the fields.
-      const asked = Object(await runInSlices(readBody(message, ROUTE))) as Partial<Record<string, unknown>>
+      const asked = Object(await admission.during(() => runInSlices(readBody(message, ROUTE, admission)))) as Partial<
+        Record<string, unknown>
+      >
       const { role: name, ask, input, on, deadlineMs } = asked
       params = { name, ask }
-      const { node, ticket } = await this.#ask(params, { input, on }, deadlineMs)
+      const { node, ticket } = await admission.during(() => this.#ask(params, { input, on }, deadlineMs))
       const toRole = await this.#connect(node, ticket)
       client.send(JSON.stringify({ node }))
       relay(createWebSocketStream(client), toRole)
       if (signal.aborted) toRole.destroy()
-      this.#opening.resolve()
+      admission.end()
       this.#log(101)
     } catch (error) {
       if (client.readyState !== client.OPEN && !(error instanceof HivemindError)) return

@@ -12,6 +12,8 @@ const RESERVE = { bytesMax: 128 * 1024 * 1024, share: 1 / 4 } as const
 const RESERVE_INODES = 64
 /** The last part of the reserve holds some hundred writes of admins. A new log begins with four times as much. */
 const LAST_BYTES = 256 * 1024
+/** The batches of consumers stop earlier, because megabytes of their events can be on the way when the leader learns. */
+const TIGHT_BYTES = 8 * 1024 * 1024
 
 type Space = Readonly<Record<'bavail' | 'bsize' | 'blocks' | 'ffree' | 'files', number>>
 
@@ -57,5 +59,7 @@ function levelOf(space: Space | null, wal: SpaceWatchOptions['wal']): SpaceLevel
   if (wal.full() !== null) return 'last'
   if (space === null || !isNearlyFull(space)) return 'enough'
   const hasInodes = space.files === 0 || space.ffree > 0
-  return wal.roomBytes(hasInodes ? space.bavail * space.bsize : 0) < LAST_BYTES ? 'last' : 'low'
+  const roomBytes = wal.roomBytes(hasInodes ? space.bavail * space.bsize : 0)
+  if (roomBytes < LAST_BYTES) return 'last'
+  return roomBytes < TIGHT_BYTES ? 'tight' : 'low'
 }

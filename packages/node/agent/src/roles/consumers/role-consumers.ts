@@ -122,7 +122,11 @@ export class RoleConsumers {
   status(): readonly ConsumerStatus[] {
     return [...this.#deliveries].map(([name, delivery]) => {
       const call = this.#calls.get(name)
-      if (call === undefined || !this.#hasStalled(call)) return delivery.status()
+      if (call === undefined) return delivery.status()
+      if (!this.#hasStalled(call)) {
+        const status = delivery.status()
+        return { ...status, error: status.error || pauseText(this.#node.votersShortOfSpace('tight')) }
+      }
       const { entry } = call
       return { ...delivery.status(), state: 'stalled', entry, skipTo: entry, error: stallText(call, STALLED_MS) }
     })

@@ -23,6 +23,7 @@ import {
   type FromRole,
   type RequestOutput
 } from '@hivemind/role/protocol'
+import PQueue from 'p-queue'
 import { checkRoleWrite } from '../../admission/events.ts'
 import { roleSpaceError } from '../../admission/reserves.ts'
 import { actorFor } from '../../audit/actors.ts'
@@ -75,6 +76,8 @@ export class Proposals {
   importedKinds: ImportedKinds = []
   readonly #node: WritingNode
   readonly #isConsuming: () => boolean
+  /** Keeps the order of the writes that wait for space, and of those after them. */
+  readonly #awaitingSpace = new PQueue({ concurrency: 1 })
   readonly #queue = new AppendQueue()
   /** Resolves when the latest write that needs a check has been answered; null if it has. */
   #lastChecked: Promise<void> | null = null
@@ -208,14 +211,20 @@ export class Proposals {
 
   /** The writes for a batch wait for space, because a handler that fails would repeat what it has done before. */
   async #sendIfSpace(drafts: readonly Draft[], bytes: number): Promise<Answer> {
-    for (;;) {
+    /** @returns null if the write must wait */
+    const attempt = async (): Promise<Answer | null> => {
       const error = this.#isConsuming() ? null : roleSpaceError(this.#node, this.#node.control(), drafts)
       const answer: Answer = error === null ? await this.#sendInTurn(drafts, bytes) : { type: 'refused', error }
-      const lacksSpace =
-        answer.type === 'refused' && answer.error.code === 'HIVE_LOW_SPACE' && answer.error.changed === 'no'
-      if (!lacksSpace || !this.#isConsuming()) return answer
-      await delay(SPACE_RETRY_MS, null, { ref: false })
+      return lacksSpace(answer) && this.#isConsuming() ? null : answer
     }
+    const first = this.#awaitingSpace.pending === 0 ? await attempt() : null
+    if (first !== null) return first
+    return await this.#awaitingSpace.add(async () => {
+      for (; ; await delay(SPACE_RETRY_MS, null, { ref: false })) {
+        const answer = await attempt()
+        if (answer !== null) return answer
+      }
+    })
   }
 
   async #sendInTurn(drafts: readonly Draft[], bytes: number): Promise<Answer> {
@@ -273,6 +282,9 @@ export class Proposals {
     })
   }
 }
+
+const lacksSpace = (answer: Answer): boolean =>
+  answer.type === 'refused' && answer.error.code === 'HIVE_LOW_SPACE' && answer.error.changed === 'no'
 
 const isNumbered = ({ body }: Draft): boolean => 'once' in Object(body)
 

@@ -4,7 +4,7 @@
  * answers, as one seed decides; or the agent refuses. SEED=n repeats another run.
  */
 
-import { type Client, connect } from '@hivemind/api'
+import { type Client, connect, errorOf } from '@hivemind/api'
 import { draw, type ErrorDetails, HivemindError, index, prng, type RandomSource } from '@hivemind/base'
 import t from 'tap'
 import { breakingProxy } from '../fixtures/breaking-proxy.ts'
@@ -374,4 +374,13 @@ t.test('a retry gets the first result although its entry was compacted', async t
   }
   t.equal((await client.log.append({ type: 'own', payload: 1 })).index, 3)
   t.strictSame(payloads(node, 'own'), [1])
+})
+
+t.test('after an unknown outcome, only an append with a session is advised to be sent again', async t => {
+  const { node, client } = await startServer(t)
+  node.error = errorOf('HIVE_TIMEOUT', 'the leader has not answered')
+  const events = [{ type: 'x', payload: 1 }]
+  const append = (session: object) => client.call('log-append', { body: { events, ...session } })
+  await t.rejects(append({}), { details: { changed: 'unknown', retry: 'no', hint: /do not send them again/ } })
+  await t.rejects(append({ session: 'one', sequence: 1 }), { details: { changed: 'unknown', retry: 'yes' } })
 })

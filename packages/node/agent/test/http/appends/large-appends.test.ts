@@ -1,7 +1,10 @@
 /** A costly append is parsed event by event and proposed in parts, with the same results as a cheap one. */
+import { request } from 'node:http'
 import { API_LIMITS, errorOf } from '@hivemind/api'
 import { LIMITS } from '@hivemind/base'
-import t from 'tap'
+import t, { type Test } from 'tap'
+import { until } from '../../../../../../test/rig/until.ts'
+import { LOAD_LIMITS } from '../../../src/http/gate/gate.ts'
 import { raw, startServer, type TestServer } from '../fixtures/server.ts'
 
 /** Each is heavier than half of the window. */
@@ -66,4 +69,36 @@ t.test('a flaw anywhere in a costly request refuses all of it', async t => {
   ]
   for (const [body, detail] of flaws) t.match(await post(server, body), { changed: 'no', detail })
   t.strictSame(written(server), [])
+})
+
+/** A server whose node answers no write, and whose share has room for one such body and its values, but not for two. */
+async function startStuck(t: Test) {
+  const server = await startServer(t, { limits: { ...LOAD_LIMITS, bodyBytes: 1_000_000 } })
+  const { promise, resolve: proceed } = Promise.withResolvers<void>()
+  server.node.before = () => promise
+  const body = JSON.stringify({ events: eventsOf(Array(9_000).fill({})) })
+  return { server, body, proceed, isWaiting: () => until('the append', () => server.node.asked.length > 0) }
+}
+
+t.test('the values of a body count against the share, also after its client has left', async t => {
+  const { server, body, proceed, isWaiting } = await startStuck(t)
+  const headers = { 'content-type': 'application/json' }
+  const leaving = request({
+    socketPath: server.socketPath,
+    method: 'POST',
+    path: '/v1/log',
+    headers: { ...headers, 'content-length': body.length }
+  })
+  leaving.on('error', () => {}).end(body)
+  await isWaiting()
+  leaving.destroy()
+  await until('its end', () => server.lines.some(({ fields }) => fields['route'] === 'log-append'))
+  const second = post(server, body)
+  await until(
+    'the second',
+    () => server.node.asked.length > 1 || server.lines.some(({ fields }) => fields['status'] === 429)
+  )
+  proceed()
+  t.match(await second, { code: 'HIVE_BUSY' })
+  await until('a free share', async () => (await post(server, body)).items)
 })

@@ -4,14 +4,16 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { newAccessToken, readAccessToken } from '@hivemind/api'
 import { nameKey, TOKEN_KIND } from '@hivemind/control'
 import t, { type Test } from 'tap'
-import { ANONYMOUS, type Caller, tokenHolder } from '../../../src/http/auth/authentication.ts'
+import { ANONYMOUS, asViewer, type Caller, tokenHolder } from '../../../src/http/auth/authentication.ts'
 import { Gate, type GateOptions, LOAD_LIMITS, RECHECK_MS } from '../../../src/http/gate/gate.ts'
+
+const scope = { apps: ['shop'], hosts: [], grants: [], memoryMiB: 1_024, diskMiB: 1_024 }
 
 function gateWithToken(t: Test, isRevoked = false) {
   mock.timers.enable({ apis: ['setInterval'] })
   t.teardown(() => mock.timers.reset())
   const token = newAccessToken('ci').text
-  const definition = { hash: readAccessToken(token)?.hash, permission: 'operator', owner: '', expiresAt: 2 }
+  const definition = { hash: readAccessToken(token)?.hash, permission: 'operator', owner: '', expiresAt: 2, scope }
   const control = {
     resources: new Map([['R1', { kind: TOKEN_KIND, name: 'ci', definition }]]),
     keys: new Map([[nameKey(TOKEN_KIND, 'ci'), { resource: 'R1' }]])
@@ -34,7 +36,11 @@ function gateWithToken(t: Test, isRevoked = false) {
     }
     return ends
   }
-  return { watch, holder: tokenHolder(token, control, 1, undefined) }
+  const holderAs = (permission: string): Caller => {
+    definition.permission = permission
+    return tokenHolder(token, control, 1, undefined)
+  }
+  return { watch, holderAs, holder: tokenHolder(token, control, 1, undefined) }
 }
 
 t.test('a stream is cut when its token permits less, and not when it permits more', async t => {
@@ -56,4 +62,11 @@ t.test('a token that this node learns of late is watched from then on', async t 
   const { watch, holder } = gateWithToken(t)
   const unknown = { ...ANONYMOUS, shown: holder.shown } as Caller
   t.strictSame(await watch(unknown, 'none', 'operator', 'none'), [false, false, true])
+})
+
+t.test('the stream of a deployer who only reads is not cut', async t => {
+  const { watch, holderAs } = gateWithToken(t)
+  const reader = asViewer(holderAs('deployer'))
+  t.equal(reader.permission, 'viewer')
+  t.strictSame(await watch(reader, 'deployer', 'none'), [false, true])
 })
