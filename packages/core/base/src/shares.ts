@@ -59,8 +59,9 @@ export class SharedLimit {
    * @throws {HivemindError} HIVE_BUSY
    */
   take(claimant: Claimant, place: string, amount = 1): () => void {
+    if (amount === 0) return () => {}
     const key = `${claimant.actor} ${place}`
-    const refusal = amount === 0 ? null : this.#refusal(claimant, place, this.#byClaimant.get(key) ?? 0, amount)
+    const refusal = this.#refusal(claimant, place, this.#byClaimant.get(key) ?? 0, amount)
     if (refusal !== null) {
       const hint = 'Try again when some of them have ended.'
       throw new HivemindError(errorOf('HIVE_BUSY', refusal, { hint }))
@@ -72,7 +73,7 @@ export class SharedLimit {
     let held = amount
     count(held)
     return () => {
-      count(-held)
+      if (held !== 0) count(-held)
       held = 0
     }
   }

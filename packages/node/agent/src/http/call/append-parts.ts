@@ -25,6 +25,10 @@ export function partsOf(call: Call<'log-append'>, payloads: readonly CheckedPayl
     } else runs.push({ from, count: 1, bytes, weight, error })
   }
   const { body } = call
+  const [first] = runs
+  const isUnchanged = runs.length === 1 && body.events.every(({ payload }, at) => payload === payloads[at]?.value)
+  if (first !== undefined && isUnchanged)
+    return [{ call, bytes: first.bytes, weight: first.weight, error: first.error }]
   const events = body.events.map(({ type }, at) => ({ type, payload: payloads[at]?.value }))
   return runs.map(({ from, count, bytes, weight, error }) => {
     const numbers = body.sequence === undefined ? {} : { sequence: body.sequence + from }

@@ -21,6 +21,7 @@ import { HivemindError } from '@hivemind/base'
 import type { Caller } from '../auth/authentication.ts'
 import type { ReplyHead } from '../call/call.ts'
 import type { Admission, Release } from '../gate/admission.ts'
+import { readJson } from '../gate/json-input.ts'
 import { Streamed } from '../streams/streamed.ts'
 import { AccessLogSampler, type CallRecord } from './access-log.ts'
 import { auditError, detailsOf } from './failed-calls.ts'
@@ -141,9 +142,9 @@ class RpcConnection {
   }
 
   /** @param releaseLine - ends the count of the line as input, before it is counted as a call */
-  *#take(bytes: Buffer, releaseLine: Release): Generator<void, void, void> {
+  *#take(text: Buffer, releaseLine: Release): Generator<void, void, void> {
     const { gate } = this.#options
-    const { head, readRest } = yield* readLine(bytes)
+    const { head, bytes, costlyBody, error: flaw } = yield* readLine(text)
     releaseLine()
     const call = this.#callOf(head)
     if (call === null) return this.cut()
@@ -151,8 +152,9 @@ class RpcConnection {
     try {
       const { name, caller } = call
       if (name === null || !hasOneAnswer(name)) throw noRouteError(head.call)
-      admission = gate.admitCall({ caller, route: name, bytes: bytes.length, request: this.#request })
-      const line = yield* readRest(name, admission)
+      admission = gate.admitCall({ caller, route: name, bytes, request: this.#request })
+      if (flaw !== undefined) throw flaw
+      const line = costlyBody === undefined ? head : { ...head, body: yield* readJson(costlyBody, name, admission) }
       void this.#answer(call, (id, reply) =>
         this.#carryOut(name, caller, line, id, reply).finally(() => admission?.end())
       )

@@ -3,11 +3,11 @@
  * its lines in order, in slices.
  */
 import type { Socket } from 'node:net'
-import { API_LIMITS, API_TIMES, errorOf, NdjsonReader, type RouteName } from '@hivemind/api'
+import { API_LIMITS, API_TIMES, errorOf, NdjsonReader } from '@hivemind/api'
 import { cutField, HivemindError } from '@hivemind/base'
 import { runInSlices } from '../../os/slices.ts'
-import type { Admission, Release } from '../gate/admission.ts'
-import { cheapBytesOf, checkUtf8, readCheapJson, readJson } from '../gate/json-input.ts'
+import type { Release } from '../gate/admission.ts'
+import { cheapBytesOf, checkUtf8, readCheapJson } from '../gate/json-input.ts'
 
 type Steps<Result> = Generator<void, Result, void>
 
@@ -93,7 +93,7 @@ export class CallLines {
 
   #holdUnfinished(isNewLine: boolean): void {
     try {
-      this.#releaseUnfinished = this.#handlers.hold(this.#reader.heldBytes)
+      if (this.#reader.heldBytes > 0) this.#releaseUnfinished = this.#handlers.hold(this.#reader.heldBytes)
     } catch (error) {
       this.#handlers.refuse(this.#reader.dropLine(), error)
     }
@@ -142,46 +142,36 @@ export class CallLines {
 }
 
 export interface ReadLine {
-  /** The call, whose body may be left out. It has no id if the line is unreadable. */
+  /** The call, without a costly body. It has no id if the line is unreadable. */
   readonly head: RpcRequest
-  /** The whole call. @throws {HivemindError} HIVE_API_BAD_REQUEST, HIVE_API_TOO_LARGE, HIVE_BUSY */
-  readonly readRest: (route: RouteName, admission: Admission) => Steps<RpcRequest>
+  /** The memory of the line, and of the values of its head. */
+  readonly bytes: number
+  /** The text of a costly body, which is parsed only when the gate has let its call in. */
+  readonly costlyBody?: string | undefined
+  /** Why the call is refused, if the gate lets it in. */
+  readonly error?: unknown
 }
 
-/** A costly body is parsed only when the gate has let its call in. */
-export function* readLine(bytes: Buffer): Steps<ReadLine> {
-  const text = bytes.toString()
+export function* readLine(line: Buffer): Steps<ReadLine> {
+  const text = line.toString()
   let field: ReturnType<typeof cutField> = null
-  let headBytes = cheapBytesOf(text)
-  if (headBytes === null) {
+  let valueBytes = cheapBytesOf(text)
+  if (valueBytes === null) {
     yield
     field = cutField(text, 'body')
     yield
-    headBytes = field && cheapBytesOf(field.rest)
-    if (headBytes === null) return unreadable(headOf(bytes), tooLargeError())
+    valueBytes = field && cheapBytesOf(field.rest)
+    if (valueBytes === null) return { head: headOf(line), bytes: line.length, error: tooLargeError() }
   }
   const outer = field?.rest ?? text
+  const bytes = line.length + valueBytes
   try {
-    checkUtf8(bytes, 'call')
-    const head = Object(readCheapJson(outer, 'call')) as RpcRequest
-    return {
-      head,
-      *readRest(route, admission) {
-        admission.hold(headBytes)
-        return field === null ? head : { ...head, body: yield* readJson(field.value, route, admission) }
-      }
-    }
+    checkUtf8(line, 'call')
+    return { head: Object(readCheapJson(outer, 'call')) as RpcRequest, bytes, costlyBody: field?.value }
   } catch (error) {
-    return unreadable(leniently(outer), error)
+    return { head: leniently(outer), bytes, error }
   }
 }
-
-const unreadable = (head: RpcRequest, error: unknown): ReadLine => ({
-  head,
-  readRest: () => {
-    throw error
-  }
-})
 
 const tooLargeError = (): HivemindError =>
   new HivemindError(errorOf('HIVE_API_TOO_LARGE', 'the call has too much JSON outside its body'))
