@@ -33,6 +33,8 @@ export const LOAD_LIMITS: LoadLimits = {
 const TOKEN_CONNECTIONS_MAX = 1_792
 /** How often the tokens and ports of everything that is open are checked again. */
 export const RECHECK_MS = 2_000
+/** How long a call in progress then gets for its answer. It may be the one that has revoked the token. */
+export const GRACE_MS = 2_000
 /** The fixed duration of a 401 over HTTPS, so that the timing does not reveal what is wrong with a token. */
 export const UNAUTHENTICATED_MS = 50
 const HERE = 'this agent'

@@ -1,5 +1,5 @@
 /** Passes the requests of plain HTTP through the gate, and then reads their bodies. */
-import type { IncomingMessage } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { finished } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,7 +9,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { runInSlices } from '../../os/slices.ts'
 import { type Caller, wantsReadOnly } from '../auth/authentication.ts'
 import type { Admission, Release } from './admission.ts'
-import { type Gate, UNAUTHENTICATED_MS } from './gate.ts'
+import { type Gate, GRACE_MS, UNAUTHENTICATED_MS } from './gate.ts'
 import { readBody } from './json-input.ts'
 
 declare module 'fastify' {
@@ -71,7 +71,7 @@ function connectionWatcher(gate: Gate): (request: FastifyRequest, reply: Fastify
   const idleWatches = new WeakMap<Socket, Release>()
   return ({ caller, raw, raw: { socket } }, reply) => {
     idleWatches.get(socket)?.()
-    const unwatch = gate.watch(caller, raw, () => socket.destroy())
+    const unwatch = gate.watch(caller, raw, () => endConnection(socket, reply.raw))
     reply.raw.once('close', () => {
       if (socket.destroyed) return unwatch()
       const previous = idleWatches.get(socket)
@@ -80,6 +80,13 @@ function connectionWatcher(gate: Gate): (request: FastifyRequest, reply: Fastify
       idleWatches.set(socket, unwatch)
     })
   }
+}
+
+/** An idle connection and a stream end at once, and a call in progress with its answer. */
+function endConnection(socket: Socket, response: ServerResponse): void {
+  if (response.headersSent) return void socket.destroy()
+  response.setHeader('connection', 'close')
+  setTimeout(() => socket.destroy(), GRACE_MS).unref()
 }
 
 /** Another site has no token, but it could make its visitors' browsers call the sign-in routes, which need none. */

@@ -21,6 +21,7 @@ import { HivemindError } from '@hivemind/base'
 import type { Caller } from '../auth/authentication.ts'
 import type { ReplyHead } from '../call/call.ts'
 import type { Admission, Release } from '../gate/admission.ts'
+import { GRACE_MS } from '../gate/gate.ts'
 import { readJson } from '../gate/json-input.ts'
 import { Streamed } from '../streams/streamed.ts'
 import { AccessLogSampler, type CallRecord } from './access-log.ts'
@@ -31,8 +32,6 @@ import { CallLines, headOf, type RpcRequest, readLine } from './rpc-lines.ts'
 /** Not imported: importing reads all exports of `node:http`, which loads a WebSocket client (14 MB). */
 const { STATUS_CODES } = process.getBuiltinModule('node:http')
 
-/** How long the calls in progress get to be answered when the gate ends their connection. */
-const GRACE_MS = 2_000
 /** So much of its answers may wait on each connection before they are counted. */
 const UNCOUNTED_BYTES_MAX = 16 * 1024
 
