@@ -1,4 +1,5 @@
 /** Long work lets timers and other work run between its steps. */
+import { stat } from 'node:fs/promises'
 import t from 'tap'
 import { mapInSlices, runInSlices } from '../../src/os/slices.ts'
 
@@ -16,6 +17,7 @@ function* slow(name: string, done: string[]): Generator<void, string, void> {
 
 t.test('two jobs take turns, and a timer that is due runs before the next step', async t => {
   const done: string[] = []
+  await stat('/') // Work begins when input has arrived, and the immediates come next.
   t.strictSame(await Promise.all([runInSlices(slow('a', done)), runInSlices(slow('b', done))]), ['a', 'b'])
   t.strictSame(
     done.filter((_, at) => at % 2 === 1),

@@ -217,6 +217,16 @@ t.test('a result that the log refuses for good is deleted', async t => {
   t.strictSame(readdirSync(directory), [])
 })
 
+t.test('a result that is refused for lack of space is reported again', async t => {
+  const { world, add, end, row, runs, directory } = makeNode(t)
+  await add('T1')
+  world.errors.push(errorOf('HIVE_LOW_SPACE', 'the disk of voter a is nearly full'))
+  await end(DONE)
+  t.strictSame(readdirSync(directory), ['T1.1.json'])
+  await until('the report', () => row()?.state === 'done')
+  t.equal(runs.length, 1)
+})
+
 t.test('a start that is refused is tried again', async t => {
   const { world, add, reconcile, starts, runs } = makeNode(t)
   world.errors.push(errorOf('HIVE_TASK_ORDER', 'no leader is known'))
