@@ -4,9 +4,9 @@
  * Starts three voters, and appends the costliest JSON of each kind: wide, deep and long-keyed, within the limits and
  * beyond them, as one event of 1 MiB and as a request of 4 MiB, with and without spaces. Each is sent to the leader and
  * to a follower, over HTTP and NDJSON RPC, and then repeated in its session. At the end the leader answers the query of
- * the console's Events page. The limit is for the CPU time of the longest block of any agent, with its garbage collection.
- * The delay of its event loop also has the time in which the other agents and the client use the same cores.
- * `--only NAME,NAME` selects shapes, `--before COMMIT` measures an earlier release, and `--profile DIR` saves profiles.
+ * the console's Events page. The limit is for the CPU time of the longest block of any agent, with its garbage
+ * collection. The delay of its event loop also has the time in which the other agents and the client use the cores.
+ * `--only NAME,NAME` selects shapes, `--before COMMIT` measures an earlier release, `--profile DIR` saves profiles.
  */
 import { once } from 'node:events'
 import { request } from 'node:http'

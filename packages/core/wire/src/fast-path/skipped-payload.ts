@@ -34,7 +34,7 @@ export function withoutPayload(entryType: string, body: string, bytes: number): 
   return bytes + payload.growth + GROWTH_FACTOR_MAX * rest.length <= LIMITS.entryBytesMax ? rest : null
 }
 
-/** @returns the end of the value, and at most how much longer it gets when it is written again; null if it is invalid */
+/** @returns the end of the value, and at most how much it grows when it is written again; null if it is invalid */
 function scanValue(text: string, from: number): { readonly end: number; readonly growth: number } | null {
   const closers: string[] = []
   let growth = 0

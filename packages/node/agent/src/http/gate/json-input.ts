@@ -40,7 +40,7 @@ export function cheapBytesOf(json: string): number | null {
   return values <= CHEAP.values && longestKey <= LIMITS.eventKeyLengthMax ? values * BYTES_PER_VALUE : null
 }
 
-/** Check the number of values in a text, and count their memory. @throws {HivemindError} HIVE_API_TOO_LARGE, HIVE_BUSY */
+/** Limit the values of a text, and count their memory. @throws {HivemindError} HIVE_API_TOO_LARGE, HIVE_BUSY */
 export function holdValues(json: string, route: RouteName | undefined, admission: Admission): void {
   const { values } = measureJson(json)
   const most = route === 'log-append' ? API_LIMITS.appendValuesMax : API_LIMITS.bodyValuesMax

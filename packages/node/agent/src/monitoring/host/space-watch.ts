@@ -12,7 +12,7 @@ const RESERVE = { bytesMax: 128 * 1024 * 1024, share: 1 / 4 } as const
 const RESERVE_INODES = 64
 /** The last part of the reserve holds some hundred writes of admins. A new log begins with four times as much. */
 const LAST_BYTES = 256 * 1024
-/** The batches of consumers stop earlier, because megabytes of their events can be on the way when the leader learns. */
+/** The batches of consumers stop earlier, because megabytes of their events can pass before the leader knows. */
 const TIGHT_BYTES = 8 * 1024 * 1024
 
 type Space = Readonly<Record<'bavail' | 'bsize' | 'blocks' | 'ffree' | 'files', number>>
