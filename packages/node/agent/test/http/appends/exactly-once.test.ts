@@ -381,6 +381,12 @@ t.test('after an unknown outcome, only an append with a session is advised to be
   node.error = errorOf('HIVE_TIMEOUT', 'the leader has not answered')
   const events = [{ type: 'x', payload: 1 }]
   const append = (session: object) => client.call('log-append', { body: { events, ...session } })
-  await t.rejects(append({}), { details: { changed: 'unknown', retry: 'no', hint: /do not send them again/ } })
-  await t.rejects(append({ session: 'one', sequence: 1 }), { details: { changed: 'unknown', retry: 'yes' } })
+  await t.rejects(append({}), {
+    code: 'HIVE_TIMEOUT',
+    details: { changed: 'unknown', retry: 'no', hint: /do not send them again/ }
+  })
+  await t.rejects(append({ session: 'one', sequence: 1 }), {
+    code: 'HIVE_TIMEOUT',
+    details: { changed: 'unknown', retry: 'yes' }
+  })
 })
