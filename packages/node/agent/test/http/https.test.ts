@@ -105,6 +105,16 @@ t.test('the port moves to an address that includes the present one, and back whe
   t.equal(response.resume().statusCode, 200)
 })
 
+t.test('a port that is turned off and on again has its address and its monitors again', async t => {
+  const { client } = await startServer(t)
+  const set = async (body: { on: boolean; listen?: string; monitors?: string[] }) =>
+    (await client.call('https-set', { body }, { deadlineMs: 60_000 })).item
+  const { listen } = await set({ on: true, listen: '127.0.0.1:0', monitors: ['127.0.0.0/8'] })
+  for (const _time of [1, 2]) t.has(await set({ on: false }), { on: false, listen: '', turnedOff: true })
+  const again = await set({ on: true })
+  t.strictSame([again.listen, again.monitors, again.turnedOff], [listen, ['127.0.0.0/8'], undefined])
+})
+
 t.test('the address of a port with a certificate of an authority is a name in it', async t => {
   const { client } = await startServer(t)
   const directory = t.testdir({})

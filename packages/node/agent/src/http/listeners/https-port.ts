@@ -12,6 +12,7 @@ import { AnonymousConnections } from '@hivemind/system'
 import type { Log } from '../../os/logging.ts'
 import { certificatesIn, type KeyPair, pinOf, readKeyPair } from './https-certificate.ts'
 import {
+  formerHttpsSettings,
   type HttpsSettings,
   isWithin,
   networksOf,
@@ -91,6 +92,11 @@ export class HttpsPort {
 
   get isTurnedOff(): boolean {
     return wasTurnedOff(this.#options.directory)
+  }
+
+  /** The present settings, or those from before the port was turned off; null if it has never had any. */
+  get lastSettings(): HttpsSettings | null {
+    return this.view() ?? formerHttpsSettings(this.#options.directory)
   }
 
   /** PEM of the certificate that only those clients get which have pinned it. */

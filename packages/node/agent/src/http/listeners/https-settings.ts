@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { errorOf } from '@hivemind/api'
 import { decodeText, HivemindError, parseHostPort, parseJson, withPort } from '@hivemind/base'
-import { removeDurably } from '@hivemind/system'
+import { renameDurably } from '@hivemind/system'
 import { networksOf } from '../../os/networks.ts'
 import type { CertificateFiles } from './https-certificate.ts'
 
@@ -24,7 +24,10 @@ export interface SettingsDirectory {
 }
 
 const FILE = 'https.json'
-/** Left by `agent https off`, so that `setup` can tell a port that an admin has closed from one that was never open. */
+/**
+ * Left by `agent https off`, so that `setup` can tell a port that an admin has closed from one that was never open. It
+ * keeps the last settings, if there were any.
+ */
 const OFF_FILE = 'https.off'
 
 export const wasTurnedOff = (directory: SettingsDirectory): boolean =>
@@ -33,7 +36,19 @@ export const wasTurnedOff = (directory: SettingsDirectory): boolean =>
 /** @returns null when the port is off. @throws {HivemindError} HIVE_API_BAD_REQUEST for a file that was damaged */
 export function readHttpsSettings(directory: SettingsDirectory): HttpsSettings | null {
   const path = directory.file(FILE)
-  if (!existsSync(path)) return null
+  return existsSync(path) ? settingsIn(path) : null
+}
+
+/** @returns the settings that the port had when it was turned off; null if there are none that can be used */
+export function formerHttpsSettings(directory: SettingsDirectory): HttpsSettings | null {
+  try {
+    return wasTurnedOff(directory) ? settingsIn(directory.file(OFF_FILE)) : null
+  } catch {
+    return null
+  }
+}
+
+function settingsIn(path: string): HttpsSettings {
   try {
     const { listen, files = null, monitors } = parseJson(decodeText(readFileSync(path))) as HttpsSettings
     const { host, port } = parseHostPort(listen)
@@ -47,8 +62,7 @@ export function readHttpsSettings(directory: SettingsDirectory): HttpsSettings |
 }
 
 export function writeHttpsSettings(directory: SettingsDirectory, settings: HttpsSettings | null): void {
-  if (settings === null) {
-    directory.writeFile(OFF_FILE, '')
-    removeDurably(directory.file(FILE))
-  } else directory.writeFile(FILE, `${JSON.stringify(settings, null, 2)}\n`)
+  if (settings !== null) directory.writeFile(FILE, `${JSON.stringify(settings, null, 2)}\n`)
+  else if (existsSync(directory.file(FILE))) renameDurably(directory.file(FILE), directory.file(OFF_FILE))
+  else if (!wasTurnedOff(directory)) directory.writeFile(OFF_FILE, '')
 }

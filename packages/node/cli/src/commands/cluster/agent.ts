@@ -259,6 +259,7 @@ const MEMBER_FILES = [
   'problems',
   'problem-history.json',
   'https.json',
+  'https.off',
   'https-certificate.pem',
   'https-key.pem',
   'last-error.json',

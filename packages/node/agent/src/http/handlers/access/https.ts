@@ -36,7 +36,7 @@ export const handlers: HandlersOf<'https'> = {
       https,
       body: { on, listen, files, monitors }
     } = call
-    const before = https.view()
+    const before = https.lastSettings
     const stored = before?.monitors ?? []
     await https.set(
       !on
