@@ -169,7 +169,8 @@ same request again to any node. It returns the first results, and appends nothin
 {"session":"8f1c52d07a9e","sequence":1,"events":[{"type":"shop.ordered","payload":{"cents":950}}]}
 \`\`\`
 
-Each event has its own result, \`appended\` or \`refused\`, so check them also when the status is 200. A number that was
+Each event has its own result, \`appended\` or \`refused\`. The status is 200 if all were appended, and 422 if only some
+were. If all were refused, it is the status of the first error. A number that was
 used for another type or payload gets \`HIVE_SESSION_REUSED\`, if the node still has that entry. One that is too old for
 the session to remember gets \`HIVE_SESSION_FORGOTTEN\`. If the node no longer has the entry, the result is \`appended\`
 with \`"unverified":true\`. That is a success only if you have sent the event before.

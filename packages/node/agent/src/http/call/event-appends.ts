@@ -182,3 +182,13 @@ export function appendError({ permission }: Caller, session: unknown, error: Err
     'The events may still be appended, so do not send them again. With a session and a sequence, a retry is safe.'
   return { ...shown, retry: 'no', hint }
 }
+
+/**
+ * A script may look at nothing but the status. If some events were appended, it must not be one after which HTTP
+ * clients send the request again.
+ */
+export function appendStatus(results: readonly AppendResult[]): number {
+  const refused = results.find(result => result.type === 'refused')
+  if (refused === undefined) return 200
+  return results.some(({ type }) => type === 'appended') ? 422 : refused.problem.status
+}

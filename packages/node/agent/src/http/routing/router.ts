@@ -5,6 +5,7 @@ import {
   errorOf,
   PATHS,
   permissionOf,
+  type Reply,
   type RouteName,
   STREAM_ROUTES,
   TEXT_ROUTES
@@ -14,7 +15,7 @@ import { HivemindError } from '@hivemind/base'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { AuditLog } from '../../audit/audit-log.ts'
 import { type Call, defaultDeadlineMs, type Handlers, type Service } from '../call/call.ts'
-import { appendError } from '../call/event-appends.ts'
+import { appendError, appendStatus } from '../call/event-appends.ts'
 import type { Gate } from '../gate/gate.ts'
 import { writeDirectly } from '../streams/direct-write.ts'
 import { type Connection, Streamed } from '../streams/streamed.ts'
@@ -100,10 +101,13 @@ export async function carryOut(
   handlers: Handlers,
   given: RawCall
 ): Promise<unknown> {
+  if (name !== 'log-append') return await runOrDelegate(name, service, handlers, given)
   try {
-    return await runOrDelegate(name, service, handlers, given)
+    const answer = (await runOrDelegate(name, service, handlers, given)) as Reply<'log-append'>
+    given.reply.code(appendStatus(answer.items))
+    return answer
   } catch (error) {
-    if (name !== 'log-append' || !(error instanceof HivemindError)) throw error
+    if (!(error instanceof HivemindError)) throw error
     throw new HivemindError(appendError(given.caller, Object(given.body).session, error.details), { cause: error })
   }
 }

@@ -34,6 +34,24 @@ t.test('the parts keep their order and their sequence numbers, and a repetition 
   ])
 })
 
+t.test('a partly refused batch has the status 422, and a client still gets all results', async t => {
+  const server = await startServer(t)
+  const events = eventsOf(1, tooWide, 3)
+  const { status, text } = await raw(server, 'POST', '/v1/log', { body: JSON.stringify({ events }) })
+  const typesOf = (items: ReadonlyArray<{ type: string }>): string => items.map(({ type }) => type).join()
+  t.strictSame([status, typesOf(JSON.parse(text).items)], [422, 'appended,refused,appended'])
+  t.equal(typesOf((await server.client.call('log-append', { body: { events } })).items), 'appended,refused,appended')
+})
+
+t.test('an event under a sequence number that another one has used does not get the status 200', async t => {
+  const server = await startServer(t)
+  const statusOf = async (payload: string): Promise<number> => {
+    const body = JSON.stringify({ events: eventsOf(payload), session: 'one', sequence: 1 })
+    return (await raw(server, 'POST', '/v1/log', { body })).status
+  }
+  t.strictSame([await statusOf('ada'), await statusOf('bob'), await statusOf('ada')], [200, 409, 200])
+})
+
 t.test('a single event that is too complex fails the request', async t => {
   const answer = await post(await startServer(t), JSON.stringify({ events: eventsOf(tooWide) }))
   t.match(answer, { status: 413, code: 'HIVE_EVENT_TOO_COMPLEX', changed: 'no', detail: /more than 10000 keys/ })
