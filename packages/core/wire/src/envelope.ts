@@ -41,17 +41,23 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope | null {
 }
 
 /** As `decodeEnvelope`, for readers that ignore the payload of an event: it may be null. */
-export function decodeWithoutPayload(bytes: Uint8Array): Envelope | null {
-  if (bytes.length <= SMALL_ENTRY_BYTES) return decodeEnvelope(bytes)
+export const decodeWithoutPayload = (bytes: Uint8Array): Envelope | null =>
+  bytes.length <= SMALL_ENTRY_BYTES ? decodeEnvelope(bytes) : (splitEnvelope(bytes)?.envelope ?? null)
+
+export interface SplitEnvelope {
+  readonly envelope: Envelope
+  /** The payload of its event, which is then null in the envelope. Undefined if the envelope is whole. */
+  readonly payloadJson: string | undefined
+}
+
+/** Decode an envelope, and leave the payload of an event as text if possible. @returns null if it is no envelope */
+export function splitEnvelope(bytes: Uint8Array): SplitEnvelope | null {
   try {
     const raw = decodeMessage('envelope', hivemind.Envelope, bytes, LIMITS.entryBytesMax)
-    const body = raw.body ?? new Uint8Array(0)
-    const rest = isUtf8(body) ? withoutPayload(raw.type ?? '', textOf(body), body.length) : null
-    return {
-      ...fields(raw),
-      body: bodyOf(rest === null ? body : Buffer.from(rest)),
-      at: wallField(raw.at, 'envelope at')
-    }
+    const whole = raw.body ?? new Uint8Array(0)
+    const split = isUtf8(whole) ? withoutPayload(raw.type ?? '', textOf(whole), whole.length) : null
+    const body = bodyOf(split === null ? whole : Buffer.from(split.rest))
+    return { envelope: { ...fields(raw), body, at: wallField(raw.at, 'envelope at') }, payloadJson: split?.payloadJson }
   } catch (error) {
     if (error instanceof HivemindError) return null
     throw error

@@ -16,7 +16,7 @@
 
 export { BOUNDS } from './bounds.ts'
 export { configurationOf, type EntryKind, entryOf } from './entry.ts'
-export { decodeEnvelope, decodeWithoutPayload, encodeEnvelope, readEnvelope } from './envelope.ts'
+export { decodeEnvelope, decodeWithoutPayload, encodeEnvelope, readEnvelope, splitEnvelope } from './envelope.ts'
 export { errors } from './errors.ts'
 export { type RawEvent, readRawEvent } from './fast-path/raw-event.ts'
 export { decodeFrame, encodeFrame } from './frame.ts'

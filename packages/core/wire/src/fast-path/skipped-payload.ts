@@ -22,16 +22,23 @@ const DEPTH_MAX = BOUNDS.bodyDepthMax - 4
 /** `1e20` becomes 21 digits. */
 const GROWTH_FACTOR_MAX = 6
 
+export interface SplitBody {
+  /** The body with null as its payload, which is valid exactly if the whole body is. */
+  readonly rest: string
+  readonly payloadJson: string
+}
+
 /**
  * @param bytes - the size of the body
- * @returns the body with null as its payload, which is valid exactly if the whole body is; null if that is not certain
+ * @returns null if it is no event, or if only a parser can tell whether it is valid
  */
-export function withoutPayload(entryType: string, body: string, bytes: number): string | null {
+export function withoutPayload(entryType: string, body: string, bytes: number): SplitBody | null {
   const start = SURROUNDINGS.get(entryType)?.before.exec(body)?.[0]
   const payload = start === undefined ? null : scanValue(body, start.length)
-  if (payload === null) return null
+  if (start === undefined || payload === null) return null
   const rest = `${start}null${body.slice(payload.end)}`
-  return bytes + payload.growth + GROWTH_FACTOR_MAX * rest.length <= LIMITS.entryBytesMax ? rest : null
+  const fits = bytes + payload.growth + GROWTH_FACTOR_MAX * rest.length <= LIMITS.entryBytesMax
+  return fits ? { rest, payloadJson: body.slice(start.length, payload.end) } : null
 }
 
 /** @returns the end of the value, and at most how much it grows when it is written again; null if it is invalid */

@@ -17,6 +17,8 @@ export interface LogRow {
   readonly hash: string
   /** Null for no-ops and undecodable payloads. */
   readonly envelope: Envelope | null
+  /** Set if the payload of its event was left as text, so that it is null in the envelope. */
+  readonly payloadJson?: string | undefined
   /** The stored size of the entry. */
   readonly bytes: number
 }

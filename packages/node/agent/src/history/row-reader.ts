@@ -2,7 +2,7 @@
 import { type Epoch, type Index, index as toIndex } from '@hivemind/base'
 import type { NodeView } from '@hivemind/kernel'
 import type { StoredEntry, Wal } from '@hivemind/wal'
-import { decodeEnvelope } from '@hivemind/wire'
+import { decodeEnvelope, splitEnvelope } from '@hivemind/wire'
 import PQueue from 'p-queue'
 import { mapInSlices } from '../os/slices.ts'
 import type { LogRow } from './log-rows.ts'
@@ -16,6 +16,8 @@ export interface ReadOptions {
   readonly bytesMax?: number
   /** Read recent entries from the disk of this node too, and not from memory. */
   readonly fromDisk?: boolean
+  /** Allow rows with `payloadJson`, which take far less time if their events are large. */
+  readonly keepsPayloadText?: boolean
 }
 
 type Epochs = NodeView['epochs']
@@ -36,7 +38,7 @@ export class RowReader {
 
   /** @throws {HivemindError} HIVE_LOG_COMPACTED */
   async read(from: Index, limit: number, options: ReadOptions = {}): Promise<readonly LogRow[]> {
-    const { bytesMax = READ_BYTES_MAX, fromDisk = false } = options
+    const { bytesMax = READ_BYTES_MAX, fromDisk = false, keepsPayloadText = false } = options
     const through = toIndex(Math.min(this.#applied(), from + limit - 1))
     if (from > through) return []
     const recent = fromDisk ? null : this.#wal.readCached(from, through)
@@ -44,24 +46,24 @@ export class RowReader {
       recent === null
         ? await this.#diskReads.add(() => this.#wal.read(from, through, bytesMax))
         : firstWithin(recent, bytesMax)
-    return await mapInSlices(entries, entry => this.#rowOf(entry))
+    return await mapInSlices(entries, entry => (keepsPayloadText ? this.#splitRowOf(entry) : this.#rowOf(entry)))
   }
 
   #rowOf(entry: StoredEntry): LogRow {
     const known = this.#rows.get(entry)
     if (known !== undefined) return known
-    const { index, term, kind, payload, chain } = entry
-    const row: LogRow = {
-      index,
-      term,
-      kind,
-      epoch: epochAt(this.#epochs(), index),
-      hash: Buffer.from(chain).toString('hex'),
-      envelope: kind === 'noop' ? null : decodeEnvelope(payload),
-      bytes: payload.length
-    }
+    const row = { ...this.#headOf(entry), envelope: entry.kind === 'noop' ? null : decodeEnvelope(entry.payload) }
     this.#rows.set(entry, row)
     return row
+  }
+
+  #splitRowOf(entry: StoredEntry): LogRow {
+    return { ...this.#headOf(entry), envelope: null, ...(entry.kind !== 'noop' && splitEnvelope(entry.payload)) }
+  }
+
+  #headOf({ index, term, kind, payload, chain }: StoredEntry): Omit<LogRow, 'envelope'> {
+    const hash = Buffer.from(chain).toString('hex')
+    return { index, term, kind, epoch: epochAt(this.#epochs(), index), hash, bytes: payload.length }
   }
 }
 

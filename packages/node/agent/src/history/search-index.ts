@@ -11,7 +11,7 @@ import { type Index, index as toIndex } from '@hivemind/base'
 import { type Control, eventIn } from '@hivemind/control'
 import type { BlockSummary, Db, ResourceName } from '@hivemind/db'
 import type { Wal } from '@hivemind/wal'
-import { decodeEnvelope } from '@hivemind/wire'
+import { decodeEnvelope, decodeWithoutPayload } from '@hivemind/wire'
 import { mapInSlices } from '../os/slices.ts'
 
 export const BLOCK_ENTRIES = 1_024
@@ -86,9 +86,10 @@ export class SearchIndex {
       const block = blockOf(through)
       const summary = await db.blockSummary(lastOf(block))
       if (summary === null || mayMatch(summary, search)) {
-        const entries = await this.#entriesOf(block, search)
+        const isForSummary = summary === null && lastOf(block) <= search.end
+        const entries = await this.#entriesOf(block, search, isForSummary)
         if (entries === null) return { found, next: through }
-        if (summary === null && lastOf(block) <= search.end) await db.putBlockSummary(lastOf(block), summaryOf(entries))
+        if (isForSummary) await db.putBlockSummary(lastOf(block), summaryOf(entries))
         for (const entry of entries.toReversed()) {
           if (entry.index > through || entry.index < from || !matches(entry, search)) continue
           if (found.length === search.limit) return { found, next: entry.index }
@@ -101,16 +102,20 @@ export class SearchIndex {
   }
 
   /** The entries of a block with the kinds and names of their resources; null when the time was too short for that. */
-  async #entriesOf(block: number, { end, isLate }: Search): Promise<readonly Entry[] | null> {
+  async #entriesOf(
+    block: number,
+    { end, object, isLate }: Search,
+    isForSummary: boolean
+  ): Promise<readonly Entry[] | null> {
     const { db, wal, control } = this.#options
-    const entries = await this.#read(block, end)
+    const entries = await this.#read(block, end, object !== '' ? Infinity : isForSummary ? TEXTS_MAX + 1 : 0)
     const ids = [...new Set(entries.flatMap(({ resource }) => (resource?.kind === '' ? resource.id : [])))].filter(
       id => !control().resources.has(id)
     )
     let names = await db.resourceNames(ids)
     for (let before = block - 1; before >= blockOf(wal.first()) && ids.some(id => !names.get(id)?.kind); before--) {
       if (this.#named.has(before)) continue
-      await this.#read(before, end)
+      await this.#read(before, end, 0)
       if (isLate()) return null
       names = await db.resourceNames(ids)
     }
@@ -126,18 +131,22 @@ export class SearchIndex {
     return named
   }
 
-  async #read(block: number, end: number): Promise<readonly Entry[]> {
+  /** @param textsWanted - once it has so many different texts, it no longer parses the payloads of events */
+  async #read(block: number, end: number, textsWanted: number): Promise<readonly Entry[]> {
     const { db, wal } = this.#options
     const entries: Entry[] = []
+    const seen = new Set<string>()
     const last = toIndex(Math.min(lastOf(block), end))
     for (let next = Math.max(lastOf(block - 1) + 1, wal.first()); next <= last;) {
       const rows = await wal.read(toIndex(next), last, READ_BYTES)
       if (rows.length === 0) throw new Error(`the log ends before entry ${next}, although ${end} was applied`)
       next += rows.length
       await mapInSlices(rows, ({ index, kind, payload }) => {
-        const envelope = kind === 'noop' ? null : decodeEnvelope(payload)
+        const decode = seen.size < textsWanted ? decodeEnvelope : decodeWithoutPayload
+        const envelope = kind === 'noop' ? null : decode(payload)
         if (envelope === null) return
         const texts = textsIn(envelope.body).filter(({ length }) => length <= TEXT_MAX)
+        for (const text of texts) if (seen.size <= TEXTS_MAX) seen.add(text)
         const resource = resourceIn(envelope.type, envelope.body)
         entries.push({ index, actor: envelope.actor, texts, event: eventIn(envelope)?.event, resource })
       })

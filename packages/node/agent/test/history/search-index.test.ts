@@ -23,6 +23,7 @@ const WRITES: Readonly<Record<number, Partial<Envelope>>> = {
   2000: eventEnvelope('shop.ordered'),
   2001: byRole('event-appended', { event: 'shop.ordered', payload: null }),
   2002: { body: { event: 'other', payload: 'shop.ordered' } },
+  3000: { body: { event: 'large', payload: ['inside', 'x'.repeat(20_000)] } },
   4000: byRole('resource-removed', { id: 'R1', from: 2 }),
   [END]: byRole('resource-removed', { id: 'R0', from: 1 })
 }
@@ -125,4 +126,10 @@ t.test('a removal keeps its name when the creation is compacted, and the index s
   t.equal(await db.blockSummary(2 * BLOCK_ENTRIES), null)
   t.same([...(await db.resourceNames(['R1', 'R2'])).keys()], ['R1'])
   await indexes.stop()
+})
+
+t.test('a search for events leaves no summary that hides the texts of a large payload', async t => {
+  const searchIndex = new SearchIndex({ ...(await made(t)), ...NO_STATE })
+  t.equal(await find(searchIndex, { event: 'large' }), '3000 undefined/undefined')
+  t.equal(await find(searchIndex, { object: 'inside' }), '3000 undefined/undefined')
 })

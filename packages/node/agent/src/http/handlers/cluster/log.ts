@@ -72,8 +72,8 @@ export const handlers: HandlersOf<'log'> = {
     const { found, next } = await node.searchLog({ actor, object, event, ids, from, through, end, limit, isLate })
     const form: PageForm =
       query.preview === 'true'
-        ? { shape: withPreview, isFull: bytes => bytes >= READ_BYTES_MAX && isLate() }
-        : { shape: row => row, isFull: bytes => bytes >= READ_BYTES_MAX }
+        ? { isPreview: true, isFull: bytes => bytes >= READ_BYTES_MAX && isLate() }
+        : { isPreview: false, isFull: bytes => bytes >= READ_BYTES_MAX }
     const { items, omitted } = await readMatches(node, found, form)
     const learned = [...ids].filter(id => !present.includes(id)).slice(-IDS_MAX)
     const page = { next: omitted ?? next, ids: learned.join(), first: node.firstIndex() }
@@ -121,13 +121,12 @@ async function readRows(
 }
 
 interface PageForm {
-  readonly shape: (row: LogRow) => LogRow
+  readonly isPreview: boolean
   /** @param bytes - the stored size of the entries that were read for it */
   readonly isFull: (bytes: number) => boolean
 }
 
-function withPreview(row: LogRow): LogRow & { preview: string } {
-  const json = JSON.stringify(row.payload ?? null)
+function withPreview(row: LogRow, json = JSON.stringify(row.payload ?? null)): LogRow & { preview: string } {
   const preview = json.length > PREVIEW_MAX ? `${json.slice(0, PREVIEW_MAX - 1).replace(/\p{Surrogate}$/u, '')}…` : json
   return { ...row, payload: null, preview }
 }
@@ -136,7 +135,7 @@ function withPreview(row: LogRow): LogRow & { preview: string } {
 async function readMatches(
   node: LocalNode,
   found: Matches['found'],
-  { shape, isFull }: PageForm
+  { isPreview, isFull }: PageForm
 ): Promise<{ items: Array<LogRow & { object?: string; member?: string }>; omitted: Index | null }> {
   const removed = new Map<unknown, string>(node.view().tombstones.map(({ id, name }) => [id, name]))
   const items = []
@@ -144,11 +143,12 @@ async function readMatches(
   for (const { index, resource } of found) {
     if (isFull(bytes)) return { items, omitted: index }
     const named = resource?.name ? { object: resource.kind ? `${resource.kind}/${resource.name}` : resource.name } : {}
-    const rows = await mapInSlices(await node.readLog(index, 1), stored => {
+    const rows = await mapInSlices(await node.readLog(index, 1, { keepsPayloadText: isPreview }), stored => {
       const row = rowWithOutcome(stored, node.events)
       const member = removed.get(Object(row.payload).member)
       bytes += stored.bytes
-      return { ...shape(row), ...named, ...(member !== undefined && { member }) }
+      const shown = isPreview ? withPreview(row, stored.payloadJson) : row
+      return { ...shown, ...named, ...(member !== undefined && { member }) }
     })
     items.push(...rows)
   }
