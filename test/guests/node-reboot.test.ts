@@ -40,7 +40,9 @@ async function awaitGuest(): Promise<void> {
   await until('the guest', async () => node.try('hivemind vm list').includes(' running '))
 }
 
-const pid = (): string => node.run('pidof qemu-system-x86_64')
+/** A hypervisor that starts also runs QEMU for a moment, to learn what it can do. Only a guest's has a pid file. */
+const pid = (): string =>
+  node.run('for pid in $(pidof qemu-system-x86_64); do grep -qse -pidfile /proc/$pid/cmdline && echo $pid; done; true')
 
 /** The files of the tarball, as docs/how-to/install.md describes it for systems without the Debian package. */
 function install(): void {
