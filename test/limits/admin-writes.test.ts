@@ -170,11 +170,14 @@ t.test('wrong events and resources get short errors', async t => {
   const source = site.path('parcels.ts')
   writeFileSync(
     source,
-    `import { defineEvent, defineRole } from '@hivemind/role'
+    `import { defineEvent, defineKind, defineRole } from '@hivemind/role'
     import { z } from 'zod'
     const SENT = defineEvent('sent', { to: z.enum(Array.from({ length: 2000 }, (_, at) => String(at))) })
     const HELD = defineEvent('held', { note: z.string() }, { needs: 'operator' })
-    export const role = defineRole({ name: 'parcels', version: '1.0.0', holders: 'one', events: [SENT, HELD] })`
+    const LABEL = defineKind('label', { text: z.string() })
+    export const role = defineRole({
+      name: 'parcels', version: '1.0.0', holders: 'one', events: [SENT, HELD], kinds: [LABEL]
+    })`
   )
   const leader = await site.leader()
   await asAdmin(leader, `role enable ${source}`)
@@ -192,11 +195,31 @@ t.test('wrong events and resources get short errors', async t => {
   }
 })
 
-t.test('a request that is too large to pass on to a voter is refused, and does not wait either', async t => {
-  const sized = (length: number) => ({ events: events(8, 'held', { note: 'x'.repeat(length) }) })
-  const body = sized(Math.floor((API_LIMITS.bodyBytesMax - JSON.stringify(sized(0)).length) / 8))
+/** A body of the largest size, to within one character for each of its `count` texts. */
+function largest<Body>(count: number, bodyWith: (text: string) => Body): Body {
+  const spare = API_LIMITS.bodyBytesMax - JSON.stringify(bodyWith('')).length
+  return bodyWith('x'.repeat(Math.floor(spare / count)))
+}
+
+t.test('a plain node passes the largest append on to a voter in parts, once and in order', async t => {
+  const body = largest(8, text => ({
+    events: Array.from({ length: 8 }, (_, at) => ({ type: 'held', payload: { note: `${at}${text}` } }))
+  }))
   await d.client.log.read()
   const client = await remote(d, operator)
-  await t.rejects(client.call('log-append', { body }), { code: 'HIVE_WIRE_TOO_LARGE', details: { changed: 'no' } })
-  t.strictSame(outcomes((await client.call('log-append', { body: sized(500_000) })).items), ['appended'])
+  t.strictSame(outcomes((await client.call('log-append', { body })).items), ['appended'])
+  const notes = (await payloadsOf('held')) as { note: string }[]
+  t.equal(notes.map(({ note }) => note[0]).join(''), '01234567')
+})
+
+t.test('another request that is too large to pass on is refused, and does not wait either', async t => {
+  // Only a voter may write the kind of a role.
+  const resourcesWith = (text: string) =>
+    Array.from({ length: 512 }, (_, at) => ({ kind: 'label', name: `l${at}`, definition: { text } }))
+  const { resources } = largest(512, text => ({ resources: resourcesWith(text), reason: '' }))
+  const body = largest(1, reason => ({ resources, reason }))
+  const client = await remote(d, operator)
+  await t.rejects(client.call('resource-batch', { body }), { code: 'HIVE_WIRE_TOO_LARGE', details: { changed: 'no' } })
+  const { items } = await client.call('resource-batch', { body: { resources: resources.slice(0, 400) } })
+  t.strictSame([...new Set(items.map(({ outcome }) => outcome))], ['created'])
 })
