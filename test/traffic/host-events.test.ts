@@ -16,6 +16,7 @@ import {
   realpathSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync
 } from 'node:fs'
 import { Agent, createServer, get, type IncomingMessage, type ServerResponse } from 'node:http'
@@ -199,7 +200,9 @@ t.test('the probes are in no log and no count', { skip }, async t => {
 
 t.test('a deleted directory comes back, and ports that a firewall drops are named', { skip }, async t => {
   const pid = master()
-  rmSync(home(), { recursive: true, maxRetries: 3 })
+  const { ino } = statSync(home())
+  // `rmSync` stops without an error if the role deletes one of the files first.
+  while (statSync(home(), { throwIfNoEntry: false })?.ino === ino) rmSync(home(), { recursive: true, maxRetries: 3 })
   const rules = 'type filter hook input priority 0; tcp dport 443 drop; udp dport 53 drop;'
   runSync('nft', [`table inet test { chain input { ${rules} }; }`])
   await eventually('a new nginx', async () => master() !== pid && (await ask('http://127.0.0.1')) === '200 shop')
