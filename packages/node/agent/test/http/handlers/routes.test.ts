@@ -86,6 +86,30 @@ t.test('the load of the control plane counts every reachable member at one voter
   )
 })
 
+t.test('a change to members, settings or joins is answered once this node has applied it', async t => {
+  const { client, node } = await startServer(t)
+  node.requests.push(joinRequest('j1'))
+  const names = [
+    'member-drain',
+    'member-rename',
+    'member-tag',
+    'config-set',
+    'config-unset',
+    'join-token-create',
+    'join-token-revoke',
+    'join-request-approve',
+    'join-request-deny'
+  ] as const
+  let awaited = 0
+  node.waitForApplied = async () => {
+    awaited = node.end
+  }
+  for (const name of names) {
+    await client.call(name as 'status', ARGS[name])
+    t.equal(awaited, node.end, name)
+  }
+})
+
 t.test('each write route proposes its entry', async t => {
   const { client, node } = await startServer(t)
   node.requests.push(joinRequest('j1'))

@@ -4,7 +4,7 @@ import { HivemindError } from '@hivemind/base'
 import { defaultOf, errorFromCode, SETTINGS, type SettingKey, storedValue } from '@hivemind/control'
 import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type HandlersOf, list, one } from '../../call/call.ts'
-import { draft, proposeOne } from '../../call/write-commands.ts'
+import { draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 export const handlers: HandlersOf<'config'> = {
   'config-list'(call) {
@@ -22,6 +22,7 @@ export const handlers: HandlersOf<'config'> = {
     } = call
     const value = readValue(key, given)
     const written = await proposeOne(call, draft(call, 'setting-changed', { key, value }, { reason }))
+    await waitForApplied(call, written.index)
     return one(call, 'SettingChanged', { ...written, key, value }, 'linearizable')
   },
 
@@ -32,6 +33,7 @@ export const handlers: HandlersOf<'config'> = {
       query: { reason }
     } = call
     const written = await proposeOne(call, draft(call, 'setting-changed', { key, value: null }, { reason }))
+    await waitForApplied(call, written.index)
     const value = Object.hasOwn(SETTINGS, key) ? defaultOf(call.node.control(), key as SettingKey) : ''
     return one(call, 'SettingChanged', { ...written, key, value }, 'linearizable')
   }

@@ -6,7 +6,7 @@ import { obstacleToHolding } from '@hivemind/kernel'
 import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
-import { draft, proposeOne } from '../../call/write-commands.ts'
+import { draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 function hasSuccessor({ node }: AnyCall, name: string, cutOff: readonly NodeId[]): boolean {
   const control = node.control()
@@ -28,6 +28,7 @@ export const handlers: HandlersOf<'drain'> = {
     const staying = held.filter(role => !hasSuccessor(call, role, cutOff))
     const fact = draft(call, 'member-drained', { member: id, draining }, { reason })
     const place = dryRun ? null : await proposeOne(call, fact)
+    if (place !== null) await waitForApplied(call, place.index)
     return one(call, 'MemberDrained', { place, member: { id, name }, draining, roles: held, staying }, 'linearizable')
   }
 }

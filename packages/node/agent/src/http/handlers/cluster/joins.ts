@@ -12,7 +12,7 @@ import {
 import { newJoinToken } from '../../../membership/new-join-token.ts'
 import { timeText } from '../../../os/time.ts'
 import { type HandlersOf, list, one, type Service } from '../../call/call.ts'
-import { draft, proposeOne, proposeRepeatable } from '../../call/write-commands.ts'
+import { draft, proposeOne, proposeRepeatable, waitForApplied } from '../../call/write-commands.ts'
 
 /** How many guests and other data of a replaced member a join request lists. */
 const DATA_MAX = 100
@@ -35,6 +35,7 @@ export const handlers: HandlersOf<'joins'> = {
     const expiresAt = wallMs(call.node.now() + ttlMs)
     const { fact, text } = newJoinToken(call.node.control(), { role, uses, voter, tags, replaces, expiresAt })
     const written = await proposeOne(call, draft(call, 'token-created', fact, { reason }))
+    await waitForApplied(call, written.index)
     call.reply.header('cache-control', 'no-store')
     return one(
       call,
@@ -47,6 +48,7 @@ export const handlers: HandlersOf<'joins'> = {
   async 'join-token-revoke'(call) {
     const { id } = call.params
     const written = await proposeOne(call, draft(call, 'token-revoked', { id }, { reason: call.query.reason }))
+    await waitForApplied(call, written.index)
     return one(call, 'JoinTokenRevoked', { ...written, id }, 'linearizable')
   },
 
@@ -80,6 +82,7 @@ export const handlers: HandlersOf<'joins'> = {
         ? draft(call, 'join-approved', { request, by: 'operator' }, { reason })
         : draft(call, 'member-readmitted', waiting, { reason })
     const written = await proposeRepeatable(call, entry, 'HIVE_REQUEST_DECIDED', decidedAs(call, request, 'approved'))
+    await waitForApplied(call, written.index)
     return one(call, 'JoinApproved', { ...written, request }, 'linearizable')
   },
 
@@ -94,6 +97,7 @@ export const handlers: HandlersOf<'joins'> = {
     }
     const entry = draft(call, 'join-denied', { request, code: DENIED, message: reason }, { reason })
     const written = await proposeRepeatable(call, entry, 'HIVE_REQUEST_DECIDED', decidedAs(call, request, 'denied'))
+    await waitForApplied(call, written.index)
     return one(call, 'JoinDenied', { ...written, request }, 'linearizable')
   }
 }

@@ -11,7 +11,7 @@ import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'
 import { findMember, memberNamed, unknownMember } from '../../call/lookups.ts'
 import { observationsBy } from '../../call/observations.ts'
-import { draft, proposeOne } from '../../call/write-commands.ts'
+import { draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 export const handlers: HandlersOf<'members'> = {
   'member-list'(call) {
@@ -74,6 +74,7 @@ export const handlers: HandlersOf<'members'> = {
     } = call
     const { id, name: before } = await memberNamed(call, params.name)
     const written = await proposeOne(call, draft(call, 'member-renamed', { member: id, name }, { reason }))
+    await waitForApplied(call, written.index)
     return one(call, 'MemberRenamed', { ...written, member: { id, name }, before }, 'linearizable')
   },
 
@@ -84,6 +85,7 @@ export const handlers: HandlersOf<'members'> = {
     } = call
     const { id, name } = await memberNamed(call, params.name)
     const written = await proposeOne(call, draft(call, 'member-tagged', { member: id, put, drop }, { reason }))
+    await waitForApplied(call, written.index)
     return one(call, 'MemberTagged', { ...written, member: { id, name } }, 'linearizable')
   },
 
