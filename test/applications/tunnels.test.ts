@@ -49,8 +49,12 @@ async function startIdle(prefix?: readonly string[]) {
   const child = laptop.start(exec('sh', '-c', `echo began; exec sh -c 'sleep 1000; true' ${mark}`), prefix)
   const ended = once(child, 'exit')
   const isRunning = (): boolean => processIds().some(pid => commandLineOf(pid).includes(mark))
-  await until('its start', async () => isRunning())
-  return { child, ended, awaitEnd: async () => await until('the end of the command', async () => !isRunning()) }
+  const errors = text(child.stderr)
+  // The client has the mark in its own command line, so only output shows that the command runs in the replica.
+  const began = await Promise.race([once(child.stdout, 'data'), errors])
+  if (typeof began === 'string') throw new Error(`the command has not started: ${began}`)
+  const awaitEnd = async () => await until('the end of the command', async () => !isRunning())
+  return { child, ended, errors, awaitEnd }
 }
 
 t.before(async () => {
@@ -179,10 +183,9 @@ t.test('a command and a forwarded connection end when their token is revoked', a
   const socket = connect(port.local, '127.0.0.1')
   await once(socket, 'data')
   const closed = once(socket, 'close')
-  const errors = text(idle.child.stderr)
   await site.run('access-token revoke ann')
   await Promise.all([closed, idle.awaitEnd()])
-  t.match(await errors, /the connection to b has ended/)
+  t.match(await idle.errors, /the connection to b has ended/)
   connect(port.local, '127.0.0.1').on('error', () => {})
   await port.ended
   t.match(port.written(), /revoked or expired/)
