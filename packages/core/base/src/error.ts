@@ -3,6 +3,7 @@
  *
  * Pure. Pure packages return `ErrorDetails` as data; I/O adapters throw them as a `HivemindError`.
  */
+import type { Loss } from './conventions/losses.ts'
 
 /** Exit codes of the command line; docs/reference/cli.md lists them. */
 export const EXIT = {
@@ -53,6 +54,8 @@ export interface ErrorDetails {
   readonly changed: 'no' | 'unknown'
   readonly retry: 'yes' | 'no'
   readonly issue?: InputIssue | undefined
+  /** Set for HIVE_LOSS_REFUSED. */
+  readonly losses?: readonly Loss[] | undefined
 }
 
 /** What is wrong with the input of a request, for clients that have names of their own for its fields. */
@@ -65,7 +68,7 @@ export interface InputIssue {
 /** Declare a table of errors with literal keys. */
 export const defineErrors = <const Table extends Record<ErrorCode, ErrorDefinition>>(table: Table): Table => table
 
-type Overrides = Pick<ErrorDetails, 'hint' | 'changed' | 'issue'>
+type Overrides = Pick<ErrorDetails, 'hint' | 'changed' | 'issue' | 'losses'>
 
 /**
  * Make the function that turns a row of a table into an error.

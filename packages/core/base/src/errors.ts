@@ -33,6 +33,15 @@ export const errors = defineErrors({
     changed: 'no',
     retry: 'no'
   },
+  HIVE_LOSS_REFUSED: {
+    about:
+      'The change would take away data, events, a protection or a secret, and the request does not name that loss.',
+    hint: 'If you mean this, name each loss in accept. On the command line, --accept needs release 0.1.9 or later.',
+    exit: EXIT.conflict,
+    status: 409,
+    changed: 'no',
+    retry: 'no'
+  },
   HIVE_LOW_SPACE: {
     about:
       'No majority of the voters has enough disk space. The cluster refuses events, and also resources and keys ' +

@@ -1,10 +1,10 @@
-/** Goal: an error about invalid input keeps its field on the way to another node. Method: examples. */
+/** Goal: an error keeps its invalid field or its losses on the way to another node. Method: examples. */
 import type { ErrorDetails } from '@hivemind/base'
 import t from 'tap'
 import { hivemind } from '../src/generated/messages.js'
 import { fromErrorDetails, toErrorDetails } from '../src/messages/error-details.ts'
 
-t.test('an error arrives with its issue, and gains none', async t => {
+t.test('an error arrives with its issue or its losses, and gains none', async t => {
   const plain: ErrorDetails = {
     code: 'HIVE_X',
     message: 'm',
@@ -14,7 +14,12 @@ t.test('an error arrives with its issue, and gains none', async t => {
     changed: 'no',
     retry: 'no'
   }
-  for (const error of [plain, { ...plain, issue: { field: 'port', text: 'expected a number' } }]) {
+  const issue = { field: 'port', text: 'expected a number' }
+  const losses = [
+    { kind: 'opens', name: 'shop', text: 'opens the shop' },
+    { kind: 'deletes', name: 'db', text: 'deletes db', remedy: 'Keep it.' }
+  ] as const
+  for (const error of [plain, { ...plain, issue }, { ...plain, losses }]) {
     const bytes = hivemind.ErrorDetails.encode(fromErrorDetails(error)).finish()
     t.strictSame(toErrorDetails(hivemind.ErrorDetails.decode(bytes)), error)
   }

@@ -1,5 +1,5 @@
 /** Errors of the API, on the side of the client and of the agent. */
-import { defineErrors, type ErrorDetails, EXIT, errorFactory, sharedErrors } from '@hivemind/base'
+import { defineErrors, type ErrorDetails, EXIT, errorFactory, lossId, sharedErrors } from '@hivemind/base'
 import type { Problem } from './schemas/envelope.ts'
 
 export const errors = defineErrors({
@@ -200,7 +200,7 @@ export type ApiErrorCode = keyof typeof apiErrors
 
 /** An error in the form of problem details (RFC 9457), as the API shows it. */
 export function problemOf(details: ErrorDetails, requestId: string): Problem {
-  const { code, message, hint, exit, status, changed, retry, issue } = details
+  const { code, message, hint, exit, status, changed, retry, issue, losses } = details
   return {
     type: `docs/errors.md#${code.toLowerCase()}`,
     title: titleOf(code),
@@ -212,7 +212,8 @@ export function problemOf(details: ErrorDetails, requestId: string): Problem {
     changed,
     retry,
     requestId,
-    ...(issue && { issue })
+    ...(issue && { issue }),
+    ...(losses && { losses: losses.map(loss => ({ id: lossId(loss), ...loss })) })
   }
 }
 

@@ -164,7 +164,7 @@ export class CallRecord {
 
 const ACCESS_MS = 2_000
 
-function isDryRun(args: unknown): boolean {
+export function isDryRun(args: unknown): boolean {
   const { body, query } = Object(args) as Partial<Record<'body' | 'query', { readonly dryRun?: unknown }>>
   return String(body?.dryRun ?? query?.dryRun) === 'true'
 }

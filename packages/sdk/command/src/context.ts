@@ -8,6 +8,7 @@ import { withCurrentReads } from './current-reads.ts'
 import { type Credentials, destinationOf, ownDestinationOf } from './discovery/credentials.ts'
 import { type AgentLocation, type Environment, findAgent } from './discovery/discovery.ts'
 import { errorOf, errors } from './errors.ts'
+import { withConsent } from './input/consent.ts'
 import { type GlobalValues, outputFormat } from './options.ts'
 import { type Form, type Output, outputTo } from './terminal/output.ts'
 import { Progress } from './terminal/progress.ts'
@@ -56,6 +57,8 @@ export interface Context {
    */
   readonly client: (reach?: Reach) => Promise<Client>
   readonly calls: CallRecord
+  /** The losses that the user has accepted, with `--accept` or at the terminal. */
+  readonly accepted: Set<string>
   /** Called when the command ends. */
   readonly closing: Array<() => unknown>
 }
@@ -71,7 +74,9 @@ export function contextOf(io: CommandIo, globals: GlobalValues, program: Program
   let found: AgentLocation | null = null
   // Commands that change contexts work even when the chosen one is gone.
   const locate = (): AgentLocation => (found ??= findAgent(globals, env))
+  const output = outputTo(io.stdout, form, styleOf(io.stdout, styleOptions))
   const calls = new CallRecord()
+  const accepted = new Set(globals.accept?.split(',').map(loss => loss.trim()))
   const open = async (location: AgentLocation, reach: Reach): Promise<Client> => {
     const { addr, ...credentials } =
       reach === 'cluster'
@@ -82,7 +87,8 @@ export function contextOf(io: CommandIo, globals: GlobalValues, program: Program
     const showsToken = Boolean(credentials.token) && location.addr.startsWith('unix:')
     const api = await import('@hivemind/api')
     const reading = needsCurrentState ? await withCurrentReads(connected, api, io.stop) : connected
-    return await calls.watch(withLoadingTime(reading, globals.timeout), api, showsToken)
+    const recorded = await calls.watch(withLoadingTime(reading, globals.timeout), api, showsToken)
+    return withConsent(recorded, { io, output, progress, accepted }, route => api.PATHS[route].method)
   }
   const connectOnce = async (reach: Reach = 'cluster'): Promise<Client> => {
     const location = locate()
@@ -100,10 +106,11 @@ export function contextOf(io: CommandIo, globals: GlobalValues, program: Program
     get location() {
       return locate()
     },
-    output: outputTo(io.stdout, form, styleOf(io.stdout, styleOptions)),
+    output,
     progress,
     client: connectOnce,
     calls,
+    accepted,
     closing
   }
 }

@@ -32,6 +32,12 @@ export const globalOptions = {
   'no-color': { kind: 'flag', about: 'Disable colors [NO_COLOR].' },
   ascii: { kind: 'flag', about: 'Use ASCII characters only.' },
   timeout: { kind: 'duration', value: 'TIME', default: '10s', about: 'Timeout for each request to the agent.' },
+  accept: {
+    kind: 'text',
+    value: 'LOSSES',
+    repeats: ',',
+    about: 'Allow the losses for which the command was refused, such as opens:shop.example.com.'
+  },
   watch: { kind: 'flag', short: 'w', about: 'Keep running and show changes.' },
   help: { kind: 'flag', short: 'h', about: 'Show help for a command.' },
   version: { kind: 'flag', about: 'Show the version.' }

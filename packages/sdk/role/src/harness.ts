@@ -6,7 +6,7 @@
  */
 
 import './node-features.ts'
-import { HivemindError, type Numbering } from '@hivemind/base'
+import { HivemindError, type Impact, type Numbering, tryAccepting } from '@hivemind/base'
 import { FOLLOW_UP_REQUEST, SEQUENCE_REQUEST } from './context/appends.ts'
 import { MEMBERSHIP_REQUEST, type MembershipAnswer, type MembershipRequest } from './context/membership.ts'
 import {
@@ -25,7 +25,7 @@ import { receiveAsk } from './definition/asks.ts'
 import type { LoggedEvent } from './definition/consumers.ts'
 import type { Role } from './definition/definition.ts'
 import type { ReleaseReason } from './definition/hooks.ts'
-import { LOSSES_ASK, limitLosses, type ProposedChange } from './definition/losses.ts'
+import { LOSSES_ASK, type ProposedChange, readImpacts } from './definition/losses.ts'
 import type { DueTimes } from './definition/timed-work.ts'
 import { errorFrom, errorOf } from './errors.ts'
 import { traceErrors } from './failures/tracing.ts'
@@ -51,7 +51,7 @@ import type { CheckedProblem } from './monitoring/problems.ts'
 import type { AskTerms, StateAge } from './protocol/messages.ts'
 import { SILENT_MS } from './protocol/state-age.ts'
 import type { ActionRequest, ActionResult } from './runner/actions.ts'
-import { isStream } from './runner/ask-server.ts'
+import { isStream } from './runner/ask-checks.ts'
 import type { RunnerEvent } from './runner/host.ts'
 import { Runner } from './runner/runner.ts'
 import type { Cluster, LogPosition, RoleFact, RoleState, Self } from './state/state.ts'
@@ -316,21 +316,25 @@ export class Harness {
   }
 
   /** What the role says that a change would take away. */
-  async losses(change: ProposedChange): Promise<readonly string[]> {
-    return (await this.ask(LOSSES_ASK, { changes: [change] })) as readonly string[]
+  async losses(change: ProposedChange): Promise<readonly Impact[]> {
+    return (await this.ask(LOSSES_ASK, { changes: [change], named: true })) as readonly Impact[]
   }
 
-  /** What the dry run of a request finds that it would take away. */
-  async lossesOfAsk(name: string, input: unknown = {}): Promise<readonly string[]> {
-    const found: Array<readonly string[]> = []
-    const answer = await this.#runner.ask(name, input, {
-      readsOnly: false,
-      dryRun: true,
-      signal: new AbortController().signal,
-      announced: losses => found.push(losses)
+  /** What the dry run of a request finds that it would take away, if all its losses are accepted. */
+  async lossesOfAsk(name: string, input: unknown = {}): Promise<readonly Impact[]> {
+    const { result } = await tryAccepting(async accept => {
+      const found: Array<readonly Impact[]> = []
+      const answer = await this.#runner.ask(name, input, {
+        readsOnly: false,
+        dryRun: true,
+        accept,
+        signal: new AbortController().signal,
+        announced: impacts => found.push(impacts)
+      })
+      if (isStream(answer)) for await (const _value of answer);
+      return found.flat()
     })
-    if (isStream(answer)) for await (const _value of answer);
-    return limitLosses(found.flat())
+    return readImpacts(result)
   }
 
   /** Let it receive a broadcast. @throws what its function throws, as `ask` does */

@@ -1,6 +1,7 @@
 /** `@hivemind/role`: what the author of a role imports. `selectorIn` is the name of `parseSelector` in 0.1.0. */
 import './node-features.ts'
 
+export type { Impact, Loss, LossKind } from '@hivemind/base'
 export {
   type ColumnNames,
   type CommandWords,

@@ -64,7 +64,7 @@ export const BUILT_IN_COMMANDS: readonly string[] = [
   'voters'
 ]
 
-/** Options of every command, and those that the commands of all roles have. `context` is not reserved. */
+/** Options of every command, and those that the commands of all roles have. `context` and `accept` are not reserved. */
 export const GLOBAL_OPTIONS: readonly string[] = [
   'data-dir',
   'addr',

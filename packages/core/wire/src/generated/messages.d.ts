@@ -4337,6 +4337,9 @@ export namespace hivemind {
         /** ErrorDetails issueText. */
         issueText: string;
 
+        /** ErrorDetails losses. */
+        losses: hivemind.Loss.$Properties[];
+
         /**
          * Encodes the specified ErrorDetails message. Does not implicitly {@link hivemind.ErrorDetails.verify|verify} messages.
          * @param message ErrorDetails message or plain object to encode
@@ -4388,12 +4391,90 @@ export namespace hivemind {
             /** ErrorDetails issueText */
             issueText?: (string|null);
 
+            /** ErrorDetails losses */
+            losses?: (hivemind.Loss.$Properties[]|null);
+
             /** Unknown fields preserved while decoding when enabled */
             $unknowns?: Uint8Array[];
         }
 
         /** Shape of an ErrorDetails. */
         type $Shape = hivemind.ErrorDetails.$Properties;
+    }
+
+    /**
+     * Properties of a Loss.
+     * @deprecated Use hivemind.Loss.$Properties instead.
+     */
+    interface ILoss extends hivemind.Loss.$Properties {
+    }
+
+    /** Represents a Loss. */
+    class Loss {
+
+        /**
+         * Constructs a new Loss.
+         * @param [properties] Properties to set
+         */
+        constructor(properties?: hivemind.Loss.$Properties);
+
+        /** Unknown fields preserved while decoding when enabled */
+        $unknowns?: Uint8Array[];
+
+        /** Loss kind. */
+        kind: string;
+
+        /** Loss name. */
+        name: string;
+
+        /** Loss text. */
+        text: string;
+
+        /** Loss remedy. */
+        remedy: string;
+
+        /**
+         * Encodes the specified Loss message. Does not implicitly {@link hivemind.Loss.verify|verify} messages.
+         * @param message Loss message or plain object to encode
+         * @param [writer] Writer to encode to
+         * @returns Writer
+         */
+        static encode(message: hivemind.Loss.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+        /**
+         * Decodes a Loss message from the specified reader or buffer.
+         * @param reader Reader or buffer to decode from
+         * @param [length] Message length if known beforehand
+         * @returns {hivemind.Loss & hivemind.Loss.$Shape} Loss
+         * @throws {Error} If the payload is not a reader or valid buffer
+         * @throws {$protobuf.util.ProtocolError} If required fields are missing
+         */
+        static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): hivemind.Loss & hivemind.Loss.$Shape;
+    }
+
+    namespace Loss {
+
+        /** Properties of a Loss. */
+        interface $Properties {
+
+            /** Loss kind */
+            kind?: (string|null);
+
+            /** Loss name */
+            name?: (string|null);
+
+            /** Loss text */
+            text?: (string|null);
+
+            /** Loss remedy */
+            remedy?: (string|null);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+        }
+
+        /** Shape of a Loss. */
+        type $Shape = hivemind.Loss.$Properties;
     }
 
     /** Changed enum. */

@@ -47,7 +47,7 @@ export interface Call {
 /** One answer; or a stream of values, which begins with an empty list. `written` is the last write so far. */
 export type AnswerPart = ({ readonly answer: unknown } | { readonly values: readonly unknown[] }) & {
   readonly written?: LogPosition | undefined
-  /** What a dry run has found so far that the ask takes away. */
+  /** What a dry run has found so far that the ask interrupts. */
   readonly losses?: readonly string[] | undefined
   /** Set if no holder has answered, but a process that only knows the log. */
   readonly fromLog?: true
@@ -119,6 +119,7 @@ const ROLE_ASK = {
     deadlineMs: check<number>('a positive number', value => typeof value === 'number' && value > 0),
     readsOnly: optional(flag),
     dryRun: optional(flag),
+    accept: optional(listOf(string)),
     passedOn: optional(flag),
     asker: optional(object<Asker>()),
     author: optional(string),

@@ -7,7 +7,7 @@
  *
  * If no reachable node has the role, its entries are skipped, and nothing is pruned from their section.
  */
-import { EXIT, HivemindError } from '@hivemind/base'
+import { EXIT, HivemindError, type Impact } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { errorOf } from '@hivemind/command'
 import {
@@ -31,7 +31,7 @@ export interface Step {
   state: 'planned' | 'unchecked' | 'waiting' | 'done' | 'failed'
   notes: readonly string[]
   /** What the change takes away. */
-  losses?: readonly string[]
+  losses?: readonly Impact[]
 }
 
 export class Plan {
@@ -50,7 +50,7 @@ export class Plan {
   }
 
   /** What the changes that are ready to be written take away. */
-  get losses(): readonly string[] {
+  get losses(): readonly Impact[] {
     return this.steps.flatMap(({ state, losses = [] }) => (state === 'planned' ? losses : []))
   }
 
@@ -91,7 +91,7 @@ export class Plan {
    * @param announce - gets the losses of the changes that could be checked only after the roles were written
    * @throws {HivemindError} the steps tell what was done
    */
-  async write(announce: (losses: readonly string[]) => Promise<void>): Promise<void> {
+  async write(announce: (losses: readonly Impact[]) => Promise<void>): Promise<void> {
     const known = new Set(this.losses)
     const session = { ...this.#session, isDryRun: false }
     const changedRoles = this.#roleChanges.filter(change => this.#steps.has(change))

@@ -59,8 +59,12 @@ async function perform(argv: readonly string[], io: CommandIo): Promise<ExitCode
   if (spaced !== null) io.stderr.write(terminalText(`warning: ${spaced.cause}. ${spaced.hint}\n`))
   if (options.watch && command.watches !== true)
     throw usageError(`"${command.name}" does not support --watch`, 'Remove -w.')
-  // A role of an earlier release may have an option of that name, which is then its own.
-  const globals = command.options['context'] === undefined ? options : { ...options, context: undefined }
+  // A role of an earlier release may have an option with one of these names, which is then its own.
+  const globals = {
+    ...options,
+    ...('context' in command.options && { context: undefined }),
+    ...('accept' in command.options && { accept: undefined })
+  }
   const effect = effectOf(command, operands)
   const context = contextOf(io, globals, PROGRAM, effect.needsCurrentState)
   if (command.isLocal === true && context.location.context !== undefined)

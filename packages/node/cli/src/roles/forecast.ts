@@ -1,6 +1,6 @@
 /** Asks the roles what a change of a node, a role or a resource would take away. The lines are for `announce`. */
 import type { Member, Resource, Role } from '@hivemind/api'
-import { HivemindError, type Tags } from '@hivemind/base'
+import { HivemindError, type Impact, type Tags } from '@hivemind/base'
 import { OUTAGES, outageLines, shippedRoleOf } from '@hivemind/catalogue'
 import type { Context } from '@hivemind/command'
 import { isOutdated, lossesOfRole, lossesOfWrite } from '@hivemind/command/roles'
@@ -40,7 +40,7 @@ export async function forecastNode(
   context: Context,
   nameOrId: string,
   tagsAfter: (present: Tags) => Tags | null
-): Promise<readonly string[]> {
+): Promise<readonly Impact[]> {
   const [roles, nodes] = await Promise.all([listRoles(context), listNodes(context)])
   const node = findNode(nodes, nameOrId)
   if (node === undefined) return []
@@ -65,14 +65,14 @@ export async function forecastNode(
   ).flat()
 }
 
-export async function forecastRenaming(context: Context, nameOrId: string, to: string): Promise<readonly string[]> {
+export async function forecastRenaming(context: Context, nameOrId: string, to: string): Promise<readonly Impact[]> {
   const [roles, nodes] = await Promise.all([listRoles(context), listNodes(context)])
   const node = findNode(nodes, nameOrId)
   return node === undefined ? [] : lostByRenaming(roles, node.name, to)
 }
 
 /** The time of `remove-after` also counts for nodes that are away already. */
-export const forecastAutomaticRemoval = async (context: Context): Promise<readonly string[]> =>
+export const forecastAutomaticRemoval = async (context: Context): Promise<readonly Impact[]> =>
   (await listNodes(context))
     .filter(({ condition, raft }) => condition === 'unreachable' && raft === 'none')
     .map(
@@ -92,7 +92,7 @@ export async function forecastRole(
   context: Context,
   role: Role,
   { isEligible, namesNodes = false, config }: RoleChange
-): Promise<readonly string[]> {
+): Promise<readonly Impact[]> {
   const nodes = isEligible === undefined ? [] : await listNodes(context)
   const departure = departureOf(
     role.name,
@@ -112,7 +112,7 @@ export async function forecastRole(
 }
 
 /** What the updates of roles interrupt, although their settings stay. */
-export const forecastUpdates = async (context: Context, roles: readonly Role[]): Promise<readonly string[]> =>
+export const forecastUpdates = async (context: Context, roles: readonly Role[]): Promise<readonly Impact[]> =>
   (await Promise.all(roles.map(one => lossesOfRole(context, one, [{ type: 'settings', config: one.config }])))).flat()
 
 /** Whether the log still has the previous release's manifest of a shipped role, which any update replaces. */
@@ -133,14 +133,14 @@ export const forecastResource = async (
   context: Context,
   before: Resource | null,
   written: Partial<Resource> | null
-): Promise<readonly string[]> => await lossesOfWrite(context, await listRoles(context), before, written)
+): Promise<readonly Impact[]> => await lossesOfWrite(context, await listRoles(context), before, written)
 
 /** @param readers - the roles that get a value which they may not have had */
 export async function forecastSecret(
   context: Context,
   name: string,
   readers: readonly string[]
-): Promise<readonly string[]> {
+): Promise<readonly Impact[]> {
   if (readers.length === 0) return []
   const roles = (await listRoles(context)).filter(role => readers.includes(role.name))
   return (await Promise.all(roles.map(role => lossesOfRole(context, role, [{ type: 'secret', name }])))).flat()

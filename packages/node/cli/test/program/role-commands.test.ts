@@ -16,10 +16,10 @@ t.test('aliases are reserved words, and no release reserves another one', async 
     []
   )
   t.equal(BUILT_IN_COMMANDS.length, 56, 'a team may have used any other word; program/role-lookup.ts finds new ones')
-  // --context is younger than the commands of roles, and gives way to theirs.
+  // These are younger than the commands of roles, and give way to theirs.
   t.same(
     Object.keys(globalOptions).filter(name => !GLOBAL_OPTIONS.includes(name)),
-    ['context']
+    ['context', 'accept']
   )
 })
 

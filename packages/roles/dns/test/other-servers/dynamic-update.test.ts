@@ -1,125 +1,163 @@
-/**
- * Decides which record sets of a remote zone the dynamic update client may change. Pure.
- *
- * Each record set that we write gets a *marker*: a TXT record under `_hivemind`, as in the registry of ExternalDNS. The
- * markers are in the remote zone, so that they survive a failover and are written atomically with their records.
- */
-import { hash } from 'node:crypto'
-import { TYPE, typeText } from '../wire/constants.ts'
-import { isBelow, joined, keyOf, label, type Name, type NameKey, nameText, parentOf } from '../wire/name.ts'
-import { txtRdata } from '../wire/rdata.ts'
-import type { RecordSet } from '../wire/response-writer.ts'
-import { diffSets, type MutableChanges } from '../zone/history.ts'
-import { generatedNames } from '../zone/records.ts'
-import { type Node, setOf, type Zone } from '../zone/zone.ts'
-import { belongsToServer, type NameChange } from './messages.ts'
+/** The dynamic update client keeps a zone of a real server (knot) equal, also after foreign changes and a restart. */
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { FeedRow, MemberRow } from '@hivemind/role'
+import { type Harness, harness } from '@hivemind/role/harness'
+import t from 'tap'
+import { until } from '../../../../../test/rig/until.ts'
+import type { DynamicUpdateStatus } from '../../src/dynamic-update/client.ts'
+import { role } from '../../src/index.ts'
+import { readResponse } from '../../src/wire/response-reader.ts'
+import { decode, encodeQuery } from '../dns-messages.ts'
+import { responder } from '../fixture.ts'
+import { freePort, Knot, missingProgram, UdpClient } from '../knot.ts'
+import { randomSource } from '../random-queries.ts'
 
-const MARKERS = label('_hivemind')
-const MARKER_TTL_SECONDS = 3_600
+const skip = missingProgram('knotd', ['--version']) ?? missingProgram('knsupdate', ['--version'])
+const SECRET = 'c2VjcmV0LW9mLXRoZS10ZXN0cw=='
+const ZONE = `hive.test. 60 SOA ns.hive.test. admin.hive.test. 7 60 10 604800 5
+hive.test. 60 NS ns.hive.test.
+ns.hive.test. 60 A 127.0.0.1
+old.hive.test. 60 A 10.9.9.9
+h1.node.hive.test. 60 A 10.9.9.9
+`
+const self = { id: '12D3KooWa', name: 'a' }
+const members: MemberRow[] = Array.from({ length: 400 }, (_, at) => ({
+  id: at === 0 ? self.id : `M${at}`,
+  name: at === 0 ? 'a' : `h${at}`,
+  reachable: true,
+  addresses: [`10.0.${at >> 8}.${at & 255}:7`]
+}))
+const report = (seq: number, health: string): FeedRow => ({
+  topic: 'services',
+  origin: 'M1',
+  boot: 1,
+  seq,
+  at: 0,
+  facts: { 'service/web': { port: 80, protocol: 'tcp', tags: ['x'], health } }
+})
+const server = (origin: string): FeedRow => ({
+  topic: 'dns',
+  origin,
+  boot: 1,
+  seq: 1,
+  at: 0,
+  facts: { server: { host: '127.0.0.1', port: 53 } }
+})
 
-type Source = Pick<Zone, 'apex' | 'key' | 'nodes'>
+const pushed = async (cluster: Harness): Promise<DynamicUpdateStatus> =>
+  ((await cluster.ask('check')) as { readonly driver: DynamicUpdateStatus }).driver
 
-/** The name is hashed, because it may be a wildcard, or too long for a prefix. */
-function markerOf({ name, type }: RecordSet, apex: Name): RecordSet {
-  const id = hash('sha256', Buffer.from(`${type} ${keyOf(name)}`, 'latin1'), 'hex').slice(0, 24)
-  return {
-    name: joined(label(id) + MARKERS, apex),
-    type: TYPE.TXT,
-    ttl: MARKER_TTL_SECONDS,
-    rdatas: [txtRdata([typeText(type), nameText(name).slice(0, 255)])]
+t.test('the zone in knot stays equal to ours', skip === null ? {} : { skip }, async t => {
+  const directory = mkdtempSync(join(tmpdir(), 'hm-dns-'))
+  const home = process.cwd()
+  process.chdir(directory)
+  writeFileSync('key.conf', `key "copy" { algorithm hmac-sha256; secret "${SECRET}"; };\n`)
+  const port = await freePort()
+  const choices = { port, zone: 'hive.test', file: ZONE, key: SECRET }
+  let knot = new Knot(choices)
+  const client = await UdpClient.to(port)
+  const driver = { kind: 'update', server: `127.0.0.1:${port}`, keyFile: join(directory, 'key.conf') }
+  const cluster = harness(role, { config: { zone: 'hive.test', listen: '127.0.0.1:0', driver }, self })
+    .apply({ members, feeds: [report(1, 'passing')] })
+    .grant()
+  t.teardown(async () => {
+    client.close()
+    await cluster.stop()
+    await knot.stop()
+    process.chdir(home)
+    rmSync(directory, { recursive: true, force: true })
+  })
+  await cluster.settled()
+  const state = async (): Promise<string> => {
+    const { state, problem } = await pushed(cluster)
+    return problem === null ? state : problem
   }
-}
-
-const hasSameRecords = (one: RecordSet, other: RecordSet): boolean =>
-  one.rdatas.length === other.rdatas.length && new Set(one.rdatas).isSubsetOf(new Set(other.rdatas))
-
-/** A CNAME excludes all other records of its name. RFC 1034 3.6.2. */
-const areExclusive = (one: RecordSet, other: RecordSet): boolean =>
-  one.type === other.type || one.type === TYPE.CNAME || other.type === TYPE.CNAME
-
-/** The records of the remote zone, as they are once the planned changes have been sent. */
-export class RemoteRecords {
-  readonly #nodes: Map<NameKey, Node>
-  readonly #conflicts = new Map<NameKey, readonly string[]>()
-
-  constructor(nodes: Map<NameKey, Node>) {
-    this.#nodes = nodes
+  const comes = async (to: string): Promise<boolean> =>
+    await until(`the state ${to}`, async () => {
+      const found = await state()
+      if (found !== to) throw new Error(`${found}; knot: ${knot.output.slice(-400)}`)
+      return true
+    })
+  const answers = async (question: string): Promise<readonly string[] | null> => {
+    const answer = await client.query(encodeQuery(question), 1_000)
+    return answer === null ? null : decode(answer).answers
   }
+  await comes('equal')
+  t.same(await answers('h1.node.hive.test A'), ['h1.node.hive.test. 30 A 10.0.0.1'], 'a different record is replaced')
+  t.same(await answers('old.hive.test A'), [], 'a foreign record is removed')
+  t.same(await answers('hive.test NS'), ['hive.test. 60 NS ns.hive.test.'], 'its name servers stay')
+  t.same(await answers('ns.hive.test A'), ['ns.hive.test. 60 A 127.0.0.1'], 'the addresses of its name servers stay')
+  t.same(await answers('h399.node.hive.test A'), ['h399.node.hive.test. 30 A 10.0.1.143'], 'the last record arrived')
+  t.same(await answers('web.service.hive.test SRV'), ['web.service.hive.test. 5 SRV 0 0 80 h1.web.service.hive.test.'])
+  const first = await pushed(cluster)
+  t.equal(first.copies, 1)
+  t.ok(first.updates > 1, 'the zone needs several messages')
 
-  /** Our record sets that foreign ones keep out of the remote zone, such as `www.example.com A`. */
-  get conflicts(): readonly string[] {
-    return [...this.#conflicts.values()].flat().sort()
+  cluster.apply({ feeds: [report(2, 'failing')] })
+  await cluster.settled()
+  await comes('equal')
+  t.same(await answers('web.service.hive.test SRV'), [])
+  t.equal((await pushed(cluster)).copies, 1, 'a change needs no zone transfer')
+
+  const words = `server 127.0.0.1 ${port}\nzone hive.test.\nupdate add stranger.hive.test. 60 A 10.1.1.1\nsend\n`
+  const { status } = spawnSync('knsupdate', ['-y', `hmac-sha256:copy:${SECRET}`], { input: words })
+  t.equal(status, 0)
+  t.same(await answers('stranger.hive.test A'), ['stranger.hive.test. 60 A 10.1.1.1'])
+  cluster.apply({ feeds: [report(3, 'passing')] })
+  await cluster.settled()
+  await comes('equal')
+  t.same(await answers('stranger.hive.test A'), [], 'a foreign change is found with our next update')
+  t.equal((await pushed(cluster)).copies, 2)
+
+  await knot.stop()
+  cluster.apply({ feeds: [report(4, 'failing')] })
+  await cluster.settled()
+  await until(async () => (await pushed(cluster)).problem !== null)
+  knot = new Knot(choices)
+  await comes('equal')
+  t.same(await answers('old.hive.test A'), [], 'a server that lost its data gets the whole zone')
+  t.same(await answers('h2.node.hive.test A'), ['h2.node.hive.test. 30 A 10.0.0.2'])
+
+  const another = { id: 'M0', name: '0', reachable: true, addresses: ['10.7.7.7:1'] }
+  cluster.apply({ feeds: [report(5, 'passing'), server(self.id), server('M0')], members: [...members, another] })
+  await cluster.settled()
+  t.equal(await state(), 'elsewhere', 'another node is the primary server')
+})
+
+t.test('a server that does not know the key is reported as a problem', skip === null ? {} : { skip }, async t => {
+  const directory = mkdtempSync(join(tmpdir(), 'hm-dns-'))
+  const home = process.cwd()
+  process.chdir(directory)
+  writeFileSync('key.conf', 'key "copy" { algorithm hmac-sha256; secret "b3RoZXI="; };\n')
+  const port = await freePort()
+  const knot = new Knot({ port, zone: 'hive.test', file: ZONE, key: SECRET })
+  const driver = { kind: 'update', server: `127.0.0.1:${port}`, keyFile: join(directory, 'key.conf') }
+  const cluster = harness(role, { config: { zone: 'hive.test', listen: '127.0.0.1:0', driver }, self })
+    .apply({ members })
+    .grant()
+  t.teardown(async () => {
+    await cluster.stop()
+    await knot.stop()
+    process.chdir(home)
+    rmSync(directory, { recursive: true, force: true })
+  })
+  await cluster.settled()
+  await until('the refusal', async () => /signature|refuses/.test((await pushed(cluster)).problem ?? ''))
+  t.equal((await pushed(cluster)).updates, 0)
+})
+
+t.test('a damaged response is parsed or rejected, and never throws', async t => {
+  const one = responder()
+  const below = randomSource(4)
+  let read = 0
+  for (let left = 5_000; left > 0; left--) {
+    const name = ['a.node.hive.test SRV', 'web.service.hive.test SRV', 'shop.test MX', 'hive.test SOA'][below(4)] ?? ''
+    const [answer = Buffer.alloc(0)] = one.respond(encodeQuery(name, { edns: 1_232 }), '127.0.0.1', 'tcp', 0)
+    for (let damages = below(4); damages > 0; damages--) answer[below(answer.length)] = below(256)
+    if (readResponse(answer.subarray(0, below(8) === 0 ? below(answer.length) : answer.length)) !== null) read++
   }
-
-  /** @param keys - the names that may differ from `zone`; null for all */
-  plan(zone: Source, keys: Iterable<NameKey> | null): readonly NameChange[] {
-    const changes = [...(keys ?? new Set([...this.#nodes.keys(), ...zone.nodes.keys()]))].map(key =>
-      this.#planName(key, zone)
-    )
-    return [...changes, ...(keys === null ? this.#dropUnusedMarkers(zone) : [])].filter(
-      ({ removed, added }) => removed.length + added.length > 0
-    )
-  }
-
-  #planName(key: NameKey, { apex, key: apexKey, nodes }: Source): NameChange {
-    const setsOf = (node: Node | undefined): readonly RecordSet[] =>
-      node?.sets.filter(({ name, type }) => !belongsToServer(name, type, apexKey)) ?? []
-    const present = setsOf(this.#nodes.get(key))
-    const wanted = setsOf(nodes.get(key))
-    const isGenerated = generatedNames(apex).some(name => isBelow(key, keyOf(name)))
-    // A set without a marker is adopted if that loses nothing, or if it is an outdated copy of a node or a service.
-    const isOwn = (set: RecordSet): boolean =>
-      this.#nodes.has(keyOf(markerOf(set, apex).name)) ||
-      wanted.some(one => one.type === set.type && (isGenerated || hasSameRecords(one, set)))
-    const own = present.filter(isOwn)
-    const foreign = present.filter(set => !own.includes(set))
-    const next = wanted.filter(set => !foreign.some(other => areExclusive(set, other)))
-    const change: MutableChanges = { removed: [], added: [] }
-    for (const set of own) {
-      if (next.some(({ type }) => type === set.type)) continue
-      change.removed.push(set)
-      this.#setMarker(markerOf(set, apex), false, change)
-    }
-    for (const set of next) {
-      const before = own.find(({ type }) => type === set.type)
-      diffSets(before, set, change)
-      this.#setMarker(markerOf(set, apex), true, change)
-    }
-    const sets = [...foreign, ...next]
-    if (sets[0] === undefined) this.#nodes.delete(key)
-    else this.#nodes.set(key, { name: sets[0].name, sets })
-    const blocked = wanted.filter(set => !next.includes(set))
-    this.#conflicts.delete(key)
-    if (blocked.length > 0) this.#conflicts.set(key, blocked.map(titleOf))
-    return change
-  }
-
-  #setMarker(marker: RecordSet, isWanted: boolean, change: MutableChanges): void {
-    const key = keyOf(marker.name)
-    const node = this.#nodes.get(key)
-    const present = node && setOf(node, TYPE.TXT)
-    if (isWanted && present === undefined) {
-      change.added.push(marker)
-      this.#nodes.set(key, { name: marker.name, sets: [marker] })
-    } else if (!isWanted && present !== undefined) {
-      change.removed.push(present)
-      this.#nodes.delete(key)
-    }
-  }
-
-  /** Somebody else has deleted their records. If they stayed, they would claim the next records of that name. */
-  #dropUnusedMarkers({ apex }: Source): readonly NameChange[] {
-    const parent = keyOf(joined(MARKERS, apex))
-    const sets = [...this.#nodes.values()].flatMap(node => node.sets)
-    const used = new Set(sets.map(set => keyOf(markerOf(set, apex).name)))
-    return sets
-      .filter(({ name }) => parentOf(keyOf(name)) === parent && !used.has(keyOf(name)))
-      .map(marker => {
-        const change: MutableChanges = { removed: [], added: [] }
-        this.#setMarker(marker, false, change)
-        return change
-      })
-  }
-}
-
-const titleOf = ({ name, type }: RecordSet): string => `${nameText(name)} ${typeText(type)}`
+  t.ok(read > 500 && read < 5_000, `${read} were read`)
+})

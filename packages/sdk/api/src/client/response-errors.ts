@@ -1,5 +1,5 @@
 /** Errors of a call: a failed connection, an error of the agent, or a malformed response. */
-import { type ErrorDetails, HivemindError } from '@hivemind/base'
+import { type ErrorDetails, HivemindError, readLoss } from '@hivemind/base'
 import { errorOf } from '../errors.ts'
 
 /** The connection failed before the response was complete. */
@@ -27,7 +27,7 @@ export class ConnectionFailed extends Error {
 
 /** The error in a problem document (RFC 9457), with defaults for missing fields. */
 export function errorIn(problem: unknown): ErrorDetails {
-  const { code, detail, hint, exit, status, changed, retry, issue } = (problem ?? {}) as Record<string, unknown>
+  const { code, detail, hint, exit, status, changed, retry, issue, losses } = (problem ?? {}) as Record<string, unknown>
   const { field, text } = (issue ?? {}) as Record<string, unknown>
   if (typeof code !== 'string' || !code.startsWith('HIVE_') || typeof detail !== 'string' || typeof exit !== 'number') {
     throw malformed('the error response lacks code, detail or exit')
@@ -40,7 +40,8 @@ export function errorIn(problem: unknown): ErrorDetails {
     status: typeof status === 'number' ? status : 500,
     changed: changed === 'no' ? 'no' : 'unknown',
     retry: retry === 'yes' ? 'yes' : 'no',
-    ...(typeof field === 'string' && typeof text === 'string' && { issue: { field, text } })
+    ...(typeof field === 'string' && typeof text === 'string' && { issue: { field, text } }),
+    ...(Array.isArray(losses) && { losses: losses.flatMap(loss => readLoss(loss) ?? []) })
   }
 }
 

@@ -28,6 +28,8 @@ export interface RoleRequest extends CallOptions {
   readonly reason?: string | undefined
   /** Check the request and change nothing. A role refuses this for an ask that does not support dry runs. */
   readonly dryRun?: boolean | undefined
+  /** The losses that the request may cause, as listed by HIVE_LOSS_REFUSED. */
+  readonly accept?: readonly string[] | undefined
 }
 
 /** The longest query that leaves room for the headers. An agent accepts 8 KiB for both over HTTPS, otherwise 16 KiB. */
@@ -58,15 +60,31 @@ export async function askRole(
   request: RoleRequest & { readonly deadlineMs: number },
   closing: AbortSignal
 ): Promise<RoleReply> {
-  const { role: name, ask, input = {}, on, reads = false, reason, dryRun = false, deadlineMs, signal } = request
+  const {
+    role: name,
+    ask,
+    input = {},
+    on,
+    reads = false,
+    reason,
+    dryRun = false,
+    accept = [],
+    deadlineMs,
+    signal
+  } = request
   const route = reads && !dryRun ? 'role-look' : 'role-ask'
   const where = on === undefined ? {} : { on } // Agents of 0.1.0 refuse the field.
   const params = { name, ask }
+  const terms = {
+    ...(reason !== undefined && { reason }),
+    ...(dryRun && { dryRun }),
+    ...(accept.length > 0 && { accept: [...accept] })
+  }
   const { method, path, body } = requestFor(
     route,
     route === 'role-look'
       ? { params, query: { input: JSON.stringify(input), ...where } }
-      : { params, body: { input, ...where, ...(reason !== undefined && { reason }), ...(dryRun && { dryRun }) } }
+      : { params, body: { input, ...where, ...terms } }
   )
   const deadline = new Deadline(deadlineMs, API_TIMES.graceMs, signal, closing)
   const ended = AbortSignal.any([closing, ...(signal === undefined ? [] : [signal])])

@@ -1,4 +1,5 @@
 /** The versioned envelope of every response, and the problem document for errors (RFC 9457). */
+import { LOSS_KINDS } from '@hivemind/base'
 import * as z from 'zod'
 import { API_VERSION } from '../paths.ts'
 import { count, epoch, index, milliseconds, term, txid } from './primitive.ts'
@@ -30,6 +31,16 @@ export const one = <Kind extends string, Item extends z.ZodType>(kind: Kind, ite
 export const list = <Kind extends string, Item extends z.ZodType>(kind: Kind, item: Item) =>
   z.object({ apiVersion: z.literal(API_VERSION), kind: z.literal(kind), items: z.array(item), meta })
 
+const loss = z
+  .object({
+    id: z.string().meta({ description: 'The word that accepts this loss: `KIND:NAME`.' }),
+    kind: z.enum(LOSS_KINDS),
+    name: z.string(),
+    text: z.string().meta({ description: 'What would be lost. It completes "this ...".' }),
+    remedy: z.string().optional().meta({ description: 'How to keep it.' })
+  })
+  .meta({ id: 'Loss' })
+
 /** A problem document (RFC 9457) with the fields of `ErrorDetails`. */
 export const problem = z
   .object({
@@ -46,6 +57,10 @@ export const problem = z
       .object({ field: z.string(), text: z.string() })
       .optional()
       .meta({ description: 'If a role rejects its input: the top-level field, and what is wrong with it.' }),
+    losses: z
+      .array(loss)
+      .optional()
+      .meta({ description: 'With HIVE_LOSS_REFUSED: the losses that were not accepted.' }),
     requestId: z.string()
   })
   .meta({ id: 'Problem' })

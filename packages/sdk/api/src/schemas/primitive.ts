@@ -1,5 +1,5 @@
 /** Schemas that the routes of many nouns share: numbers, names, times, and the most common parts of requests. */
-import { LIMITS, NAMES, type NameForm, tagProblem, valueFlaw } from '@hivemind/base'
+import { LIMITS, LOSS_LIMITS, NAMES, type NameForm, tagProblem, valueFlaw } from '@hivemind/base'
 import * as z from 'zod'
 
 export const index = z
@@ -16,6 +16,16 @@ export const count = z.int().min(0)
 export const milliseconds = z.number().min(0)
 
 export const dryRun = z.boolean().meta({ description: 'Check the request and change nothing.' })
+
+export const accept = z
+  .array(z.string().max(2 * LOSS_LIMITS.nameCharactersMax))
+  .max(LOSS_LIMITS.acceptedMax)
+  .meta({ description: 'The losses that the change may cause, as listed by HIVE_LOSS_REFUSED.' })
+
+/** A DELETE has no body, so it takes `accept` in its query. */
+export const acceptQuery = z
+  .string()
+  .meta({ description: 'The losses that the change may cause, separated by commas.' })
 
 /** The reason for a change, as free text. */
 export const reason = z

@@ -54,3 +54,6 @@ export type Routes = { readonly [Name in RouteName]?: Route }
 
 /** The errors of every route that waits for the leader. */
 export const LEADER_ERRORS: readonly ApiErrorCode[] = ['HIVE_TIMEOUT', 'HIVE_BUSY']
+
+/** The errors of a route that takes `accept`. */
+export const LOSS_ERRORS: readonly ApiErrorCode[] = [...LEADER_ERRORS, 'HIVE_LOSS_REFUSED']

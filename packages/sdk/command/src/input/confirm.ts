@@ -1,17 +1,10 @@
 /** Tells the user what a command takes away, and asks to confirm a destructive action. */
-import type { Interface, ReadLineOptions } from 'node:readline/promises'
-import { HivemindError } from '@hivemind/base'
+import { announcementsIn, HivemindError, type Impact, lossesIn, refusedLosses } from '@hivemind/base'
 import type { Context } from '../context.ts'
 import { errorOf } from '../errors.ts'
 import { printable } from '../terminal/style.ts'
-
-/** node:readline is loaded on first use, because most commands never ask anything. */
-export const openPrompt = (options: ReadLineOptions): Interface =>
-  process.getBuiltinModule('node:readline/promises').createInterface(options)
-
-/** Whether a user at a terminal can answer a question. */
-export const canAsk = ({ io, output }: Context): boolean =>
-  io.stdin.isTTY === true && io.stderr.isTTY === true && output.form === 'table'
+import { requireAccepted } from './consent.ts'
+import { agrees, canAsk, openPrompt } from './questions.ts'
 
 /** Like `confirm`, but it asks only on a terminal, so that scripts can run the command without `--yes`. */
 export const confirmOnTerminal = async (context: Context, yes: boolean, name: string, action: string): Promise<void> =>
@@ -42,32 +35,23 @@ export async function confirm(context: Context, yes: boolean, name: string, acti
   }
 }
 
-/** Ask a question. @returns false unless the user types "y" or "yes" on a terminal */
-export async function agrees(context: Context, question: string): Promise<boolean> {
-  if (!canAsk(context)) return false
-  const { io, progress } = context
-  const keyboard = openPrompt({ input: io.stdin, output: io.stderr as NodeJS.WritableStream })
-  try {
-    progress.print(question)
-    return /^y(es)?$/i.test((await keyboard.question('[y/N] ', { signal: io.stop }).catch(() => '')).trim())
-  } finally {
-    keyboard.close()
-  }
-}
-
 /**
- * Say what a command is about to take away. Only a user at a terminal is asked, so a script goes on.
+ * Say what a command is about to interrupt, and refuse its losses unless they are accepted. A user at a terminal is asked
+ * one question about both.
  *
- * @param losses - each completes "this ...", such as "ends 2 sessions of ada"
- * @throws {HivemindError} HIVE_CLI_UNCONFIRMED if the user does not agree
+ * @throws {HivemindError} HIVE_LOSS_REFUSED; HIVE_CLI_UNCONFIRMED if the user does not agree to an interruption
  */
 export async function announce(
   context: Context,
-  losses: readonly string[],
+  impacts: readonly Impact[],
   { yes, dryRun }: { readonly yes?: boolean | undefined; readonly dryRun?: boolean | undefined }
 ): Promise<void> {
-  for (const loss of new Set(losses)) context.progress.print(`warning: this ${printable(loss)}`)
-  if (losses.length > 0 && yes !== true && dryRun !== true) await askToGoOn(context)
+  const announcements = new Set(announcementsIn(impacts))
+  for (const text of announcements) context.progress.print(`warning: this ${printable(text)}`)
+  const losses = lossesIn(impacts)
+  const asksAboutLosses = refusedLosses(losses, context.accepted).length > 0
+  await requireAccepted(context, losses, { dryRun })
+  if (announcements.size > 0 && !asksAboutLosses && yes !== true && dryRun !== true) await askToGoOn(context)
 }
 
 /** @throws {HivemindError} HIVE_CLI_UNCONFIRMED if a user at a terminal does not agree */

@@ -8,7 +8,7 @@ import { readAtMost } from '@hivemind/system'
 import type { Context } from '../context.ts'
 import { errorOf } from '../errors.ts'
 import { usageError } from '../options.ts'
-import { openPrompt } from './confirm.ts'
+import { openPrompt } from './questions.ts'
 
 type Terminal = Pick<Context, 'io' | 'progress'>
 

@@ -77,7 +77,8 @@ export const errorFromProblem = ({
   status,
   changed,
   retry,
-  issue
+  issue,
+  losses
 }: Problem): ErrorDetails => ({
   code: code as ErrorCode,
   message: detail,
@@ -86,7 +87,8 @@ export const errorFromProblem = ({
   status,
   changed,
   retry,
-  ...(issue && { issue })
+  ...(issue && { issue }),
+  ...(losses && { losses })
 })
 
 /** Names and values in two columns. Numbers are printed as commands accept them: `pid 14427`, not `14 427`. */

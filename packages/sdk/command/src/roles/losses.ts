@@ -1,9 +1,9 @@
 /**
- * Asks roles what a change would take away, for `announce`. A role that gives no answer never stops the command, which
- * may be the one that repairs that role.
+ * Asks roles what a change would take away, for `announce`. A role that gives no answer does not stop the command here:
+ * the agent asks it again, and knows which changes may go on without its answer.
  */
 import type { Resource, Role, RoleRequest } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+import { HivemindError, type Impact, inGroup, readLoss, tryAccepting } from '@hivemind/base'
 import { type Context, throwIfInterrupted } from '../context.ts'
 
 type Json = Resource['definition']
@@ -27,11 +27,14 @@ const TRIAL_MS = 60_000
 export async function lossesOfAsk(
   context: Context,
   { role, ask, input = {}, on, reason }: Pick<RoleRequest, 'role' | 'ask' | 'input' | 'on' | 'reason'>
-): Promise<readonly string[]> {
+): Promise<readonly Impact[]> {
   const client = await context.client()
-  const args = { params: { name: role, ask }, body: { input: input as Json, on, reason, dryRun: true } }
-  return await client.call('role-ask', args, { deadlineMs: TRIAL_MS, signal: context.io.stop }).then(
-    ({ item }) => item.losses ?? [],
+  const body = { input: input as Json, on, reason, dryRun: true }
+  const options = { deadlineMs: TRIAL_MS, signal: context.io.stop }
+  return await tryAccepting(
+    async accept => await client.call('role-ask', { params: { name: role, ask }, body: { ...body, accept } }, options)
+  ).then(
+    ({ result, losses }) => [...(result.item.losses ?? []), ...losses],
     (error: unknown) => withoutAnswer(context, role, error)
   )
 }
@@ -41,7 +44,7 @@ export async function lossesOfChanges(
   context: Context,
   role: string,
   changes: readonly ProposedChange[]
-): Promise<readonly string[]> {
+): Promise<readonly Impact[]> {
   const client = await context.client()
   // Definitions and settings may be confidential, so they travel in the body of a dry run, and not in a URL.
   const dryRun = changes.some(({ type }) => type === 'resource' || type === 'settings')
@@ -49,17 +52,22 @@ export async function lossesOfChanges(
     const reply = await client.askRole({
       role,
       ask: LOSSES_ASK,
-      input: { changes },
+      input: { changes, named: true },
       reads: true,
       dryRun,
       deadlineMs: QUERY_MS,
       signal: context.io.stop
     })
     const answer = reply.type === 'reply' ? reply.reply.item.answer : null
-    return Array.isArray(answer) ? answer.map(String) : []
+    return Array.isArray(answer) ? answer.flatMap(value => impactIn(role, value)) : []
   } catch (error) {
     return withoutAnswer(context, role, error)
   }
+}
+
+function impactIn(role: string, value: unknown): readonly Impact[] {
+  const loss = readLoss(value)
+  return loss === null ? [String(value)] : inGroup(role, [loss])
 }
 
 /** As `lossesOfChanges`, but it wakes no shipped role that lacks the hook, and waits for none that runs nowhere. */
@@ -67,7 +75,7 @@ export async function lossesOfRole(
   context: Context,
   { name, source, holding }: Role,
   changes: readonly ProposedChange[]
-): Promise<readonly string[]> {
+): Promise<readonly Impact[]> {
   if (changes.length === 0 || !holding.some(({ reachable }) => reachable)) return []
   const shipped = (await import('@hivemind/catalogue')).shippedRoleOf(name, source)
   return shipped?.asks.every(ask => ask.name !== LOSSES_ASK) ? [] : await lossesOfChanges(context, name, changes)
@@ -83,7 +91,7 @@ export async function lossesOfWrite(
   roles: readonly Role[],
   before: Row | null,
   written: Partial<Row> | null
-): Promise<readonly string[]> {
+): Promise<readonly Impact[]> {
   const blank = { id: 'new', kind: '', name: '', definition: {}, tags: {}, parent: '', keys: [], version: 1 }
   const row = { ...blank, ...before, ...written }
   const change = { type: 'resource', before, after: written === null ? null : row } as const

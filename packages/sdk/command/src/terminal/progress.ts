@@ -1,11 +1,17 @@
 /** Messages on stderr: progress, hints and errors. Without a terminal, a long step is repeated every ten seconds. */
-import type { ErrorDetails } from '@hivemind/base'
+import { type ErrorDetails, type Loss, lossId } from '@hivemind/base'
 import { API_VERSION, type Form } from './output.ts'
 import { paint, printable, type Sink, type Style, sign, spinner, terminalText } from './style.ts'
 import { formatDuration } from './units.ts'
 
 const SPIN_MS = 100
 const REPEAT_MS = 10_000
+
+/** A line for each loss, with the word that accepts it. */
+export function lossLines(losses: readonly Loss[]): string[] {
+  const width = losses.reduce((widest, loss) => Math.max(widest, lossId(loss).length), 0)
+  return losses.map(loss => `  ${lossId(loss).padEnd(width)}  this ${printable(loss.text)}`)
+}
 
 /** An error as text. */
 export function errorText(error: ErrorDetails, style: Style): string {
@@ -16,7 +22,8 @@ export function errorText(error: ErrorDetails, style: Style): string {
   const lines = /^HIVE_(FILE|INSTALL)_REFUSED$/.test(error.code) ? error.message.split('\n') : [error.message]
   const message = lines.map(line => `${lines.length > 1 ? '\n  ' : ''}${printable(line)}`).join('')
   return [
-    `${paint(style, 'red', 'error')} ${paint(style, 'bold', error.code)}: ${message}`,
+    `${paint(style, 'red', 'error')} ${paint(style, 'bold', error.code)}: ${error.losses ? 'this would lose something' : message}`,
+    ...lossLines(error.losses ?? []),
     `  state  ${outcome}; ${again}`,
     `  hint   ${printable(error.hint)}`,
     `  docs   docs/errors.md#${error.code.toLowerCase()}  (exit ${error.exit})`
@@ -24,10 +31,11 @@ export function errorText(error: ErrorDetails, style: Style): string {
 }
 
 /** An error as JSON. */
-export const errorJson = ({ code, message, hint, exit, changed, retry }: ErrorDetails): string =>
-  terminalText(
-    JSON.stringify({ apiVersion: API_VERSION, kind: 'Error', error: { code, message, hint, exit, changed, retry } })
-  )
+export function errorJson({ code, message, hint, exit, changed, retry, losses }: ErrorDetails): string {
+  const listed = losses?.map(loss => ({ id: lossId(loss), ...loss }))
+  const error = { code, message, hint, exit, changed, retry, losses: listed }
+  return terminalText(JSON.stringify({ apiVersion: API_VERSION, kind: 'Error', error }))
+}
 
 export class Progress {
   readonly style: Style

@@ -2,7 +2,7 @@
  * Asks: the requests that a role answers, and the errors with which it ends them. A handler of broadcasts also becomes
  * an ask, which the agent sends when a broadcast arrives.
  */
-import { coversApp, EXIT, HivemindError, NAMES, type TokenScope } from '@hivemind/base'
+import { coversApp, EXIT, HivemindError, type Impact, type Loss, NAMES, type TokenScope } from '@hivemind/base'
 import * as z from 'zod'
 import type { Context } from '../context/context.ts'
 import { errorOf } from '../errors.ts'
@@ -26,8 +26,10 @@ export interface AskContext<Config, View = unknown> extends Context<Config, View
   readonly caller: Caller
   /** Whether the caller gave `--dry-run`. Writes are then checked and not made, and broadcasts are not sent. */
   readonly dryRun: boolean
-  /** In a dry run, say what the ask would take away beyond what `losses` finds. Each text completes "this ...". */
-  readonly announce: (...losses: readonly string[]) => void
+  /** In a dry run, say what the ask would interrupt or lose, beyond what the hook `losses` finds in its writes. */
+  readonly announce: (...impacts: readonly Impact[]) => void
+  /** End the ask with HIVE_LOSS_REFUSED unless its caller has accepted these losses. Call it before the first write. */
+  readonly requireAccepted: (losses: readonly Loss[]) => void
   /**
    * False while an ask with `fromLog` is answered in place of a holder that is down. Then `reconcile` has not run in
    * this process, and facts of nodes may be missing from the view.
@@ -49,7 +51,7 @@ export interface AskOptions<Input = never, View = never> extends PermissionOptio
   readonly allowsStale?: boolean
   /** Whether it changes nothing if `context.dryRun` is set. Without it, `--dry-run` is refused. */
   readonly dryRun?: boolean
-  /** Whether its command sends a dry run first, to tell the user what it takes away. It needs `dryRun`. */
+  /** Whether it is tried as a dry run first, and refused for a loss that is not accepted. It needs `dryRun`. */
   readonly announces?: boolean
   /**
    * An ask that changes something is in the audit log with its caller, and without its input. A function says what it

@@ -1,7 +1,8 @@
 /**
- * The hook `losses`, with which a role says what a change would take away, and the query through which commands reach
- * it. A loss is a text that completes "this ...", such as "ends 2 sessions of ada".
+ * The hook `losses`, with which a role says what a change would take away, and the query through which the agent and
+ * commands reach it. The change is refused for a `Loss` unless that is accepted. A string is only announced.
  */
+import { announcementsIn, type Impact, LOSS_KINDS, lossesIn, readLoss } from '@hivemind/base'
 import * as z from 'zod'
 import type { WithDefaults } from '../kinds/defaults.ts'
 import { resource } from '../state/resource-schema.ts'
@@ -27,19 +28,30 @@ export type Losses<Config = unknown, View = unknown> = (
   change: ProposedChange<Config>,
   view: View,
   config: Config
-) => readonly string[]
+) => readonly Impact[]
 
 /** It is an ordinary query, so agents of earlier releases pass it on, and roles without the hook refuse it. */
 export const LOSSES_ASK = 'hivemind-losses'
 
-const LOSSES_MAX = 100
+const CHANGES_MAX = 100
+const ANNOUNCEMENTS_MAX = 100
 const CHARACTERS_MAX = 1_000
 
-/** Drop repeated losses, and shorten the rest so that they fit into an answer. */
-export function limitLosses(losses: readonly string[]): string[] {
-  const all = [...new Set(losses)]
-  const shown = all.slice(0, LOSSES_MAX).map(loss => loss.slice(0, CHARACTERS_MAX))
-  return all.length > LOSSES_MAX ? [...shown, `takes away ${all.length - LOSSES_MAX} more things`] : shown
+/** Drop repeated announcements, and shorten the rest so that they fit into an answer. */
+export function limitAnnouncements(announcements: readonly string[]): string[] {
+  const all = [...new Set(announcements)]
+  const shown = all.slice(0, ANNOUNCEMENTS_MAX).map(text => text.slice(0, CHARACTERS_MAX))
+  return all.length > ANNOUNCEMENTS_MAX ? [...shown, `takes away ${all.length - ANNOUNCEMENTS_MAX} more things`] : shown
+}
+
+/** Check what the code of a role has returned. No loss is dropped, because the change would then go through. */
+export function readImpacts(impacts: readonly Impact[]): Impact[] {
+  const losses = lossesIn(impacts).map(given => {
+    const loss = readLoss(given)
+    if (loss !== null) return loss
+    throw new Error(`a loss needs a name, a text, and one of these kinds: ${LOSS_KINDS.join(', ')}`)
+  })
+  return [...limitAnnouncements(announcementsIn(impacts)), ...losses]
 }
 
 interface Hooks {
@@ -68,10 +80,12 @@ export function lossesAsk(
           z.object({ type: z.literal('secret'), name: z.string() })
         ])
       )
-      .max(LOSSES_MAX)
+      .max(CHANGES_MAX),
+    /** Without it the answer has only strings, which is all that commands of 0.1.8 can print. */
+    named: z.boolean().default(false)
   })
-  const answer = ({ changes }: z.output<typeof input>, { view, config, caller }: AskContext<unknown>): string[] =>
-    limitLosses(
+  const find = ({ changes }: z.output<typeof input>, { view, config, caller }: AskContext<unknown>): Impact[] =>
+    readImpacts(
       changes.flatMap(change => {
         if (change.type === 'settings') {
           // An update puts back the initial settings that the role has, so a file that omits them does not lose them.
@@ -86,5 +100,7 @@ export function lossesAsk(
         return losses({ ...change, after: { ...change.after, ...verdict } }, view, config)
       })
     )
+  const answer: typeof find = (request, context) =>
+    find(request, context).map(impact => (request.named || typeof impact === 'string' ? impact : impact.text))
   return { [LOSSES_ASK]: { input, answer, reads: true, needs: 'viewer', dryRun: true } }
 }

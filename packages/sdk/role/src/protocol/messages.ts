@@ -4,7 +4,7 @@
  * State comes as `rows` that change what the role knows, followed by `now`, which says that they are complete as of an
  * index. An invalid message ends the process.
  */
-import { readScope, type TokenScope } from '@hivemind/base'
+import { LOSS_LIMITS, readScope, type TokenScope } from '@hivemind/base'
 import * as z from 'zod'
 import { BATCH_MAX } from '../context/writes.ts'
 import { releaseReason } from '../definition/hooks.ts'
@@ -131,6 +131,8 @@ const askTerms = origin.extend({
     })
     .optional(),
   dryRun: z.boolean().optional(),
+  /** The losses that the caller accepts. */
+  accept: z.array(z.string()).readonly().optional(),
   /** This process does not hold the role, and answers because no holder does. */
   standby: z.boolean().optional()
 })
@@ -301,7 +303,8 @@ export const fromRole = z.discriminatedUnion('type', [
       .extend({
         notFound: z.boolean().optional(),
         needsRoot: z.boolean().optional(),
-        issue: z.object({ field: text, text }).optional()
+        issue: z.object({ field: text, text }).optional(),
+        losses: z.array(z.unknown()).max(LOSS_LIMITS.listedMax).readonly().optional()
       })
       .nullable(),
     streams: z.boolean().optional(),

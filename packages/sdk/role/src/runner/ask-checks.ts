@@ -93,7 +93,13 @@ export const afterChanges = (error: unknown): HivemindError =>
 export const isInterruption = (error: unknown): boolean =>
   error instanceof TypeError || error instanceof ReferenceError || askError(error).code === 'HIVE_ROLE_REVOKED'
 
-const ASK_ERRORS: readonly string[] = ['HIVE_ROLE_DECLINED', 'HIVE_ROLE_INCOMPLETE', 'HIVE_ROLE_FORBIDDEN', 'HIVE_BUSY']
+const ASK_ERRORS: readonly string[] = [
+  'HIVE_ROLE_DECLINED',
+  'HIVE_ROLE_INCOMPLETE',
+  'HIVE_ROLE_FORBIDDEN',
+  'HIVE_BUSY',
+  'HIVE_LOSS_REFUSED'
+]
 
 /** What the caller gets for an error that the code of an ask has thrown. */
 export function askError(error: unknown): HivemindError {
@@ -112,3 +118,6 @@ export const undeclaredIn = ({ asks, manifest: { actions } }: Role): string[] =>
     .map(name => `ask ${name}`),
   ...actions.filter(({ needs }) => needs === undefined).map(({ name }) => `action ${name}`)
 ]
+
+export const isStream = (value: unknown): value is AsyncIterable<unknown> =>
+  typeof value === 'object' && value !== null && Symbol.asyncIterator in value

@@ -4,8 +4,8 @@
  * An ask that returns an async generator is streamed. The agent fetches its values page by page, so the generator runs
  * only as fast as the caller reads.
  */
-import { EXIT } from '@hivemind/base'
-import { limitLosses } from '../definition/losses.ts'
+import { announcementsIn, EXIT } from '@hivemind/base'
+import { limitAnnouncements } from '../definition/losses.ts'
 import { RootNeededError, roleError } from '../errors.ts'
 import {
   CHECK_RESOURCE,
@@ -23,7 +23,7 @@ import {
 } from '../protocol/messages.ts'
 import { VIEW_PROGRESS } from '../protocol/progress.ts'
 import type { LogPosition } from '../state/state.ts'
-import { afterChanges, askError, isInterruption } from './ask-checks.ts'
+import { afterChanges, askError, isInterruption, isStream } from './ask-checks.ts'
 import type { Runner } from './runner.ts'
 
 type AskMessage = FromAgent & { readonly type: 'ask' }
@@ -62,7 +62,14 @@ export class AskServer {
     } catch (error) {
       const mayChange = !message.readsOnly && message.dryRun !== true
       const hasBegun = writes.written !== undefined || (mayChange && (isDone || isInterruption(error)))
-      const { code, message: text, exit, changed, issue } = (hasBegun ? afterChanges(error) : askError(error)).details
+      const {
+        code,
+        message: text,
+        exit,
+        changed,
+        issue,
+        losses
+      } = (hasBegun ? afterChanges(error) : askError(error)).details
       const refusal = {
         code,
         message: text.slice(0, 4_000),
@@ -70,7 +77,12 @@ export class AskServer {
         notFound: exit === EXIT.notFound,
         ...(error instanceof RootNeededError && { needsRoot: true })
       }
-      return { type: 'answered', id, value: null, refusal: { ...refusal, ...(issue && { issue }) } }
+      return {
+        type: 'answered',
+        id,
+        value: null,
+        refusal: { ...refusal, ...(issue && { issue }), ...(losses && { losses }) }
+      }
     }
   }
 
@@ -104,10 +116,10 @@ export class AskServer {
       wrote: position => {
         writes.written = position
       },
-      announced(losses) {
-        for (const loss of losses) {
+      announced(impacts) {
+        for (const announcement of announcementsIn(impacts)) {
           writes.losses ??= []
-          writes.losses.push(loss)
+          writes.losses.push(announcement)
         }
       }
     })
@@ -126,7 +138,7 @@ async function* itemsOf(list: readonly unknown[]): AsyncGenerator<unknown, void,
 /** The answer is a stream. */
 const STREAMS = Symbol('streams')
 
-/** The last write of an ask so far; or, in a dry run, what it would take away. */
+/** The last write of an ask so far; or, in a dry run, what it announces. */
 export interface AskWrites {
   written?: LogPosition
   losses?: string[]
@@ -134,7 +146,7 @@ export interface AskWrites {
 
 const reportOf = ({ losses, ...rest }: AskWrites): AskWrites => ({
   ...rest,
-  ...(losses && { losses: limitLosses(losses) })
+  ...(losses && { losses: limitAnnouncements(losses) })
 })
 
 /** Values that were ready, in order. */
@@ -165,9 +177,6 @@ interface OpenStream {
   readonly unread: NodeJS.Timeout
   readonly writes: Readonly<AskWrites>
 }
-
-export const isStream = (value: unknown): value is AsyncIterable<unknown> =>
-  typeof value === 'object' && value !== null && Symbol.asyncIterator in value
 
 class AskStreams {
   readonly #streams = new Map<number, OpenStream>()

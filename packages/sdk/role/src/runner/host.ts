@@ -4,7 +4,7 @@
  * them.
  */
 
-import { HivemindError } from '@hivemind/base'
+import { HivemindError, type Impact } from '@hivemind/base'
 import {
   intercept,
   type LocalHandlers,
@@ -78,7 +78,7 @@ export interface AskCaller extends AskTerms {
   /** Gets the position of each write that the ask makes. */
   readonly wrote?: (position: LogPosition) => void
   /** Gets what a dry run has found that the ask takes away. */
-  readonly announced?: (losses: readonly string[]) => void
+  readonly announced?: (impacts: readonly Impact[]) => void
 }
 
 type ResourceChange = ProposedChange & { readonly type: 'resource' }

@@ -5,8 +5,9 @@
  * The role process and the test harness use the same runner.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { backoffMs } from '@hivemind/base'
+import { backoffMs, type Impact, type Loss } from '@hivemind/base'
 import type { Context } from '../context/context.ts'
+import type { Ask } from '../definition/asks.ts'
 import type { Role } from '../definition/definition.ts'
 import type { ReleaseReason, ResourceVerdict, ResourceWrite } from '../definition/hooks.ts'
 import type { DueTimes } from '../definition/timed-work.ts'
@@ -43,6 +44,7 @@ import {
   type RunnerInput
 } from './host.ts'
 import { type EnabledKinds, hasRetiredFields, refusalByKinds } from './kind-checks.ts'
+import { answerUnlessLosing, requireAccepted } from './loss-check.ts'
 import { Alarm, Timetable } from './timers/timetable.ts'
 
 const RETRY_MS = 100
@@ -268,18 +270,29 @@ export class Runner {
     return this.#abortController.signal
   }
 
-  /** Answer a request. @throws {HivemindError} as `checkAsk`; HIVE_ROLE_DECLINED */
+  /** Answer a request. @throws {HivemindError} as `checkAsk`; HIVE_ROLE_DECLINED, HIVE_LOSS_REFUSED */
   async ask(name: string, given: unknown, caller: AskCaller): Promise<unknown> {
     const { ask, input } = checkAsk(this.#role, name, given, caller)
-    const { standby = false, dryRun = false } = caller
     if (this.#input !== null && needsCurrentView(this.#role, ask)) await this.#refreshView(this.#input, caller.signal)
+    const answer = async (terms: AskCaller): Promise<unknown> => await this.#answer(name, ask, input, terms)
+    return await answerUnlessLosing(this.#role.manifest.name, ask, caller, answer).catch(error => {
+      throw askError(error)
+    })
+  }
+
+  async #answer(name: string, ask: Ask, input: never, caller: AskCaller): Promise<unknown> {
+    const { standby = false, dryRun = false } = caller
     const state = standby ? STANDBY : this.#input
     if (state === null)
       throw roleError('HIVE_ROLE_ELSEWHERE', `role ${this.#role.manifest.name} is not currently active on this node`)
     const view = standby ? { value: this.#tracker.view({ self: this.#host.self, degraded: false }) } : this.#view
     const signal = AbortSignal.any([this.signal, caller.signal])
-    const announce = (...found: readonly string[]): void => {
+    const announce = (...found: readonly Impact[]): void => {
       if (dryRun) caller.announced?.(found)
+    }
+    const checkLosses = (found: readonly Loss[]): void => {
+      if (dryRun) caller.announced?.(found)
+      requireAccepted(this.#role.manifest.name, caller, found)
     }
     const losses = ask.announces === true ? this.#role.losses : undefined
     const host = hostForAsk(
@@ -293,14 +306,14 @@ export class Runner {
     const context = this.#context(state, signal, { view, host })
     try {
       auditAsk(this.#host, name, ask, input, caller, context)
-      const terms = { caller: callerOf(caller), dryRun, announce, isHolder: !standby }
+      const terms = { caller: callerOf(caller), dryRun, announce, requireAccepted: checkLosses, isHolder: !standby }
       return await ask.answer(input, Object.assign(context, terms))
     } catch (error) {
       if (isProgrammingError(error) && performance.now() - this.#askFailedAt >= ASK_FAILURE_MS) {
         this.#askFailedAt = performance.now()
         this.#host.emit(failureEvent(`ask ${name} failed`, error))
       }
-      throw askError(error)
+      throw error
     }
   }
 

@@ -2,7 +2,7 @@
  * The asks and actions that a role process has been sent and has not answered yet. Each has a number, and ends with its
  * answer or with the process.
  */
-import { type ErrorDetails, EXIT, errorFactory, HivemindError } from '@hivemind/base'
+import { type ErrorDetails, EXIT, errorFactory, HivemindError, lossRefusal, readLoss } from '@hivemind/base'
 import { errorFromCode } from '@hivemind/control'
 import { errors as kernelErrors } from '@hivemind/kernel'
 import {
@@ -67,7 +67,9 @@ export class PendingCalls {
   answer({ id, value, refusal: error, streams, isList, written, losses }: FromRole & { type: 'answered' }): void {
     const call = this.#calls.get(id)
     if (error !== null) {
-      const details = { ...detailsOf(error), ...(error.issue && { issue: error.issue }) }
+      const refused = error.losses?.flatMap(loss => readLoss(loss) ?? []) ?? []
+      const details =
+        refused.length > 0 ? lossRefusal(refused) : { ...detailsOf(error), ...(error.issue && { issue: error.issue }) }
       const { changed = details.changed, notFound, needsRoot } = error
       const reported = { ...details, changed, ...(notFound === true && { exit: EXIT.notFound }) }
       call?.reject(needsRoot === true ? new RootNeededError(reported) : new HivemindError(reported))

@@ -272,6 +272,7 @@ function readAsk(given: Input<'role-ask'>): RoleAsk & { readonly asker: Asker } 
     readsOnly,
     passedOn,
     dryRun,
+    accept: given.accept,
     author,
     asker: readAsker(given.asker, !readsOnly),
     reason: given.reason?.slice(0, 4_000)

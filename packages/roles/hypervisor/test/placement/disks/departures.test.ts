@@ -101,7 +101,7 @@ t.test('the removal of a volume names its application only while that is deploye
   const cluster = await running(t)
   await cluster.run('stop', { names: ['db'] })
   await cluster.run('undefine', { names: ['db'] })
-  const lossesAsShop = async (): Promise<readonly string[]> => {
+  const lossesAsShop = async () => {
     const tags = { [APPLICATION_TAG]: 'shop' }
     cluster.role.apply({ resources: cluster.role.resources.map(row => ({ ...row, tags, version: row.version + 1 })) })
     return await cluster.role.lossesOfAsk('volume-remove', { name: 'data' })

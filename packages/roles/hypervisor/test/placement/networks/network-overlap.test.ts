@@ -31,7 +31,7 @@ t.test('network add says which route it hides, and which network it opens', asyn
   t.teardown(async () => await cluster.role.stop())
   cluster.routes['b'] = ['10.8.0.0/16']
   cluster.update()
-  const losses = async (subnet: string, more = {}): Promise<readonly string[]> =>
+  const losses = async (subnet: string, more = {}) =>
     await cluster.role.lossesOfAsk('network-add', { name: 'lan', subnet, ...more })
   t.match(await losses('10.8.1.0/24'), [/hides those addresses in the route to 10\.8\.0\.0\/16 on b$/])
   t.same([await losses('10.9.0.0/24'), await losses('10.8.1.0/24', { bridge: 'br0' })], [[], []])

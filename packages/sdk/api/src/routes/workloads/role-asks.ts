@@ -2,8 +2,8 @@
 import { NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { one, problem, written } from '../../schemas/envelope.ts'
-import { dryRun, jsonValue, named, reason } from '../../schemas/primitive.ts'
-import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
+import { accept, dryRun, jsonValue, named, reason } from '../../schemas/primitive.ts'
+import { LEADER_ERRORS, LOSS_ERRORS, type Routes } from '../../schemas/route.ts'
 import { roleName } from './roles.ts'
 
 const askParams = z.strictObject({ name: roleName, ask: named(NAMES.role) })
@@ -40,7 +40,7 @@ const roleAnswer = z
     node: z.string().optional().meta({ description: 'Name of the member that answered.' }),
     written: lastWrite,
     losses: z.array(z.string()).optional().meta({
-      description: 'What the request would remove or interrupt, as found by a dry run. Each text completes "this ...".'
+      description: 'What a dry run announces about the request, such as interruptions. Each text completes "this ...".'
     }),
     fromLog: z
       .boolean()
@@ -79,10 +79,11 @@ export const routes = {
       input: jsonValue.default({}),
       on,
       reason: reason.optional(),
-      dryRun: dryRun.optional()
+      dryRun: dryRun.optional(),
+      accept: accept.optional()
     }),
     response: one('RoleAnswer', roleAnswer),
     stream: { media: 'application/x-ndjson', row: roleAnswerRow, when: 'accepted' },
-    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+    errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
   }
 } as const satisfies Routes

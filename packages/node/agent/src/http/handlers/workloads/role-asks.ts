@@ -19,7 +19,9 @@ const VALUES_MAX = 10_000
 const CHARACTERS_MAX = 8 * 1024 * 1024
 
 type AskCall = Call<'role-ask'> | Call<'role-look'>
-type AskRequest = Pick<RoleAsk, 'input' | 'readsOnly' | 'reason' | 'dryRun'> & { readonly on: string | undefined }
+type AskRequest = Pick<RoleAsk, 'input' | 'readsOnly' | 'reason' | 'dryRun' | 'accept'> & {
+  readonly on: string | undefined
+}
 type NodePart = FromNode<AnswerPart>
 type Parts = AsyncGenerator<NodePart, void, void>
 
@@ -33,7 +35,7 @@ export const handlers: HandlersOf<'role-asks'> = {
 
   async 'role-ask'(call) {
     const {
-      body: { input, on, reason, dryRun },
+      body: { input, on, reason, dryRun, accept },
       caller: { token },
       node,
       params: { name: role }
@@ -43,7 +45,7 @@ export const handlers: HandlersOf<'role-asks'> = {
     // A holder on another node refuses writes from a node that does not vote. This error delegates the call at once.
     const denied = token === '' || fenceOf(control, role, self) !== null ? null : checkAsker(control, self, role)
     if (denied !== null) throw new HivemindError(denied)
-    return await forwardAsk(call, { input, readsOnly: false, on, reason, dryRun })
+    return await forwardAsk(call, { input, readsOnly: false, on, reason, dryRun, accept })
   }
 }
 

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import type { Client, ConsumerBacklog, Role, RoleNode } from '@hivemind/api'
 import { consumerRows } from '@hivemind/api/consumer-rows'
-import { EXIT, HivemindError, shellWord } from '@hivemind/base'
+import { EXIT, HivemindError, type Impact, shellWord } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { defineCommand, usageError } from '@hivemind/command'
 import { checksText } from '@hivemind/command/health'
@@ -200,7 +200,7 @@ export const roleEnable = defineCommand({
       enabled.filter(role => role.name === name).flatMap(role => lostByEnabling(role, body))
     const write = async (isTried: boolean) =>
       await client.call('role-enable', { body: { ...body, ...dryRunOf(isTried), ...reasonOf(reason) } })
-    const forecast = async (tried: NextVersion | undefined): Promise<readonly string[]> => {
+    const forecast = async (tried: NextVersion | undefined): Promise<readonly Impact[]> => {
       const role = tried === undefined ? enabled.find(one => isSameOrigin(one.source, source)) : before(tried.name)
       if (role === undefined) return tried?.warnings ?? []
       const change = { config: config ?? {}, isEligible: (node: Node) => isChosen(body, node) }

@@ -1,6 +1,6 @@
 /** `--set KEY=VALUE` and `--unset KEY`: changes single settings of a role. */
 import type { Role } from '@hivemind/api'
-import { canonical, didYouMean, HivemindError, parseJson } from '@hivemind/base'
+import { announcementsIn, canonical, didYouMean, HivemindError, type Impact, parseJson } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type Context, parsedBy, usageError } from '@hivemind/command'
 import { announce, canAsk, confirm, parseJsonObject, parsePairs, splitWords } from '@hivemind/command/input'
@@ -119,7 +119,7 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   options: SettingOptions & { readonly 'dry-run': boolean; readonly yes?: boolean },
   before: (role: string) => Settings | undefined,
   write: (dryRun: boolean) => Promise<Reply>,
-  forecast: (tried: Written | undefined) => Promise<readonly string[]>,
+  forecast: (tried: Written | undefined) => Promise<readonly Impact[]>,
   losses: (role: string) => readonly string[] = () => []
 ): Promise<Reply> {
   const { config, set = [], unset = '', 'dry-run': dryRun } = options
@@ -148,11 +148,11 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
         ]
       : []
   const foreseen = await forecast(role)
-  await announce(context, foreseen, { yes: !asks || resets.length > 0 })
+  await announce(context, foreseen, { yes: !asks || resets.length > 0, dryRun })
   await confirm(context, resets.length === 0, role?.name ?? '', resets.join('; and '))
   const reply = dryRun && tried !== null ? tried : await write(false)
   // A script enables a new role without a trial, which would load its code a second time.
-  const said = foreseen.map(withoutNumbers)
+  const said = announcementsIn(foreseen).map(withoutNumbers)
   const unsaid = reply.item.role.warnings?.filter(one => !said.includes(withoutNumbers(one)))
   await announce(context, unsaid ?? [], { yes: true })
   const lost = lostBy(reply.item.role)
