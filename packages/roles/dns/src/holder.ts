@@ -30,7 +30,7 @@ export class ServerHolder {
       return this.#failure === '' ? [] : [notAnsweringProblem(`the name server is not running: ${this.#failure}`)]
     const {
       config: { zone, clients },
-      directory,
+      leftOut,
       secondaries,
       refusals,
       counters,
@@ -40,7 +40,7 @@ export class ServerHolder {
     const silence = failure === '' ? [] : [notAnsweringProblem(failure)]
     return [
       ...silence,
-      ...serverProblems({ zone, leftOut: directory.problems, update }),
+      ...serverProblems({ zone, leftOut, update }),
       ...secondaryProblems(secondaries.stale),
       ...(refusals.arePrevailing(counters, performance.now()) ? refusalProblems(clients) : [])
     ]

@@ -140,7 +140,7 @@ interface FeedPosition {
 
 /** The version of each node's services on every name server, and all problems with records. */
 export async function checkServers(server: NameServer) {
-  const { hosts: all, self, degraded, problems } = server.directory
+  const { hosts: all, self, degraded } = server.directory
   const here = all.find(({ name }) => name === self) ?? {}
   const others = all.filter(
     host => host.server !== null && host.name !== self && host.reachable && !separatedByNat(here, host)
@@ -178,7 +178,7 @@ export async function checkServers(server: NameServer) {
   return {
     hosts,
     servers,
-    problems,
+    problems: server.leftOut,
     degraded,
     zones: listZones(server).zones,
     driver: server.updateStatus,

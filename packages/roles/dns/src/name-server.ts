@@ -214,6 +214,11 @@ export class NameServer {
   get counters(): Counters {
     return sumCounters([this.#responder.counts, ...(this.#listener?.counts ?? [])])
   }
+  /** Why records are left out of our zones, or of the one that gets dynamic updates. */
+  get leftOut(): readonly string[] {
+    return [...this.directory.problems, ...(this.#updateClient?.conflicts ?? [])]
+  }
+
   /** State of the dynamic updates; null when none are configured. */
   get updateStatus(): DynamicUpdateStatus | null {
     return this.#updateClient?.status ?? null

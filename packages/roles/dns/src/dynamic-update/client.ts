@@ -1,5 +1,6 @@
 /**
- * Dynamic update client (RFC 2136): keeps a zone of another name server equal to ours, by signed updates over TCP.
+ * Dynamic update client (RFC 2136): copies our zone into that of another name server, by signed updates over TCP. It
+ * leaves alone the records that it has not written (ownership.ts).
  *
  * It first transfers the zone (AXFR) and sends the difference; after that it sends only changes. Each update has one
  * prerequisite, the SOA that we saw or wrote last, and sets the next serial itself. So if anybody else changed the
@@ -19,15 +20,8 @@ import { type Rdata, serialIn } from '../wire/rdata.ts'
 import type { Response, ResponseRecord } from '../wire/response-reader.ts'
 import type { RecordSet } from '../wire/response-writer.ts'
 import type { Node, RecordChanges, Zone } from '../zone/zone.ts'
-import {
-  belongsToServer,
-  changesByName,
-  encodeQuestion,
-  encodeUpdate,
-  type NameChange,
-  nextSoa,
-  splitChanges
-} from './messages.ts'
+import { encodeQuestion, encodeUpdate, type NameChange, nextSoa, splitChanges } from './messages.ts'
+import { RemoteRecords } from './ownership.ts'
 import { exchange } from './signed-exchange.ts'
 
 export interface DynamicUpdateOptions {
@@ -57,7 +51,7 @@ const CHECK_INTERVAL_MS = 60_000
 interface RemoteZone {
   readonly soa: Rdata
   readonly ttl: number
-  readonly nodes: Map<NameKey, Node>
+  readonly records: RemoteRecords
 }
 
 export class DynamicUpdateClient {
@@ -93,6 +87,14 @@ export class DynamicUpdateClient {
       copies: this.#transfers,
       problem: this.#problem
     }
+  }
+
+  /** Why some of our records are not in the remote zone. */
+  get conflicts(): readonly string[] {
+    const { server } = this.#options
+    return (this.#remote?.records.conflicts ?? []).map(
+      title => `${title} is not copied, because ${server} has other records of that name; delete them there`
+    )
   }
 
   /**
@@ -155,7 +157,7 @@ export class DynamicUpdateClient {
       this.#remote = null
     // Try again once if somebody else changed the zone meanwhile; after that, with backoff.
     for (let tries = 0; tries < 2; tries++) {
-      this.#remote ??= await this.#transferZone(zone)
+      this.#remote ??= await this.#transferZone()
       if (await this.#sendChanges(this.#remote, zone)) return
       this.#remote = null
     }
@@ -165,19 +167,14 @@ export class DynamicUpdateClient {
   /** @returns false when somebody else changed the remote zone */
   async #sendChanges(remote: RemoteZone, zone: Zone): Promise<boolean> {
     const { soa } = zone
-    const keys = this.#outdated ?? new Set([...remote.nodes.keys(), ...zone.nodes.keys()])
-    const present = Array.from(keys, key => [key, zone.nodes.get(key)] as const) // The zone may change meanwhile.
+    const planned = remote.records.plan(zone, this.#outdated)
     this.#outdated = new Set()
-    for (const changes of splitChanges(changesByName(remote.nodes, zone.nodes, keys, zone.key))) {
+    for (const changes of splitChanges(planned)) {
       const before = this.#remote?.soa ?? remote.soa
       const after = nextSoa(before)
       if (!(await this.#update({ before, after, ttl: remote.ttl }, changes))) return false
       this.#remote = { ...remote, soa: after }
       this.#updates++
-    }
-    for (const [key, node] of present) {
-      if (node === undefined) remote.nodes.delete(key)
-      else remote.nodes.set(key, node)
     }
     this.#sent = soa
     return true
@@ -204,7 +201,7 @@ export class DynamicUpdateClient {
   }
 
   /** Transfer the zone, which is between two copies of its SOA. RFC 5936 2.2. */
-  async #transferZone(zone: Zone): Promise<RemoteZone> {
+  async #transferZone(): Promise<RemoteZone> {
     const records: ResponseRecord[] = []
     await this.#exchange(encodeQuestion(this.#apex, TYPE.AXFR, randomInt(0x1_0000)), answer => {
       if (answer.rcode !== RCODE.noError)
@@ -214,10 +211,9 @@ export class DynamicUpdateClient {
       return records.length > 1 && records.at(-1)?.type === TYPE.SOA
     })
     this.#transfers++
-    const isServerRecord = serverRecords(records, zone)
     this.#outdated = null
     const [soa] = records
-    return { soa: soa?.rdata ?? '', ttl: soa?.ttl ?? 0, nodes: nodesOf(records.filter(one => !isServerRecord(one))) }
+    return { soa: soa?.rdata ?? '', ttl: soa?.ttl ?? 0, records: new RemoteRecords(nodesOf(records)) }
   }
 
   async #exchange(packet: Buffer, isLast: (answer: Response) => boolean): Promise<void> {
@@ -241,22 +237,4 @@ function nodesOf(records: readonly ResponseRecord[]): Map<NameKey, Node> {
     else node.sets.push(set)
   }
   return nodes
-}
-
-/**
- * Selects records that belong to the server: see `belongsToServer`, and the addresses of name servers that we do not
- * know.
- */
-function serverRecords(
-  records: readonly ResponseRecord[],
-  { key: apex, nodes }: Zone
-): (record: ResponseRecord) => boolean {
-  const servers = new Set(
-    records
-      .filter(({ name, type }) => type === TYPE.NS && keyOf(name) === apex)
-      .map(({ rdata }) => keyOf(rdata as string as Name))
-      .filter(name => !nodes.has(name))
-  )
-  return ({ name, type }) =>
-    belongsToServer(name, type, apex) || ((type === TYPE.A || type === TYPE.AAAA) && servers.has(keyOf(name)))
 }

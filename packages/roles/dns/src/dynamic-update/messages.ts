@@ -3,10 +3,6 @@ import { CLASS, OPCODE, TYPE } from '../wire/constants.ts'
 import { keyOf, type Name, type NameKey } from '../wire/name.ts'
 import { type Rdata, serialIn } from '../wire/rdata.ts'
 import type { RecordSet } from '../wire/response-writer.ts'
-import { diffNodes } from '../zone/history.ts'
-import type { Node } from '../zone/zone.ts'
-
-type Nodes = ReadonlyMap<NameKey, Node>
 
 /** Changes of one name. They are in one message, removals first, so that a CNAME can be replaced by other records. */
 export interface NameChange {
@@ -20,29 +16,6 @@ const SIGNING: ReadonlySet<number> = new Set([46, 47, 48, 50, 51, 59, 60, 65_534
 /** Whether the remote server manages a record set itself: its SOA, name servers and signatures. */
 export const belongsToServer = (name: Name | NameKey, type: number, apex: NameKey): boolean =>
   type === TYPE.SOA || SIGNING.has(type) || (type === TYPE.NS && keyOf(name as Name) === apex)
-
-/** The changes that turn one zone into the other, by name. @param keys - the names to compare */
-export function changesByName(
-  before: Nodes,
-  after: Nodes,
-  keys: Iterable<NameKey>,
-  apex: NameKey
-): readonly NameChange[] {
-  const { removed, added } = diffNodes(before, after, keys)
-  const names = new Map<NameKey, { removed: RecordSet[]; added: RecordSet[] }>()
-  for (const [list, which] of [
-    [removed, 'removed'],
-    [added, 'added']
-  ] as const) {
-    for (const set of list) {
-      if (belongsToServer(set.name, set.type, apex)) continue
-      const change = names.get(keyOf(set.name)) ?? { removed: [], added: [] }
-      change[which].push(set)
-      names.set(keyOf(set.name), change)
-    }
-  }
-  return [...names.values()]
-}
 
 const MESSAGE_BYTES = 16 * 1024
 

@@ -5,10 +5,10 @@
  * similar serials, and a restart never lowers them. Source: RFC 1982 (serials), RFC 1995 (IXFR).
  */
 import { TYPE } from '../wire/constants.ts'
-import { joined, label, type Name, type NameKey } from '../wire/name.ts'
+import { joined, label, type Name } from '../wire/name.ts'
 import { type Soa, soaRdata } from '../wire/rdata.ts'
 import type { RecordSet } from '../wire/response-writer.ts'
-import { type Node, type RecordChanges, setOf, Zone } from './zone.ts'
+import { type RecordChanges, Zone } from './zone.ts'
 
 /** One change of a zone, from one SOA to the next. */
 export interface Difference extends RecordChanges {
@@ -99,24 +99,6 @@ export function diffSets(before: RecordSet | undefined, after: RecordSet | undef
   }
   only(before, after, changes.removed)
   only(after, before, changes.added)
-}
-
-/** Collect the changes from one list of nodes to another, except SOA records. @param keys - the names to compare */
-export function diffNodes(
-  before: ReadonlyMap<NameKey, Node>,
-  after: ReadonlyMap<NameKey, Node>,
-  keys: Iterable<NameKey>
-): MutableChanges {
-  const changes: MutableChanges = { removed: [], added: [] }
-  for (const key of keys) {
-    const old = before.get(key)
-    const present = after.get(key)
-    if (old === present) continue
-    const types = new Set([...(old?.sets ?? []), ...(present?.sets ?? [])].map(({ type }) => type))
-    types.delete(TYPE.SOA)
-    for (const type of types) diffSets(old && setOf(old, type), present && setOf(present, type), changes)
-  }
-  return changes
 }
 
 /** Compare serials, which wrap around. RFC 1982 3.2. */

@@ -24,19 +24,14 @@ export function lossesOf(
 
 const plain = (zone: string): string => zone.toLowerCase().replace(/\.$/, '')
 const zonesOf = ({ zone, zones, reverse }: Config): Set<string> => new Set([zone, ...zones, ...reverse].map(plain))
-const copyOf = ({ driver, zone }: Config): string | null =>
-  driver.kind === 'update' ? `${plain(driver.zone ?? zone)} on ${driver.server}` : null
 
 function* lostNames(before: Config, after: Config): Generator<string> {
   const main = plain(before.zone)
   const kept = zonesOf(after)
-  const copy = copyOf(after)
   if (main !== plain(after.zone)) yield `immediately removes the node and service names under ${main}`
   for (const zone of zonesOf(before))
     if (!kept.has(zone))
       yield `stops serving the zone ${zone} and its records; add it to the "zones" setting to keep it`
-  if (copy !== null && copy !== copyOf(before))
-    yield `deletes all records of ${copy} that hivemind does not manage, except its SOA, name servers and signatures`
 }
 
 function* lostAccess(before: Config, after: Config): Generator<string> {

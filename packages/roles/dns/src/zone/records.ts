@@ -33,6 +33,9 @@ const SERVICE = label('service')
 const GUEST = label('guest')
 const WHY = label('_why')
 
+/** The names below which the records of nodes, services and guests are. */
+export const generatedNames = (main: Name): readonly Name[] => [NODE, SERVICE, GUEST].map(one => joined(one, main))
+
 /** The best rank among the instances of a service. Only instances with that rank get records. */
 type Availability = Pick<ServiceAvailability, 'bestRankOf'>
 

@@ -1,4 +1,4 @@
-/** The dynamic update client keeps a zone of a real server (knot) equal, also after foreign changes and a restart. */
+/** The dynamic update client keeps our records in a zone of a real server (knot), and leaves all others alone. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -21,6 +21,8 @@ const ZONE = `hive.test. 60 SOA ns.hive.test. admin.hive.test. 7 60 10 604800 5
 hive.test. 60 NS ns.hive.test.
 ns.hive.test. 60 A 127.0.0.1
 old.hive.test. 60 A 10.9.9.9
+hive.test. 60 MX 10 old.hive.test.
+h3.node.hive.test. 60 CNAME old.hive.test.
 h1.node.hive.test. 60 A 10.9.9.9
 `
 const self = { id: '12D3KooWa', name: 'a' }
@@ -50,7 +52,7 @@ const server = (origin: string): FeedRow => ({
 const pushed = async (cluster: Harness): Promise<DynamicUpdateStatus> =>
   ((await cluster.ask('check')) as { readonly driver: DynamicUpdateStatus }).driver
 
-t.test('the zone in knot stays equal to ours', skip === null ? {} : { skip }, async t => {
+t.test('the zone in knot has our records beside its own', skip === null ? {} : { skip }, async t => {
   const directory = mkdtempSync(join(tmpdir(), 'hm-dns-'))
   const home = process.cwd()
   process.chdir(directory)
@@ -87,7 +89,11 @@ t.test('the zone in knot stays equal to ours', skip === null ? {} : { skip }, as
   }
   await comes('equal')
   t.same(await answers('h1.node.hive.test A'), ['h1.node.hive.test. 30 A 10.0.0.1'], 'a different record is replaced')
-  t.same(await answers('old.hive.test A'), [], 'a foreign record is removed')
+  t.same(await answers('old.hive.test A'), ['old.hive.test. 60 A 10.9.9.9'], 'a foreign record stays')
+  t.same(await answers('hive.test MX'), ['hive.test. 60 MX 10 old.hive.test.'])
+  t.strictSame(((await cluster.ask('check')) as { readonly problems: unknown }).problems, [
+    `h3.node.hive.test. A is not copied, because ${driver.server} has other records of that name; delete them there`
+  ])
   t.same(await answers('hive.test NS'), ['hive.test. 60 NS ns.hive.test.'], 'its name servers stay')
   t.same(await answers('ns.hive.test A'), ['ns.hive.test. 60 A 127.0.0.1'], 'the addresses of its name servers stay')
   t.same(await answers('h399.node.hive.test A'), ['h399.node.hive.test. 30 A 10.0.1.143'], 'the last record arrived')
@@ -102,14 +108,15 @@ t.test('the zone in knot stays equal to ours', skip === null ? {} : { skip }, as
   t.same(await answers('web.service.hive.test SRV'), [])
   t.equal((await pushed(cluster)).copies, 1, 'a change needs no zone transfer')
 
-  const words = `server 127.0.0.1 ${port}\nzone hive.test.\nupdate add stranger.hive.test. 60 A 10.1.1.1\nsend\n`
+  const words = `server 127.0.0.1 ${port}\nzone hive.test.\nupdate add stranger.hive.test. 60 A 10.1.1.1\nupdate delete h2.node.hive.test. A\nsend\n`
   const { status } = spawnSync('knsupdate', ['-y', `hmac-sha256:copy:${SECRET}`], { input: words })
   t.equal(status, 0)
   t.same(await answers('stranger.hive.test A'), ['stranger.hive.test. 60 A 10.1.1.1'])
   cluster.apply({ feeds: [report(3, 'passing')] })
   await cluster.settled()
   await comes('equal')
-  t.same(await answers('stranger.hive.test A'), [], 'a foreign change is found with our next update')
+  t.same(await answers('stranger.hive.test A'), ['stranger.hive.test. 60 A 10.1.1.1'])
+  t.same(await answers('h2.node.hive.test A'), ['h2.node.hive.test. 30 A 10.0.0.2'], 'our next update repairs a record')
   t.equal((await pushed(cluster)).copies, 2)
 
   await knot.stop()
@@ -118,8 +125,11 @@ t.test('the zone in knot stays equal to ours', skip === null ? {} : { skip }, as
   await until(async () => (await pushed(cluster)).problem !== null)
   knot = new Knot(choices)
   await comes('equal')
-  t.same(await answers('old.hive.test A'), [], 'a server that lost its data gets the whole zone')
-  t.same(await answers('h2.node.hive.test A'), ['h2.node.hive.test. 30 A 10.0.0.2'])
+  t.same(
+    await answers('h2.node.hive.test A'),
+    ['h2.node.hive.test. 30 A 10.0.0.2'],
+    'a reset server gets the whole zone'
+  )
 
   const another = { id: 'M0', name: '0', reachable: true, addresses: ['10.7.7.7:1'] }
   cluster.apply({ feeds: [report(5, 'passing'), server(self.id), server('M0')], members: [...members, another] })

@@ -10,7 +10,7 @@ const CASES: ReadonlyArray<readonly [before: object, after: object, losses: read
   [{ driver }, { driver, zone: 'Hive.Internal.', workers: 2 }, []],
   [{}, { zone: 'b.test' }, ['removes the node and service names under hive.internal', 'the zone hive.internal']],
   [{}, { zone: 'b.test', zones: ['hive.internal'] }, ['removes the node and service names']],
-  [{}, { driver }, ['deletes all records of hive.internal on 10.0.0.53:53']],
+  [{}, { driver }, []],
   [{ clients: ['local'] }, {}, ['lets any client']],
   [{ listen: '127.0.0.1:53' }, { listen: '0.0.0.0:53' }, ['lets any client']],
   [{ transfer: { allow, keyFile: '/key' } }, { transfer: { allow } }, ['without a key']],
