@@ -13,6 +13,10 @@ t.test('a variable that is not set is followed on every way into a service', asy
   for (const [files, expected] of [
     [web('environment: { URL: "x:$KEY@db" }'), 'web private.environment.URL'],
     [web('environment: [URL=$KEY]'), 'web private.environment.URL'],
+    [web(`environment: { URL: "\${KEY:-dev}" }`), 'web private.environment.URL'],
+    [web(`environment: { URL: "\${KEY:+on}" }`), 'web private.environment.URL'],
+    [{ 'compose.yaml': web('env_file: a'), a: `URL=\${KEY-dev}` }, 'web private.environment.URL'],
+    [web(`ports: ["\${KEY:-8080}:80"]`), 'web -'],
     [web('environment: [KEY]'), 'web private.environment.KEY'],
     [CHAINED, 'web private.environment.URL'],
     [{ 'compose.yaml': web('env_file: a'), a: 'URL=$KEY\nMODE=1' }, 'web private.environment.URL'],
@@ -29,13 +33,12 @@ t.test('a variable that is not set is followed on every way into a service', asy
   ] as const) {
     t.strictSame([...new Set(unsetIn(files))], [`KEY ${expected}`], JSON.stringify(files))
     t.strictSame(unsetIn(files, { KEY: '' }), [])
-    t.ok(read(files, { environment: { KEY: 'key' } }).variables?.filled.includes('KEY'))
+    t.ok(read(files, { environment: { KEY: '81' } }).variables?.filled.includes('KEY'))
   }
 })
 
-t.test('a variable does not count if it has a default, or if its value is not used', async t => {
+t.test('a variable does not count if its value is not used', async t => {
   for (const files of [
-    web(`environment: { A: "\${KEY:-}", B: "\${KEY:+on}" }`),
     web('labels: [commit=$KEY]'),
     web('', '  debug: { image: app, profiles: [debug], command: $KEY }'),
     { 'compose.yaml': web('command: $KEY'), 'compose.override.yaml': web('command: serve') },

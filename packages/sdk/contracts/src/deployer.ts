@@ -58,7 +58,7 @@ const variableList = z.array(variableName).max(VARIABLE_LIMITS.countMax)
 export const variableNames = z.object({ filled: variableList, blank: variableList })
 export type VariableNames = z.output<typeof variableNames>
 
-/** One use of a variable that is not set and has no default. */
+/** One use of a variable that is not set, with or without a default. */
 const unsetVariable = z.strictObject({
   name: variableName,
   /** The service that has `field`; absent if any may have it, as with a config. */

@@ -115,6 +115,8 @@ const LOSES = /these variables are not set: KEY\./
 t.test('a variable that is not set is refused only if it had a value', async t => {
   for (const [variables, before, after, isRefused] of [
     [FILLED, 'x:key@db', 'x:@a-longer-name', true],
+    [FILLED, 'x:key@db', 'x:a-longer-default@db', true],
+    [FILLED, 'x:default@db', 'x:default@db', false],
     [BLANK, 'x:@a-longer-name', 'x:@db', false],
     [undefined, 'key', '', true],
     [undefined, 'x:key@db', 'x:@db', true],
@@ -126,6 +128,14 @@ t.test('a variable that is not set is refused only if it had a value', async t =
     const order = deployer.apply(withUrl(after, { content: 'v2' }), { safeguards: UNSET })
     await (isRefused ? t.rejects(order, LOSES, `${before} to ${after}`) : t.resolves(order, `${before} to ${after}`))
   }
+})
+
+t.test('the default of an option is refused only if the service changes with it', async t => {
+  const publishing = (published: number, content: string) => ({ web: { ports: [{ published, target: 80 }], content } })
+  const deployer = await serving(publishing(9090, 'v1'), { variables: FILLED })
+  const safeguards = { variables: BLANK, unset: [{ name: 'KEY', service: 'web' }] }
+  await t.rejects(deployer.apply(publishing(8080, 'v2'), { safeguards }), LOSES)
+  await t.resolves(deployer.apply(publishing(9090, 'v2'), { safeguards }))
 })
 
 t.test('a restart keeps the knowledge of which variables had values', async t => {

@@ -25,5 +25,6 @@ export function unsetVariableOf({ name, path: [section, owner = '', key = '', en
   const service = shortLabelOf(owner)
   const field = FIELDS.get(key)
   if (key === 'environment') return { name, service, field: ['private', 'environment', entry] }
-  return field === undefined ? { name } : { name, service, field: ['spec', ...field] }
+  if (key === 'build') return { name }
+  return field === undefined ? { name, service } : { name, service, field: ['spec', ...field] }
 }

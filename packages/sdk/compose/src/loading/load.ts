@@ -44,12 +44,15 @@ export function withVariables(tree: Tree, scope: Pick<Scope, 'sources' | 'lookup
     gaps = joinGaps(gaps, scope.sources.variables.read(name, value))
     return value
   }
-  const onUnset = (name: string): void => {
-    scope.sources.noteUnset(name, tree)
+  const onDefault = (name: string): void => {
     gaps = joinGaps(gaps, [name])
   }
+  const onUnset = (name: string): void => {
+    scope.sources.noteUnset(name, tree)
+    onDefault(name)
+  }
   try {
-    const text = interpolate(tree.value, { lookup, onUnset, isStored: name => scope.sources.stored.has(name) })
+    const text = interpolate(tree.value, { lookup, onUnset, onDefault, isStored: name => scope.sources.stored.has(name) })
     const template = parseTemplate(tree.value, name => scope.sources.variables.refer(name, scope.lookup(name)))
     return { ...tree, value: text, text, variables, gaps, template }
   } catch (error) {

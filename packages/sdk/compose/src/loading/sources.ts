@@ -122,6 +122,9 @@ export class Sources {
         this.noteUnset(name, place)
         ofEntry = joinGaps(ofEntry, [name])
       },
+      onDefault: name => {
+        ofEntry = joinGaps(ofEntry, [name])
+      },
       onRead: (name, value, place) => {
         this.spend(value?.length ?? 0, place)
         ofEntry = joinGaps(ofEntry, this.variables.read(name, value))

@@ -1,6 +1,7 @@
 /**
- * Follows the variables of a project to the values that they go into. A variable that is not set and has no default
- * leaves a *gap* in a value. The deployer refuses a release that has a gap where the serving one has a value. Pure.
+ * Follows the variables of a project to the values that they go into. A variable that is not set leaves a *gap* in a
+ * value, even if a default fills it. The deployer refuses a release that has a gap where the serving one has a value.
+ * Pure.
  */
 import { type Reference, referencesIn, type Template, VARIABLE_LIMITS, type VariableNames } from '@hivemind/contracts'
 

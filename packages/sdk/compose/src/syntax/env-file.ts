@@ -11,6 +11,7 @@ export interface EnvFileInput {
   /** Gives the reference to a variable that has this value. */
   readonly refer: (name: string, value: string | undefined) => Reference
   readonly onUnset: (name: string, place: Place) => void
+  readonly onDefault?: (name: string) => void
   /** Called for each variable that an entry looks up. */
   readonly onRead: (name: string, value: string | undefined, place: Place) => void
   /** Called at the end of each entry. It has no value if it only names a variable that is not set. */
@@ -106,7 +107,7 @@ function expandAt(text: string, place: Place, earlier: ReadonlyMap<string, strin
     return value
   }
   try {
-    const value = interpolate(text, { lookup, onUnset: name => input.onUnset(name, place), isStored: input.isStored })
+    const value = interpolate(text, { ...input, lookup, onUnset: name => input.onUnset(name, place) })
     return { value, template: parseTemplate(text, name => input.refer(name, find(name))) }
   } catch (error) {
     if (error instanceof SyntaxError) refuse(place, error.message)

@@ -5,6 +5,8 @@ export interface Variables {
   readonly lookup: (name: string) => string | undefined
   /** Called for a variable that is not set, and has no default. */
   readonly onUnset: (name: string) => void
+  /** Called for a variable that is not set, if `-` or `+` says what to use then. */
+  readonly onDefault?: (name: string) => void
   /** Whether the cluster has a value. If so, `onUnset` is also called where the variable is required. */
   readonly isStored?: (name: string) => boolean
 }
@@ -57,6 +59,7 @@ function replace({ name, operator, operand }: Token, variables: Variables, level
   const value = variables.lookup(name)
   const inner = (): string => interpolate(operand, variables, level + 1)
   const isSet = value !== undefined && (value !== '' || operator?.startsWith(':') !== true)
+  if (value === undefined && /[-+]$/.test(operator ?? '')) variables.onDefault?.(name)
   if (operator?.endsWith('+')) return isSet ? inner() : ''
   if (isSet) return value
   if (operator?.endsWith('-')) return inner()
