@@ -1,6 +1,6 @@
-/** Goal: a project tells where its unset variables go, and which volumes its keys name. */
+/** Goal: a project tells where its unset variables go and which volumes its keys name, and drops no access rule. */
 import t from 'tap'
-import { type Files, read, web } from './project.ts'
+import { type Files, read, refusal, web } from './project.ts'
 
 const unsetIn = (files: Files | string, environment = {}): string[] =>
   read(files, { environment }).unset.map(
@@ -15,7 +15,7 @@ t.test('a variable that is not set is followed on every way into a service', asy
     [web('environment: [URL=$KEY]'), 'web private.environment.URL'],
     [web(`environment: { URL: "\${KEY:-dev}" }`), 'web private.environment.URL'],
     [web(`environment: { URL: "\${KEY:+on}" }`), 'web private.environment.URL'],
-    [{ 'compose.yaml': web('env_file: a'), a: `URL=\${KEY-dev}` }, 'web private.environment.URL'],
+    [{ 'compose.yaml': web('env_file: a'), a: 'URL=${KEY-dev}\n' }, 'web private.environment.URL'],
     [web(`ports: ["\${KEY:-8080}:80"]`), 'web -'],
     [web('environment: [KEY]'), 'web private.environment.KEY'],
     [CHAINED, 'web private.environment.URL'],
@@ -59,4 +59,34 @@ t.test('the name of a volume counts if it begins with that of the project, in ei
     read(web('volumes: ["new:/data"]', `volumes: { new: { name: ${name} } }`), { name: 'my_shop' }).volumeAliases
   for (const name of ['my_shop_old', 'my-shop_old']) t.strictSame(aliasesOf(name), { new: 'old' })
   for (const name of ['old', 'bank_old', 'my_shop_new', 'my_shop_']) t.strictSame(aliasesOf(name), {})
+})
+
+t.test('a route is refused if it would lack the protection that the labels of a proxy configure', async t => {
+  const LOGIN = 'labels: ["traefik.http.middlewares.staff.basicauth.users=ann:x"]'
+  const LIST = 'labels: { traefik.http.middlewares.vpn.ipAllowList.sourceRange: 10.8.0.0/24 }'
+  for (const [labels, keys, expected] of [
+    [LOGIN, 'route: a.test', /route: the label traefik.* configures a login.*"auth: false"/],
+    [`deploy: { ${LOGIN} }`, 'route: a.test', /configures a login/],
+    ['labels: ["traefik.http.routers.web.middlewares=gzip,authelia@docker"]', 'route: a.test', /configures a login/],
+    ['labels: { caddy.basic_auth.ann: x }', 'route: a.test', /configures a login/],
+    [LIST, 'route: a.test, auth: false', /configures an allow list/],
+    [LOGIN, 'route: a.test, auth: false', /^$/],
+    [LOGIN, 'route: [{ route: a.test, auth: false }]', /^$/],
+    [LIST, 'route: a.test, allow: 10.8.0.0/24', /^$/],
+    [LOGIN, '', /^$/],
+    ['labels: ["traefik.http.routers.auth.rule=Host(`auth.test`)"]', 'route: a.test', /^$/]
+  ] as const)
+    t.match(refusal(web(`${labels}\nexpose: [80]\nx-hivemind: { ${keys} }`)), expected, `${labels} ${keys}`)
+})
+
+t.test('a port on a private address is refused, unless the file says who gets in', async t => {
+  for (const [keys, expected] of [
+    ['ports: ["100.101.102.103:9090:80"]', /cannot listen only on 100.101.102.103.*remove the address/],
+    ['ports: [{ host_ip: 10.8.0.1, published: 80, target: 80 }]', /cannot listen only on 10.8.0.1/],
+    ['ports: ["[fd7a::1]:53:53/udp"]', /cannot listen only on fd7a::1/],
+    ['ports: ["10.8.0.1:9090:80"]\nx-hivemind: { public: false }', /^$/],
+    ['ports: ["10.8.0.1:80:80"]\nx-hivemind: { route: a.test, allow: 10.8.0.0/24 }', /^$/],
+    ['ports: ["203.0.113.7:9090:80", "0.0.0.0:81:81", "127.0.0.1:82:82"]', /^$/]
+  ] as const)
+    t.match(refusal(web(keys)), expected, keys)
 })

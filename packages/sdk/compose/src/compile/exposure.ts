@@ -2,13 +2,17 @@
 import {
   type ApplicationSettings,
   checkedSettings,
+  containsRange,
+  PRIVATE_NETWORKS,
   parseMatch,
+  parseRange,
   parseTestRequest,
   redirectUrl,
   type ServiceDraft,
   serviceDraft
 } from '@hivemind/contracts'
 import { type Port, pairPorts, parsePorts } from '../syntax/short-forms.ts'
+import { checkProxyLabels } from './proxy-labels.ts'
 import type { Value } from './value.ts'
 
 const HTTP_PORT = 80
@@ -45,12 +49,16 @@ export function compileExposure(service: Value, hasHostNetwork: boolean, usersOf
   const items = route.oneOrMore()
   const served = items.filter(item => !redirects(item)).flatMap(item => routesOf(item, defaults, usersOf))
   const routes = [...served, ...items.filter(redirects).flatMap(item => redirectOf(item, served[0], defaults))]
+  checkProxyLabels(service, items)
   if (!route.isGiven && service.get('expose').isGiven)
     service.get('expose').note('not needed: services can reach each other on all ports')
   if (hasHostNetwork && listed.length > 0)
     service.get('ports').note('not used: the service listens directly on its node')
   const ports: Exposure['ports'] = []
-  for (const { item, published, target, protocol } of publishable(hasHostNetwork ? [] : listed)) {
+  for (const { item, address, published, target, protocol } of publishable(hasHostNetwork ? [] : listed)) {
+    const isHttp = published === HTTP_PORT && protocol === 'tcp'
+    const isDecided = isPublic !== undefined || (isHttp && (route.isGiven || settings.allow !== undefined))
+    checkAddress(item, address, isDecided)
     if (protocol === 'udp') ports.push({ published, target, protocol, public: isPublic ?? false })
     else if (published !== HTTP_PORT) ports.push({ published, target, public: isPublic ?? false })
     else if (route.isGiven) item.note('not published: port 80 of the balancers serves the route of this service')
@@ -94,8 +102,6 @@ function publishable(listed: readonly Listed[]): readonly Published[] {
     else if (/^(127\.|::1$)/.test(address)) item.note('not published, since it is meant for local access only')
     else if (protocol === 'sctp') item.reject('balancers publish only TCP and UDP; services can still reach each other')
     else {
-      if (!['', '0.0.0.0', '::'].includes(address))
-        item.note('the address is not used: balancers listen on their own addresses')
       if (published === HTTPS_PORT && protocol === 'tcp')
         item.note('apply refuses this while the balancers use port 443 themselves; define a route under x-hivemind')
       else if (published < FIRST_UNPRIVILEGED_PORT && (published !== HTTP_PORT || protocol === 'udp'))
@@ -104,6 +110,27 @@ function publishable(listed: readonly Listed[]): readonly Published[] {
     }
   }
   return [...chosen.values()]
+}
+
+/** With the shared address space of RFC 6598, which Tailscale and other VPNs use. */
+const RESTRICTING_RANGES = [...PRIVATE_NETWORKS, '100.64.0.0/10'].map(parseRange)
+
+/**
+ * Under Docker, a private address limits a port to the clients of one network, such as a VPN. The balancers would
+ * admit all private networks.
+ *
+ * @param isDecided - whether the file says who gets in
+ */
+function checkAddress(item: Value, address: string, isDecided: boolean): void {
+  if (['', '0.0.0.0', '::'].includes(address)) return
+  const range = parseRange(address)
+  if (isDecided || !RESTRICTING_RANGES.some(outer => containsRange(outer, range)))
+    item.note('the address is not used: balancers listen on their own addresses')
+  else
+    item.reject(
+      `balancers cannot listen only on ${address}, so all private networks would reach this port; to limit the ` +
+        'clients, use a "route" with "allow" instead, or to accept this, remove the address'
+    )
 }
 
 const testOf = (value: Value): string => (value.parsed(parseTestRequest) === undefined ? '' : (value.text() ?? ''))

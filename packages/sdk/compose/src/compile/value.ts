@@ -121,6 +121,15 @@ export class Value {
     })
   }
 
+  /** The names and texts under a key such as `labels`, in either form. The key still counts as unread. */
+  peekAssignments(key: string): ReadonlyArray<readonly [name: string, text: string]> {
+    const tree = this.#tree?.kind === 'mapping' ? childOf(this.#tree, key) : undefined
+    const textOf = (one: Tree): string => (one.kind === 'scalar' ? one.text : '')
+    if (tree?.kind === 'mapping') return [...tree.entries].map(([name, one]) => [name, textOf(one)])
+    const lines = tree?.kind === 'list' ? tree.items.map(textOf) : []
+    return lines.map(line => line.split('=')).map(([name = '', ...rest]) => [name, rest.join('=')])
+  }
+
   /** One value, or a list of them. */
   oneOrMore(): readonly Value[] {
     return this.kind === 'list' ? this.items() : this.isGiven ? [this] : []
