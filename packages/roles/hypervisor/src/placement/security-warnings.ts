@@ -1,6 +1,6 @@
 /**
- * Security warnings: for unencrypted networks whose frames may cross the internet, for a transfer key that cannot be
- * replaced, and for hypervisors whose runc lets a malicious image escape from its container. Pure.
+ * Security warnings: for unencrypted networks that belong to applications or may cross the internet, for a transfer key
+ * that cannot be replaced, and for hypervisors whose runc lets a malicious image escape from its container. Pure.
  */
 import { addressesOf, type Problem, type ResourceRow } from '@hivemind/role'
 import { UNKNOWN_RUNC } from '../shared/facts.ts'
@@ -38,9 +38,12 @@ export function clearNetworkProblems({
         })
         .map(member => member.name)
         .sort()
-      return nodes.length < 2 || exposed.length === 0
-        ? []
-        : [problem('network-unencrypted', `network/${name}`, { name, nodes: exposed, isIsolated: isolated === true })]
+      // An admin chooses the encryption of other networks, but that of an application lacks it only by accident.
+      const isIsolated = isolated === true
+      const isPublic = exposed.length > 0
+      if (nodes.length < 2 || !(isPublic || isIsolated)) return []
+      const named = isPublic ? exposed : nodes.map(member => member.name).sort()
+      return [problem('network-unencrypted', `network/${name}`, { name, nodes: named, isIsolated, isPublic })]
     })
 }
 

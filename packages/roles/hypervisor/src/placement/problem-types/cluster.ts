@@ -55,16 +55,17 @@ export const clusterProblemTypes = {
     severity: 'warning',
     impact: 'aside',
     adminOnly: true,
-    meaning: 'A network without encryption crosses public addresses.',
+    meaning: "An unencrypted network crosses public addresses, or connects an application's replicas on several nodes.",
     advice: 'Move its guests to an [encrypted network](../how-to/guest-networks.md#encryption).',
-    cause: ({ name, nodes }: OfNodes & { name: string; isIsolated: boolean }) =>
-      `network ${name} is not encrypted, and crosses the public addresses of ${nodes.slice(0, 5).join(', ')}` +
-      `${nodes.length > 5 ? ' and others' : ''}: anyone on the path can read and forge its frames`,
+    cause: ({ name, nodes, isPublic }: OfNodes & { name: string; isIsolated: boolean; isPublic: boolean }) =>
+      `network ${name} is not encrypted, and ${isPublic ? 'crosses the public addresses of' : 'spans the nodes'} ` +
+      `${nodes.slice(0, 5).join(', ')}${nodes.length > 5 ? ' and others' : ''}: anyone on the path can read and forge its frames`,
     remedy: ({ isIsolated }) =>
       isIsolated
         ? [
             step(
-              'Install wireguard-tools on the hypervisors, and give its services a new network in their Compose file.'
+              'Install wireguard-tools on the hypervisors. Then give its services a new network in their Compose file, ' +
+                'such as "networks: [encrypted]", and apply the file.'
             )
           ]
         : [step('Move its guests to an encrypted one: ', hivemind`network add NAME SUBNET --encrypted`)]

@@ -152,7 +152,7 @@ t.test('a published port is read as it was written, and other text is refused', 
   t.same(wrong, [])
 })
 
-t.test('an unencrypted network between public addresses is a problem', async t => {
+t.test('an unencrypted network is a problem between public addresses, or if it is of an application', async t => {
   const problems = (network: Network, ...hosts: string[]) =>
     clearNetworkProblems({
       networks: [network],
@@ -162,5 +162,7 @@ t.test('an unencrypted network between public addresses is a problem', async t =
   t.match(problems(lan(), '10.0.0.1', '203.0.113.5'), [{ type: 'network-unencrypted', cause: /of 203\.0\.113\.5:/ }])
   t.same(problems(lan({ encrypted: true }), '10.0.0.1', '203.0.113.5'), [])
   t.same(problems(lan(), '10.0.0.1', '172.31.0.1', '100.64.0.1'), [])
+  t.match(problems(lan({ isolated: true }), '10.0.0.1', '10.0.0.2'), [{ cause: /spans the nodes 10.0.0.1, 10.0.0.2:/ }])
+  t.same(problems(lan({ isolated: true }), '10.0.0.1'), [])
   t.same(problems(lan(), '203.0.113.5'), [], 'nothing leaves a single node')
 })
