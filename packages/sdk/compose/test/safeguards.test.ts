@@ -15,7 +15,7 @@ t.test('a variable that is not set is followed on every way into a service', asy
     [web('environment: [URL=$KEY]'), 'web private.environment.URL'],
     [web(`environment: { URL: "\${KEY:-dev}" }`), 'web private.environment.URL'],
     [web(`environment: { URL: "\${KEY:+on}" }`), 'web private.environment.URL'],
-    [{ 'compose.yaml': web('env_file: a'), a: 'URL=${KEY-dev}\n' }, 'web private.environment.URL'],
+    [{ 'compose.yaml': web('env_file: a'), a: `URL="\${KEY-dev}"` }, 'web private.environment.URL'],
     [web(`ports: ["\${KEY:-8080}:80"]`), 'web -'],
     [web('environment: [KEY]'), 'web private.environment.KEY'],
     [CHAINED, 'web private.environment.URL'],
