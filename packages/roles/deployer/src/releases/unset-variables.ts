@@ -17,7 +17,8 @@ import type { DraftedService, PrivateParts } from './draft.ts'
 
 const valueAt = (root: unknown, path: readonly string[]): unknown =>
   path.reduce(
-    (value, key) => (typeof value === 'object' && value !== null ? ownValue(value as Record<string, unknown>, key) : undefined),
+    (value, key) =>
+      typeof value === 'object' && value !== null ? ownValue(value as Record<string, unknown>, key) : undefined,
     root
   )
 
@@ -46,7 +47,8 @@ export function unsetVariableRefusals(
     private: parts.get(secret)
   }))
   const successions = wanted.map(after => ({ after, before: predecessorsOf(after.name, serving, wanted)[0] }))
-  const usersOf = ({ service }: UnsetVariable) => successions.filter(({ after }) => after.name === (service ?? after.name))
+  const usersOf = ({ service }: UnsetVariable) =>
+    successions.filter(({ after }) => after.name === (service ?? after.name))
   const shrinks = ({ field, ...use }: UnsetVariable): boolean =>
     field !== undefined &&
     usersOf(use).some(({ before, after }) => lengthOf(valueAt(after, field)) < lengthOf(valueAt(before, field)))

@@ -52,7 +52,12 @@ export function withVariables(tree: Tree, scope: Pick<Scope, 'sources' | 'lookup
     onDefault(name)
   }
   try {
-    const text = interpolate(tree.value, { lookup, onUnset, onDefault, isStored: name => scope.sources.stored.has(name) })
+    const text = interpolate(tree.value, {
+      lookup,
+      onUnset,
+      onDefault,
+      isStored: name => scope.sources.stored.has(name)
+    })
     const template = parseTemplate(tree.value, name => scope.sources.variables.refer(name, scope.lookup(name)))
     return { ...tree, value: text, text, variables, gaps, template }
   } catch (error) {
