@@ -35,7 +35,8 @@ export async function applyConfiguration(context: Context, options: Configuratio
   } catch (error) {
     if (!(error instanceof HivemindError) || !plan.steps.some(({ state }) => state === 'done')) throw error
     output.show(resultOf(summarise(), outcomeLines))
-    const partly = errorOf('HIVE_CLI_PARTLY_APPLIED', error.message)
+    const { losses, hint } = error.details
+    const partly = errorOf('HIVE_CLI_PARTLY_APPLIED', error.message, losses && { losses, hint })
     context.progress.error(partly)
     return context.io.stop.aborted ? EXIT.interrupted : partly.exit
   }

@@ -36,7 +36,7 @@ export function resultOf(summary: Summary, text: (summary: Summary, style: Style
     fields: fieldsOf(change),
     state,
     notes,
-    ...(losses && { losses })
+    ...(losses && { losses: [...new Set(losses.map(one => (typeof one === 'string' ? one : one.text)))] })
   }))
   const item = { source, changes, unchanged, prunable: prunable.map(nameOf), missingSecrets }
   return { kind: 'ConfigurationPlan', item, text: style => text(summary, style).join('\n') }

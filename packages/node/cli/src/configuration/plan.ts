@@ -49,9 +49,16 @@ export class Plan {
     return [...this.#steps.values()]
   }
 
-  /** What the changes that are ready to be written take away. */
+  /** What the changes that are ready to be written take away. The source of the file is the group of all losses. */
   get losses(): readonly Impact[] {
-    return this.steps.flatMap(({ state, losses = [] }) => (state === 'planned' ? losses : []))
+    return this.#lossesOf(this.#changesIn('planned'))
+  }
+
+  #lossesOf(changes: readonly Change[]): readonly Impact[] {
+    const { source } = this.#session
+    return changes
+      .flatMap(change => this.#steps.get(change)?.losses ?? [])
+      .map(impact => (typeof impact === 'string' ? impact : { ...impact, group: source ?? impact.group ?? FILE_GROUP }))
   }
 
   /**
@@ -92,14 +99,14 @@ export class Plan {
    * @throws {HivemindError} the steps tell what was done
    */
   async write(announce: (losses: readonly Impact[]) => Promise<void>): Promise<void> {
-    const known = new Set(this.losses)
     const session = { ...this.#session, isDryRun: false }
     const changedRoles = this.#roleChanges.filter(change => this.#steps.has(change))
     await this.#write(changedRoles)
     const unready = (await roles.settle?.(changedRoles, session)) ?? null
     if (unready !== null) throw new HivemindError(errorOf('HIVE_CLI_PARTLY_APPLIED', unready))
-    await this.#dryRun(this.#changesIn('unchecked', 'waiting'), [], () => false)
-    await announce(this.losses.filter(loss => !known.has(loss)))
+    const late = this.#changesIn('unchecked', 'waiting')
+    await this.#dryRun(late, [], () => false)
+    await announce(this.#lossesOf(late.filter(change => this.#steps.get(change)?.state === 'planned')))
     await this.#write(this.#changesIn('planned'))
   }
 
@@ -118,7 +125,7 @@ export class Plan {
     problems: Remark[],
     handles: (change: Change, error: HivemindError) => boolean
   ): Promise<void> {
-    for (const [change, outcome] of await this.#perform(changes, true)) {
+    for (const [change, outcome] of await this.#tryAll(changes)) {
       const { error } = outcome
       if (error === undefined) this.#accept(change, outcome)
       else if (isTransient(error)) throw error
@@ -129,6 +136,18 @@ export class Plan {
     }
     if (problems.length > 0) throw errorAbout(problems)
     this.#holdRemovals()
+  }
+
+  /** The dry runs accept nothing by themselves, so that they find the same losses with and without `--accept`. */
+  async #tryAll(changes: readonly Change[]): Promise<ReadonlyMap<Change, Outcome>> {
+    const { accepted } = this.#session.context
+    const given = [...accepted]
+    accepted.clear()
+    try {
+      return await this.#perform(changes, true)
+    } finally {
+      for (const id of given) accepted.add(id)
+    }
   }
 
   /** Postpone the removals of each section that has a waiting entry, which may be the replacement of a removed one. */
@@ -208,6 +227,8 @@ export class Plan {
 }
 
 const PROGRESS_EVERY = 100
+/** The group of the losses of a file that has no source. */
+const FILE_GROUP = 'configuration'
 /** Refusals that may disappear once the role has its new code or settings. */
 const DEPENDS_ON_ROLE: ReadonlySet<string> = new Set([
   'HIVE_ROLE_DECLINED',

@@ -5,7 +5,7 @@ import t from 'tap'
 import { Plan } from '../../src/configuration/plan.ts'
 
 const SESSION = {
-  context: { progress: { step() {}, clear() {} }, io: { stop: new AbortController().signal } },
+  context: { accepted: new Set(), progress: { step() {}, clear() {} }, io: { stop: new AbortController().signal } },
   cluster: { roles: [{ name: 'nginx' }] }
 } as unknown as Session
 

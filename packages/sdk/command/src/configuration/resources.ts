@@ -4,6 +4,7 @@
  * resource gets the tag of its source in the same log entry.
  */
 import type { Resource } from '@hivemind/api'
+import { type Loss, tryAccepting } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
 import { dryRunOf } from '../output/reply.ts'
 import { lossesOfWrite } from '../roles/losses.ts'
@@ -40,14 +41,33 @@ export function presentOf(row: Resource, key: string, spec: Spec): Present {
 export const stateOf = (present: Present | undefined, fields: readonly string[]): Spec =>
   Object.fromEntries(Object.entries(present?.row?.definition ?? {}).filter(([name]) => !fields.includes(name)))
 
-/** Send a request to a role, as a dry run if the session is one. */
-export async function ask<Answer>(
-  { client, context, reason, isDryRun }: Session,
+/** Send a request to a role, as a dry run if the session is one. The losses of a dry run are left to the write. */
+export const ask = async <Answer>(session: Session, role: string, name: string, input: object): Promise<Answer> =>
+  session.isDryRun
+    ? (await tryAsk<Answer>(session, role, name, input)).answer
+    : await sendAsk<Answer>(session, role, name, input)
+
+/** Do a dry run of a request. @returns its answer, and the losses that the real request must accept */
+export async function tryAsk<Answer>(
+  session: Session,
   role: string,
   name: string,
   input: object
+): Promise<{ readonly answer: Answer; readonly losses: readonly Loss[] }> {
+  const { result, losses } = await tryAccepting(
+    async accept => await sendAsk<Answer>({ ...session, isDryRun: true }, role, name, input, accept)
+  )
+  return { answer: result, losses }
+}
+
+async function sendAsk<Answer>(
+  { client, context, reason, isDryRun }: Session,
+  role: string,
+  name: string,
+  input: object,
+  accept?: string[]
 ): Promise<Answer> {
-  const body = { input: input as Spec, reason, ...dryRunOf(isDryRun) }
+  const body = { input: input as Spec, reason, ...dryRunOf(isDryRun), ...(accept && { accept }) }
   const deadlineMs = Math.max(context.globals.timeout, ASK_MS)
   const { item } = await client.call('role-ask', { params: { name: role, ask: name }, body }, { deadlineMs })
   return item.answer as Answer
@@ -63,14 +83,21 @@ interface Written {
 /** Create or change a resource. */
 export async function writeResource({ present }: Change, written: Written, session: Session): Promise<Outcome> {
   const { context, client, cluster, reason, isDryRun } = session
-  const terms = { reason, ...dryRunOf(isDryRun) }
-  if (present?.row === undefined)
-    await client.call('resource-create', { body: { ...written, tags: sourceTags(session), ...terms } })
-  else {
-    const body = { definition: written.definition, version: present.version, ...terms }
-    await client.call('resource-change', { params: { name: present.row.id }, body })
+  async function send(accept?: string[]): Promise<void> {
+    const terms = { reason, ...dryRunOf(isDryRun), ...(accept && { accept }) }
+    if (present?.row === undefined)
+      await client.call('resource-create', { body: { ...written, tags: sourceTags(session), ...terms } })
+    else {
+      const body = { definition: written.definition, version: present.version, ...terms }
+      await client.call('resource-change', { params: { name: present.row.id }, body })
+    }
   }
-  return isDryRun ? { losses: await lossesOfWrite(context, cluster.roles, present?.row ?? null, written) } : {}
+  if (!isDryRun) {
+    await send()
+    return {}
+  }
+  const { losses } = await tryAccepting(send)
+  return { losses: [...losses, ...(await lossesOfWrite(context, cluster.roles, present?.row ?? null, written))] }
 }
 
 export async function removeResource({ present }: Change, session: Session): Promise<Outcome> {

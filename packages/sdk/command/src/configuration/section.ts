@@ -76,7 +76,7 @@ export interface Session {
 export interface Outcome {
   readonly error?: HivemindError
   readonly notes?: readonly string[]
-  /** What a dry run has found that the change takes away. Each text completes "this ...". */
+  /** What a dry run has found that the change takes away. */
   readonly losses?: readonly Impact[]
   /** The entry as the cluster would store it, for sections whose defaults only the cluster knows. */
   readonly spec?: Spec
