@@ -35,8 +35,12 @@ t.teardown(() => {
   local.close().closeAllConnections()
 })
 
-const askAsOperator = async (ask: string, input: object, name = 'nginx'): Promise<unknown> =>
-  await operator?.call('role-ask', { params: { name, ask }, body: { input: input as never } }, { deadlineMs: 60_000 })
+const askAsOperator = async (ask: string, input: object, name = 'nginx', accept?: string[]): Promise<unknown> =>
+  await operator?.call(
+    'role-ask',
+    { params: { name, ask }, body: { input: input as never, accept } },
+    { deadlineMs: 60_000 }
+  )
 const createAsOperator = async (kind: string, name: string, definition: object): Promise<unknown> =>
   await operator?.call('resource-create', { body: { kind, name, definition: definition as never } })
 const answers = async (host: string, status: number): Promise<boolean> =>
@@ -173,7 +177,7 @@ t.test('an operator takes back its own rules for a path of a closed target, but 
     await t.rejects(removeResource(`site.test_${path}`), /protects a path of site.test/)
   }
   await askAsOperator('route-change', { route: 'site.test/own', allow: ['192.0.2.0/25'] })
-  await t.resolves(askAsOperator('route-remove', { route: 'site.test/own' }))
+  await t.resolves(askAsOperator('route-remove', { route: 'site.test/own' }, 'nginx', ['opens:site.test/own']))
   await t.resolves(removeResource('direct'))
 })
 

@@ -88,11 +88,14 @@ t.test('the password of a command outlasts another host, a rollback and a remova
   t.match(await site.run('route list'), /users with a password except the addresses of deny/)
 })
 
-t.test('a configuration file says what it would open', async t => {
+t.test('a configuration file is refused for what it would open', async t => {
   const routes = 'routes: { a.test/cgi-bin: { to: [service:shop-web] }, "tcp:5432": { to: [service:db] } }\n'
-  const { stdout, stderr } = await site.try('plan -f', save('hivemind.yaml', `hivemind: 1\n${routes}`))
-  t.match(stdout + stderr, /this removes the password and "deny 192.0.2.1" of a.test\/cgi-bin/)
-  t.match(stdout + stderr, /this opens service:db at tcp:5432 to anyone/)
+  for (const verb of ['plan', 'apply']) {
+    const { code, stderr } = await site.try(verb, '-f', save('hivemind.yaml', `hivemind: 1\n${routes}`))
+    t.equal(code, 6)
+    t.match(stderr, /opens:a.test\/cgi-bin +this removes the password and "deny 192.0.2.1" of a.test\/cgi-bin/)
+    t.match(stderr, /warning: this opens service:db at tcp:5432 to anyone/)
+  }
 })
 
 t.test('a configuration file writes a restricted path before the open route above it', async t => {

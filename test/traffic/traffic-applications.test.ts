@@ -183,7 +183,7 @@ t.test('applications behind routes', { skip }, async t => {
     await answer(200, 'admin.test', { ...office, ...ann })
     await endOfReload(site.a)
     t.same([(await ask('admin.test', office)).status, (await ask('admin.test', ann)).status], [401, 403])
-    await site.a.run('route change admin.test --allow', '')
+    await site.a.run('route change admin.test --accept opens:admin.test --allow', '')
     await answer(200, 'admin.test', ann)
     await site.a.run('secret remove nginx.staff')
     await answer(403, 'admin.test', ann)

@@ -97,7 +97,7 @@ await t.test('a session with PostgreSQL outlives changes of routes and of instan
   )
   t.equal(await session.ask('select pg_backend_pid()'), backend)
   t.match(roleFile('access.log'), /"TCP 5432" 200 \d+ "-" "-" - tcp-5432 "127.0.0.3:5432"/)
-  await site.a.run('route change tcp:5432 --allow ')
+  await site.a.run('route change tcp:5432 --accept opens:tcp:5432 --allow ')
 })
 
 await t.test('a TCP route cannot have the ports of the role, nor options of HTTP', async t => {

@@ -43,7 +43,7 @@ t.test('stored networks still admit their clients, and are accepted again', { sk
   await site.a.run('apply -f', site.path('hivemind.yaml'))
   await site.a.run('role update dns --set responsesPerSecond=500')
   await site.a.run('role update nginx --config', JSON.stringify({ ...nginx, trustedProxies: [STORED, '10.0.0.0/8'] }))
-  await site.a.run(`route change 127.0.0.1 --allow ${STORED},10.0.0.0/8`)
+  await site.a.run(`route change 127.0.0.1 --allow ${STORED},10.0.0.0/8 --accept opens:127.0.0.1`)
   await site.a.run('route add 127.0.0.1/inherits --to redirect:https://shop.test')
   await site.a.run(`agent https on --monitors ${STORED},10.0.0.0/8`)
   await site.a.client.call('resource-change', { params: { name: 'access-token/ci' }, body: { tags: { team: 'web' } } })

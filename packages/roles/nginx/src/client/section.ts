@@ -1,5 +1,6 @@
 /** The section `routes` of a configuration file: routes by host and path. */
 import { hash } from 'node:crypto'
+import { announcementsIn, lossId } from '@hivemind/base'
 import {
   ask,
   type Change,
@@ -7,6 +8,7 @@ import {
   oneByOne,
   pickFields,
   presentOf,
+  type Report,
   type RoleSection,
   removeResource,
   type Session,
@@ -18,14 +20,17 @@ import {
 import {
   accessIn,
   isRestricted,
+  openingName,
   parseMatch,
   ROUTE,
+  routeEntryOf,
   routeKey,
   routeName,
   routeSettings,
   TCP_IDLE_SECONDS
 } from '@hivemind/contracts'
 import * as z from 'zod'
+import { openedBy } from '../route-losses.ts'
 import { TURNED_OFF } from '../routes/defaults.ts'
 
 const ROLE = 'nginx'
@@ -55,12 +60,30 @@ export const section: RoleSection = {
     ),
   roleOf: () => ROLE,
   dependsOn: ['port', 'httpsPort', 'grpcPort', 'directories', 'sockets', 'tcpPermitted'],
-  perform: async (changes, session, report) =>
-    await oneByOne(send)(
-      changes.toSorted((one, other) => turnOf(one) - turnOf(other)),
-      session,
-      report
-    )
+  async perform(changes, session, report) {
+    const ordered = changes.toSorted((one, other) => turnOf(one) - turnOf(other))
+    if (session.isDryRun) return await oneByOne(send)(ordered, session, withJointLosses(changes, session, report))
+    // The agent sees one write at a time, so it takes the open path of a new protected site for a loss.
+    if (changes.length > 1)
+      for (const { key } of changes)
+        session.context.accepted.add(lossId({ kind: 'opens', name: openingName(parseMatch(key)) }))
+    await oneByOne(send)(ordered, session, report)
+  }
+}
+
+/** Report what the changes open together, in place of what each would open by itself. */
+function withJointLosses(changes: readonly Change[], { cluster }: Session, report: Report): Report {
+  const rows = new Set(changes.flatMap(({ present }) => present?.row ?? []))
+  const losses = openedBy(
+    Array.from(rows, row => routeEntryOf(row.definition)),
+    changes.flatMap(({ key, wanted }) => (wanted ? routeEntryOf({ ...wanted.spec, ...parseMatch(key) }) : [])),
+    shippedRows(cluster, ROUTE.name).flatMap(row => (rows.has(row) ? [] : routeEntryOf(row.definition)))
+  )
+  const byName = new Map(changes.map(change => [openingName(parseMatch(change.key)), change]))
+  // A path where two routes overlap has no change of its own.
+  const byChange = Map.groupBy(losses, ({ name }) => byName.get(name) ?? changes[0])
+  return (change, outcome) =>
+    report(change, { ...outcome, losses: [...announcementsIn(outcome.losses ?? []), ...(byChange.get(change) ?? [])] })
 }
 
 /** A restricted route comes first and leaves last, so that no open route serves its paths in between. */

@@ -17,19 +17,16 @@ import {
   isStream,
   lostRules,
   matchText,
-  OPEN_ACCESS,
-  openingsOf,
-  openSiblingLine,
   ROUTE,
   type RouteEntry,
   routeEntryOf,
   routeTableOf,
   SERVICE_TAG,
   servingRoute,
-  widerListLines,
   withInherited
 } from '@hivemind/contracts'
-import type { ResourceRow } from '@hivemind/role'
+import type { Impact, ResourceRow } from '@hivemind/role'
+import { writeImpacts } from '../route-losses.ts'
 import { type Route, readRoute } from './route.ts'
 
 type Definition = ResourceRow['definition']
@@ -200,33 +197,14 @@ export const returningLine = ({ tags, definition }: ResourceRow): string =>
   `only resets the options of ${matchText(routeEntryOf(definition))} and keeps its access rules, because the route ` +
   `stays until it leaves the Compose file of ${tags[APPLICATION_TAG]}`
 
-/** @returns lines that complete "this ..." */
 export function routeLosses(
   { before, after }: Readonly<Record<'before' | 'after', ResourceRow | null>>,
   view: { readonly routes: readonly Route[] }
-): readonly string[] {
+): readonly Impact[] {
   if ((before ?? after)?.kind !== ROUTE.name) return []
   const others = view.routes.filter(({ id }) => id !== before?.id).map(entryOf)
-  const entriesOf = (row: ResourceRow | null): RouteEntry[] => (row === null ? [] : [routeEntryOf(row.definition)])
-  const old = entriesOf(before)
-  const next = entriesOf(after)
-  const openings = openingsOf(routeTableOf([...old, ...others]), routeTableOf([...next, ...others]), [...old, ...next])
-  if (after === null && before?.tags[APPLICATION_TAG] !== undefined) return [...openings, returningLine(before)]
-  if (openings.length > 0 || (before !== null && after !== null)) return openings
-  return [...old.flatMap(forgottenRules), ...next.flatMap(entry => newRouteLosses(entry, others))]
-}
-
-function forgottenRules(entry: RouteEntry): readonly string[] {
-  const lost = lostRules(entry.access, OPEN_ACCESS).join(' and ')
-  return lost === '' ? [] : [`discards ${lost} of ${matchText(entry)}, even for a route that is added there later`]
-}
-
-function newRouteLosses(entry: RouteEntry, others: readonly RouteEntry[]): readonly string[] {
-  const { from, unlike = from } = inheritanceOf(entry, others)
-  if (isRestricted(entry.access)) return from === undefined ? [] : widerListLines(entry, from)
-  if (isStream(entry))
-    return [
-      `opens ${entry.target} at ${entry.host} to anyone who can reach a balancer; use "allow" to restrict clients`
-    ]
-  return unlike === undefined ? [] : [openSiblingLine(entry, unlike)]
+  const [old, next] = [before, after].map(row => (row === null ? undefined : routeEntryOf(row.definition)))
+  const impacts = writeImpacts(old, next, others)
+  const returns = after === null && before?.tags[APPLICATION_TAG] !== undefined
+  return returns ? [...impacts.filter(one => typeof one !== 'string'), returningLine(before)] : impacts
 }

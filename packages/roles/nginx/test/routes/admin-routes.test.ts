@@ -169,9 +169,16 @@ t.test('the commands leave a protecting route to admins too', async t => {
   const operator = { asker: { permission: 'operator' } } as const
   await t.rejects(cluster.ask('route-remove', { route: 'shield' }, operator), /protects a path of x.test/)
   await t.rejects(cluster.ask('route-change', { route: 'shield', auth: '' }, operator), /protects a path of x.test/)
-  t.has(await cluster.ask('route-remove', { route: 'shield' }, { asker: { permission: 'admin' } }), {
-    state: 'removed'
-  })
+  t.has(
+    await cluster.ask(
+      'route-remove',
+      { route: 'shield' },
+      { asker: { permission: 'admin' }, accept: ['opens:x.test/admin'] }
+    ),
+    {
+      state: 'removed'
+    }
+  )
 })
 
 const OFFICE = { host: 'x.test', path: '/admin', to: ['service:web'], allow: ['10.0.0.0/8'] }

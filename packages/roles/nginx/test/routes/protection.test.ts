@@ -1,4 +1,5 @@
 /** A write of a route keeps the access rules that it does not name, or says what it opens. */
+
 import {
   ALLOW_OWNER_TAG,
   APPLICATION_TAG,
@@ -7,9 +8,12 @@ import {
   FILED_USERS_TAG,
   PRIVATE_NETWORKS,
   parseMatch,
+  routeEntryOf,
   SERVICE_TAG
 } from '@hivemind/contracts'
+import type { Impact } from '@hivemind/role'
 import t from 'tap'
+import { openedBy } from '../../src/route-losses.ts'
 import {
   laxerRouteNotes,
   resetDefinition,
@@ -38,6 +42,7 @@ const rowOf = (match: string, fields: Fields = {}) => ({
   version: 1,
   definition: { ...parseMatch(match), to: ['service:web'], ...fields }
 })
+const textOf = (impact: Impact): string => (typeof impact === 'string' ? impact : impact.text)
 const routesOf = (site: Site): Route[] => Object.entries(site).map(entry => readRoute(rowOf(...entry)) as Route)
 
 t.test('a new route inherits the rules that it does not name', async t => {
@@ -128,8 +133,34 @@ t.test('a write names what it opens', async t => {
   ]
   for (const [site, match, fields, expected] of cases) {
     const change = { before: match in site ? rowOf(match, site[match]) : null, after: fields && rowOf(match, fields) }
-    t.match(routeLosses(change, { routes: routesOf(site) }).join('\n'), expected)
+    const impacts = routeLosses(change, { routes: routesOf(site) })
+    const text = impacts.map(textOf).join('\n')
+    t.match(text, expected)
+    // Nothing was reachable at a new port, and nothing is after the removal of a host's only route.
+    t.equal(
+      impacts.some(one => typeof one !== 'string'),
+      !/^(discards|opens service:|$)/.test(text),
+      text
+    )
   }
+})
+
+t.test('the changes of a file are judged together', async t => {
+  const entriesOf = (site: Site) => Object.entries(site).map(one => routeEntryOf(rowOf(...one).definition))
+  const cases: ReadonlyArray<readonly [before: Site, after: Site, losses: readonly string[]]> = [
+    [{}, { 'a.test': { auth }, 'a.test/public': {} }, []],
+    [{ 'a.test': {}, 'a.test/admin': { auth } }, {}, []],
+    [{ 'a.test': {}, 'a.test/admin': { auth } }, { 'a.test': { auth } }, []],
+    [{ 'a.test/admin': { auth } }, { 'a.test': OTHER }, ['opens:a.test/admin']],
+    [{ 'a.test': { auth } }, { 'b.test': {} }, ['opens:b.test']],
+    [{ 'a.test': { auth } }, { 'a.test': {} }, ['opens:a.test']]
+  ]
+  for (const [before, after, losses] of cases)
+    t.strictSame(
+      openedBy(entriesOf(before), entriesOf(after), []).map(({ kind, name }) => `${kind}:${name}`),
+      losses,
+      JSON.stringify([before, after])
+    )
 })
 
 t.test('a new password names the routes that it does not cover', async t => {
@@ -173,11 +204,14 @@ t.test('a command cannot take the rules of a Compose file from a route', async t
   t.strictSame(withFiledRules({ auth: '' }, rowOf('a.test', { auth })), { fields: { auth: '' }, notes: [] })
 })
 
-t.test('a wider allow list is announced, and a narrower one is not', async t => {
+t.test('a wider allow list is a loss, and a narrower one is not', async t => {
   const lossesOf = (network: string) =>
-    routeLosses({ before: rowOf('a.test', { allow }), after: rowOf('a.test', { allow: [network] }) }, { routes: [] })
+    routeLosses(
+      { before: rowOf('a.test', { allow }), after: rowOf('a.test', { allow: [network] }) },
+      { routes: [] }
+    ).map(one => (typeof one === 'string' ? one : `${one.kind}:${one.name} ${one.text}`))
   t.strictSame(['0.0.0.0/0', '10.1.0.0/16'].map(lossesOf), [
-    ['opens a.test/ to 0.0.0.0/0, beyond its current allow list'],
+    ['opens:a.test opens a.test/ to 0.0.0.0/0, beyond its current allow list'],
     []
   ])
 })

@@ -2,6 +2,7 @@
  * Who gets in at each host and path, given all routes: what a new route inherits, and what a change opens. Commands,
  * configuration files and releases all decide by this. Pure.
  */
+import type { Loss } from '@hivemind/base'
 import {
   type Access,
   accessIn,
@@ -123,6 +124,16 @@ function lostRuleLines(before: Access, after: Access, place: string): string[] {
   return [`${acts.join(' and ')}, which opens it to ${audienceOf(after)}`]
 }
 
+/** The name of a host and path in the id of a loss, as a user types them. */
+export const openingName = ({ host, path }: Match): string => (path === '/' ? host : host + path)
+
+const opening = (place: Match, text: string): Loss => ({
+  kind: 'opens',
+  name: openingName(place),
+  text,
+  remedy: 'To keep a path protected, give it a route with the same "auth" and "allow".'
+})
+
 /** Paths with `*` can overlap in a number of ways that grows with the square of the routes. */
 const OVERLAPS_MAX = 500
 
@@ -130,9 +141,8 @@ const OVERLAPS_MAX = 500
  * The hosts and paths at which a change lets more clients in.
  *
  * @param changed - the routes that are added, changed or removed
- * @returns lines that complete "this ..."
  */
-export function openingsOf(before: RouteTable, after: RouteTable, changed: readonly Match[]): string[] {
+export function openingsOf(before: RouteTable, after: RouteTable, changed: readonly Match[]): Loss[] {
   const places = new Map(changed.map(match => [matchText(match), match]))
   for (const { host, path: own } of changed) {
     for (const other of new Set([...routesOf(before, host), ...routesOf(after, host)])) {
@@ -146,20 +156,25 @@ export function openingsOf(before: RouteTable, after: RouteTable, changed: reado
     const next = servingRoute(after, place)
     if (old === undefined || next === undefined || areUnrelated(old, next)) return []
     const lines = lostRuleLines(old.access, next.access, text)
-    // `widerListLines` speaks for a new route.
+    // `widerListLosses` speaks for a new route.
     const isNew = !routesOf(before, next.host).some(one => matchText(one) === matchText(next))
     const added = isNew ? '' : addedNetworks(old.access, next.access).join(', ')
-    return added === '' ? lines : [...lines, `opens ${text} to ${added}, beyond its current allow list`]
+    if (added !== '') lines.push(`opens ${text} to ${added}, beyond its current allow list`)
+    return lines.map(line => opening(place, line))
   })
 }
 
-/** A line that completes "this ...", for a new route that is open although its service has a restricted one. */
-export const openSiblingLine = (route: Match, sibling: RouteEntry): string =>
-  `opens ${matchText(route)} to everybody, while ${matchText(sibling)} of the same service admits ` +
-  audienceOf(sibling.access)
+/** For a new route that is open although its service has a restricted one. */
+export const openSiblingLoss = (route: Match, sibling: RouteEntry): Loss =>
+  opening(
+    route,
+    `opens ${matchText(route)} to everybody, while ${matchText(sibling)} of the same service admits ` +
+      audienceOf(sibling.access)
+  )
 
-/** A line that completes "this ...", if a new route's own list admits more than the one that it would inherit. */
-export function widerListLines(route: RouteEntry, from: RouteEntry): string[] {
+/** For a new route whose own list admits more than the one that it would inherit. */
+export function widerListLosses(route: RouteEntry, from: RouteEntry): Loss[] {
   const added = addedNetworks(from.access, route.access).join(', ')
-  return added === '' ? [] : [`opens ${matchText(route)} to ${added}, beyond the allow list of ${matchText(from)}`]
+  const text = `opens ${matchText(route)} to ${added}, beyond the allow list of ${matchText(from)}`
+  return added === '' ? [] : [opening(route, text)]
 }

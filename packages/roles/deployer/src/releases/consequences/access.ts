@@ -11,7 +11,7 @@ import {
   isSameAccess,
   matchText,
   openingsOf,
-  openSiblingLine,
+  openSiblingLoss,
   ROUTE,
   routeEntryOf,
   routeName,
@@ -19,7 +19,7 @@ import {
   routeTableOf,
   servingRoute,
   TCP_IDLE_SECONDS,
-  widerListLines
+  widerListLosses
 } from '@hivemind/contracts'
 import { coversApp, type ResourceRow, type TokenScope } from '@hivemind/role'
 import { supportsRouteAccess } from '../../compat.ts'
@@ -87,6 +87,11 @@ export interface AccessForecast {
 
 type Order = Pick<Release, 'app' | 'origin' | 'takes'>
 
+const bypassesOf = ({ entry, inherited }: ReturnType<typeof routesAfter>[number]) => [
+  ...(inherited?.unlike && !isRestricted(entry.access) ? [openSiblingLoss(entry, inherited.unlike)] : []),
+  ...(inherited ? widerListLosses(entry, inherited.from ?? { ...entry, access: inherited.access }) : [])
+]
+
 /** Who gets in once these services serve. */
 export function forecastAccess(order: Order, next: readonly NamedSpec[], view: View): AccessForecast {
   const { app } = order
@@ -109,19 +114,17 @@ export function forecastAccess(order: Order, next: readonly NamedSpec[], view: V
   const others = new Set(foreign.filter(({ host }) => !host.startsWith('*')))
   const hasNeighbours = [...snapshot.applications.keys()].some(name => name !== app)
   const textsOf = (some: typeof routes): string[] => some.map(({ entry }) => matchText(entry))
+  const openings = [
+    ...openingsOf(before, after, [...changed.map(({ entry }) => entry), ...entriesOf(leaving)]),
+    ...routes.flatMap(bypassesOf)
+  ]
   return {
     exposed: exposuresWith(
       next,
       routes.map(({ definition }) => definition)
     ),
     losses: [
-      ...openingsOf(before, after, [...changed.map(({ entry }) => entry), ...entriesOf(leaving)]),
-      ...routes.flatMap(({ entry, inherited }) =>
-        inherited?.unlike && !isRestricted(entry.access) ? openSiblingLine(entry, inherited.unlike) : []
-      ),
-      ...routes.flatMap(({ entry, inherited }) =>
-        inherited === undefined ? [] : widerListLines(entry, inherited.from ?? { ...entry, access: inherited.access })
-      ),
+      ...openings.map(({ text }) => text),
       ...listed(
         'blocks all access to these routes until the file sets "auth: SECRET" or "auth: false", because their ' +
           'password users were deleted',
