@@ -137,7 +137,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
     await bob.echo('still here')
     await synced()
     t.equal(await connect('ada', 'b').ended, 255, 'and there is no way back in')
-    await site.a.run('user enable ada')
+    await site.a.run('user enable ada --yes')
     await synced()
     await connect('ada', 'b').echo('back')
   })
@@ -192,7 +192,7 @@ t.test('users of an ssh proxy', { skip }, async t => {
     const ada = connect('ada', 'b')
     t.equal(await ada.ended, 255)
     t.equal(ada.output, '')
-    await site.a.run('user enable ada')
+    await site.a.run('user enable ada --yes')
     await synced()
   })
 

@@ -316,7 +316,7 @@ await t.test('a quota ends a transfer; a reset and a new user of that name begin
   await applied('authorized_keys', / eve /)
   await useUp()
   await site.a.run('user remove eve')
-  await site.a.run('user add eve', key, '--quota', '20MB/month from 15')
+  await site.a.run('user add eve', key, '--quota', '20MB/month from 15', '--accept', 'repeats:user/eve')
   await applied('authorized_keys', / eve /)
   t.equal(await attempt('eve'), 'in')
   t.ok((await used()) < 100_000)

@@ -59,11 +59,20 @@ t.test('commands for users', { skip }, async t => {
     t.match(stderr, 'warning: this ends all ssh-proxy sessions of bob, who can no longer reach 127.0.0.1:1')
   })
 
-  await t.test('a file says that it enables a disabled user', async t => {
+  await t.test('a file undoes nothing that commands have taken from a user', async t => {
     const file = site.path('hivemind.yaml')
+    const [, fingerprint = ''] = /(SHA256:\S+)/.exec(await site.a.run('user show bob')) ?? []
     writeFileSync(file, await site.a.run('export'))
-    await site.a.run('user disable bob')
-    t.match(await site.a.try('apply -f', file), { code: 0, stderr: 'this enables the disabled user bob' })
+    await site.a.run('user enable bob --expires 2999-01-01')
+    await site.a.run('user disable bob --reason left')
+    t.match(await site.a.run('apply -f', file), /^nothing to change/)
+    t.match(await site.a.try('user enable bob'), { code: 6, stderr: /--yes to enable the disabled user bob/ })
+    await site.a.run('user enable bob --yes')
+    await site.a.run('user key bob --remove', fingerprint)
+    const refusal = { code: 6, stderr: /opens:user\/bob +this gives the user bob a key that a command has removed/ }
+    for (const line of ['plan -f', 'apply --yes -f']) t.match(await site.a.try(line, file), refusal, line)
+    await site.a.run('apply --accept opens:user/bob -f', file)
+    t.match(await site.a.run('user show bob'), fingerprint)
   })
 
   await t.test('a reset that leaves users without targets is a problem, and can be undone', async t => {

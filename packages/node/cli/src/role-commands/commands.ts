@@ -78,6 +78,8 @@ export function commandOf(role: string, declared: RoleCommand): AnyCommand {
       }
       if (destroys !== null && given['dry-run'] !== true)
         await (command.needsYes ? confirm : confirmOnTerminal)(context, yes, operands[0] ?? 'yes', destroys)
+      const loss = dryRun ? null : ((await command.findLoss?.(context, input)) ?? null)
+      if (loss !== null) await confirm(context, yes, operands[0] ?? 'yes', loss)
       const terminal = 'no-tty' in standard && { noTty: given['no-tty'] === true }
       return await runCommand(context, role, command, input, { on: given['on'], reason, dryRun, ...terminal }).catch(
         (error: unknown) => {
@@ -101,7 +103,9 @@ function destructionOf(command: RoleCommand, operands: readonly string[]): strin
 const standardOptions = (command: OverriddenCommand): OptionTable => ({
   ...(command.dryRun === true && { 'dry-run': checkOption }),
   ...(writes(command) && !isSession(command) && { reason: reasonOption }),
-  ...((destructionOf(command, []) !== null || command.riskyFlag !== undefined || command.announces === true) && {
+  ...((destructionOf(command, []) !== null ||
+    (command.riskyFlag ?? command.findLoss) !== undefined ||
+    command.announces === true) && {
     yes: yesOption
   }),
   ...(command.pipe !== undefined && { 'no-tty': noTtyOption }),

@@ -170,6 +170,7 @@ export async function resetUsage(names: readonly string[], context: WriteContext
 export async function compactUsage(context: AccountsContext): Promise<void> {
   const { sums, removals } = context.view.writer.compaction(steadyNow())
   for (const facts of [sums, removals]) await writeAll(facts, context, 'old counts are summed up')
+  await writeAll(context.view.removedKeys.surplus(), context, 'the oldest removed keys are forgotten')
 }
 
 /**

@@ -47,7 +47,7 @@ export const role = defineRole({
   config,
   track: trackAccounts,
   checkResource: (row, view, _config, write) => directWriteProblem(row, view, write),
-  losses: (change, { usage }) => lossesOf(change, steadyNow(), usage.mayOweCounts),
+  losses: (change, { usage }) => lossesOf(change, steadyNow(), usage),
   reconcile: checkChanged,
   every: {
     reported: { ms: 200, run: checkReported },

@@ -15,6 +15,7 @@ import { type User, userOf } from '../shared/user.ts'
 import type { Config } from './config.ts'
 import { UsageEvents } from './events/usage-events.ts'
 import { Proxies } from './proxies.ts'
+import { RemovedKeys } from './removed-keys.ts'
 import { MEGABITS_MAX } from './usage/report-limit.ts'
 import { UsageTable } from './usage/usage-table.ts'
 import { UsageWriter } from './usage/usage-writer.ts'
@@ -30,6 +31,7 @@ export interface AccountsView {
   readonly saves: PQueue
   readonly events: UsageEvents
   readonly proxies: Proxies
+  readonly removedKeys: RemovedKeys
   readonly allowances: AllowanceQueue
   readonly mayPublishKept: () => boolean
   /** @returns why a node of the previous release would misread one of these users, or null */
@@ -53,6 +55,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
   readonly #events: UsageEvents
   readonly #saves = new PQueue({ concurrency: 1 })
   readonly #proxies = new Proxies()
+  readonly #removedKeys = new RemovedKeys()
   readonly #allowances = new AllowanceQueue()
   #capabilities: readonly string[] = []
   #view: AccountsView | null = null
@@ -77,7 +80,8 @@ class AccountsTracker implements StateTracker<AccountsView> {
       this.#rows.set(row.id, row)
       this.#view = null
     }
-    for (const table of [this.#usage, this.#writer, this.#events, this.#proxies]) table.apply(changes)
+    for (const table of [this.#usage, this.#writer, this.#events, this.#proxies, this.#removedKeys])
+      table.apply(changes)
   }
 
   readonly #expectSupported: AccountsView['expectSupported'] = users => {
@@ -95,6 +99,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
       saves: this.#saves,
       events: this.#events,
       proxies: this.#proxies,
+      removedKeys: this.#removedKeys,
       allowances: this.#allowances,
       mayPublishKept: () => mayPublishKept(this.#capabilities),
       upgradeProblem: users => upgradeProblem(users, this.#capabilities),

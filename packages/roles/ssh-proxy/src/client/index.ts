@@ -6,6 +6,12 @@ export const client: RoleClient = {
     'accounts user-import': {
       send: async (...request) => await (await import('./import.ts')).sendImport(...request)
     },
+    'accounts user-enable': {
+      findLoss: async (context, input) => await (await import('./lifted-limits.ts')).liftedByEnabling(context, input)
+    },
+    'accounts user-quota': {
+      findLoss: async (context, input) => await (await import('./lifted-limits.ts')).liftedByQuota(context, input)
+    },
     'accounts user-usage': {
       csvColumns: ({ month }) =>
         month === undefined

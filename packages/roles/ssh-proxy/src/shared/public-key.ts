@@ -205,3 +205,14 @@ function fieldsOf(bytes: Buffer): readonly Buffer[] {
 
 const fingerprintOf = (bytes: Buffer): string =>
   `SHA256:${createHash('sha256').update(bytes).digest('base64').replace(/=+$/, '')}`
+
+/** The keys of a stored line; none if it is invalid. */
+export function readableKeys(line: string): readonly PublicKey[] {
+  try {
+    return parsePublicKeys(line)
+  } catch {
+    return []
+  }
+}
+
+export const fingerprintsOf = (line: string): readonly string[] => readableKeys(line).map(key => key.fingerprint)

@@ -1,9 +1,10 @@
 /** The sessions and logins that new settings or a new host key end. It follows the rules of `gate/gate.ts`. Pure. */
 import { HOST_KEY_SECRET } from '@hivemind/contracts'
+import type { Impact } from '@hivemind/role'
 import { targetsOf } from '../shared/access.ts'
 import type { User } from '../shared/user.ts'
 import { type Config, guardsAll } from './config.ts'
-import { lostTargets, parseTarget } from './gate/targets.ts'
+import { denies, lostTargets, parseTarget } from './gate/targets.ts'
 import type { View } from './view.ts'
 
 const SHOWN_MAX = 5
@@ -24,7 +25,10 @@ export function* lostBySettings(
   before: Config,
   after: Config,
   { users, adminNetworks }: Pick<View, 'users' | 'adminNetworks'>
-): Generator<string> {
+): Generator<Impact> {
+  const denied = (after.deny ?? []).map(parseTarget)
+  for (const target of (before.deny ?? []).filter(one => !denies(denied, parseTarget(one))))
+    yield { kind: 'opens', name: 'ssh-proxy/deny', text: `takes ${target} out of "deny"`, remedy: 'Keep it in "deny".' }
   const active = users.filter(({ enabled }) => enabled)
   if (active.length === 0) return
   for (const alike of Map.groupBy(active, ({ groups }) => groups.join()).values()) {
@@ -38,7 +42,6 @@ export function* lostBySettings(
   }
   if (guardsAll(after) && !guardsAll(before))
     yield 'ends the ssh-proxy sessions whose forwards cannot be checked for "deny" or logged'
-  for (const target of before.deny ?? []) if (!after.deny?.includes(target)) yield `takes ${target} out of "deny"`
   if (after.port !== before.port) yield `stops new logins to ssh-proxy on port ${before.port}`
   if (after.accounts !== before.accounts || (after.accounts === 'shared' && after.login !== before.login))
     yield 'changes the account that ssh-proxy users must log in with'

@@ -206,7 +206,7 @@ t.test('a reset and a new user begin at zero, also after the node and the holder
     .grant()
     .settled()
   t.notMatch(await cluster.ask('user-reset', { name: 'ada' }), { access: /used up/ })
-  await cluster.ask('user-import', { file: 'name,quota\nbob,1GB/day' })
+  await cluster.ask('user-import', { file: 'name,quota\nbob,1GB/day' }, { accept: ['repeats:user/bob'] })
   await cluster.apply({ feeds: [feed('a', GB + 5)] }).settled()
   await t.rejects(cluster.ask('user-add', { name: 'bob', groups: ['dba'] }), 'adding him again resets nothing')
   await cluster.run('every.saved')

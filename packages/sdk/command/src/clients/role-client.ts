@@ -38,6 +38,8 @@ export interface CommandOverride {
   readonly riskyFlag?: { readonly flag: string; readonly action: string }
   /** Whether a script must confirm the command with `--yes`. Otherwise only a terminal is asked. */
   readonly needsYes?: boolean
+  /** For a command whose purpose can be a loss. If there is one, it needs `--yes`: "This will RESULT". */
+  readonly findLoss?: (context: Context, input: Readonly<Record<string, unknown>>) => Promise<string | null>
   /** Replaces the way in which the command is sent to its role. */
   readonly send?: typeof sendCommand
   /** Offers `-o csv`, with these fields of the answer. The first one is the name of the row. */

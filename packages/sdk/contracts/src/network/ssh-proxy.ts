@@ -15,6 +15,22 @@ export type UserDefinition = DefinitionOf<typeof USER>
 /** What people set on a user. */
 export const userSettings = z.strictObject(USER.schema.omit({ suspended: true, suspendedUntil: true }).shape)
 
+/** A user in a configuration file. An omitted `enabled`, `reason` or `expires` is left open for `withKeptSettings`. */
+export const filedUser = userSettings.extend({
+  enabled: userSettings.shape.enabled.unwrap().optional(),
+  reason: userSettings.shape.reason.unwrap().optional(),
+  expires: userSettings.shape.expires.unwrap().optional()
+})
+
+/** Complete a file's user with what commands have set. A reason stays only as long as its user is disabled. */
+export function withKeptSettings(
+  filed: z.output<typeof filedUser>,
+  present: Partial<UserDefinition> = {}
+): z.output<typeof userSettings> {
+  const { enabled = present.enabled ?? true, expires = present.expires ?? '' } = filed
+  return { ...filed, enabled, expires, reason: filed.reason ?? (enabled ? '' : (present.reason ?? '')) }
+}
+
 /** Users in one request `user-apply` to the role `accounts`. */
 export const USER_BATCH_MAX = 2_000
 export interface UserBatchAnswer {

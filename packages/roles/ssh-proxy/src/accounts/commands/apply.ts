@@ -1,6 +1,6 @@
 /** The ask by which `hivemind apply` writes users. It checks thousands together, in linear time, and has no command. */
 import { randomBytes } from 'node:crypto'
-import { USER, USER_BATCH_MAX, type UserBatchAnswer, userSettings } from '@hivemind/contracts'
+import { filedUser, USER, USER_BATCH_MAX, type UserBatchAnswer, withKeptSettings } from '@hivemind/contracts'
 import { type Ask, defineAsk, type ResourceRow, type RoleFact } from '@hivemind/role'
 import * as z from 'zod'
 import { claimKeys, fieldProblem, onlyDisables, problemOfName } from '../../shared/access.ts'
@@ -8,13 +8,15 @@ import { NEW_USER, type User, userName } from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { resetUsage } from '../enforcement.ts'
 import { withImpliedFields } from '../import/plan.ts'
+import { forgetKeys } from '../removed-keys.ts'
 import type { AccountsView } from '../view.ts'
+import { fileLosses, keyChangeOf } from './file-losses.ts'
 import { confirmBatch } from './withdrawal.ts'
 
 const order = z.strictObject({
   name: userName,
   version: z.int().min(0).describe('Version that the caller last read; 0 for a new user.'),
-  settings: userSettings.nullable().describe('Null to remove the user.')
+  settings: filedUser.nullable().describe('Null to remove the user.')
 })
 const input = z.strictObject({
   users: z.array(order).max(USER_BATCH_MAX),
@@ -22,7 +24,14 @@ const input = z.strictObject({
 })
 
 /** A requested change, with the existing user of that name, if any. */
-type Step = z.output<typeof order> & { readonly user: User | undefined; readonly row: ResourceRow | undefined }
+interface Step extends Omit<z.output<typeof order>, 'settings'> {
+  readonly settings: ReturnType<typeof withKeptSettings> | null
+  readonly user: User | undefined
+  readonly row: ResourceRow | undefined
+}
+
+/** The tag with which `hivemind apply` names the source of a file. */
+const SOURCE_TAG = 'hivemind-source'
 
 export const applyAsk: Ask<unknown, AccountsView> = defineAsk(
   input,
@@ -33,10 +42,19 @@ export const applyAsk: Ask<unknown, AccountsView> = defineAsk(
     const byName = new Map(users.map(user => [user.name, user]))
     const steps = given.users.map((one): Step => {
       const user = byName.get(one.name)
-      return { ...one, user, row: rows.get(user?.id ?? '') }
+      return {
+        ...one,
+        settings: one.settings && withKeptSettings(one.settings, user),
+        user,
+        row: rows.get(user?.id ?? '')
+      }
     })
     const problems = problemsOf(steps, users)
-    if (problems.length > 0 || context.dryRun) return { refused: problems, isWritten: false } satisfies UserBatchAnswer
+    if (problems.length > 0) return { refused: problems, isWritten: false } satisfies UserBatchAnswer
+    const filed = steps.flatMap(({ name, user = null, settings }) => (settings ? { name, user, fields: settings } : []))
+    const group = given.tags[SOURCE_TAG]
+    context.requireAccepted(fileLosses(filed, context.view).map(loss => ({ ...loss, group })))
+    if (context.dryRun) return { refused: [], isWritten: false } satisfies UserBatchAnswer
     await resetUsage(
       steps.filter(({ user }) => user === undefined).map(({ name }) => name),
       context
@@ -56,10 +74,12 @@ export const applyAsk: Ask<unknown, AccountsView> = defineAsk(
       const error = results[index]?.error
       return error === undefined ? [] : [{ name, problem: error.message }]
     })
+    const unwritten = new Set(refused.map(({ name }) => name))
+    await forgetKeys(filed.filter(({ name }) => !unwritten.has(name)).map(keyChangeOf), context)
     const changes = steps.map(({ user = null, settings }) => ({ before: user, fields: settings }))
     return { refused, isWritten: true, notes: await confirmBatch(changes, results, context) } satisfies UserBatchAnswer
   },
-  { needs: 'operator', ownNode: true, dryRun: true, audit: ({ users }) => `${users.length} users` }
+  { needs: 'operator', ownNode: true, dryRun: true, announces: true, audit: ({ users }) => `${users.length} users` }
 )
 
 /**

@@ -7,7 +7,9 @@ import { isFailover } from '../../shared/failover.ts'
 import { resetUsage } from '../enforcement.ts'
 import { type ImportStep, planImport } from '../import/plan.ts'
 import { type FileProblem, readUserFile } from '../import/user-file.ts'
+import { forgetKeys, rememberKeys } from '../removed-keys.ts'
 import type { AccountsView } from '../view.ts'
+import { fileLosses, keyChangeOf } from './file-losses.ts'
 import { confirmBatch } from './withdrawal.ts'
 
 /** The answer lists at most this many refused lines, and as many notes. */
@@ -38,6 +40,9 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(
     const { users, rows } = context.view
     const plan = planImport(read, users)
     context.view.expectSupported(plan.steps.map(({ fields }) => fields))
+    context.requireAccepted(fileLosses(plan.steps, context.view))
+    const keyChanges = plan.steps.map(keyChangeOf)
+    const unrecorded = await rememberKeys(keyChanges, { ...context, dryRun })
     const refused: FileProblem[] = [...plan.refused]
     const count = { created: 0, changed: 0 }
     if (!dryRun)
@@ -55,6 +60,10 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(
       if (error !== undefined) refused.push({ line, name, problem: error.message })
       else count[user === null ? 'created' : 'changed']++
     }
+    await forgetKeys(
+      keyChanges.filter((_change, index) => results[index]?.error === undefined),
+      { ...context, dryRun }
+    )
     const changes = plan.steps.map(({ user, fields }) => ({ before: user, fields }))
     const warnings = await confirmBatch(changes, results, { ...context, dryRun })
     const more = plan.notes.length - LISTED_MAX
@@ -64,10 +73,10 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(
       refused: refused.length,
       dryRun,
       problems: refused.sort((one, other) => one.line - other.line).slice(0, LISTED_MAX),
-      notes: [...plan.notes.slice(0, LISTED_MAX), ...(more > 0 ? [`and ${more} more`] : []), ...warnings]
+      notes: [...plan.notes.slice(0, LISTED_MAX), ...(more > 0 ? [`and ${more} more`] : []), ...unrecorded, ...warnings]
     }
   },
-  { needs: 'operator', ownNode: true, dryRun: true, audit: ({ name = '' }) => name }
+  { needs: 'operator', ownNode: true, dryRun: true, announces: true, audit: ({ name = '' }) => name }
 )
 
 /** The write for one user. The log refuses it after a concurrent change, and repeating the import then applies it. */

@@ -7,7 +7,7 @@ import { type Ask, type CommandInput, defineAsk, notFound, steadyNow } from '@hi
 import * as z from 'zod'
 import { describeUser, isSuspended, userProblem } from '../../shared/access.ts'
 import { expiryNotes, parseExpiry } from '../../shared/expiry.ts'
-import { parsePublicKeys } from '../../shared/public-key.ts'
+import { fingerprintsOf } from '../../shared/public-key.ts'
 import { typedQuota } from '../../shared/quota.ts'
 import {
   hasQuotaSuspension,
@@ -22,6 +22,7 @@ import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { dueSuspension, resetUsage } from '../enforcement.ts'
 import { withImpliedFields } from '../import/plan.ts'
 import { parseField, storedKeyLines } from '../import/user-file.ts'
+import { forgetKeys, rememberKeys } from '../removed-keys.ts'
 import type { AccountsContext, AccountsView, WriteContext } from '../view.ts'
 import { applyAsk } from './apply.ts'
 import { importAsk, importCommand } from './import.ts'
@@ -120,9 +121,10 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
       if (problem !== null) throw new Error(problem)
       if ((await context.resources.find(USER.name, name)) === null) await resetUsage([name], context)
       const row = await context.resources.create(USER.name, name, { definition })
+      await forgetKeys([{ name, before: [], after: definition.keys }], context)
       return { ...answerFor(userOf(row), context), notes: expiryNotes(definition.expires) }
     },
-    WRITE
+    { ...WRITE, announces: true }
   ),
   'user-enable': defineAsk(
     z.strictObject({ name, expires: expires.optional() }),
@@ -177,17 +179,15 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
       key: key.optional(),
       remove: z.string().max(128).optional().describe('Fingerprint of a key to remove.')
     }),
-    async ({ name, key, remove }, context) =>
-      await editUser(name, context, ({ keys }) => {
-        const left = remove === undefined ? keys : keys.filter(line => !fingerprintsOf(line).includes(remove))
-        if (remove !== undefined && left.length === keys.length) throw notFound(`${name} has no key ${remove}`)
-        const added = key === undefined ? [] : storedKeyLines(key)
-        // A key that is given again replaces its line, which may have another from=.
-        const again = new Set(added.flatMap(fingerprintsOf))
-        const kept = left.filter(line => added.includes(line) || !isAmong(fingerprintsOf(line), again))
-        return { keys: [...new Set([...kept, ...added])] }
-      }),
-    WRITE
+    async ({ name, key, remove }, context) => {
+      const before = userOf(await findUser(name, context)).keys
+      const change = { name, before, after: revisedKeys(name, before, key, remove) }
+      const warnings = await rememberKeys([change], context)
+      const answer = await editUser(name, context, ({ keys }) => ({ keys: revisedKeys(name, keys, key, remove) }))
+      await forgetKeys([change], context)
+      return { ...answer, notes: [...answer.notes, ...warnings] }
+    },
+    { ...WRITE, announces: true }
   ),
   'user-group': defineAsk(
     z.strictObject({ name, groups: groups.describe('All groups, with commas.') }),
@@ -198,20 +198,23 @@ export const userAsks: Readonly<Record<string, Ask<unknown, AccountsView>>> = {
     z.strictObject({ name }),
     async ({ name }, context) => {
       const row = await findUser(name, context)
+      const warnings = await rememberKeys([{ name, before: userOf(row).keys, after: [] }], context)
       const { index } = await context.propose({ type: 'resource-removed', body: { id: row.id, from: row.version } })
       await announceWithdrawn([{ id: row.id, version: row.version + 1 }], context)
-      return { name, access: 'removed', notes: await confirmWithdrawal(name, () => index, context) }
+      return { name, access: 'removed', notes: [...warnings, ...(await confirmWithdrawal(name, () => index, context))] }
     },
     WRITE
   )
 }
 
-function fingerprintsOf(line: string): readonly string[] {
-  try {
-    return parsePublicKeys(line).map(({ fingerprint }) => fingerprint)
-  } catch {
-    return []
-  }
+function revisedKeys(name: string, keys: readonly string[], key?: string, remove?: string): string[] {
+  const left = remove === undefined ? keys : keys.filter(line => !fingerprintsOf(line).includes(remove))
+  if (remove !== undefined && left.length === keys.length) throw notFound(`${name} has no key ${remove}`)
+  const added = key === undefined ? [] : storedKeyLines(key)
+  // A key that is given again replaces its line, which may have another from=.
+  const again = new Set(added.flatMap(fingerprintsOf))
+  const kept = left.filter(line => added.includes(line) || !isAmong(fingerprintsOf(line), again))
+  return [...new Set([...kept, ...added])]
 }
 
 const isAmong = (fingerprints: readonly string[], all: ReadonlySet<string>): boolean =>
