@@ -294,9 +294,12 @@ t.test('a shorter retention says first how many backups it deletes', async t => 
   const newest = view.subjects[SHOP]?.backups.find(hasData) as Backup
   const backups = [0, 1, 2].map(days => ({ ...newest, at: newest.at - days * DAY_MS }))
   const subjects = { [SHOP]: { ...emptySubject(SHOP), backups } }
-  const lossesOf = (settings: object): readonly string[] =>
+  const lossesOf = (settings: object) =>
     backupLosses({ type: 'settings', config: config.parse(settings) }, { ...view, subjects }, config.parse({}))
   t.same(lossesOf({ keepMonthly: 12 }), [])
   const shortest = { keepLast: 1, keepHourly: 0, keepDaily: 0, keepWeekly: 0, keepMonthly: 0 }
-  t.same(lossesOf(shortest), [`deletes 2 of the 3 backups of ${SHOP}`])
+  t.strictSame(
+    lossesOf(shortest).map(({ kind, name, text }) => [kind, name, text]),
+    [['deletes', `backups/${SHOP}`, `deletes 2 of the 3 backups of ${SHOP}`]]
+  )
 })

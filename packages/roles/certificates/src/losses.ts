@@ -1,5 +1,5 @@
-/** What a change takes away from the visitors of routes. Each line completes "this ...". Pure. */
-import type { ProposedChange } from '@hivemind/role'
+/** What a change takes away from the visitors of routes. Pure. */
+import type { Impact, ProposedChange } from '@hivemind/role'
 import { type Certificate, lacksChain, readCertificate } from './certificate.ts'
 import type { Config } from './config.ts'
 import { isStaging } from './transitions.ts'
@@ -10,7 +10,7 @@ export function lossesOf(
   { certificates, hosts }: Pick<View, 'certificates' | 'hosts'>,
   { directory }: Pick<Config, 'directory'>,
   now: number
-): string[] {
+): Impact[] {
   const isValid = ({ expiresAt }: Certificate): boolean => Date.parse(expiresAt) > now
   const valid = certificates.filter(isValid)
   if (change.type === 'settings' && isStaging(change.config.directory) && !isStaging(directory)) {
@@ -26,6 +26,13 @@ export function lossesOf(
   const left = [...valid.filter(one => one !== lost), ...(typeof next !== 'string' && isValid(next) ? [next] : [])]
   return hosts
     .filter(host => isFor(host, lost) && !left.some(one => isFor(host, one)))
-    .map(host => `leaves the route of ${host} without a valid certificate`)
+    .map(
+      (host): Impact => ({
+        kind: 'unprotects',
+        name: host,
+        text: `leaves the route of ${host} without a valid certificate`,
+        remedy: 'First add or import another certificate for that host.'
+      })
+    )
     .concat(losesChain ? [`replaces the certificate ${lost.name} with one whose chain is missing`] : [])
 }

@@ -1,4 +1,4 @@
-/** A change that takes a valid certificate from a route says so first. */
+/** A change that takes a valid certificate from a route is refused. */
 import { harness } from '@hivemind/role/harness'
 import t from 'tap'
 import { NEW } from '../src/certificate.ts'
@@ -25,9 +25,15 @@ cluster.apply({ resources: [both, issued('spare', 'b.example.com'), ...routes] }
 t.teardown(async () => await cluster.stop())
 
 t.test('the hosts that lose their only certificate are named', async t => {
-  const lines = ['leaves the route of a.example.com without a valid certificate']
-  t.strictSame(await cluster.lossesOfAsk('certificate-remove', { certificate: 'both' }), lines)
-  t.strictSame(await cluster.losses({ type: 'resource', before: both, after: issued('both', 'b.example.com') }), lines)
+  const loss = {
+    kind: 'unprotects',
+    name: 'a.example.com',
+    text: 'leaves the route of a.example.com without a valid certificate',
+    remedy: 'First add or import another certificate for that host.'
+  }
+  t.strictSame(await cluster.lossesOfAsk('certificate-remove', { certificate: 'both' }), [loss])
+  t.strictSame(await cluster.losses({ type: 'resource', before: both, after: issued('both', 'b.example.com') }), [loss])
+  await t.rejects(cluster.ask('certificate-remove', { certificate: 'both' }), { code: 'HIVE_LOSS_REFUSED' })
   t.strictSame(await cluster.lossesOfAsk('certificate-remove', { certificate: 'spare' }), [])
 })
 

@@ -1,6 +1,6 @@
 /** What new settings, or the end of a name server's process, take away from clients. Pure. */
 import { isDeepStrictEqual } from 'node:util'
-import type { ProposedChange } from '@hivemind/role'
+import type { Impact, ProposedChange } from '@hivemind/role'
 import { ClientFilter, LOCAL } from '../addresses.ts'
 import type { Config } from '../config.ts'
 
@@ -8,7 +8,7 @@ export function lossesOf(
   change: ProposedChange<Config>,
   before: Config,
   nodeAddresses: readonly string[] = []
-): readonly string[] {
+): readonly Impact[] {
   if (change.type === 'stop') {
     const time = change.withAgent ? 'until its agent is back' : 'for a moment'
     return [`stops the name server on ${change.node} ${time}, so DNS clients must use another server`]
@@ -22,6 +22,8 @@ export function lossesOf(
   ]
 }
 
+const ANY_CLIENT = 'lets any client query the name servers'
+
 const plain = (zone: string): string => zone.toLowerCase().replace(/\.$/, '')
 const zonesOf = ({ zone, zones, reverse }: Config): Set<string> => new Set([zone, ...zones, ...reverse].map(plain))
 
@@ -34,12 +36,15 @@ function* lostNames(before: Config, after: Config): Generator<string> {
       yield `stops serving the zone ${zone} and its records; add it to the "zones" setting to keep it`
 }
 
-function* lostAccess(before: Config, after: Config): Generator<string> {
-  const isMoved = !isDeepStrictEqual(before.listen, after.listen)
-  if (after.clients === undefined && (before.clients !== undefined || isMoved))
-    yield 'lets any client query the name servers; restrict this with the "clients" setting'
-  if (before.transfer.keyFile !== '' && after.transfer.keyFile === '' && after.transfer.allow.length > 0)
-    yield `lets ${after.transfer.allow.join(', ')} transfer the zones without a key`
+function* lostAccess(before: Config, after: Config): Generator<Impact> {
+  if (after.clients === undefined && before.clients !== undefined)
+    yield { kind: 'opens', name: 'dns/clients', text: ANY_CLIENT, remedy: 'Keep the "clients" setting.' }
+  else if (after.clients === undefined && !isDeepStrictEqual(before.listen, after.listen))
+    yield `${ANY_CLIENT} at their new address; restrict this with the "clients" setting`
+  if (before.transfer.keyFile !== '' && after.transfer.keyFile === '' && after.transfer.allow.length > 0) {
+    const text = `lets ${after.transfer.allow.join(', ')} transfer the zones without a key`
+    yield { kind: 'opens', name: 'dns/transfer', text, remedy: 'Keep the "transfer.keyFile" setting.' }
+  }
   for (const range of before.transfer.allow)
     if (!after.transfer.allow.includes(range)) yield `removes the secondary ${range} from transfer.allow`
 }

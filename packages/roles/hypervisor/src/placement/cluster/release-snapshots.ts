@@ -2,7 +2,9 @@
  * The snapshots from before releases that are not uploaded yet. Neither a move nor a standby takes such a snapshot
  * along, so a drain waits for its upload. Pure.
  */
+
 import { RELEASE_SNAPSHOT, readRows } from '@hivemind/contracts'
+import type { Loss } from '@hivemind/role'
 import { isVolume, type Vm } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 import { groupOf } from './groups.ts'
@@ -19,13 +21,26 @@ const partsByVolume = (rows: View['rows']) =>
 
 const cache = new WeakMap<View['rows'], ReturnType<typeof partsByVolume>>()
 
-/** The titles of the snapshots that only these volumes have. */
-export function unsavedSnapshots(vms: readonly Vm[], { rows }: View): readonly string[] {
+export interface UnsavedSnapshot {
+  readonly app: string
+  readonly title: string
+}
+
+/** The snapshots that only these volumes have. */
+export function unsavedSnapshots(vms: readonly Vm[], { rows }: View): readonly UnsavedSnapshot[] {
   const parts = cache.get(rows) ?? partsByVolume(rows)
   cache.set(rows, parts)
   const own = vms.flatMap(({ id, parent }) => parts.get(id)?.filter(({ node }) => node === parent) ?? [])
-  return [...new Set(own.map(({ app, release }) => `the snapshot of ${app} from before release ${release}`))]
+  const apps = new Map(own.map(({ app, release }) => [`the snapshot of ${app} from before release ${release}`, app]))
+  return Array.from(apps, ([title, app]) => ({ app, title }))
 }
+
+export const snapshotLoss = ({ app, title }: UnsavedSnapshot): Loss => ({
+  kind: 'deletes',
+  name: `snapshots/${app}`,
+  text: `drops ${title}, which is not uploaded yet`,
+  remedy: 'Wait until the snapshot is uploaded.'
+})
 
 /** Why a drain does not begin to move a guest with its group; undefined if no snapshot holds it back. */
 export function uploadDelay(vm: Vm, view: View): string | undefined {
@@ -35,6 +50,7 @@ export function uploadDelay(vm: Vm, view: View): string | undefined {
   return (
     snapshot &&
     volume &&
-    `it waits for the upload of ${snapshot}; to move without that: hivemind volume migrate ${volume.volumeName}`
+    `it waits for the upload of ${snapshot.title}; to move without that: hivemind volume migrate ${volume.volumeName} ` +
+      `--accept deletes:${snapshotLoss(snapshot).name}`
   )
 }

@@ -1,7 +1,8 @@
-/** What a drain, a move or a promotion takes away. Each line completes "this ...". Pure. */
+/** What a drain, a move or a promotion takes away. Pure. */
+import type { Impact, Loss } from '@hivemind/role'
 import { portText } from '../../shared/exposure.ts'
 import { declared, type Vm } from '../../shared/vm.ts'
-import { unsavedSnapshots } from '../cluster/release-snapshots.ts'
+import { snapshotLoss, unsavedSnapshots } from '../cluster/release-snapshots.ts'
 import { isService, stopsToMove } from '../cluster/replicas.ts'
 import type { PlacementView } from '../view.ts'
 
@@ -24,11 +25,17 @@ export const interruptions = (vms: readonly Vm[], { hosts }: PlacementView): rea
     )
   ].sort()
 
-export const droppedSnapshots = (vms: readonly Vm[], view: PlacementView): readonly string[] =>
-  unsavedSnapshots(vms, view).map(snapshot => `drops ${snapshot}, which is not uploaded yet`)
+export const droppedSnapshots = (vms: readonly Vm[], view: PlacementView): readonly Loss[] =>
+  unsavedSnapshots(vms, view).map(snapshotLoss)
 
 /** The losses of a move or promotion that a user orders. Unlike a drain, it waits for no upload. */
-export const moveLosses = (vms: readonly Vm[], view: PlacementView): readonly string[] => [
+export const moveLosses = (vms: readonly Vm[], view: PlacementView): readonly Impact[] => [
   ...interruptions(vms, view),
   ...droppedSnapshots(vms, view)
+]
+
+/** A failover is an order to give up what only the old node has. Its command needs `--yes` instead of `--accept`. */
+export const failoverLines = (vms: readonly Vm[], view: PlacementView): readonly string[] => [
+  ...interruptions(vms, view),
+  ...unsavedSnapshots(vms, view).map(({ title }) => `gives up ${title}, which is not uploaded yet`)
 ]

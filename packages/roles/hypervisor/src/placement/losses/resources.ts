@@ -1,6 +1,6 @@
-/** What a write to a guest, a volume or a network takes away. Each line completes "this ...". Pure. */
+/** What a write to a guest, a volume or a network takes away. Pure. */
 import { APPLICATION_TAG, hasDisks, isMoving, newNetworkLosses } from '@hivemind/contracts'
-import type { ResourceRow } from '@hivemind/role'
+import type { Impact, ResourceRow } from '@hivemind/role'
 import { isVxlan, NETWORK_KIND, type Network, readNetwork } from '../../shared/network.ts'
 import { isVolume, readVm, type Vm } from '../../shared/vm.ts'
 import { groupOf } from '../cluster/groups.ts'
@@ -12,7 +12,7 @@ interface Write {
   readonly after: ResourceRow | null
 }
 
-export function resourceLosses({ before, after }: Write, view: PlacementView): readonly string[] {
+export function resourceLosses({ before, after }: Write, view: PlacementView): readonly Impact[] {
   if (after?.kind === NETWORK_KIND)
     return before?.definition['subnet'] === after.definition['subnet'] ? [] : subnetLosses(after, view)
   const vm = view.vms.get(before?.id ?? '')

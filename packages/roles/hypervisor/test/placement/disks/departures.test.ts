@@ -7,7 +7,12 @@ import { factName } from '../../../src/shared/facts.ts'
 import { Cluster } from '../placement-cluster.ts'
 
 const INTERRUPTS = 'interrupts the guest db while it moves'
-const DROPS = 'drops the snapshot of shop from before release 4, which is not uploaded yet'
+const DROPS = {
+  kind: 'deletes',
+  name: 'snapshots/shop',
+  text: 'drops the snapshot of shop from before release 4, which is not uploaded yet',
+  remedy: 'Wait until the snapshot is uploaded.'
+}
 
 async function settle(cluster: Cluster, stateOfB: object = {}): Promise<void> {
   Object.assign(cluster.nodes[1] ?? {}, stateOfB)
@@ -78,7 +83,8 @@ t.test('a drain waits for the upload of the snapshot from before a release', asy
   cluster.snapshot('taken')
   await settle(cluster, { isDraining: true })
   t.same(onB(cluster), ['db', 'volume.data'])
-  const reason = /waits for the upload of the snapshot of shop .* hivemind volume migrate data$/
+  const reason =
+    /waits for the upload of the snapshot of shop .* hivemind volume migrate data --accept deletes:snapshots\/shop$/
   t.match(await forecastOf(cluster), { delayed: [{ name: 'db', reason }] })
   t.match(await cluster.role.ask('volume-show', { name: 'data' }), { problem: reason })
   cluster.snapshot('saved')
@@ -86,13 +92,14 @@ t.test('a drain waits for the upload of the snapshot from before a release', asy
   t.same(onB(cluster), [])
 })
 
-t.test('a move says that it drops that snapshot, and does not wait', async t => {
+t.test('a move must accept that it drops that snapshot, and does not wait', async t => {
   const cluster = await running(t)
   cluster.snapshot('taken')
   await settle(cluster, { isDraining: true })
   t.same(await cluster.role.lossesOfAsk('vm-migrate', { names: ['db'] }), [INTERRUPTS, DROPS])
   t.same(await cluster.role.lossesOfAsk('volume-migrate', { name: 'data' }), [INTERRUPTS, DROPS])
-  await cluster.run('migrate', { names: ['db'] })
+  await t.rejects(cluster.run('migrate', { names: ['db'] }), { code: 'HIVE_LOSS_REFUSED' })
+  await cluster.run('migrate', { names: ['db'] }, { accept: ['deletes:snapshots/shop'] })
   await settle(cluster)
   t.same(onB(cluster), [])
 })
@@ -101,7 +108,7 @@ t.test('the removal of a volume names its application only while that is deploye
   const cluster = await running(t)
   await cluster.run('stop', { names: ['db'] })
   await cluster.run('undefine', { names: ['db'] })
-  const lossesAsShop = async () => {
+  const lossesAsShop = async (): Promise<readonly unknown[]> => {
     const tags = { [APPLICATION_TAG]: 'shop' }
     cluster.role.apply({ resources: cluster.role.resources.map(row => ({ ...row, tags, version: row.version + 1 })) })
     return await cluster.role.lossesOfAsk('volume-remove', { name: 'data' })

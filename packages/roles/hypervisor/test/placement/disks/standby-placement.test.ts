@@ -272,7 +272,7 @@ t.test('a switchover says what it takes away, and that of a drain waits for the 
   cluster.snapshot('taken')
   t.match(await cluster.role.lossesOfAsk('volume-promote', { name: 'data' }), [
     'interrupts the guest db while it moves',
-    /^drops the snapshot of shop/
+    { kind: 'deletes', name: 'snapshots/shop', text: /^drops the snapshot of shop/ }
   ])
   cluster.set('b', { isDraining: true })
   await cluster.role.settled()

@@ -8,7 +8,7 @@ import { expectOpen } from '../../checks/admin-only.ts'
 import { isReachable } from '../../cluster/nodes.ts'
 import { expectNoPendingJob, isService } from '../../cluster/replicas.ts'
 import { guestState, hasStarted } from '../../guests/state.ts'
-import { moveLosses } from '../../losses/moves.ts'
+import { failoverLines, moveLosses } from '../../losses/moves.ts'
 import { fetchRefusal } from '../../scheduler/transfers.ts'
 import { standbyGroupOf } from '../../standbys/groups.ts'
 import { servicesOf } from '../../standbys/nodes.ts'
@@ -51,7 +51,8 @@ async function promote(
   else if (lossless) throw refusal('its last changes would be lost')
   // Without its node, any operator may bring the service back. With it, a failover would only drop the last changes.
   if (mode === 'failover' && !isAway) expectOpen(group.volumes, context)
-  context.announce(...moveLosses([...group.volumes, ...(isAway ? [] : group.guests)], view))
+  const moved = [...group.volumes, ...(isAway ? [] : group.guests)]
+  context.announce(...(mode === 'failover' ? failoverLines(moved, view) : moveLosses(moved, view)))
   await context.propose(promotionOrder(promotion, view, steadyNow(), mode), { reason: `a ${mode} was ordered` })
   return {
     volumes: promotion.volumes.map((one, index) => ({ name: one.volumeName, id: promotion.standbys[index]?.id ?? '' })),
