@@ -10,7 +10,7 @@ import type { DeclaredProblem, ShippedRole } from './shipped-role.ts'
 
 export { applicationDeed, type Deed } from './application-deeds.ts'
 export { applicationOf } from './applications.ts'
-export { OLD_WORDS } from './compat.ts'
+export { impactOfText, OLD_WORDS } from './compat.ts'
 export { isDrainPause, mayFollowPause } from './drain-pauses.ts'
 export { type Operation, operatorRightsOf } from './operator-rights.ts'
 export { OUTAGES, outageLines } from './outages.ts'

@@ -34,7 +34,7 @@ export async function lossesOfAsk(
   return await tryAccepting(
     async accept => await client.call('role-ask', { params: { name: role, ask }, body: { ...body, accept } }, options)
   ).then(
-    ({ result, losses }) => [...(result.item.losses ?? []), ...losses],
+    async ({ result, losses }) => [...(await impactsIn(role, result.item.losses ?? [])), ...losses],
     (error: unknown) => withoutAnswer(context, role, error)
   )
 }
@@ -59,15 +59,19 @@ export async function lossesOfChanges(
       signal: context.io.stop
     })
     const answer = reply.type === 'reply' ? reply.reply.item.answer : null
-    return Array.isArray(answer) ? answer.flatMap(value => impactIn(role, value)) : []
+    return Array.isArray(answer) ? await impactsIn(role, answer) : []
   } catch (error) {
     return withoutAnswer(context, role, error)
   }
 }
 
-function impactIn(role: string, value: unknown): readonly Impact[] {
-  const loss = readLoss(value)
-  return loss === null ? [String(value)] : inGroup(role, [loss])
+async function impactsIn(role: string, values: readonly unknown[]): Promise<readonly Impact[]> {
+  if (values.length === 0) return []
+  const { impactOfText } = await import('@hivemind/catalogue')
+  return values.flatMap((value): readonly Impact[] => {
+    const loss = readLoss(value)
+    return loss === null ? [impactOfText(role, String(value))] : inGroup(role, [loss])
+  })
 }
 
 /** As `lossesOfChanges`, but it wakes no shipped role that lacks the hook, and waits for none that runs nowhere. */
