@@ -99,17 +99,3 @@ export function costlyHashes({ application, release: { draft, parts } }: ChangeW
     })
   )
 }
-
-/** An earlier release comes back with its secrets, and so with the users that were removed since. */
-export function returningUsers({ application, release: { draft, parts } }: ChangeWith<'release'>): Consequence[] {
-  const present = presentServices(application).flatMap(({ secret }) => parts.get(secret) ?? [])
-  const differs = (name: string, { secrets }: PrivatePart): boolean =>
-    present.flatMap(part => ownValue(part.secrets, name) ?? []).some(users => users !== ownValue(secrets, name))
-  const routes = draft.services.flatMap(one => one.spec.routes.filter(({ auth }) => auth && differs(auth, one.private)))
-  return announce(
-    'opens',
-    routes.map(
-      ({ host, path }) => `restores the earlier users and passwords of ${host}${path}, including any removed since`
-    )
-  )
-}

@@ -149,8 +149,6 @@ export const CHECKS: readonly Check[] = [
   { run: onlyFor(['apply'], access.networksWithHostBits), shownTo: 'may-change' }, // Other orders repeat stored lists.
   // These orders repeat stored hashes, which keep working.
   { run: ofRelease(access.costlyHashes), shownTo: 'may-change', except: ['rollback', 'restart', 'copy'] },
-  // These orders name the users that they bring.
-  { run: ofNewRelease(access.returningUsers), shownTo: 'may-change', except: ['apply', 'env'] },
   { run: ofRestore(access.backupWithOtherRights), shownTo: 'anybody' },
   { run: ofRestore(owners.keptDisksWithOtherRights), shownTo: 'may-change' },
   { run: ofRelease(owners.readersOfNewCopy), shownTo: 'may-change' },

@@ -10,6 +10,7 @@ import { hashesOf } from '../releases/checks.ts'
 import { rolloutEndedBy } from '../releases/consequences/untested.ts'
 import type { WantedService } from '../releases/draft.ts'
 import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from '../releases/protection.ts'
+import { type Contents, withPresentSafeguards } from '../releases/rollback.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import {
   type Application,
@@ -113,8 +114,35 @@ export async function rollBack(
     throw new Error(
       `release ${release.number} has never served, and a rollback does not run jobs: apply its file again`
     )
-  const request: ReleaseRequest = { ...repeating(release, services, application), origin: 'rollback', at: now }
-  return await orderRelease(await withTemplates(request, release, context), context)
+  const { templates, notes, ...kept } = withPresentSafeguards(
+    { services, templates: await readTemplates(release, context) },
+    {
+      app,
+      serving: await readPresent(application, serving, context),
+      onTrial: await readPresent(application, currentRelease(application.app), context),
+      snapshot: new Snapshot(context.view)
+    }
+  )
+  const repeated = { ...repeating(release, kept.services, application), templating: templates && { templates } }
+  const plan = await orderRelease({ ...repeated, origin: 'rollback', at: now }, context)
+  return plan.refusals.length > 0 ? plan : { ...plan, notes: [...notes, ...plan.notes] }
+}
+
+/** A service whose secret cannot be read has no users here, so that a rollback can still repair it. */
+async function readPresent(application: Application, number: number, context: OrderContext): Promise<Contents> {
+  const services = servicesOf(application, number)
+  const release = application.releases.get(number)
+  const parts = await readPrivateParts(context, services)
+  return {
+    services: services.map(({ name, spec, images, secret }) => ({
+      name,
+      spec,
+      images,
+      replicas: ownValue(release?.services ?? {}, name)?.replicas ?? 0,
+      private: parts.get(secret) ?? { environment: {}, secrets: {} }
+    })),
+    templates: await readTemplates(release, context)
+  }
 }
 
 export async function restart(

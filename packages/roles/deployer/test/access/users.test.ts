@@ -65,15 +65,6 @@ t.test('the copy follows the users of the release, also after a failed one or it
   )
 })
 
-t.test('a rollback says that it brings earlier users back', async t => {
-  const deployer = upgraded()
-  for (const user of ['ann', 'bob']) {
-    await apply(deployer, lineOf(user))
-    deployer.end('succeeded')
-  }
-  t.match((await deployer.order('rollback')).announcements, [/^restores the earlier users and passwords of a.test/])
-})
-
 const costlyLine = (user: string): string => `${user}:$2y$12$${user.padEnd(53, 'x')}\n`
 
 t.test('a new costly hash is refused, and changes nothing', async t => {

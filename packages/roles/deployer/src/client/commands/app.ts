@@ -100,7 +100,7 @@ export const appRollback = defineCommand({
   about: 'Roll back to an earlier release, or abort a rollout or canary.',
   details:
     'This creates a new release with the images, environment and secrets of the earlier one. Jobs do not run again, ' +
-    'and volumes and stored variables stay as they are.',
+    'and volumes, backups, stored variables and the users and access rules of routes stay as they are.',
   examples: ['hivemind app rollback shop', 'hivemind app rollback shop 12'],
   operands: [
     NAME,

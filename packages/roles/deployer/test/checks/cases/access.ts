@@ -40,8 +40,8 @@ export const ACCESS: Cases = {
     next: { routes: [{ host: 'shop.test', port: 80, public: true }] },
     disturb: deployer => addRoute(deployer, 'shop', { allow: PRIVATE_NETWORKS }),
     line: /^opens: removes the allow list of shop.test\/, which opens it to everybody/,
-    orders: [...APPLIES, 'rollback'],
-    spared: ['restart', 'env']
+    orders: APPLIES,
+    spared: ['rollback', 'restart', 'env']
   },
   invalidUsers: {
     web: withUsers(cheapLine('ann')),
@@ -66,13 +66,6 @@ export const ACCESS: Cases = {
     line: /^refusal: service web: the secret staff of auth: .* is so costly/,
     orders: [...APPLIES, 'env'],
     spared: ['rollback', 'restart', 'copy']
-  },
-  returningUsers: {
-    web: withUsers(cheapLine('ann')),
-    next: withUsers(cheapLine('bob')),
-    line: /^opens: restores the earlier users and passwords of shop.test/,
-    orders: ['rollback'],
-    spared: ['apply', 'env', 'restart']
   },
   backupWithOtherRights: {
     web: MOUNT,
