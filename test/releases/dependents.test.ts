@@ -100,9 +100,11 @@ t.test('a script cannot stop that service without --yes', async t => {
   t.match(expectOk(await inside('front', 'read line < /site/upload; echo $line')).stdout, 'photo')
 })
 
-t.test('another project in a folder of the same name is told what it would replace', async t => {
-  t.match(
-    (await site.try('plan', '-f', write('4', { parent: 'other' }))).stderr,
-    /^warning: this replaces shop, which/m
-  )
+t.test('another project in a folder of the same name is refused, but not the same one in a new folder', async t => {
+  const file = write('4', { parent: 'other' })
+  t.notMatch(expectOk(await site.try('plan', '-f', file)).stderr, /replaces shop/)
+  writeFileSync(file, readFileSync(file, 'utf8').replace('shop.test', 'blog.test'))
+  for (const command of ['plan', 'apply --yes'])
+    t.match(await site.try(command, '-f', file), { code: 6, stderr: /replaces shop, which.*--accept deletes:shop/s })
+  t.match(await site.try('plan --accept deletes:shop', '-f', file), { code: 0 })
 })

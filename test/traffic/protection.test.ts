@@ -5,7 +5,7 @@
  * Roles: certificates, deployer, hypervisor, nginx.
  */
 import { hash } from 'node:crypto'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
@@ -74,6 +74,19 @@ t.test('the users of the file get in, also at a route that a command adds', asyn
   await apply('a.test', 'bob')
   t.strictSame([await statusFor('ann', 'c.test'), await statusFor('bob', 'c.test')], [401, 200])
   await site.run('route remove c.test')
+})
+
+t.test('a rollback does not let a removed user in again', async t => {
+  await site.run('app rollback shop')
+  t.strictSame([await statusFor('ann', 'a.test'), await statusFor('bob', 'a.test')], [401, 200])
+})
+
+t.test('a script can neither drop the password nor remove the application by mistake', async t => {
+  const open = save('open.yaml', readFileSync(file, 'utf8').replace(', auth: staff', ''))
+  for (const command of ['plan', 'apply --yes'])
+    t.match(await site.try(command, '-f', open), { code: 6, stderr: /removes the password.*--accept opens:a.test/s })
+  t.match(await site.try('plan --accept opens:a.test', '-f', open), { code: 0, stdout: /to everybody/ })
+  t.match(await site.try('app remove shop'), { code: 6, stderr: /use --yes/ })
 })
 
 t.test('the password of a command outlasts another host, a rollback and a removal', async t => {

@@ -11,7 +11,9 @@ import { requireRelease } from './cluster/require-release.ts'
 
 const old = requireRelease('0.1.8')
 const { json, step } = await import('./cluster/upgrade-steps.ts')
-const { addDataSteps, addUpgradeSteps, start, type } = await import('./cluster/protected-application.ts')
+const { addDataSteps, addUpgradeSteps, refuseForgottenBackups, start, type } = await import(
+  './cluster/protected-application.ts'
+)
 const { enforceTypes, passEvents, startChain, stopChain } = await import('./cluster/event-chain.ts')
 const { watchFor } = await import('./cluster/problem-watch.ts')
 const { limitProducer, revokeProducer, signUp, startMailer } = await import('./cluster/sign-ups.ts')
@@ -37,6 +39,8 @@ t.test('a cluster of 0.1.8 has a producer token, a consumer with each, and usage
   })
   endWatch = watchFor('node-behind')
 })
+
+step('the new command line refuses a loss that the deployer of 0.1.8 only announces', refuseForgottenBackups)
 
 addUpgradeSteps('0.1.8', async t => {
   await signUp(t)

@@ -2,13 +2,14 @@
 import { replacedIn } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import t from 'tap'
-import { OPERATOR } from '../../../packages/roles/deployer/test/deployer.ts'
+import { ADMIN, OPERATOR } from '../../../packages/roles/deployer/test/deployer.ts'
 import { directWriteProblem } from '../../../packages/roles/hypervisor/src/placement/checks/direct-writes.ts'
 import { DiskModel } from './disk-model.ts'
 import { mounting } from './shared-log.ts'
 
 const OPEN = { db: { image: 'good', ...mounting('data') } }
 const CLOSED = { db: { ...OPEN.db, rights: { privileged: true } } }
+const ACCEPTING = { ...ADMIN, accept: ['opens:shop'] }
 const UNDO = { name: 'shop', undo: true }
 
 async function emptiedBetween(first: typeof OPEN, second: typeof OPEN): Promise<DiskModel> {
@@ -16,16 +17,15 @@ async function emptiedBetween(first: typeof OPEN, second: typeof OPEN): Promise<
   await cluster.deploy(first)
   cluster.writeMarker('shop')
   await cluster.order('restore', { name: 'shop', empty: ['data'] })
-  await cluster.order('apply', cluster.fileFor('shop', second))
+  await cluster.order('apply', cluster.fileFor('shop', second), ACCEPTING)
   return cluster
 }
 
-t.test('only an admin returns to an admin-only disk, and is told who reads it then', async t => {
+t.test('only an admin returns to an admin-only disk, and must accept that operators read it then', async t => {
   const cluster = await emptiedBetween(CLOSED, OPEN)
   await t.rejects(cluster.order('restore', UNDO, OPERATOR), /the earlier data of these volumes is admin-only: data/)
-  t.strictSame((await cluster.order('restore', UNDO)).warnings, [
-    'the earlier data of shop_data is admin-only, and operators will be able to read it'
-  ])
+  await t.rejects(cluster.order('restore', UNDO), /lets operators read the earlier data of .*shop_data/)
+  await cluster.order('restore', UNDO, ACCEPTING)
   t.equal(cluster.markerIn('shop'), 'shop')
 })
 

@@ -6,7 +6,7 @@
  */
 import type { Plan } from '@hivemind/contracts'
 import t from 'tap'
-import { ADMIN, OPERATOR, type Services } from '../../../packages/roles/deployer/test/deployer.ts'
+import { ADMIN, accepting, OPERATOR, type Services } from '../../../packages/roles/deployer/test/deployer.ts'
 import { requireEntry } from '../../../packages/roles/hypervisor/src/hypervisor/commands/entry.ts'
 import { DiskModel } from './disk-model.ts'
 import { type Caller, mounting } from './shared-log.ts'
@@ -45,6 +45,11 @@ class Contest extends DiskModel {
       .map(one => ({ one, rank: this.random() }))
       .sort((a, b) => a.rank - b.rank)
       .map(({ one }) => one)
+  }
+
+  /** Consent is no barrier, so every caller accepts all losses. */
+  override async ask(name: string, input: object, caller: Caller = ADMIN): Promise<unknown> {
+    return (await accepting(async terms => await super.ask(name, input, terms), caller)).result
   }
 
   /** Whoever may apply a file can mount the volume in a service of their own. */
@@ -119,7 +124,7 @@ class Contest extends DiskModel {
   async step(name: string, verb: string, input: object = {}): Promise<void> {
     const owner = name === 'shop' ? this.pick([ADMIN, OPERATOR]) : ADMIN
     const plan = await this.order(verb, verb === 'apply' ? input : { name, ...input }, owner)
-    if (!('temporary' in input) && plan.warnings?.some(text => /can read its data .*: ci$/.test(text)))
+    if (!('temporary' in input) && plan.consequences?.some(({ text }) => /can read its data .*: ci$/.test(text)))
       this.#granted.add(`the token reads ${name} in ${plan.app}`)
     await this.#judge()
     await this.interfere(name)

@@ -1,6 +1,6 @@
 /** Goal: only an admin moves something into or out of an admin-only application, and an upgrade stops nothing. */
 import t from 'tap'
-import { OPERATOR } from '../../../packages/roles/deployer/test/deployer.ts'
+import { ADMIN, OPERATOR } from '../../../packages/roles/deployer/test/deployer.ts'
 import { version } from '../../../packages/roles/deployer/test/model/shop.ts'
 import { guest, mounting, network, OF_SHOP, SharedLog, volume } from './shared-log.ts'
 
@@ -43,7 +43,8 @@ t.test('an application that becomes admin-only keeps its volume, with one warnin
 
 t.test('a release that needs no admin opens only the volumes that it mounts', async t => {
   const cluster = await serving(closed(mounting('data', 'keys')))
-  t.match((await cluster.deploy(open())).warnings?.join(), /operators will be able to read: vm\/volume.shop_data$/)
+  await t.rejects(cluster.deploy(open()), /lets operators read vm\/volume.shop_data, because/)
+  await cluster.deploy(open(), { ...ADMIN, accept: ['opens:shop'] })
   await t.resolves(cluster.deploy(open(version(2)), OPERATOR))
   await t.rejects(cluster.apply(open(mounting('data', 'keys')), OPERATOR), /only an admin .*shop_keys/)
 })

@@ -44,6 +44,12 @@ export async function applyText(release: Release, app: string, text: string, env
 const apply = async (release: Release, version: string, volume = 'data', env: object = VARIABLES): Promise<unknown> =>
   await applyText(release, 'notes', composeOf(version, volume), env)
 
+export async function refuseForgottenBackups(t: Test): Promise<void> {
+  const unprotected = composeOf('one', 'data').replace('backup: daily, standby: 10s, ', '')
+  const option = '--accept unprotects:notes/data,unprotects:notes/data/standby'
+  await t.rejects(applyText('new', 'notes', unprotected, VARIABLES), new RegExp(option))
+}
+
 export const type = async (release: Release, line: string): Promise<string> =>
   await hivemind(release, 'a', line.split(' '))
 

@@ -10,7 +10,7 @@ import {
   RUNTIME_OPTIONS,
   STORED_VARIABLES
 } from '@hivemind/contracts'
-import type { ResourceRow, Role } from '@hivemind/role'
+import type { Loss, ResourceRow, Role } from '@hivemind/role'
 import { type Harness, harness } from '@hivemind/role/harness'
 import { deployerRole } from '../src/index.ts'
 import { APP, type App } from '../src/kinds.ts'
@@ -93,7 +93,9 @@ export class Deployer {
   /** As the command does: plan, upload, order. */
   async apply(services: Services, { app = 'shop', ...more }: Fields = {}, terms: Terms = OPERATOR): Promise<Plan> {
     const application = compiled(services, String(app))
-    const { version } = await this.plan(services, terms, application.name)
+    const {
+      result: { version }
+    } = await accepting(async given => await this.plan(services, given, application.name), terms)
     for (const {
       spec: { image }
     } of application.services)
@@ -125,6 +127,22 @@ export class Deployer {
     await this.role.run('every.prune')
   }
 }
+
+export const idOf = ({ kind, name }: Pick<Loss, 'kind' | 'name'>): string => `${kind}:${name}`
+
+/** Give an order, and repeat it with the losses for which it is refused. */
+export async function accepting<Result>(order: (terms: Terms) => Promise<Result>, terms: Terms = OPERATOR) {
+  try {
+    return { result: await order(terms), losses: [] }
+  } catch (error) {
+    const losses = (error as { details?: { losses?: readonly Loss[] } }).details?.losses?.map(idOf)
+    if (losses === undefined) throw error
+    return { result: await order({ ...terms, accept: [...(terms.accept ?? []), ...losses] }), losses }
+  }
+}
+
+export const lossesOf = async (order: (terms: Terms) => Promise<unknown>, terms?: Terms): Promise<string[]> =>
+  (await accepting(order, terms)).losses
 
 /** Such as `web change: image`. */
 export const changesIn = ({ services }: Plan): string[] =>

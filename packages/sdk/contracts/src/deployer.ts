@@ -1,4 +1,5 @@
 /** What the command line asks the role `hivemind-deployer`, and what that answers. Pure. */
+import type { Loss } from '@hivemind/base'
 import * as z from 'zod'
 import { applicationName, compiledApplication, portHostOf, type ServiceDraft } from './applications/application.ts'
 import { releaseTemplates } from './applications/templates.ts'
@@ -95,7 +96,7 @@ export type Templating = z.output<typeof templating>
 
 /** Where the files of a release come from. Clients before 0.1.5 do not send it. */
 const projectIdentity = z.strictObject({
-  /** Digests of its folder, and of its place in a Git repository. One match shows that a project is the same. */
+  /** The digest of its folder, and then that of its place in a Git repository if it is in one. */
   places: z.array(z.string().regex(/^[0-9a-f]{12}$/)).max(2),
   isNamedByFolder: z.boolean()
 })
@@ -178,6 +179,8 @@ export interface Consequence {
   /** The field of the plan that lists this text, and whose grammar it follows. */
   readonly field: 'refusals' | 'needsAdmin' | 'losses' | 'announcements' | 'warnings' | 'notes'
   readonly text: string
+  /** Set if the order is refused unless its request accepts this. */
+  readonly loss?: Omit<Loss, 'text'>
   /** Set on a loss if a replica has reported that data, whereas others may concern an empty folder. */
   readonly isReported?: true
 }
@@ -210,13 +213,15 @@ export interface Plan {
   readonly warnings?: readonly string[]
   /** The lines of those three lists with their kinds, the heaviest first. Absent if there are none, or before 0.1.6. */
   readonly consequences?: readonly Consequence[]
+  /** Set in a dry run. Release 0.1.8 lacks it, and carries out an order whatever that loses. */
+  readonly refusesLosses?: true
   readonly notes: readonly string[]
 }
 
-/** All that an order takes away, each as the end of a sentence that begins with "this". */
-export const announcementsOf = ({ losses = [], announcements = [] }: Plan): readonly string[] => [
+/** What an order announces, each as the end of a sentence that begins with "this". Accepted losses are left out. */
+export const announcementsOf = ({ losses = [], announcements = [], consequences = [] }: Plan): readonly string[] => [
   ...losses.map(loss => `deletes ${loss}`),
-  ...announcements
+  ...announcements.filter(line => !consequences.some(({ text, loss }) => text === line && loss !== undefined))
 ]
 
 /** The input of the ask `app-restore`. Volumes are named as in the Compose file, or as in `volume list`. */

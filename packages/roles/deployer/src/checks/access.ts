@@ -10,16 +10,27 @@ import {
   type RouteUser
 } from '@hivemind/contracts'
 import { supportsRouteAccess } from '../compat.ts'
-import { accessWarnings } from '../releases/admin-only.ts'
+import { someOf } from '../lists.ts'
+import { accessWarnings, openedVolumes } from '../releases/admin-only.ts'
 import { forecastAccess } from '../releases/consequences/access.ts'
 import { type NamedSpec, ownValue } from '../state/applications.ts'
 import { presentServices } from '../state/history.ts'
 import { adminReasons } from '../state/rights.ts'
-import { type Change, type ChangeWith, isOnlyShadow, writesRelease } from './change.ts'
-import { announce, note, refuse, warn } from './check.ts'
+import { type Change, type ChangeWith, choosesAccess, isOnlyShadow, writesRelease } from './change.ts'
+import { announce, note, refuse, requireConsent, warn } from './check.ts'
 
-export function volumesChangingHands({ app, after, snapshot }: Change): Consequence[] {
-  return warn('opens', accessWarnings(app, after.services, snapshot))
+/** A first start has been accepted with its release, and a rollback must be able to take privileges back. */
+export function volumesChangingHands(change: Change): Consequence[] {
+  const { app, origin, after, snapshot } = change
+  const opened = openedVolumes(app, after.services, snapshot)
+  if (origin !== 'apply' || opened.length === 0 || isOnlyShadow(change))
+    return warn('opens', accessWarnings(app, after.services, snapshot))
+  return requireConsent({
+    kind: 'opens',
+    name: app,
+    text: `lets operators read ${someOf(opened)}, because the release no longer needs an admin`,
+    remedy: `To keep ${app} admin-only, keep the keys that need an admin.`
+  })
 }
 
 /** Backups are found by name, so they may be those of an earlier application with other rights. */
@@ -29,8 +40,15 @@ export function backupWithOtherRights({ app, application, restore, inventory }: 
   const isClosed = adminReasons(application, inventory.running).length > 0
   if (isClosed === backup.isAdminOnly) return []
   if (isClosed) return warn('opens', `${app} is admin-only, but operators could write the data of that backup`)
-  return warn('opens', `that backup is admin-only, but ${app} is not, so operators will be able to read its data`)
+  return requireConsent({
+    kind: 'opens',
+    name: app,
+    text: `lets operators read the data of an admin-only backup, because ${app} is not admin-only`,
+    remedy: `To keep them out, first apply a file that makes ${app} admin-only.`
+  })
 }
+
+const KEEP_RULES = 'If a file is missing, add it with -f. Otherwise give the route "auth" or "allow".'
 
 /** These lines tell of the routes of others. A refused plan may name any host, so its caller must not read them. */
 export function routeRules(change: ChangeWith<'release'>): Consequence[] {
@@ -38,9 +56,15 @@ export function routeRules(change: ChangeWith<'release'>): Consequence[] {
     release: { record, takeover },
     snapshot
   } = change
-  const { losses, notes } = forecastAccess(record, takeover.routed, snapshot.view)
+  const { losses, announcements, notes } = forecastAccess(record, takeover.routed, snapshot.view)
   if (!writesRelease(change) || isOnlyShadow(change)) return note(notes)
-  return [...announce('opens', losses), ...note(notes)]
+  const openings = choosesAccess(change)
+    ? requireConsent(losses.map(loss => (loss.kind === 'opens' ? { ...loss, remedy: KEEP_RULES } : loss)))
+    : announce(
+        'opens',
+        losses.map(({ text }) => text)
+      )
+  return [...openings, ...announce('interrupts', announcements), ...note(notes)]
 }
 
 const allowedBy = ({ spec }: NamedSpec): string[] => spec.routes.flatMap(({ settings }) => settings?.allow ?? [])

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { ProjectIdentity, Safeguards, ServiceChange, ShadowOrder } from '@hivemind/contracts'
-import type { Caller } from '@hivemind/role'
+import type { Caller, Loss } from '@hivemind/role'
 import type { App, Release, Revision, RolloutRecord, Run, VariableSet } from '../kinds.ts'
 import type { Completion } from '../releases/completion.ts'
 import type { Stops } from '../releases/consequences/stopped-services.ts'
@@ -11,7 +11,7 @@ import { presentSchedules, type Schedules } from '../releases/protection.ts'
 import type { Takeover } from '../releases/takeover.ts'
 import type { AppVolumes, Request, Selection } from '../restores/volumes.ts'
 import { type Application, type NamedSpec, type ServiceVersion, servicesOf } from '../state/applications.ts'
-import { currentRelease } from '../state/history.ts'
+import { currentRelease, isUnderway } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import { awaitsFirstStart, isHeldBack } from '../state/stops.ts'
@@ -60,6 +60,8 @@ export interface Change {
   readonly changed: boolean
 
   readonly caller: Caller
+  /** @throws {HivemindError} HIVE_LOSS_REFUSED unless the caller has accepted all of these */
+  readonly requireAccepted: (losses: readonly Loss[]) => void
   readonly isDryRun: boolean
   readonly isForced: boolean
   readonly snapshot: Snapshot
@@ -189,6 +191,13 @@ export function demandingServices(change: Change): readonly Service[] {
 
 /** A shadow that is not promoted takes nothing away from the release that serves. */
 export const isOnlyShadow = ({ release }: Change): boolean => release?.request.shadow?.promote === false
+
+/**
+ * Whether an order chooses the access rules of routes. A restart repeats them, and a rollback during a rollout only
+ * does what a failure of that release would do.
+ */
+export const choosesAccess = ({ origin, application }: Change): boolean =>
+  origin === 'apply' || (origin === 'rollback' && application !== undefined && !isUnderway(application.app))
 
 /** For the rules that read the number of replicas from a spec. */
 export const withCountInSpec = ({ name, spec, replicas }: Service): NamedSpec => ({ name, spec: { ...spec, replicas } })

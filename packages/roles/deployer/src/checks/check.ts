@@ -1,6 +1,7 @@
 /** What a check is, how it words its findings, and how a list of checks is run. Pure. */
 
 import type { Consequence, WarningKind } from '@hivemind/contracts'
+import type { Loss } from '@hivemind/role'
 import { someOf } from '../lists.ts'
 import {
   type Change,
@@ -44,9 +45,18 @@ const consequencesOf = (kind: Consequence['kind'], field: Consequence['field'], 
 export const refuse = (lines: Lines): Consequence[] => consequencesOf('refusal', 'refusals', lines)
 export const requireAdmin = (reasons: Lines): Consequence[] => consequencesOf('needs-admin', 'needsAdmin', reasons)
 /** Each line completes "this deletes ...". */
-export const announceLoss = (lines: Lines): Consequence[] => consequencesOf('deletes', 'losses', lines)
+export const announceDeletion = (lines: Lines): Consequence[] => consequencesOf('deletes', 'losses', lines)
 /** Each line completes "this ...". */
 export const announce = (kind: WarningKind, lines: Lines): Consequence[] => consequencesOf(kind, 'announcements', lines)
+/** The order is refused unless its request accepts each of these. */
+export const requireConsent = (losses: Loss | readonly Loss[]): Consequence[] =>
+  [losses].flat().map(({ text, ...loss }) => ({
+    kind:
+      loss.kind === 'opens' || loss.kind === 'reveals' ? 'opens' : loss.kind === 'deletes' ? 'deletes' : 'unprotects',
+    field: 'announcements',
+    text,
+    loss
+  }))
 /** Each line is a whole sentence. */
 export const warn = (kind: WarningKind, lines: Lines): Consequence[] => consequencesOf(kind, 'warnings', lines)
 export const note = (lines: Lines): Consequence[] => consequencesOf('note', 'notes', lines)

@@ -20,7 +20,7 @@ import { withoutRoutes, withRoutesIn } from '../releases/consequences/access.ts'
 import { ownMountsOf } from '../releases/protection.ts'
 import { fileMiBOf } from '../releases/space/demands.ts'
 import { sizeText } from '../releases/space/fit.ts'
-import { hostsFromSource, hostsOf, isCopyOf } from '../restores/copies.ts'
+import { hostsFromSource, hostsOf, isCopyOf, openedCopy } from '../restores/copies.ts'
 import { networkReachOf, presentSite, type Reach, reachBeyond, siteAfter } from '../restores/reach.ts'
 import { backupAdminReasons } from '../restores/volumes.ts'
 import { type NamedSpec, servicesOf } from '../state/applications.ts'
@@ -29,8 +29,8 @@ import { isAdminOnly } from '../state/ownership.ts'
 import { isRestricted } from '../state/rights.ts'
 import { listOf } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
-import { type Change, type ChangeWith, isOnlyShadow } from './change.ts'
-import { announce, announceLoss, note, refuse, warn } from './check.ts'
+import { type Change, type ChangeWith, choosesAccess, isOnlyShadow } from './change.ts'
+import { announce, announceDeletion, note, refuse, requireConsent, warn } from './check.ts'
 
 export function isolation({ app, origin }: Change): Consequence[] {
   return origin === 'copy'
@@ -78,14 +78,19 @@ export function sourceWithOtherRights({ app, restore, snapshot }: ChangeWith<'re
 }
 
 export function reachOfData(change: ChangeWith<'restore'>): Consequence[] {
-  const {
-    app,
-    restore: {
-      request: { name: source },
-      services
-    }
-  } = change
-  return warnOfReach(app, source, { routes: openRoutes(change), ...networkReachOf(services) })
+  const { app, application, restore, inventory, snapshot } = change
+  const { name } = restore.request
+  const source = inventory.applications.get(name)
+  const open = openRoutes(change)
+  const beyond =
+    application && source && reachBeyond(presentSite(app, application, snapshot), [presentSite(name, source, snapshot)])
+  const { opened = [], routes = [] } = Object.groupBy(open, route =>
+    beyond?.routes.includes(route) ? 'opened' : 'routes'
+  )
+  return [
+    ...requireConsent(opened.map(route => openedCopy(name, route))),
+    ...warnOfReach(app, name, { routes, ...networkReachOf(restore.services) })
+  ]
 }
 
 /** A release is told only what neither the source nor the copy has allowed so far, so that each line is said once. */
@@ -102,7 +107,10 @@ export function widerReachOfData(change: ChangeWith<'release'>): Consequence[] {
   const [name, source] = [...inventory.applications].find(([, one]) => isCopyOf(one, application)) ?? []
   if (name === undefined || source === undefined) return []
   const known = [presentSite(name, source, snapshot), presentSite(app, application, snapshot)]
-  return warnOfReach(app, name, reachBeyond(siteAfter(record, takeover.routed, snapshot), known))
+  const reach = reachBeyond(siteAfter(record, takeover.routed, snapshot), known)
+  if (!choosesAccess(change)) return warnOfReach(app, name, reach)
+  const openings = reach.routes.map(route => openedCopy(name, route))
+  return [...requireConsent(openings), ...warnOfReach(app, name, { ...reach, routes: [] })]
 }
 
 function warnOfReach(app: string, source: string, { routes, outgoing, joined }: Reach): Consequence[] {
@@ -145,7 +153,7 @@ export function disposableDisks({ restore: { selection } }: ChangeWith<'restore'
   const when = selection.volumes.some(({ draft }) => draft.discards?.services.length !== 0)
     ? 'once this refresh succeeds'
     : 'as soon as the new data is in place, since no service is running to test it'
-  return announceLoss(listed(`the disks kept by earlier refreshes, ${when}`, disks))
+  return announceDeletion(listed(`the disks kept by earlier refreshes, ${when}`, disks))
 }
 
 /** Older nodes do not report the size of a kept disk, so that of the present volume stands in for it. */

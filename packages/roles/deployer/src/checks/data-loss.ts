@@ -4,10 +4,10 @@ import { type Consequence, GUEST_KINDS, isAtOrBelow, isOpenRun, replacedIn } fro
 import { snapshotsProblem } from '../compat.ts'
 import { listed, someOf } from '../lists.ts'
 import { hiddenVolumeRefusals } from '../releases/checks.ts'
-import { projectChanges } from '../releases/consequences/other-project.ts'
+import { comesFromElsewhere, keptTraits, replacedProject, traitsOf } from '../releases/consequences/other-project.ts'
 import { imageVolumeRefusals, sharedDatabaseRefusals, unmountedPaths } from '../releases/image-volumes.ts'
 import { dataFindings } from '../releases/lost-data.ts'
-import { endedBackupWarnings, ownMountsOf } from '../releases/protection.ts'
+import { endedSchedules, ownMountsOf } from '../releases/protection.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import { isDown } from '../rollout/services/lifecycle.ts'
 import { allowsSnapshot } from '../rollout/services/snapshot-need.ts'
@@ -15,7 +15,7 @@ import { type NamedSpec, ownValue, type ServiceVersion, scaleMaxOf, servicesOf }
 import { currentRelease, presentServices } from '../state/history.ts'
 import { volumeName, volumeResource } from '../state/names.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
-import { copiesInTheWay, describeCopy, incompleteCopies, isStopped } from '../state/stops.ts'
+import { copiesInTheWay, describeCopy, incompleteCopies, isStopped, presentRelease } from '../state/stops.ts'
 import {
   asRunning,
   type Change,
@@ -26,7 +26,7 @@ import {
   type Service,
   withCountInSpec
 } from './change.ts'
-import { announce, announceLoss, refuse, warn } from './check.ts'
+import { announce, announceDeletion, refuse, requireConsent, warn } from './check.ts'
 
 export function lostVolumes(change: Change): Consequence[] {
   const { app, after, release, snapshot, now } = change
@@ -172,7 +172,10 @@ export function volumesOfRemovedApplication({ app, snapshot }: Change): Conseque
   const { deleted, kept } = volumesAtRemoval(app, snapshot)
   const copies = kept.length === 0 ? [] : incompleteCopies(snapshot.runsOf(app))
   const forgotten = copies.map(run => `forgets that ${describeCopy(run)}, so the next apply starts on incomplete data`)
-  return [...announceLoss(listed(`the volumes of the preview ${app}`, deleted)), ...announce('unprotects', forgotten)]
+  return [
+    ...announceDeletion(listed(`the volumes of the preview ${app}`, deleted)),
+    ...announce('unprotects', forgotten)
+  ]
 }
 
 /** What replicas have written outside their volumes ends with them. */
@@ -190,7 +193,10 @@ export function filesOutsideVolumes(change: Change): Consequence[] {
     const reported = spec.files
       .filter((_, index) => written.has(index))
       .map(({ path }) => `what ${name} has written to ${path}, which is copied from the project and not in a volume`)
-    return [...announceLoss(possible), ...announceLoss(reported).map(loss => ({ ...loss, isReported: true }) as const)]
+    return [
+      ...announceDeletion(possible),
+      ...announceDeletion(reported).map(loss => ({ ...loss, isReported: true }) as const)
+    ]
   })
 }
 
@@ -205,8 +211,11 @@ function servicesLosingReplicas(change: Change): ServiceVersion[] {
   })
 }
 
-export function endedBackups({ before, after }: Change): Consequence[] {
-  return warn('unprotects', endedBackupWarnings(after.services, after.schedules, before.schedules))
+export function endedBackups(change: Change): Consequence[] {
+  const { app, before, after } = change
+  return isOnlyShadow(change)
+    ? []
+    : requireConsent(endedSchedules(app, after.services, after.schedules, before.schedules))
 }
 
 export function hiddenVolumes({ application, after }: Change): Consequence[] {
@@ -227,8 +236,15 @@ export function movedVolumes(change: ChangeWith<'release'>): Consequence[] {
 }
 
 export function otherProject(change: ChangeWith<'release'>): Consequence[] {
-  if (isOnlyShadow(change)) return []
-  return announce('unprotects', projectChanges(change.release.request.project, change.application))
+  const { app, application, after, release } = change
+  if (application === undefined || isOnlyShadow(change) || !comesFromElsewhere(release.request.project, application))
+    return []
+  const present = servicesOf(application, presentRelease(application.app))
+  const kept = keptTraits(traitsOf(present), traitsOf(after.services))
+  if (kept === 'none') return requireConsent(replacedProject(app))
+  return kept === 'hosts'
+    ? []
+    : announce('unprotects', `${replacedProject(app).text}; if that is another project, give this file its own "name:"`)
 }
 
 export function routesWithoutData({ release }: ChangeWith<'release'>): Consequence[] {

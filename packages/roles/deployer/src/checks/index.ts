@@ -102,7 +102,7 @@ export const CHECKS: readonly Check[] = [
   { run: dataLoss.severalWriters, shownTo: 'anybody' },
   { run: onlyFor(['remove'], dataLoss.volumesOfRemovedApplication), shownTo: 'anybody' },
   { run: dataLoss.filesOutsideVolumes, shownTo: 'anybody' }, // If replicas end or are replaced.
-  { run: dataLoss.endedBackups, shownTo: 'anybody' }, // If a release drops a schedule.
+  { run: dataLoss.endedBackups, shownTo: 'anybody' }, // If a release drops a backup or a standby.
   // A rollback must be able to return to the files that its release had.
   { run: ofNewRelease(dataLoss.hiddenVolumes), shownTo: 'anybody', except: ['rollback'] },
   { run: ofRelease(dataLoss.emptyReplacements), shownTo: 'anybody' },

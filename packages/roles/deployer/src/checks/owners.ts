@@ -8,7 +8,7 @@ import { labelOf } from '../state/ownership.ts'
 import { disposableVolumes } from '../state/preview-volumes.ts'
 import { isRestricted } from '../state/rights.ts'
 import type { Change, ChangeWith } from './change.ts'
-import { refuse, requireAdmin, warn } from './check.ts'
+import { refuse, requireAdmin, requireConsent, warn } from './check.ts'
 
 /** Names the tokens that cover a copy but not its source. A deployer does not learn the names of other tokens. */
 function newReaderLines(source: string, { app, after, caller, snapshot, now }: Change): string[] {
@@ -26,7 +26,11 @@ export function readersOfNewCopy(change: Change): Consequence[] {
   const copy = change.after.services[0]?.spec.copy
   if (change.origin !== 'copy' || copy === undefined) return []
   const lines = newReaderLines(copy.of, change)
-  if (!copy.isTemporary) return warn('opens', lines)
+  const remedy = 'To keep them out, choose a name that their patterns do not match.'
+  if (!copy.isTemporary)
+    return requireConsent(
+      lines.map(line => ({ kind: 'reveals', name: change.app, text: `means that ${line}`, remedy }))
+    )
   return refuse(
     lines.map(line => `${line}. Test the backup under another name: hivemind app restore ${copy.of} --as NAME`)
   )
@@ -54,6 +58,16 @@ export function adminOnlyDisposableVolumes({ app, application, origin, release, 
   return requireAdmin(listed('removing it deletes these admin-only volumes', closed.map(labelOf)))
 }
 
-export function keptDisksWithOtherRights({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
-  return warn('opens', selection.volumes.flatMap(({ undone }) => undone ?? []).flatMap(keptDiskWarnings))
+export function keptDisksWithOtherRights({ app, restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
+  return selection.volumes
+    .flatMap(({ undone }) => undone ?? [])
+    .flatMap(row => {
+      if (isMarked(row) || !needsAdminToUndo(row)) return warn('opens', keptDiskWarnings(row))
+      return requireConsent({
+        kind: 'opens',
+        name: app,
+        text: `lets operators read the earlier data of ${labelOf(row)}, which is admin-only`,
+        remedy: `To keep them out, first apply a file that makes ${app} admin-only.`
+      })
+    })
 }

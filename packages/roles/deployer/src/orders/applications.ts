@@ -10,7 +10,6 @@ import { hashesOf } from '../releases/checks.ts'
 import { rolloutEndedBy } from '../releases/consequences/untested.ts'
 import type { WantedService } from '../releases/draft.ts'
 import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from '../releases/protection.ts'
-import { type Contents, withPresentSafeguards } from '../releases/rollback.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import {
   type Application,
@@ -46,6 +45,7 @@ import {
 } from './order.ts'
 import { previewAfter } from './previews.ts'
 import { readPrivateParts } from './private-parts.ts'
+import { type Contents, withPresentSafeguards } from './rollback-safeguards.ts'
 
 export async function apply(request: z.output<typeof applyRequest>, context: OrderContext, now: number): Promise<Plan> {
   const {

@@ -22,7 +22,8 @@ export type OrderContext = AskContext<unknown, RoleState>
 const REFUSALS_IN_ERROR = 3
 
 /** A change that leaves all services as they are. Each order begins with it, and overrides what it changes. */
-export function baseChange(origin: Origin, app: string, { view, caller, dryRun }: OrderContext, now: number): Change {
+export function baseChange(origin: Origin, app: string, context: OrderContext, now: number): Change {
+  const { view, caller, dryRun, requireAccepted } = context
   const inventory = inventoryOf(view)
   const application = inventory.applications.get(app)
   const before = wantedOf(application)
@@ -35,6 +36,7 @@ export function baseChange(origin: Origin, app: string, { view, caller, dryRun }
     actions: before.services.map(keepAction),
     changed: true,
     caller,
+    requireAccepted,
     isDryRun: dryRun,
     isForced: false,
     snapshot: new Snapshot(view),
@@ -57,9 +59,18 @@ export const removeAction = ({ name }: NamedSpec): ServiceChange => ({
   changes: []
 })
 
-/** Run all checks. A dry run lists the refusals in its plan; a real order throws them. */
+/**
+ * Run all checks. A dry run lists the refusals in its plan; a real order throws them. Losses come last, so that nobody
+ * is asked to accept those of an order that would be refused anyway.
+ *
+ * @throws {HivemindError} HIVE_LOSS_REFUSED, also in a dry run
+ */
 export function checkOrder(change: Change): Plan {
   const judgement = judge(change, CHECKS)
+  if (change.changed && !judgement.isRefused)
+    change.requireAccepted(
+      judgement.consequences.flatMap(({ loss, text }) => (loss ? { ...loss, text, group: change.app } : []))
+    )
   if (change.isDryRun || !judgement.isRefused) return planOf(change, judgement)
   const refusals = textsIn('refusals', judgement.consequences)
   const shown = refusals.slice(0, REFUSALS_IN_ERROR)

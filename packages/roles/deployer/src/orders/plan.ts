@@ -29,6 +29,7 @@ export function planOf(change: Change, { consequences, mayChange, isRefused }: J
     notes: textsIn('notes', consequences),
     ...Object.fromEntries(optionalLists),
     ...(weighed.length > 0 && { consequences: weighed }),
+    ...(change.isDryRun && { refusesLosses: true }),
     ...(diskMiB > 0 && { diskMiB })
   }
 }

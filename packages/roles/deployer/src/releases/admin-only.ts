@@ -96,11 +96,16 @@ export function adoptionRefusals(
   ]
 }
 
+/** The admin-only volumes that operators can read once these services serve. */
+export const openedVolumes = (app: string, services: readonly NamedSpec[], snapshot: Snapshot): string[] =>
+  services.some(isRestricted) ? [] : volumesAmong(partsOf(app, services), snapshot).filter(isMarked).map(labelOf)
+
 export function accessWarnings(app: string, services: readonly NamedSpec[], snapshot: Snapshot): string[] {
-  if (!services.some(isRestricted)) {
-    const opened = volumesAmong(partsOf(app, services), snapshot).filter(isMarked)
-    return listed('this release needs no admin, so operators will be able to read', opened.map(labelOf))
-  }
+  if (!services.some(isRestricted))
+    return listed(
+      'this release needs no admin, so operators will be able to read',
+      openedVolumes(app, services, snapshot)
+    )
   const taken = volumesAmong(closingParts(app, services, snapshot), snapshot).filter(row => !isVouchedFor(row))
   const lent = taken.filter(row => (lenderOf(row, snapshot) ?? app) !== app)
   return [

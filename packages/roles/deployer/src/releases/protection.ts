@@ -3,6 +3,7 @@
  * and not to its revisions, so changing a schedule restarts nothing. Pure.
  */
 import { addMemory, GUEST_KINDS, memoryOfSpec, NO_MEMORY, type ServiceSpec } from '@hivemind/contracts'
+import type { Loss } from '@hivemind/role'
 import { supportsProtectedVolumes } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
@@ -102,12 +103,35 @@ export function backupNotes(
   return Object.entries(notes).flatMap(([text, list]) => (list === '' ? [] : [`${text}: ${list}`]))
 }
 
-/** A volume that leaves the file keeps its schedule, so only those that stay are concerned. */
-export function endedBackupWarnings(services: readonly NamedSpec[], schedules: Schedules, before: Schedules): string[] {
-  const ended = [...new Set(ownMountsOf(services).map(({ name }) => name))].filter(
-    name => ownValue(before.backups, name) !== undefined && ownValue(schedules.backups, name) === undefined
-  )
-  return listed('backups of these volumes stop, because the file no longer gives them a schedule', ended)
+export const endedBackup = (app: string, volume: string): Loss => ({
+  kind: 'unprotects',
+  name: `${app}/${volume}`,
+  text: `ends the backups of the volume ${volume}`,
+  remedy: 'If a file is missing, add it with -f. Otherwise give the volume "backup" under "x-hivemind".'
+})
+
+export const endedStandby = (app: string, volume: string): Loss => ({
+  kind: 'unprotects',
+  name: `${app}/${volume}/standby`,
+  text: `deletes the standby of the volume ${volume}`,
+  remedy: 'If a file is missing, add it with -f. Otherwise give the volume "standby" under "x-hivemind".'
+})
+
+/** A volume that leaves the file keeps its schedules, so only those that stay are concerned. */
+export function endedSchedules(
+  app: string,
+  services: readonly NamedSpec[],
+  after: Schedules,
+  before: Schedules
+): Loss[] {
+  const ended = (field: keyof Schedules): string[] =>
+    [...new Set(ownMountsOf(services).map(({ name }) => name))].filter(
+      name => Object.hasOwn(before[field], name) && !Object.hasOwn(after[field], name)
+    )
+  return [
+    ...ended('backups').map(name => endedBackup(app, name)),
+    ...ended('standbys').map(name => endedStandby(app, name))
+  ]
 }
 
 type Standbys = Schedules['standbys']
@@ -162,9 +186,7 @@ export function standbyNotes(
   view: View
 ): string[] {
   const standbys = spreadStandbys(asked, services)
-  const { kept = [], none = [] } = Object.groupBy(volumeNamesOf(services), name =>
-    ownValue(standbys, name) ? 'kept' : 'none'
-  )
+  const kept = volumeNamesOf(services).filter(name => ownValue(standbys, name))
   const changed = kept.filter(name => standbys[name] !== ownValue(before, name))
   const crowded = colocatedGroups(services).filter(
     group =>
@@ -178,10 +200,6 @@ export function standbyNotes(
     ...listed(
       'these volumes need a standby because they are used together with a volume that has one',
       changed.filter(name => ownValue(asked, name) === undefined)
-    ),
-    ...listed(
-      'these volumes lose their standby',
-      none.filter(name => ownValue(before, name) !== undefined)
     ),
     ...listed(
       'no second node has room for these services, so they could not fail over to their standbys',

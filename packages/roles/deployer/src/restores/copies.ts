@@ -1,6 +1,6 @@
 /** Which application is a copy of which, as `app restore --as` has recorded it. Pure. */
 
-import { notFound } from '@hivemind/role'
+import { type Loss, notFound } from '@hivemind/role'
 import { type Application, findApplication, type NamedSpec } from '../state/applications.ts'
 import type { Inventory } from '../state/inventory.ts'
 
@@ -33,3 +33,11 @@ export function hostsFromSource(hosts: readonly string[], copy: Application, { a
   const known = new Set([...hostsOf([...source.revisions.values()]), ...(copy.app.sourceHosts ?? [])])
   return [...new Set(hosts)].filter(host => known.has(host))
 }
+
+/** @param route - of a copy, as `matchText` gives it */
+export const openedCopy = (source: string, route: string): Loss => ({
+  kind: 'opens',
+  name: route.replace(/\/$/, ''),
+  text: `lets anyone access the data of ${source} through ${route}`,
+  remedy: 'To protect the copy, give its route "auth" or "allow".'
+})

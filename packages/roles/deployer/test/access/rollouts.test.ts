@@ -35,7 +35,7 @@ async function apply(t: Test, model: Model, drafts: Drafts) {
   await rollOut(model, drafts)
   t.equal(model.client.app.rollout?.outcome, 'succeeded')
   t.strictSame(forecast.exposed, presentExposures(services, model.log.ofKind('route')))
-  return forecast
+  return { ...forecast, losses: forecast.losses.map(({ text }) => text) }
 }
 
 /** A site whose route `a.test` has got its rules from a command. */
@@ -101,16 +101,16 @@ t.test('the plan names the options that leave with a route, and a port that othe
   const model = await restricted()
   for (const row of model.log.ofKind('route')) model.log.change(row, { rate: '5/s', sticky: 'none' })
   new ModelClient(model.log, 'blog').apply({ web: {} })
-  const { losses, notes } = await apply(t, model, { web: { ports: [{ published: 5432, target: 5432 }] } })
-  t.strictSame(losses, ['discards the "route change" settings of a.test/: rate'])
+  const { announcements, notes } = await apply(t, model, { web: { ports: [{ published: 5432, target: 5432 }] } })
+  t.strictSame(announcements, ['discards the "route change" settings of a.test/: rate'])
   t.match(notes, [/^other applications reach these too.*: tcp:5432$/])
 })
 
 t.test("a path below somebody else's route gets its rules, whatever the file says about users", async t => {
   const model = new Model()
   model.log.create('route', 'a.test', { host: 'a.test', to: ['service:x'], ...RULES, allow: PRIVATE_NETWORKS })
-  const { losses } = await apply(t, model, site(at('a.test/x', { auth: '' }), at('a.test/y', { auth: 'staff' })))
-  t.match(losses, [/^takes a.test\/x from the route a.test\//, /^takes a.test\/y/])
+  const { announcements } = await apply(t, model, site(at('a.test/x', { auth: '' }), at('a.test/y', { auth: 'staff' })))
+  t.match(announcements, [/^takes a.test\/x from the route a.test\//, /^takes a.test\/y/])
   t.strictSame([...new Set(Object.values(audiences(model)))], ['users with a password in private networks'])
   t.equal(routeOf(model, 'a.test_y')?.['auth'], RULES.auth)
 })
@@ -149,9 +149,11 @@ for (const [app, auth, expected] of [
     const ended = usersSecretName(app, 'staff')
     model.log.create('hivemind-route-access', 'a.test', { app, auth: ended, allow: [], directives: [] })
     const passwords = writtenPasswords(model)
-    t.match((await apply(t, model, site(at('a.test')))).losses, [/^blocks all access to these routes .*: a.test\/$/])
+    t.match((await apply(t, model, site(at('a.test')))).announcements, [
+      /^blocks all access to these routes .*: a.test\/$/
+    ])
     t.strictSame([...passwords], [ended])
-    t.notMatch((await apply(t, model, site(at('a.test', { auth })))).losses.join(), /blocks all access/)
+    t.notMatch((await apply(t, model, site(at('a.test', { auth })))).announcements.join(), /blocks all access/)
     t.equal(routeOf(model, 'a.test')?.['auth'], expected)
   })
 }

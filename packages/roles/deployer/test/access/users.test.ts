@@ -73,7 +73,7 @@ t.test('a new costly hash is refused, and changes nothing', async t => {
   t.strictSame(deployer.names(REVISION.name), [])
 })
 
-t.test('a stored costly hash can be applied again and rolled back to, but admits no second one', async t => {
+t.test('a stored costly hash can be applied again and outlasts a restart, but admits no second one', async t => {
   const deployer = upgraded()
   await apply(deployer, lineOf('ann'))
   deployer.end('succeeded')
@@ -82,9 +82,7 @@ t.test('a stored costly hash can be applied again and rolled back to, but admits
   deployer.role.setSecret(secret, JSON.stringify({ environment: {}, secrets: { staff: btoa(costlyLine('ann')) } }))
 
   await t.rejects(apply(deployer, costlyLine('ann') + costlyLine('bob')), /user number 2 is so costly/)
-  for (const users of [costlyLine('ann') + lineOf('bob'), lineOf('bob')]) {
-    t.ok((await apply(deployer, users)).changed)
-    deployer.end('succeeded')
-  }
-  t.ok((await deployer.order('rollback')).changed)
+  t.ok((await apply(deployer, costlyLine('ann') + lineOf('bob'))).changed)
+  deployer.end('succeeded')
+  t.ok((await deployer.order('restart')).changed)
 })

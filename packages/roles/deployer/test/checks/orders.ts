@@ -1,6 +1,6 @@
 /** Every order of the deployer as one that concerns the service `web`, with the history that it needs. */
 import type { Plan, ServiceTemplates } from '@hivemind/contracts'
-import { ADMIN, compiled, type Deployer, imageOf, type Services } from '../deployer.ts'
+import { ADMIN, accepting, compiled, type Deployer, idOf, imageOf, lossesOf, type Services } from '../deployer.ts'
 import { addBackedUpVolume, addSource, closeVolume, JOB, keepDisk, upgraded } from './states.ts'
 
 export type Terms = NonNullable<Parameters<Deployer['order']>[2]>
@@ -40,7 +40,7 @@ const templatingOf = ({ templates: web }: Scene) =>
 type Preparation = (deployer: Deployer, scene: Scene) => Promise<unknown>
 
 async function deploy(deployer: Deployer, file: Services, scene: Scene): Promise<void> {
-  await deployer.apply(file, templatingOf(scene), ADMIN)
+  await lossesOf(async terms => await deployer.apply(file, templatingOf(scene), terms), ADMIN)
   deployer.end('succeeded')
 }
 
@@ -64,12 +64,16 @@ const withVariables =
 const creating =
   (fileOf: typeof nextFile): Preparation =>
   async (deployer, scene) =>
-    await deployer.apply(fileOf(scene), { noStart: true, ...templatingOf(scene) }, ADMIN)
+    await lossesOf(
+      async terms => await deployer.apply(fileOf(scene), { noStart: true, ...templatingOf(scene) }, terms),
+      ADMIN
+    )
 
 const serve: Preparation = async (deployer, scene) => await deploy(deployer, presentFile(scene), scene)
 const serveNext: Preparation = async (deployer, scene) => await deploy(deployer, nextFile(scene), scene)
 const tryCanary: Preparation = async (deployer, scene) => {
-  await deployer.apply(nextFile(scene), { canaryPercent: 10, ...templatingOf(scene) }, ADMIN)
+  const more = { canaryPercent: 10, ...templatingOf(scene) }
+  await lossesOf(async terms => await deployer.apply(nextFile(scene), more, terms), ADMIN)
   deployer.end('canary')
 }
 /** A release without mounts lies between the two files, so that each of them may have anything at a path. */
@@ -122,7 +126,10 @@ const WITHOUT_DRY_RUN: readonly string[] = ['run', 'trigger', 'copy', 'cancel']
 
 const linesOf = ({ refusals, consequences = [], notes }: Plan): string[] => [
   ...refusals.map(text => `refusal: ${text}`),
-  ...consequences.map(({ kind, isReported, text }) => `${kind}${isReported ? ', reported' : ''}: ${text}`),
+  ...consequences.map(
+    ({ kind, isReported, text, loss }) =>
+      `${loss ? `loss ${idOf(loss)}` : kind}${isReported ? ', reported' : ''}: ${text}`
+  ),
   ...notes.map(text => `note: ${text}`)
 ]
 
@@ -142,11 +149,18 @@ export async function prepareOrder(order: Order, scene: Scene): Promise<() => Pr
     verb === 'apply' ? { application: compiled(nextFile(scene)), ...templatingOf(scene) } : { name: 'shop' }
   const input = { ...subject, ...fixed, ...scene.options?.[verb] }
   const { terms = ADMIN } = scene
-  return async () =>
-    WITHOUT_DRY_RUN.includes(verb)
-      ? await deployer.role.ask(`app-${verb}`, input, terms).then(
-          () => [],
-          (error: Error) => [`refusal: ${error.message}`]
-        )
-      : linesOf((await deployer.role.ask(`app-${verb}`, input, { ...terms, dryRun: true })) as Plan)
+  return async () => {
+    if (WITHOUT_DRY_RUN.includes(verb))
+      return await deployer.role.ask(`app-${verb}`, input, terms).then(
+        () => [],
+        (error: Error) => [`refusal: ${error.message}`]
+      )
+    const { result, losses } = await accepting(
+      async given => (await deployer.role.ask(`app-${verb}`, input, given)) as Plan,
+      { ...terms, dryRun: true }
+    )
+    const refused = new Set(losses)
+    const consequences = result.consequences?.filter(({ loss }) => loss === undefined || refused.has(idOf(loss)))
+    return linesOf({ ...result, consequences: consequences ?? [] })
+  }
 }

@@ -53,7 +53,7 @@ for (const check of CHECKS) {
     for (const order of spared) {
       const lines = await tryOrder(order, one)
       t.strictSame(
-        lines.filter(text => line.test(text) || text.startsWith('refusal')),
+        lines.filter(text => line.test(text) || /^(refusal|loss)/.test(text)),
         [],
         `${order} is spared`
       )

@@ -1,7 +1,6 @@
 /** Goal: an order says first what it takes away, and neither destroys a database nor lets a broken release pass. */
 import { APPLICATION_TAG, GUEST_TOPICS, ROUTE_GROUPS, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
-import { repositoryOf } from '../../src/client/commands/commit.ts'
 import { TAGS } from '../../src/state/names.ts'
 import { Deployer, type Services } from '../deployer.ts'
 import { ROUTE } from '../model/shop.ts'
@@ -102,27 +101,4 @@ t.test('replicas that share the files of a database already can be restarted and
   t.match(await refusalsOf({ other: shared }), [/^service other: its replicas would all write/])
   t.match(await refusalsOf({ db: { ...db, replicas: 2 } }), [/^service db: its replicas would all write/])
   t.ok((await deployer.order('restart')).changed)
-})
-
-t.test('a project that only shares the name of its folder is told what it replaces', async t => {
-  const cases = [
-    ['cd', true, 1],
-    ['cb', true, 0],
-    ['a', true, 0],
-    ['cd', false, 0]
-  ] as const
-  const from = (places: string, isNamedByFolder = true) => ({
-    project: { places: [...places].map(digit => digit.repeat(12)), isNamedByFolder }
-  })
-  for (const [places, isNamedByFolder, count] of cases) {
-    const deployer = new Deployer()
-    await deployer.apply({ web: {} }, from('ab'))
-    deployer.end('succeeded')
-    await deployer.order('restart')
-    deployer.end('succeeded')
-    const { announcements = [] } = await deployer.apply({ web: { content: 'v2' } }, from(places, isNamedByFolder))
-    t.equal(announcements.filter(line => line.startsWith('replaces shop')).length, count, places)
-  }
-  for (const url of ['git@example.com:acme/shop.git\n', 'https://ci:secret@example.com/Acme/shop/'])
-    t.equal(repositoryOf(url), 'acme/shop')
 })

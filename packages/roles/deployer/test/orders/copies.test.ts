@@ -1,10 +1,11 @@
 /** Goal: `--replace` overwrites only a copy of its source, tells who gets at the data, and gives nobody more rights. */
-import { BACKUP_RECORD, GUEST_TOPICS, type RestorePlan, ROUTE, volumeDefinition } from '@hivemind/contracts'
+import { BACKUP_RECORD, GUEST_TOPICS, type RestorePlan, ROUTE, routeKey, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { role } from '../../src/index.ts'
 import { APP } from '../../src/kinds.ts'
+import { sha256 } from '../../src/state/names.ts'
 import { CAPABILITIES, feed, placeGuests } from '../checks/states.ts'
-import { ADMIN, changesIn, Deployer, imageOf, OPERATOR, type Services } from '../deployer.ts'
+import { ADMIN, accepting, changesIn, Deployer, imageOf, lossesOf, OPERATOR, type Services } from '../deployer.ts'
 
 const REFRESH = { as: 'staging', replace: true }
 const CLOSED = { runtime: { unconfined: true } }
@@ -32,7 +33,7 @@ async function copied(source = file(), applied?: Services): Promise<Deployer> {
     deployer.put('vm', 'volume.staging_data', volumeDefinition(), tags)
   }
   deployer.end('succeeded', 'staging')
-  if (applied !== undefined) await deployer.deploy(applied, ADMIN, 'staging')
+  if (applied !== undefined) await lossesOf(async terms => await deployer.deploy(applied, terms, 'staging'), ADMIN)
   return deployer
 }
 
@@ -129,9 +130,12 @@ t.test('a new copy needs a quota for the volumes of its source too', async t => 
   t.equal((await copy(100_000)).app, 'store')
 })
 
-t.test('a refresh names the open routes and the egress of the copy', async t => {
+t.test('a refresh is refused for routes that its source lacks, and names the egress of the copy', async t => {
+  const accept = ['opens:open.test', 'opens:added.test']
   const warnings = async (deployer: Deployer) =>
-    (await deployer.order('restore', REFRESH, DRY)).warnings?.filter(text => text.includes('the data of shop'))
+    (await deployer.order('restore', REFRESH, { ...DRY, accept })).warnings?.filter(text =>
+      text.includes('the data of shop')
+    )
   t.same(await warnings(await copied()), [])
   const routes = [
     { host: 'open.test', port: 80, public: true },
@@ -139,8 +143,8 @@ t.test('a refresh names the open routes and the egress of the copy', async t => 
   ]
   const deployer = await copied(file(), file({ routes }))
   deployer.put(ROUTE.name, 'added', { host: 'added.test', path: '/', to: ['service:staging-db'] })
+  t.strictSame(await lossesOf(async terms => await deployer.order('restore', REFRESH, terms), DRY), accept)
   t.same(await warnings(deployer), [
-    'anyone can access the data of shop through these open routes: open.test/, added.test/',
     'these services have egress, so they can send mail or call APIs with the data of shop: db'
   ])
 })
@@ -148,22 +152,38 @@ t.test('a refresh names the open routes and the egress of the copy', async t => 
 const site = (host: string, more: object = {}) => ({ host, port: 80, public: true, ...more })
 const STAFF = { secretTexts: { staff: btoa(`ann:$6$salt$${'x'.repeat(86)}\n`) } }
 const OPEN_COPY = file({ routes: [site('staging.test')] })
-const OPENED = 'anyone can access the data of shop through these open routes: staging.test/'
+const OPENED = 'opens:staging.test'
 
 async function reachWarnings(deployer: Deployer, services: Services): Promise<string[]> {
-  const { warnings = [] } = await deployer.plan(services, ADMIN, 'staging')
-  return warnings.filter(text => /the data of shop|reaches other applications/.test(text))
+  const { result, losses } = await accepting(async terms => await deployer.plan(services, terms, 'staging'), ADMIN)
+  const { warnings = [] } = result
+  return [...losses, ...warnings.filter(text => /the data of shop|reaches other applications/.test(text))]
 }
 
-t.test('the file that opens a copy more widely than its source is told so, and no later one', async t => {
+t.test('the file that opens a copy more widely than its source is refused, and no later one', async t => {
   const deployer = await copied()
   deployer.role.apply({ capabilities: CAPABILITIES })
   await deployer.deploy(file({ routes: [site('shop.test', { auth: 'staff' })], ...STAFF }))
   const routes = [site('staging.test', { auth: 'staff' }), site('old.test', { redirect: 'https://a.test', auth: '' })]
   t.strictSame(await reachWarnings(deployer, file({ routes, ...STAFF })), [])
   t.strictSame(await reachWarnings(deployer, OPEN_COPY), [OPENED])
-  await deployer.deploy(OPEN_COPY, ADMIN, 'staging')
+  await deployer.deploy(OPEN_COPY, { ...ADMIN, accept: [OPENED] }, 'staging')
   t.strictSame(await reachWarnings(deployer, { ...OPEN_COPY, worker: {} }), [])
+})
+
+t.test('a route of a copy gets the rules of its source, unless its file has its own', async t => {
+  const deployer = await copied(file({ routes: [site('shop.test')] }))
+  deployer.role.apply({ capabilities: CAPABILITIES })
+  const definition = { host: 'shop.test', path: '/', to: ['service:shop-db'], auth: 'nginx.staff' }
+  const keys = [routeKey(definition, sha256)]
+  const tags = { 'hivemind-app': 'shop' }
+  const row = { id: 'R1', kind: ROUTE.name, name: 'shop.test', definition, tags, parent: '', keys, version: 1 }
+  deployer.role.apply({ resources: [...deployer.role.resources, row] })
+  const audienceWith = async (more: object) =>
+    (await deployer.plan(file({ routes: [site('staging.test', more)] }), ADMIN, 'staging')).exposed[0]?.to
+  t.equal(await audienceWith({}), 'users with a password')
+  t.equal(await audienceWith({ public: false }), 'private networks')
+  t.strictSame(await reachWarnings(deployer, file({ routes: [site('staging.test', { auth: '' })] })), [OPENED])
 })
 
 t.test('a copy is compared with its source at each port and path', async t => {
@@ -275,7 +295,8 @@ t.test('a copy names the tokens that gain its data, and a temporary one lets non
   const warnings = async (input: Record<string, unknown>, caller: object = ADMIN) =>
     (await deployer.order('restore', input, { ...caller, dryRun: true })).warnings?.filter(text => /token/.test(text))
   const line = 'deployer tokens that do not cover shop can read its data and secrets in'
-  t.strictSame(await warnings({ as: 'store' }), [`${line} store: ci`])
+  await t.rejects(warnings({ as: 'store' }), new RegExp(`${line} store: ci$`))
+  t.strictSame(await warnings({ as: 'store' }, { ...ADMIN, accept: ['reveals:store'] }), [])
   t.strictSame(await warnings(REFRESH), [`${line} staging: ci`])
   t.strictSame(await warnings({ as: 'copy' }), [])
   const scope = { apps: ['s*'], hosts: [], grants: ['restores'], memoryMiB: 8_192, diskMiB: 100_000 }

@@ -4,7 +4,7 @@ import { coversApp } from '@hivemind/role'
 import t from 'tap'
 import { temporaryNameOf, verdictOf } from '../../src/client/commands/restore.ts'
 import { RELEASE, REVISION } from '../../src/kinds.ts'
-import { ADMIN, changesIn, Deployer, type Services } from '../deployer.ts'
+import { ADMIN, changesIn, Deployer, lossesOf, OPERATOR, type Services } from '../deployer.ts'
 
 const HOUR_MS = 3_600_000
 const OWNED = { 'hivemind-app': 'shop' }
@@ -85,7 +85,10 @@ t.test('volumes that run together all get a standby, and the plan says if no sec
   deployer.end('succeeded')
   await deployer.order('restart', {})
   t.same(deployer.rows(RELEASE.name).at(-1)?.definition['standbys'], { data: 10, logs: 10 })
-  t.match((await deployer.plan(shop())).notes.join(), /lose their standby: data, logs/)
+  t.strictSame(await lossesOf(async terms => await deployer.plan(shop(), terms)), [
+    'unprotects:shop/data/standby',
+    'unprotects:shop/logs/standby'
+  ])
 })
 
 t.test('a restore takes the newest backup up to its time, and bad input changes nothing', async t => {
@@ -160,7 +163,7 @@ t.test('volumes that were backed up one by one come back together, but no namesa
   t.same(warnings, ['these volumes come from earlier backups than the others: data'])
 })
 
-t.test('apply warns when backups end, and a backup that lacks a volume is not said to work', async t => {
+t.test('a backup that lacks a volume is not said to work', async t => {
   const deployer = await deployed()
   const verdict = async (): Promise<string> => {
     const plan = (await deployer.order('restore', { as: 'copy' }, DRY)) as RestorePlan
@@ -172,7 +175,7 @@ t.test('apply warns when backups end, and a backup that lacks a volume is not sa
     { name: 'data', path: '/data' },
     { name: 'logs', path: '/logs', backup: 'daily' }
   ]
-  t.match((await deployer.apply({ db: { volumes } })).warnings?.at(-1), /^backups of these volumes stop.*: data$/)
+  await deployer.apply({ db: { volumes } }, {}, { ...OPERATOR, accept: ['unprotects:shop/data'] })
   deployer.end('succeeded')
   t.match(await verdict(), /^failed: has not passed: it lacks the volume logs,/)
   record(deployer, 'without data', 0, false, { volume: 'shop_logs' })
@@ -242,7 +245,7 @@ t.test('the volumes that come from an admin-only backup are marked from their cr
     t.equal(deployer.rows('vm').find(({ name }) => name.includes('_data.new-'))?.tags['hivemind-admin-only'], 'true')
   }
   await t.rejects(removed.apply(shop()), /the volumes of a removed admin-only application/)
-  t.match((await open.order('restore', {}, ADMIN)).warnings, [/operators will be able to read its data/])
+  t.strictSame(await lossesOf(async terms => await open.order('restore', {}, terms), ADMIN), ['opens:shop'])
 })
 
 t.test('an admin-only backup closes the unmarked volumes that an application has left', async t => {

@@ -89,6 +89,15 @@ t.test('a protected path keeps its route, and an open one does not', async t => 
   )
 })
 
+t.test('a protected path that does not fit is left out', async t => {
+  const others = Array.from({ length: 7 }, (_, index) => ({ ...SITE, host: `${index}.test` }))
+  const { spec } = await rolledBack(
+    { routes: [SITE, ...others] },
+    { routes: [SITE, { ...SITE, path: '/admin', public: false }] }
+  )
+  t.equal(spec.routes.length, 8)
+})
+
 t.test('an added volume stays with its backup, and gets no second writer', async t => {
   const files = { filesImage: imageOf('v1'), files: [{ source: 'uploads', path: '/uploads' }] }
   const { spec, replicas } = await rolledBack(

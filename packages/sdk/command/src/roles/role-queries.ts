@@ -50,7 +50,7 @@ export async function holdersElsewhere(client: Client, name: string): Promise<re
 /** Generous, because one request may write hundreds of entries, as the release of a large application does. */
 const WRITE_DEADLINE_MS = 60_000
 
-export type AskOptions = Pick<RoleRequest, 'reason' | 'dryRun' | 'reads'>
+export type AskOptions = Pick<RoleRequest, 'reason' | 'dryRun' | 'reads' | 'accept'>
 
 /** Send a request to a role that has one holder, and return its answer. */
 export async function askHolder<Answer>(

@@ -1,6 +1,6 @@
 /** What the commands about applications do for a cluster whose upgrade from an earlier release is not finished. */
 import { type Client, lacksTunnels } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+import { HivemindError, type Loss } from '@hivemind/base'
 import { type Context, errorOf, usageError } from '@hivemind/command'
 import type { AskOptions } from '@hivemind/command/roles'
 import type { Project, ProjectService } from '@hivemind/compose'
@@ -20,8 +20,11 @@ import {
   withoutUpdateOrder
 } from '@hivemind/contracts'
 import { logTime } from '@hivemind/system'
+import { keptTraits, replacedProject, type Traits } from '../../releases/consequences/other-project.ts'
+import { endedBackup, endedStandby } from '../../releases/protection.ts'
+import { openedCopy } from '../../restores/copies.ts'
 import type { Query, Rows, Source } from './log-sources.ts'
-import { askDeployer, rowsOf } from './requests.ts'
+import { askDeployer, fetchStatus, rowsOf } from './requests.ts'
 
 /** `hivemind upgrade finish` gives the hypervisor this capability. A cluster without that role has nothing old. */
 export async function isUpgraded(client: Client, capability: string = RUNTIME_OPTIONS): Promise<boolean> {
@@ -137,6 +140,48 @@ export async function askToApply(context: Context, request: ApplyRequest, option
   const plan = await askDeployer<Plan>(context, 'app-apply', known, options)
   const warning = 'until all nodes are upgraded, unset variables are not checked for values that would be lost'
   return unset.length === 0 ? plan : { ...plan, warnings: [warning] }
+}
+
+/**
+ * A deployer of release 0.1.8 only announces losses, so the command line finds them in the words of its plan, and
+ * gives them the names that a newer deployer would.
+ *
+ * @param traits - of the file, for `apply`
+ */
+export async function lossesOfOldPlan(context: Context, plan: Plan, traits?: Traits): Promise<Loss[]> {
+  const { app, refusesLosses, refusals, changed, announcements = [], warnings = [], notes } = plan
+  if (refusesLosses || refusals.length > 0 || !changed) return []
+  const losses = [...announcements, ...warnings, ...notes].flatMap(line =>
+    lossesInLine(app, line, traits !== undefined)
+  )
+  const readers = warnings.find(line => line.startsWith('deployer tokens that do not cover'))
+  if (readers !== undefined && plan.version === 0)
+    losses.push({ kind: 'reveals', name: app, text: `means that ${readers}` })
+  if (traits === undefined || !announcements.some(line => line.startsWith(`replaces ${app}, `))) return losses
+  const { exposed = [], services = [] } = (await fetchStatus(context, app)) ?? {}
+  const hosts = exposed.filter(({ at }) => at.includes('/')).map(({ at }) => at.replace(/\/.*/, ''))
+  const kept = keptTraits({ hosts, imageSources: services.map(({ imageSource }) => imageSource) }, traits)
+  return kept === 'none' ? [...losses, replacedProject(app)] : losses
+}
+
+const OLD_OPENING =
+  /^(?:removes .+? of|allows access to|opens|restores the earlier users and passwords of) (\S+?)\/?(?:,| to | with | and )/
+
+function lossesInLine(app: string, line: string, isApply: boolean): Loss[] {
+  // A list ends with "and 3 more" if it is long, and then that count is accepted together with the last name.
+  const names = line.slice(line.lastIndexOf(': ') + 2).split(', ')
+  const named = (lossOf: (name: string) => Loss): Loss[] => names.map(name => lossOf(name.replaceAll(' ', '-')))
+  const [, place] = OLD_OPENING.exec(line) ?? []
+  const [, source] = /^anyone can access the data of (\S+) /.exec(line) ?? []
+  const text = `means that ${line}`
+  if (place !== undefined) return [{ kind: 'opens', name: place, text: line }]
+  if (line.startsWith('backups of these volumes stop')) return named(name => endedBackup(app, name))
+  if (line.startsWith('these volumes lose their standby')) return named(name => endedStandby(app, name))
+  // A refresh also lists the routes that are open in the source too.
+  if (source !== undefined) return isApply ? named(route => openedCopy(source, route)) : []
+  if (line.startsWith('this release needs no admin') && !isApply) return []
+  if (line.includes('operators will be able to read')) return [{ kind: 'opens', name: app, text }]
+  return []
 }
 
 /** Agents of 0.1.2 reject a token with the permission `deployer`, so it would work only on some nodes. */

@@ -17,7 +17,7 @@ import {
 import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { withRetries } from '@hivemind/command/roles'
 import { type AppStatus, DEPLOYER, type Plan } from '@hivemind/contracts'
-import { announceOrder, announcePlan } from '../cluster/announcements.ts'
+import { announcePlan, sendAnnounced } from '../cluster/announcements.ts'
 import { explainOldDeployer } from '../cluster/compat.ts'
 import { askDeployer, fetchStatus } from '../cluster/requests.ts'
 import { type FollowOptions, followOptions, followRollout, showPlan } from '../rollout/progress.ts'
@@ -35,8 +35,7 @@ const orderCommand = (verb: string) => ({
 
 async function order(context: Context, ask: string, input: object, given: Values<typeof options>): Promise<ExitCode> {
   const dryRun = given['dry-run']
-  if (!dryRun) await announceOrder(context, ask, input, given.yes)
-  const plan = await askDeployer<Plan>(context, ask, input, { dryRun, ...reasonOf(given.reason) })
+  const plan = await sendAnnounced(context, ask, input, { yes: given.yes, dryRun, ...reasonOf(given.reason) })
   const follow = ask === 'app-stop' ? followStop : followRollout
   if (!dryRun) return await follow(context, plan, { ...given, mayBeCanary: ['app-scale', 'app-start'].includes(ask) })
   await showPlan(context, plan)
@@ -134,7 +133,11 @@ export const appRemove = defineCommand({
   async run({ operands: [name = ''], options }, context) {
     if (options['dry-run']) return await order(context, 'app-remove', { name }, options)
     const tried = await askDeployer<Plan>(context, 'app-remove', { name }, { dryRun: true })
-    await announcePlan(context, tried, { yes: options.yes, action: `stop and remove the application ${name}` })
+    await announcePlan(context, tried, {
+      yes: options.yes,
+      action: `stop and remove the application ${name}`,
+      refusesScripts: true
+    })
     const plan = await askDeployer<Plan>(context, 'app-remove', { name }, reasonOf(options.reason))
     return await followRemoval(context, plan, options)
   }

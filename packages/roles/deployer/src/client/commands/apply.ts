@@ -9,11 +9,13 @@
 import { EXIT } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
 import type { CoreServices } from '@hivemind/command/clients'
+import { canAsk } from '@hivemind/command/input'
 import { reasonOption } from '@hivemind/command/output'
-import { askWarnings, withRetries } from '@hivemind/command/roles'
+import { type AskOptions, askWarnings, withRetries } from '@hivemind/command/roles'
 import type { Project } from '@hivemind/compose'
 import { type ApplyRequest, DEPLOYER, exposuresOf, NOTHING_TO_SHADOW, needsAdmin, type Plan } from '@hivemind/contracts'
-import { announcePlan } from '../cluster/announcements.ts'
+import { traitsOf } from '../../releases/consequences/other-project.ts'
+import { acceptedPlan, announcePlan, type Trial, tryOrder } from '../cluster/announcements.ts'
 import { backupWarnings } from '../cluster/backup-warnings.ts'
 import { askToApply } from '../cluster/compat.ts'
 import {
@@ -112,13 +114,15 @@ export const applyCommand = (core: CoreServices) =>
       const warnings = options.expires === undefined ? await backupWarnings(context, project) : []
       // The dry run comes before the builds, so that a refusal costs no time. Its version goes into the order, which
       // then cannot overwrite a release that somebody else orders during the builds.
-      const tried = await dryRunOrder(context, { application: images.application, ...terms })
+      const first = await dryRunOrder(context, { application: images.application, ...terms })
+      const tried = canAsk(context) ? first.plan : await acceptedPlan(context, first)
       throwIfRefused(tried)
       const commit = await findCommit(project.directory, context.io.env)
       await images.provide(context, options.builder)
       const request = { application: images.application, hashes: images.hashes, ...terms, version: tried.version }
-      // Only now is it known which images have changed.
-      await announcePlan(context, withWarnings(await dryRunOrder(context, request), warnings), { yes: options.yes })
+      // Only now is it known which images have changed, so this is the time for the one question.
+      const { plan: last, losses } = await dryRunOrder(context, request)
+      await announcePlan(context, withWarnings(last, warnings), { yes: options.yes, losses })
       const plan = await sendOrder(context, { ...request, commit }, options.reason)
       const notes = [...(await projectNotes(project)), ...images.notes, ...plan.notes]
       const wait = options.wait + 1_000 * (shadow?.seconds ?? 0)
@@ -148,8 +152,11 @@ const withWarnings = (plan: Plan, more: readonly string[]): Plan => ({
   warnings: [...(plan.warnings ?? []), ...more]
 })
 
-const dryRunOrder = async (context: Context, request: ApplyRequest): Promise<Plan> =>
-  await withRetries(context, NOT_ORDERED, async () => await askToApply(context, request, { dryRun: true }))
+async function dryRunOrder(context: Context, request: ApplyRequest): Promise<Trial<Plan>> {
+  const send = async (options: AskOptions): Promise<Plan> => await askToApply(context, request, options)
+  const traits = traitsOf(request.application.services)
+  return await withRetries(context, NOT_ORDERED, async () => await tryOrder(context, send, traits))
+}
 
 /** Order the release. The deployer accepts the request only at its `version`, so a repetition is harmless. */
 async function sendOrder(
@@ -230,7 +237,8 @@ async function requestPlan(
 ): Promise<Plan> {
   const { project: sent, templating } = await withTemplates(context, project)
   const images = await findImages(context, sent, pull)
-  const found = await dryRunOrder(context, { application: images.application, templating, ...terms })
+  const trial = await dryRunOrder(context, { application: images.application, templating, ...terms })
+  const found = await acceptedPlan(context, trial)
   return { ...found, notes: [...images.notes, ...found.notes] }
 }
 

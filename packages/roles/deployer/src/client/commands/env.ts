@@ -8,9 +8,8 @@ import { ageText, checkOption, printable, reasonOf, reasonOption, renderTable } 
 import { type EnvSetRequest, referencesIn, storedName, type VariablesPlan } from '@hivemind/contracts'
 import { NO_STORED_VARIABLES } from '../../compat.ts'
 import { listed, someOf } from '../../lists.ts'
-import { announceOrder } from '../cluster/announcements.ts'
+import { sendAnnounced } from '../cluster/announcements.ts'
 import { enableRoles } from '../cluster/needed-roles.ts'
-import { askDeployer } from '../cluster/requests.ts'
 import { fetchStoredNames, fetchVariables, storesVariables } from '../cluster/stored-variables.ts'
 import { followOptions, followRollout, showPlan } from '../rollout/progress.ts'
 
@@ -158,8 +157,8 @@ async function order(
   if ((await storesVariables(context)) === false)
     throw new HivemindError(errorOf('HIVE_CLI_REFUSED', NO_STORED_VARIABLES))
   const dryRun = given['dry-run']
-  if (!dryRun) await announceOrder(context, `app-env-${verb}`, input, given.yes)
-  const plan = await askDeployer<VariablesPlan>(context, `app-env-${verb}`, input, {
+  const plan = await sendAnnounced<VariablesPlan>(context, `app-env-${verb}`, input, {
+    yes: given.yes,
     dryRun,
     ...reasonOf(given.reason)
   })

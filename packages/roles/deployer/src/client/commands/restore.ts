@@ -19,7 +19,7 @@ import {
   sign,
   yesOption
 } from '@hivemind/command/output'
-import { withRetries } from '@hivemind/command/roles'
+import { type AskOptions, withRetries } from '@hivemind/command/roles'
 import {
   APPLICATION_LIMITS,
   type AppStatus,
@@ -33,7 +33,7 @@ import {
   stallWatch
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
-import { announcePlan } from '../cluster/announcements.ts'
+import { acceptedPlan, announcePlan, tryOrder } from '../cluster/announcements.ts'
 import { explainOldDeployer } from '../cluster/compat.ts'
 import { chosenBackup } from '../cluster/release-backup.ts'
 import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
@@ -139,13 +139,12 @@ export const appRestore = defineCommand({
     }
     const { output } = context
     if ((options.path ?? options.to) !== undefined) return await restoreFiles(context, name, options, at)
-    const planned = await withRetries(
-      context,
-      'No restore was ordered.',
-      async () =>
-        await askDeployer<RestorePlan>(context, ASK, { ...request, at }, { dryRun: true }).catch(explainOldDeployer)
-    )
+    const send = async (terms: AskOptions): Promise<RestorePlan> =>
+      await askDeployer<RestorePlan>(context, ASK, { ...request, at }, terms).catch(explainOldDeployer)
+    const trial = await withRetries(context, 'No restore was ordered.', async () => await tryOrder(context, send))
+    const { plan: planned, losses } = trial
     if (options['dry-run']) {
+      await acceptedPlan(context, trial)
       output.show({ kind: 'ApplicationRestorePlan', item: planned, text: style => restorePlanText(planned, style) })
       await announcePlan(context, planned, { yes: true })
       return planned.refusals.length === 0 ? EXIT.ok : EXIT.conflict
@@ -159,6 +158,7 @@ export const appRestore = defineCommand({
       `${volumes.join(', ')})${replace ? ` with that of ${name}` : ''}`
     await announcePlan(context, planned, {
       yes,
+      losses,
       action: isNewCopy || cancel ? undefined : effect,
       refusesScripts: true
     })

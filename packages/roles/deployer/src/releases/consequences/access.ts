@@ -10,9 +10,11 @@ import {
   isRestricted,
   isSameAccess,
   matchText,
+  openingName,
   openingsOf,
   openSiblingLoss,
   ROUTE,
+  type RouteEntry,
   routeEntryOf,
   routeName,
   routeSettings,
@@ -21,7 +23,7 @@ import {
   TCP_IDLE_SECONDS,
   widerListLosses
 } from '@hivemind/contracts'
-import { coversApp, type ResourceRow, type TokenScope } from '@hivemind/role'
+import { coversApp, type Loss, type ResourceRow, type TokenScope } from '@hivemind/role'
 import { supportsRouteAccess } from '../../compat.ts'
 import { ACCESS_RECORD, type Release } from '../../kinds.ts'
 import { listed } from '../../lists.ts'
@@ -80,10 +82,18 @@ export const withRoutesIn = (scope: TokenScope | undefined, view: View): View =>
 
 export interface AccessForecast {
   readonly exposed: readonly Exposure[]
+  readonly losses: readonly Loss[]
   /** Each completes "this ...". */
-  readonly losses: readonly string[]
+  readonly announcements: readonly string[]
   readonly notes: readonly string[]
 }
+
+const forgottenRules = (route: RouteEntry): Loss => ({
+  kind: 'unprotects',
+  name: openingName(route),
+  text: `discards the access rules of ${matchText(route)}`,
+  remedy: 'To keep them for when the route returns, first run: hivemind upgrade finish.'
+})
 
 type Order = Pick<Release, 'app' | 'origin' | 'takes'>
 
@@ -113,7 +123,6 @@ export function forecastAccess(order: Order, next: readonly NamedSpec[], view: V
   const forgotten = supportsRouteAccess(view) ? [] : leaving.filter(row => isRestricted(lastingAccess(row)))
   const others = new Set(foreign.filter(({ host }) => !host.startsWith('*')))
   const hasNeighbours = [...snapshot.applications.keys()].some(name => name !== app)
-  const textsOf = (some: typeof routes): string[] => some.map(({ entry }) => matchText(entry))
   const openings = [
     ...openingsOf(before, after, [...changed.map(({ entry }) => entry), ...entriesOf(leaving)]),
     ...routes.flatMap(bypassesOf)
@@ -123,8 +132,8 @@ export function forecastAccess(order: Order, next: readonly NamedSpec[], view: V
       next,
       routes.map(({ definition }) => definition)
     ),
-    losses: [
-      ...openings.map(({ text }) => text),
+    losses: [...openings, ...entriesOf(forgotten).map(forgottenRules)],
+    announcements: [
       ...listed(
         'blocks all access to these routes until the file sets "auth: SECRET" or "auth: false", because their ' +
           'password users were deleted',
@@ -146,35 +155,37 @@ export function forecastAccess(order: Order, next: readonly NamedSpec[], view: V
         ),
       ...leaving.flatMap(({ definition }) =>
         listed(`discards the "route change" settings of ${matchText(routeEntryOf(definition))}`, optionsIn(definition))
-      ),
-      ...listed(
-        'discards the access rules of these routes, because "hivemind upgrade finish" has not run',
-        entriesOf(forgotten).map(matchText)
       )
     ],
-    notes: [
-      ...listed(
-        'other applications reach these too, because containers have private addresses',
-        textsOf(routes.filter(({ present, entry }) => hasNeighbours && !present && isPrivateList(entry.access.allow)))
-      ),
-      ...listed(
-        'these inherit a password or allowed networks, which "hivemind route change" can remove',
-        textsOf(
-          routes.filter(
-            ({ ingress, inherited, entry }) =>
-              inherited &&
-              isRestricted(entry.access) &&
-              isRestricted({ ...inherited.access, auth: entry.access.auth === ingress.auth ? '' : entry.access.auth })
-          )
-        )
-      ),
-      ...listed(
-        'these keep their existing password, so "auth" has no effect on them',
-        textsOf(routes.filter(({ ingress, entry, hasNewAuth }) => hasNewAuth && ingress.auth !== entry.access.auth))
-      )
-    ]
+    notes: accessNotes(routes, hasNeighbours)
   }
 }
+
+type PlannedRoutes = ReturnType<typeof routesAfter>
+
+const textsOf = (routes: PlannedRoutes): string[] => routes.map(({ entry }) => matchText(entry))
+
+const accessNotes = (routes: PlannedRoutes, hasNeighbours: boolean): string[] => [
+  ...listed(
+    'other applications reach these too, because containers have private addresses',
+    textsOf(routes.filter(({ present, entry }) => hasNeighbours && !present && isPrivateList(entry.access.allow)))
+  ),
+  ...listed(
+    'these inherit a password or allowed networks, which "hivemind route change" can remove',
+    textsOf(
+      routes.filter(
+        ({ ingress, inherited, entry }) =>
+          inherited &&
+          isRestricted(entry.access) &&
+          isRestricted({ ...inherited.access, auth: entry.access.auth === ingress.auth ? '' : entry.access.auth })
+      )
+    )
+  ),
+  ...listed(
+    'these keep their existing password, so "auth" has no effect on them',
+    textsOf(routes.filter(({ ingress, entry, hasNewAuth }) => hasNewAuth && ingress.auth !== entry.access.auth))
+  )
+]
 
 /** The routes of these services, with the rules that they have once the services serve. */
 export function routesAfter({ app, origin, takes }: Order, next: readonly NamedSpec[], snapshot: Snapshot) {

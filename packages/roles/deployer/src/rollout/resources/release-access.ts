@@ -28,7 +28,7 @@ import {
 import type { ResourceRow } from '@hivemind/role'
 import { asLastingList, supportsRouteAccess } from '../../compat.ts'
 import { ACCESS_RECORD, type Release } from '../../kinds.ts'
-import type { NamedSpec } from '../../state/applications.ts'
+import { type NamedSpec, servicesOf } from '../../state/applications.ts'
 import { type Ingress, ingressesOf, sha256, TAGS, usersPrefix, usersSecretsOf } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
 import { lastingAccess, withoutPrivateList } from './access-records.ts'
@@ -118,7 +118,9 @@ export class ReleaseAccess {
   /** What a route that does not exist begins with. Its own last rules come before those of other routes. */
   inheritance(service: string, ingress: Ingress): Inheritance {
     const isKnown = this.#hasServed(ingress) && supportsRouteAccess(this.#snapshot.view)
-    const inherited = isKnown || ingress.redirect ? { access: OPEN_ACCESS } : this.#fromOthers(service, ingress)
+    const isExempt = isKnown || ingress.redirect !== undefined
+    const found = isExempt ? { access: OPEN_ACCESS } : this.#fromOthers(service, ingress)
+    const inherited = isExempt || isRestricted(found.access) ? found : (this.#fromSource(service, ingress) ?? found)
     const recorded = this.#recorded(ingress)
     const yields = inherited.access.auth !== '' && (this.#isForeign(recorded.auth) || this.hasEnded(recorded.auth))
     const access = withInherited(accessFields(yields ? { ...recorded, auth: '' } : recorded), inherited.access)
@@ -192,6 +194,29 @@ export class ReleaseAccess {
   #recorded({ route, auth }: Ingress): Access {
     const access = accessIn(this.#snapshot.find(ACCESS_RECORD.name, route)?.definition ?? {})
     return auth && access.auth.startsWith(APPLICATION_USERS_PREFIX) ? { ...access, auth: '' } : access
+  }
+
+  /**
+   * A copy has the data of its source. So if its file says nothing about who gets in, a new route gets the rules that
+   * the source has for the same service, port and path, unless one of the source's hosts is open there.
+   */
+  #fromSource(service: string, ingress: Ingress): Inheritance | undefined {
+    const { applications } = this.#snapshot
+    const copy = applications.get(this.#app)
+    const hasRules = ingress.auth !== undefined || ingress.settings?.allow !== undefined || !ingress.isPublic
+    if (copy?.app.copyOf === undefined || hasRules) return undefined
+    const [name, source] = [...applications].find(([, one]) => one.row.id === copy.app.copyOf) ?? []
+    if (name === undefined || source === undefined) return undefined
+    const entries = servicesOf(source, source.app.serving)
+      .filter(one => one.name === service)
+      .flatMap(one => ingressesOf(name, one))
+      .filter(({ port, isHttp, redirect }) => port === ingress.port && isHttp === ingress.isHttp && !redirect)
+      .flatMap(({ key }) => this.#snapshot.routeWith(key) ?? [])
+      .map(({ definition }) => routeEntryOf(definition))
+    const table = routeTableOf(entries)
+    const serving = entries.flatMap(({ host }) => servingRoute(table, { host, path: ingress.match.path }) ?? [])
+    const [from] = serving
+    return from && serving.every(({ access }) => isRestricted(access)) ? { access: from.access, from } : undefined
   }
 
   #fromOthers(service: string, ingress: Ingress): Inheritance {

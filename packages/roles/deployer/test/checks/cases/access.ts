@@ -32,14 +32,14 @@ export const ACCESS: Cases = {
   volumesChangingHands: {
     next: MOUNT,
     disturb: closeVolume,
-    line: /^opens: this release needs no admin, so operators will be able to read/,
+    line: /^(loss opens:shop: lets operators|opens: this release needs no admin, so operators will be able to) read/,
     orders: ['apply', 'rollback', 'first start', 'apply --no-start', 'early start']
   },
   routeRules: {
     web: { routes: [{ host: 'shop.test', port: 80, public: false }] },
     next: { routes: [{ host: 'shop.test', port: 80, public: true }] },
     disturb: deployer => addRoute(deployer, 'shop', { allow: PRIVATE_NETWORKS }),
-    line: /^opens: removes the allow list of shop.test\/, which opens it to everybody/,
+    line: /^loss opens:shop.test: removes the allow list of shop.test\/, which opens it to everybody/,
     orders: APPLIES,
     spared: ['rollback', 'restart', 'env']
   },
@@ -70,21 +70,21 @@ export const ACCESS: Cases = {
   backupWithOtherRights: {
     web: MOUNT,
     disturb: closeBackups,
-    line: /^opens: that backup is admin-only, but shop is not/,
+    line: /^loss opens:shop: lets operators read the data of an admin-only backup/,
     orders: ['restore'],
     spared: ['copy', 'undo']
   },
   keptDisksWithOtherRights: {
     web: MOUNT,
     disturb: deployer => keepDisk(deployer, true),
-    line: /^opens: the earlier data of shop_data is admin-only, and operators will be able/,
+    line: /^loss opens:shop: lets operators read the earlier data of .*shop_data/,
     orders: ['undo'],
     spared: ['restore']
   },
   readersOfNewCopy: {
     web: MOUNT,
     disturb: deployer => addToken(deployer, 'st*'),
-    line: /^(opens|refusal): deployer tokens that do not cover shop can read its data and secrets in staging: ci/,
+    line: /^(loss reveals:staging: means that|refusal:) deployer tokens that do not cover shop can read its data and secrets in staging: ci/,
     orders: ['copy', 'verify']
   },
   readersOfRefreshedCopy: {
@@ -104,7 +104,7 @@ export const ACCESS: Cases = {
     web: MOUNT,
     next: { routes: [{ host: 'shop.test', port: 80, public: true }] },
     disturb: addSource,
-    line: /^opens: anyone can access the data of origin through these open routes: shop.test\/$/,
+    line: /^loss opens:shop.test: lets anyone access the data of origin through shop.test\/$/,
     orders: [...APPLIES, 'rollback'],
     spared: ['restart', 'env']
   },

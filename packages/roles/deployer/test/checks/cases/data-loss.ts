@@ -101,7 +101,7 @@ export const DATA_LOSS: Cases = {
   endedBackups: {
     web: { volumes: [{ name: 'data', path: '/data', backup: 'daily' }] },
     next: MOUNT,
-    line: /^unprotects: backups of these volumes stop/,
+    line: /^loss unprotects:shop\/data: ends the backups of the volume data/,
     orders: ['apply', 'apply --no-start'],
     spared: ['rollback']
   },
@@ -119,9 +119,11 @@ export const DATA_LOSS: Cases = {
     orders: [...APPLIES, 'rollback']
   },
   otherProject: {
+    web: { imageSource: 'shop' },
+    next: { imageSource: 'blog' },
     options: { apply: { project: { places: ['b'.repeat(12)], isNamedByFolder: true } } },
     disturb: deployer => patchRows(deployer, RELEASE.name, { places: ['a'.repeat(12)] }),
-    line: /^unprotects: replaces shop, which was applied from another folder/,
+    line: /^loss deletes:shop: replaces shop, which was applied from another folder/,
     orders: APPLIES,
     spared: ['rollback']
   },

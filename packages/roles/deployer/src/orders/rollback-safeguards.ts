@@ -18,13 +18,14 @@ import {
   routeKey,
   routeTableOf,
   type ServiceSpec,
+  serviceSpec,
   servingRoute
 } from '@hivemind/contracts'
 import { listed } from '../lists.ts'
+import type { WantedService } from '../releases/draft.ts'
 import { ownValue } from '../state/applications.ts'
 import { sha256, volumeResource } from '../state/names.ts'
 import type { Snapshot } from '../state/snapshot.ts'
-import type { WantedService } from './draft.ts'
 
 type Route = ServiceSpec['routes'][number]
 
@@ -37,7 +38,7 @@ export interface Contents {
 export interface Today {
   readonly app: string
   readonly serving: Contents
-  /** The release on trial, or else the serving one. Its users are in force at once, but its other rules and its volumes end with it. */
+  /** The release on trial, or else the serving one. Only its users are in force before it has passed. */
   readonly onTrial: Contents
   readonly snapshot: Snapshot
 }
@@ -59,6 +60,10 @@ export function withPresentSafeguards(earlier: Contents, today: Today): Contents
   return { ...kept, notes }
 }
 
+/** What is kept may exceed a limit, such as that of routes. The checks of the order then find what would be lost. */
+const ifValid = (kept: WantedService, earlier: WantedService): WantedService =>
+  serviceSpec.safeParse(kept.spec).success ? kept : earlier
+
 /** A volume that has moved or has replaced another one is not kept, because the earlier code needs its own layout. */
 function withPresentVolumes(service: WantedService, today: Today): WantedService {
   const { app, serving, snapshot } = today
@@ -76,7 +81,10 @@ function withPresentVolumes(service: WantedService, today: Today): WantedService
   // Only a file may say that several replicas can share a volume.
   const replicas = Math.min(service.replicas, Math.max(1, present.replicas))
   const files = spec.files.filter(({ path }) => added.every(one => one.path !== path))
-  return { ...service, replicas, spec: { ...spec, replicas, files, volumes: [...spec.volumes, ...added] } }
+  return ifValid(
+    { ...service, replicas, spec: { ...spec, replicas, files, volumes: [...spec.volumes, ...added] } },
+    service
+  )
 }
 
 /** The route that would get the requests of another one, on the same host. */
@@ -113,7 +121,7 @@ function withPresentRules(services: readonly WantedService[], { serving, snapsho
       ...(paths.get(route) ?? []).map(one => ({ ...one, port: route.port, test: route.test }))
     ])
     const ports = service.spec.ports.map(one => (privatePorts.has(portHostOf(one)) ? { ...one, public: false } : one))
-    return { ...service, spec: { ...service.spec, routes, ports } }
+    return ifValid({ ...service, spec: { ...service.spec, routes, ports } }, service)
   })
 }
 
