@@ -25,9 +25,10 @@ export interface Action {
   readonly isDisruptive?: boolean
   /** What to say afterwards. A function gets the result of `run`. */
   readonly done: string | ((reply: unknown) => string)
-  readonly run: (reason: string) => Promise<unknown>
-  /** What a dry run finds that the action takes away. Each text completes "This ...". */
-  readonly losses?: () => Promise<readonly string[]>
+  /** @param accept - the losses that the question has shown */
+  readonly run: (reason: string, accept: readonly string[]) => Promise<unknown>
+  /** What a dry run announces, such as interruptions. Each text completes "This ...". It is refused as `run` is. */
+  readonly announcements?: (accept: readonly string[]) => Promise<readonly string[]>
 }
 
 /** A value that the person chooses in the question. */
@@ -42,22 +43,29 @@ export interface Choice {
   readonly with: (value: string) => Action
 }
 
-type Request = Pick<Action, 'right' | 'app' | 'run' | 'losses'>
+type Request = Pick<Action, 'right' | 'app' | 'run' | 'announcements'>
 type Value = string | number | boolean | Value[] | { [name: string]: Value }
 type Input = Readonly<Record<string, Value>>
 
 const given = (reason: string): Input => (reason === '' ? {} : { reason })
 
+/** Release 0.1.8 rejects the field, even if it is empty. */
+const accepting = (accept: readonly string[]): Input => (accept.length === 0 ? {} : { accept: [...accept] })
+
 const order = (role: string, ask: string, inputFor: (reason: string) => Input): Request => ({
   right: { route: 'role-ask', role, needs: 'operator' },
-  async losses() {
+  async announcements(accept) {
     const { item } = await call('role-ask', {
       params: { name: role, ask },
-      body: { input: inputFor(''), dryRun: true }
+      body: { input: inputFor(''), dryRun: true, ...accepting(accept) }
     })
     return item.losses ?? []
   },
-  run: reason => call('role-ask', { params: { name: role, ask }, body: { input: inputFor(reason), ...given(reason) } })
+  run: (reason, accept) =>
+    call('role-ask', {
+      params: { name: role, ask },
+      body: { input: inputFor(reason), ...given(reason), ...accepting(accept) }
+    })
 })
 
 const orderApp = (ask: string, name: string, more: Input = {}): Request => ({
@@ -114,7 +122,7 @@ export const drain = (name: string): Action => ({
   isDisruptive: true,
   done: `${name} is draining.`,
   ...setDraining(name, true),
-  async losses() {
+  async announcements() {
     if (!(await call('role-list', {})).items.some(role => role.name === 'placement')) return []
     const query = { input: JSON.stringify({ node: name }) }
     const { item } = await call('role-look', { params: { name: 'placement', ask: 'drain-forecast' }, query })

@@ -31,13 +31,22 @@ export class ApiError extends Error {
   readonly code: string
   readonly hint: string
   readonly issue: Problem['issue']
+  /** The losses for which a change was refused. */
+  readonly losses: NonNullable<Problem['losses']>
 
-  constructor(status: number, code: string, message: string, hint = '', issue?: Problem['issue']) {
+  constructor(
+    status: number,
+    code: string,
+    message: string,
+    hint = '',
+    { issue, losses = [] }: Pick<Problem, 'issue' | 'losses'> = {}
+  ) {
     super(message)
     this.status = status
     this.code = code
     this.hint = hint
     this.issue = issue
+    this.losses = losses
   }
 }
 
@@ -105,11 +114,12 @@ async function send(path: string, init: RequestInit, session: string | null): Pr
     hint,
     changed,
     exit,
-    issue
+    issue,
+    losses
   } = Object(await response.json().catch(() => null)) as Partial<Problem>
   if (code === UNREACHED) throw unreached(init)
   const advice = changed === 'unknown' && isWrite(init) ? IN_DOUBT : hint
-  throw new ApiError(exit === EXIT_NOT_FOUND ? 404 : response.status, code, detail, advice, issue)
+  throw new ApiError(exit === EXIT_NOT_FOUND ? 404 : response.status, code, detail, advice, { issue, losses })
 }
 
 const isWrite = ({ method = 'GET' }: RequestInit): boolean => method !== 'GET'

@@ -10,7 +10,7 @@ import { connection, readAgain } from '../agent/live.ts'
 import * as queries from '../agent/queries.ts'
 import type { Failure } from '../agent/query-cache.ts'
 import { useClusterQuery, useMayDo } from '../agent/rights.ts'
-import type { ApiError } from '../agent/session.ts'
+import { ApiError } from '../agent/session.ts'
 import { Cell, useCell } from '../cell.ts'
 import { issueInMessage } from '../compat.ts'
 import { capitalised, withReason } from '../model/format.ts'
@@ -74,25 +74,52 @@ function inFormWords(failure: Failure & Partial<Pick<ApiError, 'issue'>>): Failu
 const warningsOfFailure = ({ status = 0, message }: Failure): readonly string[] =>
   status >= 400 && status < 500 ? [] : [`The impact of this change is unknown: ${message}`]
 
-/** What the action takes away; null until the dry run with its present values has ended. */
-function useWarnings(action: Action): readonly string[] | null {
-  const [tried, setTried] = useState<{ readonly action: Action; readonly warnings: readonly string[] } | null>(null)
+interface Forecast {
+  /** What the action takes away; null until the dry run with its present values has ended. */
+  readonly warnings: readonly string[] | null
+  /** The losses among them. Confirming the action accepts these, and no others. */
+  readonly accept: readonly string[]
+  /** Add the losses for which a request was refused. @returns whether it has named a new one */
+  readonly addLosses: (failure: unknown) => boolean
+}
+
+const NO_LOSSES: ApiError['losses'] = []
+
+function useForecast(action: Action): Forecast {
+  const [refused, setRefused] = useState({ action, losses: NO_LOSSES })
+  const [tried, setTried] = useState<(typeof refused & { readonly warnings: readonly string[] }) | null>(null)
+  const losses = refused.action === action ? refused.losses : NO_LOSSES
+  const accept = losses.map(({ id }) => id)
+  const addLosses = (failure: unknown): boolean => {
+    const added = failure instanceof ApiError ? failure.losses.filter(({ id }) => !accept.includes(id)) : []
+    if (added.length > 0) setRefused({ action, losses: [...losses, ...added] })
+    return added.length > 0
+  }
   useEffect(() => {
     let isCurrent = true
+    const show = (warnings: readonly string[]): void => {
+      if (isCurrent) setTried({ action, losses, warnings })
+    }
+    const fail = (failure: Failure): void => {
+      if (isCurrent && !addLosses(failure)) show(warningsOfFailure(failure))
+    }
     const timer = setTimeout(
-      async () => {
-        const warnings = await action.losses?.().then(all => all.map(loss => `This ${loss}.`), warningsOfFailure)
-        if (isCurrent && warnings !== undefined) setTried({ action, warnings })
-      },
+      () => void action.announcements?.(accept).then(all => show(all.map(text => `This ${text}.`)), fail),
       action.choices ? TYPING_MS : 0
     )
     return () => {
       isCurrent = false
       clearTimeout(timer)
     }
-  }, [action])
-  if (action.losses === undefined) return []
-  return tried?.action === action ? tried.warnings : null
+  }, [action, losses])
+  if (action.announcements === undefined) return { warnings: [], accept, addLosses: () => false }
+  if (tried?.action !== action || tried.losses !== losses) return { warnings: null, accept, addLosses }
+  const lost = losses.map(({ text, remedy = '' }) => `This ${text}. ${remedy}`.trim())
+  return { warnings: [...lost, ...tried.warnings], accept, addLosses }
+}
+
+const MORE_LOSSES: Failure = {
+  message: 'Nothing was changed, because this would now lose more. Read the warnings, and confirm again.'
 }
 
 interface ConfirmationProps {
@@ -105,7 +132,8 @@ function Confirmation({ action, onDone }: ConfirmationProps): JSX.Element {
   const [reason, setReason] = useState('')
   const [progress, setProgress] = useState<'asking' | 'running' | Failure>('asking')
   useLayoutEffect(() => dialog.current?.showModal(), [])
-  const warnings = useWarnings(action)
+  const { warnings, accept, addLosses } = useForecast(action)
+  const acceptOption = accept.length === 0 ? [] : ['--accept', accept.join(',')]
   const isRunning = progress === 'running'
   const mustWait = isRunning || warnings === null
   const submit = (event: Event): void => {
@@ -113,11 +141,14 @@ function Confirmation({ action, onDone }: ConfirmationProps): JSX.Element {
     if (mustWait) return
     setProgress('running')
     void action
-      .run(reason.trim())
-      .then(reply => {
-        onDone(typeof action.done === 'string' ? action.done : action.done(reply))
-        dialog.current?.close()
-      }, setProgress)
+      .run(reason.trim(), accept)
+      .then(
+        reply => {
+          onDone(typeof action.done === 'string' ? action.done : action.done(reply))
+          dialog.current?.close()
+        },
+        failure => setProgress(addLosses(failure) ? MORE_LOSSES : failure)
+      )
       .finally(() => readAgain('all'))
   }
   const stayForOutcome = (event: Event): void => {
@@ -142,7 +173,7 @@ function Confirmation({ action, onDone }: ConfirmationProps): JSX.Element {
         {action.reason && <Reason isRequired={action.reason === 'required'} onInput={setReason} />}
         <div class='field'>
           The same on the command line
-          <Command words={withReason(action.command, reason.trim())} />
+          <Command words={withReason([...action.command, ...acceptOption], reason.trim())} />
         </div>
         {typeof progress === 'object' && (
           <div role='alert'>
@@ -154,7 +185,11 @@ function Confirmation({ action, onDone }: ConfirmationProps): JSX.Element {
           <button type='button' disabled={isRunning} onClick={() => dialog.current?.close()}>
             Cancel
           </button>
-          <button type='submit' class={action.isDisruptive ? 'danger' : 'primary'} aria-disabled={mustWait}>
+          <button
+            type='submit'
+            class={action.isDisruptive || accept.length > 0 ? 'danger' : 'primary'}
+            aria-disabled={mustWait}
+          >
             {action.label}
           </button>
         </div>
