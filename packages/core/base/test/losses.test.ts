@@ -1,6 +1,6 @@
 /** Goal: a loss passes only if it is named, and the printed words accept exactly what was refused. Method: examples. */
 import t from 'tap'
-import { checkAccepted, type Loss, lossId, readLoss, refusedLosses, tryAccepting } from '../src/index.ts'
+import { type Loss, lossId, readLoss, refusedLosses } from '../src/index.ts'
 
 const opens = (name: string, group?: string): Loss => ({ kind: 'opens', name, text: `opens ${name}`, group })
 const many = (count: number, group: string): Loss[] =>
@@ -38,16 +38,4 @@ t.test('a name cannot end a list or reach a shell, and stays the same when it is
 t.test('a value without a known kind, a name and a text is not a loss', async t => {
   for (const value of [null, 'opens:a', { ...opens('a'), kind: 'breaks' }, opens(''), { kind: 'opens', name: 'a' }])
     t.equal(readLoss(value), null)
-})
-
-t.test('a dry run finds more losses than one error lists', async t => {
-  const losses = Array.from({ length: 250 }, (_, at) => opens(`route${at}`))
-  const sent: Array<number | undefined> = []
-  const found = await tryAccepting(async accept => {
-    sent.push(accept?.length)
-    checkAccepted(losses, accept)
-    return 'passed'
-  })
-  t.strictSame(sent, [undefined, 100, 200, 250])
-  t.strictSame([found.result, found.losses.map(lossId)], ['passed', losses.map(lossId)])
 })

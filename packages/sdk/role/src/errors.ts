@@ -102,7 +102,7 @@ export const errors = defineErrors({
     retry: 'yes'
   },
   HIVE_ROLE_UNCHECKED: {
-    about: 'The shipped role that owns the kind must validate the write, but is currently unavailable.',
+    about: 'A role must validate the write, or tell what it would take away, but is currently unavailable.',
     hint:
       'Try again in a moment. If the error persists, check whether the role is enabled and works: hivemind role ' +
       'list',

@@ -6,7 +6,7 @@
  */
 
 import './node-features.ts'
-import { HivemindError, type Impact, type Numbering, tryAccepting } from '@hivemind/base'
+import { HivemindError, type Impact, type Numbering } from '@hivemind/base'
 import { FOLLOW_UP_REQUEST, SEQUENCE_REQUEST } from './context/appends.ts'
 import { MEMBERSHIP_REQUEST, type MembershipAnswer, type MembershipRequest } from './context/membership.ts'
 import {
@@ -322,19 +322,16 @@ export class Harness {
 
   /** What the dry run of a request finds that it would take away, if all its losses are accepted. */
   async lossesOfAsk(name: string, input: unknown = {}): Promise<readonly Impact[]> {
-    const { result } = await tryAccepting(async accept => {
-      const found: Array<readonly Impact[]> = []
-      const answer = await this.#runner.ask(name, input, {
-        readsOnly: false,
-        dryRun: true,
-        accept,
-        signal: new AbortController().signal,
-        announced: impacts => found.push(impacts)
-      })
-      if (isStream(answer)) for await (const _value of answer);
-      return found.flat()
+    const found: Array<readonly Impact[]> = []
+    const answer = await this.#runner.ask(name, input, {
+      readsOnly: false,
+      dryRun: true,
+      acceptsAll: true,
+      signal: new AbortController().signal,
+      announced: impacts => found.push(impacts)
     })
-    return readImpacts(result)
+    if (isStream(answer)) for await (const _value of answer);
+    return readImpacts(found.flat())
   }
 
   /** Let it receive a broadcast. @throws what its function throws, as `ask` does */

@@ -123,25 +123,3 @@ export function checkAccepted(losses: readonly Loss[], accept: Iterable<string> 
 /** The losses for which a request was refused; empty for any other error. */
 export const lossesOfError = (error: unknown): readonly Loss[] =>
   error instanceof HivemindError ? (error.details.losses ?? []) : []
-
-/**
- * Send a request again, accepting the losses for which it is refused, until it passes. This finds all losses of a dry
- * run together with its result.
- *
- * @param send - gets no `accept` the first time, because release 0.1.8 rejects that field
- */
-export async function tryAccepting<Result>(
-  send: (accept: string[] | undefined) => Promise<Result>
-): Promise<{ readonly result: Result; readonly losses: readonly Loss[] }> {
-  const found = new Map<string, Loss>()
-  for (;;) {
-    try {
-      const result = await send(found.size === 0 ? undefined : [...found.keys()])
-      return { result, losses: [...found.values()] }
-    } catch (error) {
-      const unknown = lossesOfError(error).filter(loss => !found.has(lossId(loss)))
-      if (unknown.length === 0) throw error
-      for (const loss of unknown) found.set(lossId(loss), loss)
-    }
-  }
-}

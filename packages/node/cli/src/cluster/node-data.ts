@@ -34,10 +34,10 @@ export function checkNoData({ name, data = [] }: MemberShown, command: string): 
 }
 
 /** Say what the removal of a node stops there, and what it cannot stop. */
-export async function explainRemoval(context: Context, member: MemberShown): Promise<void> {
+export async function explainRemoval(context: Context, member: MemberShown, dryRun = false): Promise<void> {
   const { progress } = context
   const { name, condition, data = [] } = member
-  await announce(context, await forecastNode(context, member.id, () => null), { yes: true })
+  await announce(context, await forecastNode(context, member.id, () => null), { yes: true, dryRun })
   if (data.length > 0) progress.hint(`the data of ${listNames(data)} stays on its disks`)
   if (condition === 'unreachable') {
     return progress.hint(

@@ -30,7 +30,7 @@ export const accounts: ShippedRole = {
     {"name":"user-key","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"user-group","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"user-remove","reads":false,"permission":{"needs":"operator","ownNode":true}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [

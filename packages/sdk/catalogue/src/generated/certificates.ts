@@ -30,7 +30,7 @@ export const certificates: ShippedRole = {
     {"name":"certificate-renew","reads":false,"permission":{"needs":"operator"}},
     {"name":"certificate-import","reads":false,"permission":{"needs":"operator"}},
     {"name":"certificate-remove","reads":false,"permission":{"needs":"operator"}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [

@@ -41,7 +41,7 @@ export const dns: ShippedRole = {
     {"name":"check","reads":true,"permission":{"needs":"viewer"}},
     {"name":"export","reads":true,"permission":{"needs":"viewer"}},
     {"name":"resync","reads":false,"permission":{"needs":"operator","ownNode":true}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [],

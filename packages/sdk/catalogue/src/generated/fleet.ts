@@ -61,7 +61,7 @@ export const fleet: ShippedRole = {
     {"name":"scale-withdraw","reads":false,"permission":{"needs":"operator"}},
     {"name":"scale-announcements","reads":true,"fromLog":true,"permission":{"needs":"viewer"}},
     {"name":"pool-refresh","reads":false,"permission":{"needs":"operator"}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [

@@ -28,7 +28,7 @@ export const floatingIp: ShippedRole = {
     {"name":"address-remove","reads":false,"permission":{"needs":"operator"}},
     {"name":"address-list","reads":true,"fromLog":true,"permission":{"needs":"viewer"}},
     {"name":"address-show","reads":true,"fromLog":true,"permission":{"needs":"viewer"}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [

@@ -32,7 +32,7 @@ export const hivemindBackup: ShippedRole = {
     {"name":"snapshot-upload","reads":false,"permission":{"needs":"operator","scoped":{"grant":"restores"}}},
     {"name":"app-files","reads":false,"permission":{"needs":"admin","scoped":{"grant":"exec"}}},
     {"name":"app-backup","reads":false,"permission":{"needs":"operator"}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [],

@@ -56,7 +56,7 @@ export const hivemindDeployer: ShippedRole = {
     {"name":"app-locate","reads":true,"permission":{"needs":"viewer","scoped":{"grant":"exec"}}},
     {"name":"app-exec","reads":true,"permission":{"needs":"viewer","scoped":{"grant":"exec"}}},
     {"name":"app-logs","reads":true,"fromLog":true,"permission":{"needs":"viewer","scoped":{}}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [

@@ -16,7 +16,7 @@ export const host: ShippedRole = {
     {"name":"register","reads":false,"permission":{"needs":"operator","ownNode":true,"stricter":{"needs":"admin","about":"with a check that runs a program, or a loopback or link-local address"}}},
     {"name":"deregister","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"list","reads":true,"permission":{"needs":"viewer"}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: []

@@ -52,7 +52,7 @@ export const hypervisor: ShippedRole = {
     {"name":"image-pull","reads":false,"permission":{"needs":"operator","ownNode":true,"scoped":{}}},
     {"name":"upload-part","reads":false,"permission":{"needs":"operator","ownNode":true,"scoped":{}}},
     {"name":"usage","reads":true,"permission":{"needs":"viewer"}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [
     {"name":"export","needs":"operator"}

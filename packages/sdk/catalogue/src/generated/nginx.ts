@@ -51,7 +51,7 @@ export const nginx: ShippedRole = {
     {"name":"route-replay","reads":false,"permission":{"needs":"operator"}},
     {"name":"route-replay-part","reads":false,"permission":{"needs":"operator"}},
     {"name":"route-calibrate","reads":false,"permission":{"needs":"operator"}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [

@@ -82,7 +82,7 @@ export const placement: ShippedRole = {
     {"name":"vm-restore-backup","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"volume-promote","reads":false,"permission":{"needs":"operator","ownNode":true}},
     {"name":"volume-promotion","reads":true,"permission":{"needs":"viewer"}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [
     {"name":"start","needs":"operator"},

@@ -38,7 +38,7 @@ export const sshProxy: ShippedRole = {
     {"name":"user-show","reads":true,"fromLog":true,"permission":{"needs":"viewer"}},
     {"name":"user-sessions","reads":true,"permission":{"needs":"viewer"}},
     {"name":"user-sync","reads":true,"permission":{"needs":"viewer"}},
-    {"name":"hivemind-losses","reads":true,"permission":{"needs":"viewer"}}
+    {"name":"hivemind-losses","reads":true,"fromLog":true,"permission":{"needs":"viewer"}}
   ],
   actions: [],
   commands: [

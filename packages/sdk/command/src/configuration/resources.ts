@@ -3,9 +3,11 @@
  * then writes the resource itself. That way a write fails if the resource has changed since the plan, and a new
  * resource gets the tag of its source in the same log entry.
  */
+
 import type { Resource } from '@hivemind/api'
-import { type Loss, tryAccepting } from '@hivemind/base'
+import type { Loss } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
+import { tryAccepting } from '../input/consent.ts'
 import { dryRunOf } from '../output/reply.ts'
 import { lossesOfWrite } from '../roles/losses.ts'
 import type { Change, Cluster, Outcome, Present, Session, Spec } from './section.ts'

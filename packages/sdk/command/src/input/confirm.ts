@@ -36,8 +36,8 @@ export async function confirm(context: Context, yes: boolean, name: string, acti
 }
 
 /**
- * Say what a command is about to interrupt, and refuse its losses unless they are accepted. A user at a terminal is asked
- * one question about both.
+ * Say what a command is about to interrupt, and refuse its losses unless they are accepted. A user at a terminal is
+ * asked one question about both.
  *
  * @throws {HivemindError} HIVE_LOSS_REFUSED; HIVE_CLI_UNCONFIRMED if the user does not agree to an interruption
  */

@@ -9,8 +9,6 @@ import type { Context } from '../context.ts'
 import { lossLines } from '../terminal/progress.ts'
 import { agrees, canAsk } from './questions.ts'
 
-export { tryAccepting } from '@hivemind/base'
-
 type Asker = Pick<Context, 'io' | 'output' | 'progress' | 'accepted'>
 
 /** The refusal as the command line words it, with the option that accepts these losses. */
@@ -85,6 +83,28 @@ async function sendWithConsent<Reply>(
       const untried = isNamed ? new Set<string>() : context.accepted.difference(sent)
       if (untried.size === 0) await requireAccepted(context, losses, { dryRun })
       for (const id of untried.size === 0 ? losses.map(lossId) : untried) sent.add(id)
+    }
+  }
+}
+
+/**
+ * Send a request again, accepting the losses for which it is refused, until it passes. This finds all losses of a dry
+ * run together with its result.
+ *
+ * @param send - gets no `accept` the first time, because release 0.1.8 rejects that field
+ */
+export async function tryAccepting<Result>(
+  send: (accept: string[] | undefined) => Promise<Result>
+): Promise<{ readonly result: Result; readonly losses: readonly Loss[] }> {
+  const found = new Map<string, Loss>()
+  for (;;) {
+    try {
+      const result = await send(found.size === 0 ? undefined : [...found.keys()])
+      return { result, losses: [...found.values()] }
+    } catch (error) {
+      const unknown = lossesOfError(error).filter(loss => !found.has(lossId(loss)))
+      if (unknown.length === 0) throw error
+      for (const loss of unknown) found.set(lossId(loss), loss)
     }
   }
 }

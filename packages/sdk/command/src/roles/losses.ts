@@ -2,9 +2,11 @@
  * Asks roles what a change would take away, for `announce`. A role that gives no answer does not stop the command here:
  * the agent asks it again, and knows which changes may go on without its answer.
  */
+
 import type { Resource, Role, RoleRequest } from '@hivemind/api'
-import { HivemindError, type Impact, inGroup, readLoss, tryAccepting } from '@hivemind/base'
+import { HivemindError, type Impact, inGroup, readLoss } from '@hivemind/base'
 import { type Context, throwIfInterrupted } from '../context.ts'
+import { tryAccepting } from '../input/consent.ts'
 
 type Json = Resource['definition']
 type Row = Pick<Resource, 'id' | 'kind' | 'name' | 'definition' | 'tags' | 'parent' | 'keys' | 'version'>

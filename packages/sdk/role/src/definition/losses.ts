@@ -33,7 +33,8 @@ export type Losses<Config = unknown, View = unknown> = (
 /** It is an ordinary query, so agents of earlier releases pass it on, and roles without the hook refuse it. */
 export const LOSSES_ASK = 'hivemind-losses'
 
-const CHANGES_MAX = 100
+/** Changes in one query. */
+export const LOSSES_CHANGES_MAX = 100
 const ANNOUNCEMENTS_MAX = 100
 const CHARACTERS_MAX = 1_000
 
@@ -80,11 +81,16 @@ export function lossesAsk(
           z.object({ type: z.literal('secret'), name: z.string() })
         ])
       )
-      .max(CHANGES_MAX),
+      .max(LOSSES_CHANGES_MAX),
     /** Without it the answer has only strings, which is all that commands of 0.1.8 can print. */
-    named: z.boolean().default(false)
+    named: z.boolean().default(false),
+    /** Set by the agent, whose resources have passed `checkResource` already. */
+    admitted: z.boolean().default(false)
   })
-  const find = ({ changes }: z.output<typeof input>, { view, config, caller }: AskContext<unknown>): Impact[] =>
+  const find = (
+    { changes, admitted }: z.output<typeof input>,
+    { view, config, caller }: AskContext<unknown>
+  ): Impact[] =>
     readImpacts(
       changes.flatMap(change => {
         if (change.type === 'settings') {
@@ -92,7 +98,7 @@ export function lossesAsk(
           const kept = Object.entries(initialConfig?.(change.config) ?? {}).filter(([name]) => name in Object(config))
           return losses({ ...change, config: { ...Object.fromEntries(kept), ...Object(change.config) } }, view, config)
         }
-        if (change.type !== 'resource' || change.after === null) return losses(change, view, config)
+        if (change.type !== 'resource' || change.after === null || admitted) return losses(change, view, config)
         // A write that the role refuses takes nothing away, and neither do the fields that the role puts back.
         const write = { isAdmin: caller.isAdmin, before: change.before?.definition }
         const verdict = checkResource?.(change.after, view, config, write)
@@ -102,5 +108,5 @@ export function lossesAsk(
     )
   const answer: typeof find = (request, context) =>
     find(request, context).map(impact => (request.named || typeof impact === 'string' ? impact : impact.text))
-  return { [LOSSES_ASK]: { input, answer, reads: true, needs: 'viewer', dryRun: true } }
+  return { [LOSSES_ASK]: { input, answer, reads: true, fromLog: true, needs: 'viewer', dryRun: true } }
 }

@@ -23,7 +23,7 @@ export function checkAsk(
   { readsOnly, passedOn, asker, dryRun, standby }: AskTerms
 ): { readonly ask: Ask; readonly input: never } {
   const ask = Object.hasOwn(asks, name) ? asks[name] : undefined
-  if (standby === true && ask?.fromLog !== true)
+  if (standby === true && ask !== undefined && ask.fromLog !== true)
     throw roleError('HIVE_ROLE_ELSEWHERE', `only a holder of role ${role} can answer "${name}"`)
   if (ask === undefined || (readsOnly && !ask.reads)) {
     const problem = ask === undefined ? `has no request "${name}"` : `allows "${name}" only with write access`

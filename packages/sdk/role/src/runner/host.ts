@@ -77,6 +77,8 @@ export interface AskCaller extends AskTerms {
   readonly signal: AbortSignal
   /** Gets the position of each write that the ask makes. */
   readonly wrote?: (position: LogPosition) => void
+  /** Set by the harness, to find all losses of a dry run. */
+  readonly acceptsAll?: true
   /** Gets what a dry run has found that the ask takes away. */
   readonly announced?: (impacts: readonly Impact[]) => void
 }

@@ -6,8 +6,9 @@ import { isStream } from './ask-checks.ts'
 import type { AskCaller } from './host.ts'
 
 /** @throws {HivemindError} HIVE_LOSS_REFUSED */
-export const requireAccepted = (role: string, { accept }: AskCaller, losses: readonly Loss[]): void =>
-  checkAccepted(inGroup(role, lossesIn(readImpacts(losses))), accept)
+export function requireAccepted(role: string, { accept, acceptsAll }: AskCaller, losses: readonly Loss[]): void {
+  if (acceptsAll !== true) checkAccepted(inGroup(role, lossesIn(readImpacts(losses))), accept)
+}
 
 /**
  * An ask that announces is tried as a dry run first. The refusal therefore comes before any write, and before the first

@@ -1,12 +1,22 @@
-/** Admission control for every resource that a caller creates, changes or removes: first its rights, then the roles. */
+/** Admission control for each write of a resource: first the caller's rights, then the roles, then its losses. */
+
 import { errorOf } from '@hivemind/api'
 import { HivemindError, hostBitsFlaw } from '@hivemind/base'
 import { operatorRightsOf } from '@hivemind/catalogue'
-import { type Draft, type EntryBodies, PRODUCERS_SINCE, type Resource, TOKEN_KIND } from '@hivemind/control'
+import {
+  type Control,
+  type Draft,
+  type EntryBodies,
+  PRODUCERS_SINCE,
+  type Resource,
+  TOKEN_KIND
+} from '@hivemind/control'
 import { type CheckTerms, shippedOwnerOf } from '../../roles/inspection/shipped-kinds.ts'
 import { askerOf, checkDraft } from '../auth/authorisation.ts'
 import type { AnyCall } from './call.ts'
+import { checkResourceLosses, type LossTerms, type ResourceChange } from './loss-checks.ts'
 import { checkUpgradeFinished } from './upgrade-gate.ts'
+import { checkOne } from './write-commands.ts'
 
 export type ResourceDraft = Draft & { readonly body: EntryBodies['resource-created' | 'resource-changed'] }
 
@@ -45,6 +55,31 @@ export async function admitRemoval(call: AnyCall, resource: Resource, entry: Dra
   if (terms.guard !== undefined && operatorRightsOf(resource.kind).checksRemoval === true)
     await call.node.checkResource(resource, { ...terms, isRemoval: true })
   return entry
+}
+
+/**
+ * Refuse admitted entries for the losses that their request does not accept.
+ *
+ * @throws {HivemindError} as `checkLosses`, or a refusal of the log, which accepting the losses would not help against
+ */
+export async function checkWriteLosses(call: AnyCall, entries: readonly Draft[], terms: LossTerms): Promise<void> {
+  const changes = entries.map(entry => changeBy(call.node.control(), entry))
+  try {
+    await checkResourceLosses(call, changes, terms)
+  } catch (error) {
+    // In a batch, each entry has a refusal of its own.
+    for (const entry of entries.length === 1 ? entries : []) await checkOne(call, entry)
+    throw error
+  }
+}
+
+function changeBy({ resources }: Pick<Control, 'resources'>, { type, body }: Draft): ResourceChange {
+  if (type === 'resource-created')
+    return { type: 'resource', before: null, after: { ...(body as EntryBodies[typeof type]), version: 1 } }
+  const { from, ...fields } = body as EntryBodies['resource-changed']
+  const before = resources.get(fields.id) ?? null
+  const after = type === 'resource-removed' || before === null ? null : { ...before, ...fields, version: from + 1 }
+  return { type: 'resource', before, after }
 }
 
 function checkTokenNetworks(definition: Resource['definition'], stored: Resource['definition'] = {}): void {

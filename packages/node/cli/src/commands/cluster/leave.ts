@@ -35,7 +35,7 @@ export const leave = defineCommand({
     const self = (await client.call('status')).item
     const member = self.cluster === null ? null : (await client.call('member-show', { params: { name: self.id } })).item
     if (member !== null && !options.force) checkNoData(member, 'leave')
-    const force = (member?.data ?? []).length > 0 ? { force: true } : {}
+    const force = options.force ? { force: true } : {}
     const cluster = self.cluster?.name ?? 'its cluster'
     if (member !== null) await explainRemoval(context, member)
     await confirm(context, options.yes, self.name, `permanently remove ${self.name} from ${cluster}`)

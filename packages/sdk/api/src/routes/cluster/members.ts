@@ -3,6 +3,8 @@ import * as z from 'zod'
 import { list, one, written } from '../../schemas/envelope.ts'
 import { hostFacts } from '../../schemas/facts.ts'
 import {
+  accept,
+  acceptQuery,
   byName,
   epoch,
   index,
@@ -14,9 +16,9 @@ import {
   tags,
   time
 } from '../../schemas/primitive.ts'
-import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
+import { LEADER_ERRORS, LOSS_ERRORS, type Routes } from '../../schemas/route.ts'
 
-const FORCE = 'Proceed even if the member has data, such as guests.'
+const FORCE = 'Proceed even if the member has data, such as guests, or if a role cannot be asked.'
 export const condition = z.enum(['self', 'alive', 'suspect', 'unreachable', 'unknown'])
 
 const member = z
@@ -184,10 +186,11 @@ export const routes = {
     body: z.strictObject({
       put: tags.default({}),
       drop: z.array(z.string().max(63)).max(64).default([]),
+      accept: accept.optional(),
       reason: reason.optional()
     }),
     response: one('MemberTagged', memberWritten),
-    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+    errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
   },
 
   'member-remove': {
@@ -196,9 +199,12 @@ export const routes = {
     path: '/v1/members/{name}',
     permission: 'admin',
     params: byName,
-    query: reasonQuery.extend({ force: z.enum(['true', 'false']).optional().describe(FORCE) }),
+    query: reasonQuery.extend({
+      force: z.enum(['true', 'false']).optional().describe(FORCE),
+      accept: acceptQuery.optional()
+    }),
     response: one('MemberRemoved', memberWritten),
-    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+    errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
   },
 
   leave: {
@@ -207,8 +213,8 @@ export const routes = {
     path: '/v1/leave',
     permission: 'admin',
     needsNoVoter: true,
-    body: reasonBody.extend({ force: z.boolean().optional().describe(FORCE) }),
+    body: reasonBody.extend({ force: z.boolean().optional().describe(FORCE), accept: accept.optional() }),
     response: one('MemberLeft', memberWritten),
-    errors: LEADER_ERRORS
+    errors: LOSS_ERRORS
   }
 } as const satisfies Routes

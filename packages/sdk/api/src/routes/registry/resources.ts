@@ -7,6 +7,8 @@ import * as z from 'zod'
 import { API_LIMITS } from '../../limits.ts'
 import { list, one, problem, written } from '../../schemas/envelope.ts'
 import {
+  accept,
+  acceptQuery,
   count,
   dryRun,
   index,
@@ -19,7 +21,7 @@ import {
   tags,
   time
 } from '../../schemas/primitive.ts'
-import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
+import { LOSS_ERRORS, type Routes } from '../../schemas/route.ts'
 import { key } from './keys.ts'
 import { kind } from './kinds.ts'
 
@@ -133,10 +135,11 @@ export const routes = {
       parent: parent.default(''),
       keys: keys.default([]),
       dryRun: dryRun.optional(),
+      accept: accept.optional(),
       reason: reason.optional()
     }),
     response: one('ResourceCreated', resourceWritten),
-    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+    errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
   },
 
   'resource-change': {
@@ -153,10 +156,11 @@ export const routes = {
       parent: parent.optional(),
       keys: keys.optional(),
       dryRun: dryRun.optional(),
+      accept: accept.optional(),
       reason: reason.optional()
     }),
     response: one('ResourceChanged', resourceWritten),
-    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+    errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
   },
 
   'resource-remove': {
@@ -167,10 +171,11 @@ export const routes = {
     params: byResource,
     query: z.strictObject({
       version: z.coerce.number<number>().int().min(1).optional(),
+      accept: acceptQuery.optional(),
       reason: reason.optional()
     }),
     response: one('ResourceRemoved', resourceWritten),
-    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+    errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
   },
 
   'resource-batch': {
@@ -181,9 +186,10 @@ export const routes = {
     body: z.strictObject({
       resources: z.array(z.strictObject({ kind, name, definition })).min(1).max(API_LIMITS.batchEventsMax),
       dryRun: dryRun.optional(),
+      accept: accept.optional(),
       reason: reason.optional()
     }),
     response: list('ResourceOutcomeList', resourceOutcome),
-    errors: LEADER_ERRORS
+    errors: LOSS_ERRORS
   }
 } as const satisfies Routes

@@ -1,4 +1,5 @@
 /** The handlers for members: list, show, rename, tag and remove them, and leave the cluster. */
+
 import type { Member, MemberWhy, MemberWritten } from '@hivemind/api'
 import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
 import { type Accuser, processesOf } from '@hivemind/control'
@@ -10,6 +11,7 @@ import { dataNames, expectNoData } from '../../../membership/node-data.ts'
 import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'
 import { findMember, memberNamed, unknownMember } from '../../call/lookups.ts'
+import { checkNodeLosses } from '../../call/loss-checks.ts'
 import { observationsBy } from '../../call/observations.ts'
 import { draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
@@ -81,9 +83,11 @@ export const handlers: HandlersOf<'members'> = {
   async 'member-tag'(call) {
     const {
       params,
-      body: { put, drop, reason }
+      body: { put, drop, accept, reason }
     } = call
-    const { id, name } = await memberNamed(call, params.name)
+    const { id, name, tags = {} } = await memberNamed(call, params.name)
+    const kept = Object.entries(tags).filter(([key]) => !drop.includes(key))
+    await checkNodeLosses(call, { id, name }, { ...Object.fromEntries(kept), ...put }, { accept })
     const written = await proposeOne(call, draft(call, 'member-tagged', { member: id, put, drop }, { reason }))
     await waitForApplied(call, written.index)
     return one(call, 'MemberTagged', { ...written, member: { id, name } }, 'linearizable')
@@ -91,7 +95,8 @@ export const handlers: HandlersOf<'members'> = {
 
   async 'member-remove'(call) {
     const member = await memberNamed(call, call.params.name)
-    if (call.query.force !== 'true' && member.raft === 'none') await checkNoData(call, member)
+    const { force, accept, reason } = call.query
+    if (force !== 'true' && member.raft === 'none') await checkNoData(call, member)
     const processes = processesOf(call.node.control(), member.id)
     // The log refuses to remove a voter, and gives a better reason than this check.
     if (processes.length > 0 && member.raft === 'none') {
@@ -102,7 +107,8 @@ export const handlers: HandlersOf<'members'> = {
       const found = `"${member.name}" has ${processes.length} processes: ${names}`
       throw new HivemindError(errorOf('HIVE_MEMBER_PROCESSES', found))
     }
-    const written = await writeMember(call, 'member-removed', member, call.query.reason)
+    if (member.raft === 'none') await checkNodeLosses(call, member, null, { accept, isRepair: force === 'true' })
+    const written = await writeMember(call, 'member-removed', member, reason)
     return one(call, 'MemberRemoved', written, 'linearizable')
   },
 
@@ -110,9 +116,11 @@ export const handlers: HandlersOf<'members'> = {
     const { self } = call.node.view()
     const member = findMember(call, self)
     if (member === undefined) throw unknownMember(call, self)
-    if (call.body.force !== true) await checkNoData(call, member)
+    const { force = false, accept, reason } = call.body
+    if (!force) await checkNoData(call, member)
+    await checkNodeLosses(call, member, null, { accept, isRepair: force })
     if (member.raft === 'voter') await call.node.handOverSecrets()
-    return one(call, 'MemberLeft', await writeMember(call, 'member-left', member, call.body.reason), 'linearizable')
+    return one(call, 'MemberLeft', await writeMember(call, 'member-left', member, reason), 'linearizable')
   }
 }
 

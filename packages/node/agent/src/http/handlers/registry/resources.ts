@@ -18,7 +18,7 @@ import { grantsAccess, removeAccess } from '../../call/access-removal.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { findMember, resourceNamed } from '../../call/lookups.ts'
 import { observationsOf } from '../../call/observations.ts'
-import { admitRemoval, admitWrite, type ResourceDraft } from '../../call/resource-admission.ts'
+import { admitRemoval, admitWrite, checkWriteLosses, type ResourceDraft } from '../../call/resource-admission.ts'
 import {
   catchUp,
   checkOne,
@@ -54,10 +54,11 @@ export const handlers: HandlersOf<'resources'> = {
   },
 
   async 'resource-create'(call) {
-    const { id = newResourceId(), kind, name, definition, tags, parent, keys, dryRun, reason } = call.body
+    const { id = newResourceId(), kind, name, definition, tags, parent, keys, dryRun, accept, reason } = call.body
     if (call.body.id !== undefined) checkOperation(call.caller, call.node.control(), kind, 'choose-id')
     const fact = { id, kind, name, definition, tags, parent: await findParentId(call, parent), keys }
     const entry = await admitWrite(call, kind, draft(call, 'resource-created', fact, { reason }))
+    await checkWriteLosses(call, [entry], { accept })
     const written =
       dryRun === true
         ? await checkOne(call, entry)
@@ -70,7 +71,7 @@ export const handlers: HandlersOf<'resources'> = {
   },
 
   async 'resource-change'(call) {
-    const { reason, version, parent, dryRun, ...changes } = call.body
+    const { reason, version, parent, dryRun, accept, ...changes } = call.body
     return await writeLatest(call, call.params.name, version, async before => {
       const { id, name, definition, tags, keys } = before
       const fact = {
@@ -84,6 +85,7 @@ export const handlers: HandlersOf<'resources'> = {
         ...dropUndefined(changes)
       }
       const entry = await admitWrite(call, before.kind, draft(call, 'resource-changed', fact, { reason }))
+      await checkWriteLosses(call, [entry], { accept })
       const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
       await waitForApplied(call, written.index)
       const resource = { id, kind: before.kind, name: fact.name, version: fact.from + 1 }
@@ -92,11 +94,13 @@ export const handlers: HandlersOf<'resources'> = {
   },
 
   async 'resource-remove'(call) {
-    const { version, reason } = call.query
+    const { version, accept, reason } = call.query
     return await writeLatest(call, call.params.name, version, async before => {
       const { id, kind, name } = before
       const from = version ?? before.version
       const entry = await admitRemoval(call, before, draft(call, 'resource-removed', { id, from }, { reason }))
+      // A removal can revoke access, or take away the resource that keeps a role from working.
+      await checkWriteLosses(call, [entry], { accept, isRepair: true })
       const isRevocation = grantsAccess(before) && from === before.version
       const written = await (isRevocation ? removeAccess(call, before, { reason }) : proposeOne(call, entry))
       await waitForApplied(call, kind === PERSON_KIND ? await removeTokens(call, before, written.index) : written.index)
@@ -106,19 +110,18 @@ export const handlers: HandlersOf<'resources'> = {
 
   /** All entries go to the leader in one request. Each has its own outcome, so a refused one affects no other. */
   async 'resource-batch'(call) {
-    const { resources, dryRun = false } = call.body
+    const { resources, dryRun = false, accept } = call.body
     const { steps, errors } = await checkAll(call)
     const accepted = steps.flatMap((step, at) => (step === null || errors[at] !== null ? [] : [{ at, step }]))
+    const drafts = accepted.map(({ step }) => step.draft)
+    await checkWriteLosses(call, drafts, { accept })
     if (dryRun) {
       for (const { at, step } of accepted) {
         checkDraft(call.caller, call.node.control(), step.draft)
         errors[at] = call.node.precheck(step.draft)
       }
     } else if (accepted.length > 0) {
-      const results = await propose(
-        call,
-        accepted.map(({ step }) => step.draft)
-      )
+      const results = await propose(call, drafts)
       let last = 0 as Index
       for (const [nth, result] of results.entries()) {
         if (result.type === 'refused') {

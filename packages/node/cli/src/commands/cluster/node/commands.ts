@@ -384,7 +384,7 @@ export const nodeRemove = defineCommand({
   options: {
     force: {
       kind: 'flag',
-      about: 'Remove it even if it has guests, or unmanaged processes may be running. Requires --reason.'
+      about: 'Remove it even if it has guests or unmanaged processes, or a role does not answer. Requires --reason.'
     },
     wait: { kind: 'duration', value: 'TIME', default: '60s', about: 'Maximum time to wait for each process to stop.' },
     'dry-run': dryRunOption,
@@ -399,12 +399,11 @@ export const nodeRemove = defineCommand({
     const { item: member, meta } = await client.call('member-show', { params: { name } })
     checkVoter(member)
     if (!force) checkNoData(member, `node remove ${member.name}`)
-    const { data = [] } = member
     const { items: processes } = await client.call('process-list', { query: { node: member.id } })
     const steps = removalPlan(member, processes)
     const plan = steps.map(({ about }, at) => `${at + 1}. ${about}`).join('\n')
     await checkUnmanaged(client, member, processes, { force })
-    await explainRemoval(context, member)
+    await explainRemoval(context, member, options['dry-run'])
     if (options['dry-run']) {
       const item = { member: { id: member.id, name: member.name }, steps }
       context.output.show(resultOf({ kind: 'RemovalPlan', item, meta }, () => plan))
@@ -421,8 +420,7 @@ export const nodeRemove = defineCommand({
       )
       throw error
     }
-    // Agents of release 0.1.1 name no data, and refuse the option.
-    const query = { ...reasonOf(reason), ...(data.length > 0 ? { force: 'true' as const } : {}) }
+    const query = { ...reasonOf(reason), ...(force && { force: 'true' as const }) }
     const reply = await client.call('member-remove', { params: { name: member.id }, query })
     showWritten(context, reply, `removed ${reply.item.member.name}`)
     return EXIT.ok

@@ -6,15 +6,15 @@ import { type AppendResult, errorOf as apiErrorOf, breaksDeclaration, problemOf,
 import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { type Draft, errorOf } from '@hivemind/control'
 import { isAgentSession, lowSpaceError } from '@hivemind/kernel'
-import { checkPayload } from '../../admission/events.ts'
-import { mapInSlices } from '../../os/slices.ts'
-import { type Caller, localTokenHolder } from '../auth/authentication.ts'
-import { checkDraft } from '../auth/authorisation.ts'
-import { forbidden, foreignType, ownSession, producerError, producerName } from '../auth/producers.ts'
+import { checkPayload } from '../../../admission/events.ts'
+import { mapInSlices } from '../../../os/slices.ts'
+import { type Caller, localTokenHolder } from '../../auth/authentication.ts'
+import { checkDraft } from '../../auth/authorisation.ts'
+import { forbidden, foreignType, ownSession, producerError, producerName } from '../../auth/producers.ts'
+import type { Call } from '../call.ts'
+import { catchUp, draft, waitForApplied } from '../write-commands.ts'
 import { type Part, partsOf, resultsOf } from './append-parts.ts'
-import type { Call } from './call.ts'
 import { type EventResult, proposeEvents } from './repeated-events.ts'
-import { catchUp, draft, waitForApplied } from './write-commands.ts'
 
 type Append = Call<'log-append'>
 

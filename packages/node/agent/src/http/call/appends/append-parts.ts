@@ -1,8 +1,8 @@
 /** Divides a costly append into parts, and puts their results together. Most appends have only one part. */
 import type { AppendResult } from '@hivemind/api'
 import { type ErrorDetails, HivemindError, LIMITS } from '@hivemind/base'
-import type { CheckedPayload } from '../../admission/events.ts'
-import type { Call } from './call.ts'
+import type { CheckedPayload } from '../../../admission/events.ts'
+import type { Call } from '../call.ts'
 
 /** Consecutive events of a request that go to the leader together, or one event that is refused here. */
 export interface Part {

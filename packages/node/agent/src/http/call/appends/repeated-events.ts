@@ -6,9 +6,9 @@ import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Draft, eventIn } from '@hivemind/control'
 import type { ProposeResult } from '@hivemind/kernel'
-import { mapInSlices } from '../../os/slices.ts'
-import type { AnyCall } from './call.ts'
-import { propose } from './write-commands.ts'
+import { mapInSlices } from '../../../os/slices.ts'
+import type { AnyCall } from '../call.ts'
+import { propose } from '../write-commands.ts'
 
 type Applied = ProposeResult & { readonly type: 'applied' }
 /** `unverified` marks a repetition whose entry was compacted. Only its sender knows whether it has sent it before. */

@@ -1,0 +1,161 @@
+/**
+ * Asks the hook `losses` of roles about a change, and refuses the change for a loss that its request does not accept.
+ *
+ * A holder is asked first, because only it has the facts of the nodes. A standby process on this node answers if no
+ * holder does. If that fails too, the change gets a retryable error, unless it is an admin's repair.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { checkAccepted, HivemindError, inGroup, type Loss, type NodeId, readLoss, type Tags } from '@hivemind/base'
+import { shippedRoleOf } from '@hivemind/catalogue'
+import { type Control, isUnreachable, mayRunOn, type Role } from '@hivemind/control'
+import { LOSSES_ASK, LOSSES_CHANGES_MAX, type ProposedChange, roleErrorOf } from '@hivemind/role/protocol'
+import { rolesHeldBy } from '../../membership/member-roles.ts'
+import { askerOf } from '../auth/authorisation.ts'
+import type { AnyCall } from './call.ts'
+
+/** How long a repair waits for a role. */
+const REPAIR_MS = 5_000
+/** Any other change waits for this share of the caller's time, so that the error arrives before the caller gives up. */
+const WAIT_SHARE = 0.8
+/** How long the holder has before a standby process is asked too. */
+const HOLDER_MS = 2_000
+/** Characters of the changes in one question, which must fit into a line to the role. */
+const QUESTION_MAX = 400_000
+
+export type ResourceChange = ProposedChange & { readonly type: 'resource' }
+
+export interface LossTerms {
+  /** From the body of the request, or from its query, where commas separate the losses. */
+  readonly accept?: readonly string[] | string | undefined
+  /** Whether an admin needs this change to repair a role, so that it goes on if the role cannot be asked. */
+  readonly isRepair?: boolean
+}
+
+/** Roles whose code has no hook. The log replaces the record of a role when its code changes. */
+const WITHOUT_HOOK = new WeakSet<Role>()
+
+/**
+ * @param changesFor - what an enabled role is asked about
+ * @throws {HivemindError} HIVE_LOSS_REFUSED, HIVE_ROLE_UNCHECKED
+ */
+export async function checkLosses(
+  call: AnyCall,
+  changesFor: (role: Role) => readonly ProposedChange[],
+  { accept = [], isRepair = false }: LossTerms
+): Promise<void> {
+  const mayGoUnchecked = isRepair && call.caller.permission === 'admin'
+  const deadlineMs = Math.ceil(Math.min(call.deadlineMs * WAIT_SHARE, mayGoUnchecked ? REPAIR_MS : Infinity))
+  const ofRole = async (role: Role): Promise<readonly Loss[]> => {
+    const found: Array<readonly Loss[]> = []
+    try {
+      for (const changes of questionsOf(changesFor(role))) found.push(await askRole(call, role, changes, deadlineMs))
+    } catch (error) {
+      if (!(error instanceof HivemindError)) throw error
+      const message = `the role ${role.id} cannot tell now what this change would take away: ${error.message}`
+      if (!mayGoUnchecked) throw new HivemindError(roleErrorOf('HIVE_ROLE_UNCHECKED', message), { cause: error })
+      const { actor } = call.caller
+      call.log.warn({ role: role.id, actor, request: call.request.id }, `a repair goes on unchecked: ${message}`)
+    }
+    return inGroup(role.id, found.flat())
+  }
+  const losses = await Promise.all([...call.node.control().roles.values()].filter(mayHaveHook).map(ofRole))
+  checkAccepted(losses.flat(), typeof accept === 'string' ? accept.split(',') : accept)
+}
+
+/** Ask the roles that own the kinds of these resources. @throws {HivemindError} as `checkLosses` */
+export const checkResourceLosses = async (
+  call: AnyCall,
+  changes: readonly ResourceChange[],
+  terms: LossTerms
+): Promise<void> =>
+  await checkLosses(
+    call,
+    ({ kinds = [] }) =>
+      changes.filter(({ before, after }) => kinds.some(({ kind }) => kind === (after ?? before)?.kind)),
+    terms
+  )
+
+/** @param tags - the node's tags afterwards; null if it leaves. @throws {HivemindError} as `checkLosses` */
+export async function checkNodeLosses(
+  call: AnyCall,
+  { id, name }: { readonly id: NodeId; readonly name: string },
+  tags: Tags | null,
+  terms: LossTerms
+): Promise<void> {
+  const control = call.node.control()
+  const held = rolesHeldBy(control, id)
+  const changesFor = (role: Role): readonly ProposedChange[] => {
+    const change = { type: 'node', id, name, tags } as const
+    const isLeaving = held.includes(role.id) && (tags === null || !mayRunOn(role, { id, tags }))
+    const isLast = !hasOtherNode(control, role, id)
+    if (isLeaving) return [change, { type: 'disabled', nodes: [name], isLast }]
+    // A role that runs nowhere has nothing to lose, and its first node must not wait for it.
+    return isLast && !held.includes(role.id) ? [] : [change]
+  }
+  await checkLosses(call, changesFor, terms)
+}
+
+const hasOtherNode = (control: Pick<Control, 'members' | 'failures'>, role: Role, node: NodeId): boolean =>
+  control.members.values().some(one => one.id !== node && mayRunOn(role, one) && !isUnreachable(control, one.id))
+
+const mayHaveHook = (role: Role): boolean =>
+  shippedRoleOf(role.id, role.source)?.asks.some(({ name }) => name === LOSSES_ASK) ?? !WITHOUT_HOOK.has(role)
+
+function* questionsOf(changes: readonly ProposedChange[]): Generator<readonly ProposedChange[], void, void> {
+  let question: ProposedChange[] = []
+  let characters = 0
+  for (const change of changes) {
+    question.push(change)
+    characters += JSON.stringify(change).length
+    if (question.length < LOSSES_CHANGES_MAX && characters < QUESTION_MAX) continue
+    yield question
+    question = []
+    characters = 0
+  }
+  if (question.length > 0) yield question
+}
+
+/** @throws {HivemindError} the error of the holder, if no standby process has answered either */
+async function askRole(
+  call: AnyCall,
+  role: Role,
+  changes: readonly ProposedChange[],
+  deadlineMs: number
+): Promise<readonly Loss[]> {
+  const reach = await call.node.roleReach()
+  const input = { changes, named: true, admitted: true }
+  const endMs = performance.now() + deadlineMs
+  const answered = new AbortController()
+  const fromHolder = async (): Promise<unknown> => {
+    const request = { role: role.id, ask: LOSSES_ASK, input, asker: askerOf(call), author: call.caller.actor }
+    const values: unknown[] = []
+    for await (const { part } of reach.askAny(role.id, 'role-ask', request, deadlineMs, answered.signal))
+      if (part !== undefined) values.push('answer' in part ? part.answer : part.values)
+    return values.flat()
+  }
+  const holder = fromHolder().catch(error => withoutHook(role, error))
+  const fromStandby = async (): Promise<unknown> => {
+    const hasAnswered = await Promise.race([
+      holder.then(Boolean, () => false),
+      sleep(Math.min(HOLDER_MS, deadlineMs / 2), false, { signal: answered.signal })
+    ])
+    if (hasAnswered) return await holder
+    const leftMs = Math.max(1, Math.round(endMs - performance.now()))
+    return await reach.askStandby(role.id, LOSSES_ASK, input, leftMs).catch(error => withoutHook(role, error))
+  }
+  try {
+    const answer = await Promise.any([holder, fromStandby()])
+    return (Array.isArray(answer) ? answer : []).flatMap(impact => readLoss(impact) ?? [])
+  } catch (error) {
+    throw (error as AggregateError).errors[0]
+  } finally {
+    answered.abort()
+  }
+}
+
+/** A role without the hook does not know the query. An `issue` is about the input of a query that it does know. */
+function withoutHook(role: Role, error: unknown): readonly never[] {
+  if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ASK' || error.details.issue) throw error
+  WITHOUT_HOOK.add(role)
+  return []
+}
