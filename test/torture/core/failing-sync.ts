@@ -18,6 +18,9 @@ const MEGABYTES = 64
 const APPENDS = 110
 const IN_FLIGHT = 2
 
+/** The time and the file of an injected failure. strace adds "(deleted)" after a file that has lost its name. */
+const INJECTED = /^\d+ +([\d.]+) \w+\(\d+<([^>]*)>.*INJECTED/m
+
 export type SyncCall = 'fdatasync' | 'fsync'
 
 /** @returns why syncs cannot fail here; false if they can */
@@ -73,10 +76,10 @@ export class SyncFailures {
     const endedMs = Date.now()
     // Otherwise pending appends would be retried, and accepted by the restarted agent while its log is read.
     await appends
-    const injected = /^\d+ +([\d.]+) .*<(.*)>\) .*INJECTED/m.exec(readFileSync(trace, 'utf8'))
-    const [, failedAt = '0', failed = null] = injected ?? []
+    const traced = readFileSync(trace, 'utf8')
+    const [, failedAt = '0', failed = null] = INJECTED.exec(traced) ?? []
     const acknowledged = ledger.acknowledged.size
-    const wrong = exitErrors(failed, code, readFileSync(join(dataDir, 'agent.log'), 'utf8'))
+    const wrong = exitErrors(failed, code, readFileSync(join(dataDir, 'agent.log'), 'utf8'), traced)
     this.#image.cutPower()
     if (code === null) await site.a.kill()
     else agent.pid = 0
@@ -97,6 +100,8 @@ const failing = (call: SyncCall, nth: number, trace: string): readonly string[] 
   '-qq',
   '-y',
   '-ttt',
+  // Only whole lines are printed then. Otherwise an event of another thread can separate a call from its result.
+  '--failed-only',
   '--seccomp-bpf',
   '-o',
   trace,
@@ -107,8 +112,9 @@ const failing = (call: SyncCall, nth: number, trace: string): readonly string[] 
 ]
 
 /** The agent must never continue after a failed sync of its log; other files can be written again. */
-function exitErrors(failed: string | null, code: number | null, log: string): readonly string[] {
-  if (failed === null) return code === null ? [] : [`the agent exited with ${code}, and no sync failed`]
+function exitErrors(failed: string | null, code: number | null, log: string, trace: string): readonly string[] {
+  if (failed === null)
+    return code === null ? [] : [`the agent exited with ${code}, and no sync failed: ${log.slice(-1_000)}${trace}`]
   if (code === null) return failed.includes('/wal') ? ['the agent continued after a failed sync of its log'] : []
   const word = /^ {2}code: HIVE_(AGENT_DISK|WAL_FAILED|DB_\w+)$/m.test(log)
   const ends = code === 1 ? [] : [`exit code ${code}, expected 1`]
