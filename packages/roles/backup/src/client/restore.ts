@@ -8,11 +8,13 @@ import { pipeline } from 'node:stream/promises'
 import { EXIT, type ExitCode, HivemindError, shellWord } from '@hivemind/base'
 import { type Context, errorOf, throwIfInterrupted } from '@hivemind/command'
 import type { BackupSource, RepositoryOptions } from '@hivemind/command/clients'
+import { requireAccepted } from '@hivemind/command/input'
 import { formatDuration } from '@hivemind/command/output'
 import { awaitReady } from '@hivemind/command/roles'
 import { BACKUP_ROLE, CLUSTER_BACKUP_FILE } from '@hivemind/contracts'
 import {
   clusterAccess,
+  clusterFolder,
   isMissing,
   listSnapshots,
   type ResticAccess,
@@ -21,6 +23,7 @@ import {
 } from '@hivemind/system/restic'
 import { newestFirst } from '../cluster-snapshots.ts'
 import { showsDamage } from '../health/damage.ts'
+import { listClusterSnapshots, newerBackupTime } from './other-keys.ts'
 import { type Repository, readExactRecoveryKey, readRepository } from './repository.ts'
 import { followBackup, READY_MS } from './requests.ts'
 
@@ -88,8 +91,9 @@ export async function fetchNewest(
 
 async function download(context: Context, repository: Repository, recoveryKey: string, file: string): Promise<void> {
   context.progress.step(`reading ${repository.location}`)
+  let newest: Snapshot
   try {
-    const newest = await fetchNewest(
+    newest = await fetchNewest(
       generation => clusterAccess(repository, recoveryKey, generation),
       file,
       context.io.stop,
@@ -104,6 +108,25 @@ async function download(context: Context, repository: Repository, recoveryKey: s
     const message = `cannot restore from ${repository.location}: ${(cause as Error).message}`
     throw new HivemindError(errorOf('HIVE_CLI_REPOSITORY', message), { cause })
   }
+  await checkOtherKeys(context, repository, recoveryKey, newest)
+}
+
+/** @throws {HivemindError} HIVE_LOSS_REFUSED if the key was rotated, and newer backups need its successor */
+async function checkOtherKeys(
+  context: Context,
+  repository: Repository,
+  recoveryKey: string,
+  { at }: Snapshot
+): Promise<void> {
+  const files = await listClusterSnapshots(repository, context.io.stop)
+  throwIfInterrupted(context.io.stop, 'Nothing was changed.')
+  const newerAt = newerBackupTime(files, clusterFolder(recoveryKey), at)
+  if (newerAt === undefined)
+    context.progress.hint('(if the recovery key was rotated after that, the new key opens newer backups)')
+  if (newerAt == null) return
+  const text = `skips newer backups, up to ${new Date(newerAt).toISOString()}, which need another recovery key`
+  const remedy = 'Use the key from the last hivemind secret rotate.'
+  await requireAccepted(context, [{ kind: 'skips', name: 'newer-backups', text, remedy }])
 }
 
 /** The old cluster may still write to the repository, so the restored one only reads it at first. */
