@@ -209,6 +209,7 @@ const STANDARD: Answers = {
   'convergence-wait': () => ({ items: [] }),
   'config-list': () => ({ items: [] }),
   'cron-list': () => ({ items: [] }),
+  'event-type-list': () => ({ items: [] }),
   'role-backlogs': () => ({ items: [] }),
   'role-list': () => ({ items: [] }),
   'member-list': () => ({ items: [member('a', { condition: 'self' }), member('b')] }),

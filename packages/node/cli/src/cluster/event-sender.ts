@@ -12,6 +12,7 @@ import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { type Context, throwIfInterrupted } from '@hivemind/command'
 import { errorFromProblem, printable, reasonOf } from '@hivemind/command/output'
 import { lacksField } from '../compat.ts'
+import { mistypedTypeCheck } from './event-mistakes.ts'
 
 const TRIES = 3
 
@@ -53,19 +54,15 @@ export class EventSender {
   #session = newSession()
   #sequence = 1
   #checkedByCluster = true
-  #mayRead = false
+  readonly #checkTypes: ReturnType<typeof mistypedTypeCheck>
 
   constructor(context: Context, options: { readonly reason: string | undefined; readonly dryRun: boolean }) {
     this.#context = context
     this.#reason = options.reason
     this.isDryRun = options.dryRun
+    this.#checkTypes = mistypedTypeCheck(context, options.dryRun)
     if (options.dryRun) context.calls.exactRetry = []
     else context.calls.ownHint = IN_DOUBT
-  }
-
-  /** Whether the agent has answered with its own state. It does not for a producer's token, which may read nothing. */
-  get mayRead(): boolean {
-    return this.#mayRead
   }
 
   /** False once a dry run has failed to ask the cluster. */
@@ -78,6 +75,7 @@ export class EventSender {
    * @throws {HivemindError} if the request fails as a whole, or a declared type refuses its only event
    */
   async send(events: NewEvent[]): Promise<readonly AppendResult[]> {
+    await this.#checkTypes(events)
     return await (this.isDryRun ? this.#check(events) : this.#append(events))
   }
 
@@ -88,8 +86,7 @@ export class EventSender {
     const client = await this.#context.client()
     for (let attempt = 1; ; attempt++) {
       try {
-        const { items, meta } = await client.call('log-append', { body })
-        this.#mayRead = meta.index > 0
+        const { items } = await client.call('log-append', { body })
         const results = items.map(attempt === 1 ? withOwnDoubt : withDoubt)
         if (results.some(one => one.type === 'refused' && spoilsSession(one.problem))) this.#session = newSession()
         return results
@@ -105,8 +102,7 @@ export class EventSender {
     if (!this.#checkedByCluster) return []
     try {
       const client = await this.#context.client()
-      const { items, meta } = await client.call('log-append', { body: { events, dryRun: true } })
-      this.#mayRead = meta.index > 0
+      const { items } = await client.call('log-append', { body: { events, dryRun: true } })
       return items
     } catch (error) {
       throwIfInterrupted(this.#context.io.stop, 'No event was appended.')

@@ -19,7 +19,6 @@ const ORDERED = {
 }
 const APPENDING: Answers = {
   'log-append': () => ({ items: [{ type: 'appended', ...PLACE }] }),
-  'event-type-show': () => ({ problem: problem({ code: 'HIVE_NOT_FOUND', status: 404 }) }),
   'event-type-list': () => ({ items: [ORDERED] })
 }
 
@@ -34,7 +33,7 @@ t.test('log append sends one event with a session and prints its log position', 
     'because'
   ])
   t.equal(exit, 0)
-  t.match(asked[0], {
+  t.match(asked.at(-1), {
     route: 'log-append',
     body: { events: [{ type: 'user.created', payload: { name: 'ada' } }], sequence: 1, reason: 'because' }
   })
@@ -44,20 +43,29 @@ t.test('log append sends one event with a session and prints its log position', 
 t.test('log append names the cause of the usual mistakes', async t => {
   const append = async (words: string[], stdin = '') =>
     await withAgent(t, APPENDING, ['log', 'append', ...words], { stdin })
-  const mistyped = { exit: 0, err: 'no role declares "shop.orderd"; did you mean "shop.ordered"?' }
-  t.match(await append(['--type', 'shop.orderd', '1']), mistyped)
-  t.match(await append(['--type', 'shop.orderd', '-'], '1'), mistyped)
+  const mistyped = { exit: 6, err: /Did you mean "shop.ordered"\?.*--accept\sskips:shop.orderd/s }
+  for (const [words, stdin] of [
+    [['--type', 'shop.orderd', '1'], ''],
+    [['--type', 'shop.orderd', '-'], '1'],
+    [['-'], '{"type":"shop.orderd","payload":1}']
+  ] as const) {
+    const { asked, ...result } = await append([...words], stdin)
+    t.match(result, mistyped)
+    t.notOk(asked.some(({ route }) => route === 'log-append'))
+  }
+  t.equal((await append(['--type', 'shop.orderd', '1', '--accept', 'skips:shop.orderd'])).exit, 0)
+  t.equal((await append(['--type', 'shop.ordered2', '1'])).err, '')
   t.equal((await append(['--type', 'shop.opened', '1'])).err, '')
   t.match(await append(['shop.ordered', '1']), { exit: 2, err: 'the type needs --type' })
   t.match(await append(['--type', 'x', '-'], '{\n  "a": 1\n}\n'), { exit: 2, err: /several lines.*jq -c/s })
 })
 
-t.test('log append without a payload leaves a file on stdin unread, and says so', async t => {
+t.test('log append without a payload refuses a file on stdin, and leaves it unread', async t => {
   const stdin = createReadStream('', { fd: openSync(import.meta.filename, 'r') })
   t.teardown(() => stdin.destroy())
   const { exit, err, asked } = await withAgent(t, APPENDING, ['log', 'append', '--type', 'x'], { stdin })
-  t.match({ exit, err }, { exit: 0, err: /stdin is not read.* with -$/m })
-  t.match(JSON.stringify(asked[0]?.body), '"events":[{"type":"x","payload":null}]')
+  t.match({ exit, err }, { exit: 2, err: /would not read it.* with -\./s })
+  t.strictSame(asked, [])
   t.equal(stdin.bytesRead, 0)
 })
 
@@ -72,11 +80,12 @@ t.test('log append - sends lines in ordered batches and exits 10 when some are r
   }
   const { exit, out, err, asked } = await withAgent(t, answers, ['log', 'append', '-'], { stdin })
   t.equal(exit, 10)
+  const appends = asked.filter(({ route }) => route === 'log-append')
   t.strictSame(
-    asked.map(({ body }) => (body as { sequence: number }).sequence),
+    appends.map(({ body }) => (body as { sequence: number }).sequence),
     [1, 257]
   )
-  t.equal(new Set(asked.map(({ body }) => (body as { session: string }).session)).size, 1)
+  t.equal(new Set(appends.map(({ body }) => (body as { session: string }).session)).size, 1)
   t.equal(out.trimEnd().split('\n').length, 299)
   t.match(err, 'HIVE_DEGRADED')
 })

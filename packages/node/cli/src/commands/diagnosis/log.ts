@@ -17,7 +17,7 @@ import {
   warnIfStale
 } from '@hivemind/command/output'
 import { appendLines } from '../../cluster/event-lines.ts'
-import { warnOfIgnoredInput, warnOfMistypedType } from '../../cluster/event-mistakes.ts'
+import { refuseIgnoredInput } from '../../cluster/event-mistakes.ts'
 import { EventSender } from '../../cluster/event-sender.ts'
 import { lacksRoute } from '../../compat.ts'
 import { type LogRange, readLatestOfType, readRange, SEARCHED_ENTRIES_MAX } from '../../terminal/log-pages.ts'
@@ -30,11 +30,12 @@ export const logAppend = defineCommand({
     'With -, each line of stdin is an event: only the payload if you use --type, otherwise {"type": ..., "payload": ' +
     '...}. Lines are appended in order, as they arrive. Exit code 10 means that some were rejected. A dry run ' +
     'asks the cluster, which checks declared types and free disk space. If the cluster cannot be asked, the dry ' +
-    'run warns, and checks only the syntax and size.',
+    'run warns, and checks only the syntax and size. An undeclared type that looks like a typo of a declared one ' +
+    'is refused.',
   examples: [
     'hivemind log append --type user.created \'{"name":"ada"}\'',
     'hivemind log append --type metric - < points.ndjson',
-    'hivemind log append --type deploy.done'
+    'hivemind log append --type deploy.done null'
   ],
   operands: [{ name: 'JSON', about: 'Payload, or - to read lines from stdin. The default is null.', optional: true }],
   excess: 'the type needs --type, and the payload needs single quotes around it',
@@ -48,17 +49,15 @@ export const logAppend = defineCommand({
     if (text === '-') {
       const { sent, refused } = await appendLines(context, sender, type)
       if (context.io.stop.aborted) return EXIT.interrupted
-      if (type !== undefined && sender.mayRead) await warnOfMistypedType(context, type)
       if (refused > 0) return refused === sent ? EXIT.failure : EXIT.partial
       return dryRun ? showChecked(context, sent, sender) : EXIT.ok
     }
     if (type === undefined) throw usageError('--type is missing', 'Example: --type user.created.')
     const event = { type, payload: text === undefined ? null : jsonArgument(text, 'the payload', '{"name":"ada"}') }
     eventJson(event.type, event.payload)
-    if (text === undefined) warnOfIgnoredInput(context)
+    if (text === undefined) refuseIgnoredInput(context)
     const [result] = await sender.send([event])
     if (result?.type === 'refused') throw new HivemindError(errorFromProblem(result.problem))
-    if (sender.mayRead) await warnOfMistypedType(context, type)
     if (dryRun) return showChecked(context, 1, sender)
     if (result === undefined) throw new Error('the agent returned no result')
     context.output.show({ kind: 'Appended', item: result, text: style => logPositionText(style, result) })
