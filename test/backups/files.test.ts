@@ -114,7 +114,11 @@ t.test('a deployer with the grant exec fetches a file of its application, unless
   writeFileSync(file, COMPOSE.replace(', "plain:/plain"', '').replace('trap', 'echo post > /uploads/1; sync; trap'))
   expectOk(await applyFile(site, file, ['-p', 'blog', '--yes']))
   await site.run('app backup blog')
-  const token = (await site.run('access-token create dev --permission deployer --apps shop,blog --grant exec')).trim()
+  const token = (
+    await site.run(
+      'access-token create dev --permission deployer --accept unprotects:nodes --apps shop,blog --grant exec'
+    )
+  ).trim()
   const to = t.testdir()
   t.match(await fetchTo(to, 'invoices', [], token), { code: 4, stderr: /only an admin may do this in shop/ })
   expectOk(await laptop(['app', 'restore', 'blog', '--volume', 'uploads', '--path', '1', '--to', to], token))
@@ -136,16 +140,19 @@ t.test('damage fails a fetch and a restore, which name the option that restores 
   t.strictSame(readdirSync(to), [])
   await damageProblem('app/shop')
   t.match(await site.try('app restore shop --yes'), { code: 1, stdout: /is damaged.*--salvage/ })
-  t.match(
-    await site.run('app restore shop --salvage --yes'),
-    /unreadable in its backup:\n {2}invoices\/7\.pdf\n\S+ shop is restored/
-  )
+  t.match(await site.try('app restore shop --salvage --yes'), {
+    code: 10,
+    stdout: /unreadable in its backup:\n {2}invoices\/7\.pdf\n\S+ shop is restored/
+  })
   t.equal(await inside('cd /uploads/invoices; ls; cat 8.pdf'), '8.pdf\nwhole\n')
 })
 
 t.test('a volume of no application is salvaged too, and its damage becomes a problem', async t => {
   flipByte(packsOf(site.path('repository/volume/plain'))[0] ?? '')
-  t.match(await site.run('volume restore plain --salvage --yes'), /unreadable in its backup:\n\s*big\n/)
+  t.match(await site.try('volume restore plain --salvage --yes'), {
+    code: 10,
+    stdout: /unreadable in its backup:\n\s*big\n/
+  })
   t.equal(await inside('cd /plain; ls; cat small'), 'small\nwhole\n')
   await damageProblem('volume/plain')
 })

@@ -31,6 +31,9 @@ export interface Salvaged {
   readonly unreadable?: UnreadableFact | undefined
 }
 
+/** Whether a volume lacks files, or may lack some. */
+export const isIncompleteSalvage = ({ unreadable }: Salvaged): boolean => unreadable?.count !== 0
+
 export function salvageLines({ volume, node, unreadable }: Salvaged): readonly string[] {
   if (unreadable === undefined) return [`${volume} may be missing files, but ${node} does not report which`]
   const { count, first, file } = unreadable

@@ -100,10 +100,10 @@ export const unmetInput = (field: string, message: string): HivemindError =>
 
 /**
  * What an ask throws when it has begun something that did not come about, so that its command exits with 1. Any other
- * error means that nothing has changed.
+ * error means that nothing has changed. With `isPartial`, a part was done for good, and the exit code is 10.
  */
-export const incomplete = (message: string): HivemindError =>
-  new HivemindError(errorOf('HIVE_ROLE_INCOMPLETE', message))
+export const incomplete = (message: string, { isPartial = false } = {}): HivemindError =>
+  new HivemindError({ ...errorOf('HIVE_ROLE_INCOMPLETE', message), ...(isPartial && { exit: EXIT.partial }) })
 
 /**
  * End an ask if the scope of its caller does not cover an application. That error does not name the application, which

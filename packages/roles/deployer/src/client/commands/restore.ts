@@ -25,6 +25,7 @@ import {
   type AppStatus,
   DEPLOYER,
   hasDamagedBackup,
+  isIncompleteSalvage,
   type RestorePlan,
   type RestoreRequest,
   restoreText,
@@ -114,7 +115,10 @@ export const appRestore = defineCommand({
     },
     replace: { kind: 'flag', about: 'With --as, refresh the volumes of an existing copy, which keeps its release.' },
     ...fileOptions,
-    salvage: { kind: 'flag', about: 'Restore the readable files of a damaged backup, and list the others.' },
+    salvage: {
+      kind: 'flag',
+      about: 'Restore the readable files of a damaged backup, and list the others. Exits with 10 if any is missing.'
+    },
     undo: { kind: 'flag', about: 'Go back to the data that the last restore replaced.' },
     cancel: { kind: 'flag', about: 'Cancel a restore that has not taken effect yet.' },
     detach: { kind: 'flag', about: 'Return once the request is accepted, without waiting for the restore.' },
@@ -397,5 +401,6 @@ function showResult(context: Context, plan: RestorePlan, end: RestoreResult, sen
         ...end.lastLines.map(line => `  ${line}`)
       ].join('\n')
   })
-  return isSuccess ? EXIT.ok : EXIT.failure
+  if (!isSuccess) return EXIT.failure
+  return end.salvaged?.some(isIncompleteSalvage) ? EXIT.partial : EXIT.ok
 }

@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import {
   disksLine,
   hasDamagedBackup,
+  isIncompleteSalvage,
   isSalvaged,
   isSuspended,
   type ReplacementDraft,
@@ -100,9 +101,11 @@ async function* awaitSwitch(ids: readonly string[], context: PlacementAskContext
 }
 
 async function* listUnreadable(rows: readonly ResourceRow[], { view }: PlacementAskContext): Messages {
-  for (const row of rows.filter(isSalvaged)) {
-    const node = view.members.get(row.parent)?.name ?? 'its node'
-    for (const message of salvageLines({ volume: row.name, node, unreadable: currentFact(row, view)?.unreadable }))
-      yield { message }
-  }
+  const salvaged = rows.filter(isSalvaged).map(row => ({
+    volume: row.name,
+    node: view.members.get(row.parent)?.name ?? 'its node',
+    unreadable: currentFact(row, view)?.unreadable
+  }))
+  for (const message of salvaged.flatMap(salvageLines)) yield { message }
+  if (salvaged.some(isIncompleteSalvage)) throw incomplete('only the readable files were restored', { isPartial: true })
 }
