@@ -128,7 +128,7 @@ t.test('a token with the grant runs a command over HTTPS', async t => {
   const {
     item: { url, pin }
   } = await site.living.client.call('https-set', { body })
-  const scope = ['--permission', 'deployer', '--apps', APP, '--grant', 'run']
+  const scope = ['--permission', 'deployer', '--accept', 'unprotects:nodes', '--apps', APP, '--grant', 'run']
   const token = await site.run('access-token create ci', ...scope)
   const env = { HOME: site.path('runner'), HIVEMIND_TOKEN: token.trim() }
   mkdirSync(env.HOME)

@@ -61,7 +61,9 @@ t.test('a deployer builds and deploys a preview beside the application of an adm
     item: { url, pin }
   } = await site.living.client.call('https-set', { body })
   env.HIVEMIND_TOKEN = (
-    await site.run('access-token create ci --permission deployer --apps shop-pr-* --hosts shop-pr-*.test')
+    await site.run(
+      'access-token create ci --permission deployer --accept unprotects:nodes --apps shop-pr-* --hosts shop-pr-*.test'
+    )
   ).trim()
   expectOk(await ci('context', 'add', 'ci', `${url}/#${pin}`))
   expectOk(await apply(PREVIEW, '--expires', '3d'))
@@ -156,7 +158,9 @@ t.test('creating a token warns of the applications that lack a memory limit', as
     expectOk(await applyFile(site, file, ['-f', more, '-p', app, '--yes']))
   }
   const create = async (line: string): Promise<CommandResult> =>
-    expectOk(await site.try(`access-token create ${line} --permission deployer --hosts *.test`))
+    expectOk(
+      await site.try(`access-token create ${line} --permission deployer --accept unprotects:nodes --hosts *.test`)
+    )
   tokens.plain = (await create('plain --apps blog,vpn')).stdout.trim()
   tokens.granted = (await create('granted --apps blog,vpn --grant exec,run')).stdout.trim()
   t.strictSame((await create('wide --apps b*')).stderr.match(/warning: [^.]*/g), [

@@ -78,7 +78,9 @@ t.test('variables are stored on a new cluster, and a checkout without .env deplo
     item: { url, pin }
   } = await site.living.client.call('https-set', { body })
   env.HIVEMIND_TOKEN = (
-    await site.run('access-token create ci --permission deployer --apps shop --hosts shop.test')
+    await site.run(
+      'access-token create ci --permission deployer --accept unprotects:nodes --apps shop --hosts shop.test'
+    )
   ).trim()
   expectOk(await ci(`context add ci ${url}/#${pin}`))
   t.match(await ci(`apply -f ${file} --builder buildah`, '', { PASSWORD: `${MARK}-laptop` }), {

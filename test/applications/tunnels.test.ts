@@ -71,7 +71,17 @@ t.before(async () => {
   const volumes = { data: { 'x-hivemind': { size: '256M' } } }
   writeFileSync(file, JSON.stringify({ name: 'shop', services, volumes }))
   expectOk(await applyFile(site, file, ['--yes']))
-  await laptop.signIn(['ann', '--permission', 'deployer', '--apps', 'shop', '--grant', 'exec'])
+  await laptop.signIn([
+    'ann',
+    '--permission',
+    'deployer',
+    '--accept',
+    'unprotects:nodes',
+    '--apps',
+    'shop',
+    '--grant',
+    'exec'
+  ])
 })
 
 t.test('exec copies more than a window in both directions at once, with stderr and the exit code', async t => {

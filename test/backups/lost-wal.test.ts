@@ -81,8 +81,11 @@ t.test('a token gets the line only if it may read the logs, and no error otherwi
   const viewer = await problemsOf('viewer', '--permission viewer')
   t.match(viewer, /\[needs an operator\] If its data is damaged/)
   t.notMatch(viewer, PANIC)
-  t.match(await problemsOf('own', `--permission deployer --apps ${APP}`), PANIC)
-  t.equal(await problemsOf('other', '--permission deployer --apps blog'), 'no problems in blog\n')
+  t.match(await problemsOf('own', `--permission deployer --accept unprotects:nodes --apps ${APP}`), PANIC)
+  t.equal(
+    await problemsOf('other', '--permission deployer --accept unprotects:nodes --apps blog'),
+    'no problems in blog\n'
+  )
 })
 
 t.test('the console quotes the line, and links to the logs', { skip: NO_BROWSER }, async t => {

@@ -78,7 +78,7 @@ t.before(async () => {
   const report = { ...JOB, image: `${IMAGE}@sha256:${sha256}`, privileged: true }
   await deploy({ name: 'vpn', services: { report } }, 'Only for admins')
   const token = await site.run(
-    'access-token create dev --permission deployer --apps shop,vpn --hosts',
+    'access-token create dev --permission deployer --accept unprotects:nodes --apps shop,vpn --hosts',
     HOST,
     '--grant',
     'images'

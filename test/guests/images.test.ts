@@ -121,6 +121,7 @@ t.test('an operator pulls with the password of the cluster, and starts the image
       grant,
       '--permission=deployer',
       '--apps=shop',
+      '--accept=unprotects:nodes',
       '--grant',
       grant
     )

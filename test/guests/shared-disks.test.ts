@@ -165,7 +165,7 @@ t.test('the previews of a deployer share one disk, which does not grow and is no
   const {
     item: { url, pin }
   } = await site.living.client.call('https-set', { body })
-  const scope = ['--permission', 'deployer', '--apps', 'pr-*', '--grant', 'images']
+  const scope = ['--permission', 'deployer', '--accept', 'unprotects:nodes', '--apps', 'pr-*', '--grant', 'images']
   const token = await site.run('access-token create ci', ...scope)
   const env = { HOME: site.path('runner'), HIVEMIND_TOKEN: token.trim() }
   const ci = async (...words: readonly string[]): Promise<unknown> => expectOk(await run(words, undefined, { env }))

@@ -98,7 +98,16 @@ t.test('a plan shows a new tag as a change', async t => {
 
 t.test('a token that a shared network locks out is named, whichever comes first', async t => {
   const create = async (name: string) =>
-    await site.try('access-token create', name, '--permission', 'deployer', '--apps', 'store')
+    await site.try(
+      'access-token create',
+      name,
+      '--permission',
+      'deployer',
+      '--accept',
+      'unprotects:nodes',
+      '--apps',
+      'store'
+    )
   expectOk(await create('early'))
   const services = { web: { image: 'etcd', command: ['sleep', '1000'], networks: ['store'] } }
   const { stderr } = await applyFile(site, write({ name: 'shop', services, networks: { store: { external: true } } }))

@@ -69,8 +69,8 @@ async function createTokens(site: Site): Promise<ReadonlyMap<string, string>> {
       await create(name, `--person ${name} --permission ${name}`)
     })
   )
-  await create('deployer', '--permission deployer --apps own-*')
-  await create('granted', `--permission deployer --apps own-* --grant ${SCOPE_GRANTS.join()}`)
+  await create('deployer', '--permission deployer --accept unprotects:nodes --apps own-*')
+  await create('granted', `--permission deployer --accept unprotects:nodes --apps own-* --grant ${SCOPE_GRANTS.join()}`)
   return tokens
 }
 

@@ -125,6 +125,12 @@ t.test('a runc with known escapes is a warning, and a problem while there is an 
   await site.a.run('person remove operator')
   await until('its end', async () => (await problemsOf('runc-escapes')).length === 0)
   t.match(await site.a.run('doctor'), /runc\/1\.2\.7.*known escapes/)
+  const create = 'access-token create ci --permission deployer --apps shop'
+  t.match(await site.a.try(create), { code: 6, stdout: /^$/, stderr: /1\.2\.7.*--accept\sunprotects:nodes/s })
+  const definition = { hash: '0'.repeat(64), permission: 'deployer', owner: '', expiresAt: Date.now() + 60_000 }
+  const body = { kind: 'access-token', name: 'ci', definition }
+  await t.rejects(site.a.client.call('resource-create', { body }), { code: 'HIVE_LOSS_REFUSED' })
+  await site.a.run(`${create} --accept unprotects:nodes`)
   site.write('shop/compose.yaml', 'services: { web: { image: tools } }\n')
   t.match(await site.a.run('plan -f', site.path('shop/compose.yaml')), /runc 1\.2\.7 has known escapes/)
 })

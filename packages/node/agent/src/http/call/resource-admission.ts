@@ -14,6 +14,7 @@ import {
 import { type CheckTerms, shippedOwnerOf } from '../../roles/inspection/shipped-kinds.ts'
 import { askerOf, checkDraft } from '../auth/authorisation.ts'
 import type { AnyCall } from './call.ts'
+import { checkDeployerTokens } from './deployer-tokens.ts'
 import { checkResourceLosses, type LossTerms, type ResourceChange } from './loss-checks.ts'
 import { checkUpgradeFinished } from './upgrade-gate.ts'
 import { checkOne } from './write-commands.ts'
@@ -65,6 +66,7 @@ export async function admitRemoval(call: AnyCall, resource: Resource, entry: Dra
 export async function checkWriteLosses(call: AnyCall, entries: readonly Draft[], terms: LossTerms): Promise<void> {
   const changes = entries.map(entry => changeBy(call.node.control(), entry))
   try {
+    await checkDeployerTokens(call, changes, terms)
     await checkResourceLosses(call, changes, terms)
   } catch (error) {
     // In a batch, each entry has a refusal of its own.

@@ -1,0 +1,61 @@
+/** Refuses a new deployer token while a malicious image could escape from the runc of a node, and become root there. */
+import { checkAccepted, HivemindError, type Loss } from '@hivemind/base'
+import { shippedRoleOf } from '@hivemind/catalogue'
+import { type Role, TOKEN_KIND } from '@hivemind/control'
+import { roleErrorOf } from '@hivemind/role/protocol'
+import { askerOf } from '../auth/authorisation.ts'
+import type { AnyCall } from './call.ts'
+import type { LossTerms, ResourceChange } from './loss-checks.ts'
+
+const ACCEPTED = 'unprotects:nodes'
+
+const isDeployerToken = (row: ResourceChange['after']): boolean =>
+  row?.kind === TOKEN_KIND && row.definition['permission'] === 'deployer'
+
+/** The shipped role that knows the runc of each node watches the tokens too, to report the same risk as a problem. */
+const warnsAboutTokens = ({ id, source, watches }: Role): boolean =>
+  watches.resources.includes(TOKEN_KIND) &&
+  shippedRoleOf(id, source)?.asks.some(({ name }) => name === 'warnings') === true
+
+/** @throws {HivemindError} HIVE_LOSS_REFUSED, HIVE_ROLE_UNCHECKED */
+export async function checkDeployerTokens(
+  call: AnyCall,
+  changes: readonly ResourceChange[],
+  { accept = [] }: LossTerms
+): Promise<void> {
+  if (!changes.some(({ before, after }) => isDeployerToken(after) && !isDeployerToken(before))) return
+  const role = [...call.node.control().roles.values()].find(warnsAboutTokens)
+  if (role === undefined || accept.includes(ACCEPTED)) return
+  const losses = (await askWarnings(call, role.id))
+    .filter(({ object }) => object.startsWith('runc/') && object !== 'runc/unknown')
+    .map(
+      ({ cause, remedy }): Loss => ({
+        kind: 'unprotects',
+        name: 'nodes',
+        text: `lets a deployer run any image, and ${cause}`,
+        remedy
+      })
+    )
+  checkAccepted(losses)
+}
+
+interface Warning {
+  readonly object: string
+  readonly cause: string
+  readonly remedy: string
+}
+
+async function askWarnings(call: AnyCall, role: string): Promise<readonly Warning[]> {
+  const reach = await call.node.roleReach()
+  const request = { role, ask: 'warnings', input: {}, asker: askerOf(call), author: call.caller.actor }
+  const values: unknown[] = []
+  try {
+    for await (const { part } of reach.askAny(role, 'role-ask', request, Math.ceil(call.deadlineMs / 2), call.stopping))
+      if (part !== undefined) values.push('answer' in part ? part.answer : part.values)
+  } catch (cause) {
+    if (!(cause instanceof HivemindError)) throw cause
+    const message = `the role ${role} cannot tell now whether the nodes have a safe runc: ${cause.message}`
+    throw new HivemindError(roleErrorOf('HIVE_ROLE_UNCHECKED', message), { cause })
+  }
+  return values.flat() as Warning[]
+}
