@@ -71,7 +71,7 @@ function argumentsIn(site: Site): Readonly<Record<string, string>> {
     'resource change': 'x -d {}',
     'role restart': 'payroll',
     'role update': 'payroll --on a,b',
-    'role seek': 'x x --to next',
+    'role seek': 'x x --to next --yes',
     'route add': 'x.test --to service:x',
     'route lift-limits': 'x --until 1h --reason x',
     'scale announce': 'x x --at 1h --machines 1 --for 1h',

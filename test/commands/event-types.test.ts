@@ -219,8 +219,12 @@ t.test('a declaration is removed only after its role, with a warning', async t =
   t.match(await site.a.try('event-type remove shop/sold'), { code: 6, stderr: /^error HIVE_EVENT_TYPE_IN_USE/ })
   await site.a.run('role disable shop --yes')
   t.match((await site.a.try('event-type show shop/sold')).stdout, /enabled +no.*consumers +audit/s)
-  t.match(await site.b.try('event-type remove shop/sold'), { code: 9, stderr: /error HIVE_WRITE_DENIED/ })
-  t.match(await site.a.try('event-type remove shop/sold'), { code: 0, stderr: /lets every node and operator append/ })
+  t.match(await site.b.try('event-type remove shop/sold --yes'), { code: 9, stderr: /error HIVE_WRITE_DENIED/ })
+  t.match(await site.a.try('event-type remove shop/sold'), { code: 6, stderr: 'use --yes to remove' })
+  t.match(await site.a.try('event-type remove shop/sold --yes'), {
+    code: 0,
+    stderr: /lets every node and operator append/
+  })
   t.match(await site.a.try('event-type show shop/sold'), { code: 5 })
   t.match((await site.a.try('log search --object shop/sold -n 1')).stdout, /event-type-removed/)
 })

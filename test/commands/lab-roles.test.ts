@@ -94,7 +94,7 @@ t.test('a stopped consumer is shown everywhere, and its remedy works', async t =
     t.match(shown, new RegExp(`invalid${position}[1-9]`))
   })
 
-  await type(`${remedy} ${shellLine(onFirst)}`)
+  await type(`${remedy} --yes ${shellLine(onFirst)}`)
   t.match(await totalOf(3), /cents +750\n/)
   await until('the end of the problem', async () => !(await output('problems')).includes('consumer orders'))
 })

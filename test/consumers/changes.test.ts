@@ -102,7 +102,7 @@ const bookedOnce = () => ({ charges: used, invoices: used })
 
 /** Ask for a replay. @returns the SQL that the refusal prints */
 async function replaySql(consumer: string, from: number): Promise<string> {
-  const { code, stderr } = await site.a.try(`role seek billing ${consumer} --to ${from}`)
+  const { code, stderr } = await site.a.try(`role seek billing ${consumer} --to ${from} --yes`)
   const [sql] = /^BEGIN IMMEDIATE;.*?\n\n/ms.exec(stderr) ?? []
   if (code !== 6 || sql === undefined) throw new Error(`the replay was not refused with SQL: ${stderr}`)
   return sql
@@ -139,9 +139,9 @@ t.test('after a rollback, the former consumer waits, and is offered the entry af
   const [, command = ''] = /To continue, run: hivemind (.*)/.exec(stderr) ?? []
   t.match((await problemOf(site, 'a', 'consumer-replaced', 'billing')).remedy, command)
   t.match((await site.a.try('role show billing')).stdout, command)
-  t.match(await site.a.try(`role seek billing usage --to ${replaced}`), { code: 6, stderr: 'a second time' })
+  t.match(await site.a.try(`role seek billing usage --to ${replaced} --yes`), { code: 6, stderr: 'a second time' })
   t.match(await site.a.try(`role update billing ${release('other')}`), { code: 6, stderr: 'Let usage continue first' })
-  await site.a.run(command)
+  await site.a.run(command, '--yes')
   t.strictSame(await books(), bookedOnce())
 })
 
@@ -171,7 +171,7 @@ t.test('the rename of a stuck consumer names the events that it skips, and its a
 
   writeFileSync(brake, '')
   const { stderr } = expectOk(await site.a.try(`role update billing ${release('bills')}`))
-  const [finish = '', goOn = ''] = stderr.match(/role seek billing bills .*/g) ?? []
+  const [finish = '', goOn = ''] = (stderr.match(/role seek billing bills .*/g) ?? []).map(line => `${line} --yes`)
   await site.a.run(finish)
   await site.a.try(finish, '--timeout', '3s') // Typed twice, it must not end the wait.
   t.match(await site.a.try(goOn), { code: 6, stderr: 'still applying' })
@@ -195,7 +195,7 @@ t.test('work moves to a new consumer and back at one entry, while the old one ke
   const split = release('bills', 'const invoice = () => {}', invoicer)
   await whileBehind(`role update billing ${split}`)
   t.strictSame(await books(), bookedOnce())
-  const again = await site.a.try(`role seek billing invoices --to ${used.at(-1)}`)
+  const again = await site.a.try(`role seek billing invoices --to ${used.at(-1)} --yes`)
   t.match(
     again.stderr,
     `makes invoices on a apply the events in entries ${used.at(-1)} to ${used.at(-1)} a second time`
@@ -218,7 +218,7 @@ t.test('a renamed role takes over its event types, and its advice applies the ev
   const { stderr } = expectOk(await site.a.try(`role enable ${renamed}`))
   t.match(stderr, 'takes over the event type used from the disabled role billing')
   t.match(stderr, warning)
-  await site.a.run(seekIn(stderr))
+  await site.a.run(seekIn(stderr), '--yes')
   t.strictSame(await books(), bookedOnce())
 })
 
@@ -228,6 +228,6 @@ t.test('a role that gets its former name back waits, and is offered the entry af
   const { stderr } = expectOk(await site.a.try(`role enable ${release('bills')}`))
   t.match(stderr, 'brings back the consumer bills, which shop/bills had replaced; it waits')
   await use()
-  await site.a.run(seekIn(stderr))
+  await site.a.run(seekIn(stderr), '--yes')
   t.strictSame(await books(), bookedOnce())
 })

@@ -40,14 +40,18 @@ t.test('an invalid payload stops only its consumer, until an admin skips it', as
     return item.here?.consumers?.find(({ state }) => state === 'invalid')
   })
   t.match(stopped, { name: 'orders', entry: invalid })
-  t.match(await site.a.try('role seek ledger orders --to next'), { code: 0, stdout: `from entry ${invalid + 1} on a` })
+  t.match(await site.a.try('role seek ledger orders --to next'), { code: 6, stderr: 'use --yes to make orders' })
+  t.match(await site.a.try('role seek ledger orders --to next --yes'), {
+    code: 0,
+    stdout: `from entry ${invalid + 1} on a`
+  })
   t.same(await ledger.through(6), [1, 2, 3, 4, 6])
 })
 
 t.test('an update can remove the last consumer, and a rollback misses no event', async t => {
   ledger.write('1.1.0', '')
   await site.a.run(`role update ledger ${ledger.source}`)
-  t.match(await site.a.try('role seek ledger orders --to end'), { code: 5, stderr: 'HIVE_CONSUMER_UNKNOWN' })
+  t.match(await site.a.try('role seek ledger orders --to end --yes'), { code: 5, stderr: 'HIVE_CONSUMER_UNKNOWN' })
   await order(site, 'a', 7)
   await site.a.run('role update ledger --rollback')
   t.same(await ledger.through(7), [1, 2, 3, 4, 6, 7])
@@ -56,16 +60,16 @@ t.test('an update can remove the last consumer, and a rollback misses no event',
 t.test('a consumer with a store replays events only after that is reset', async t => {
   const from = await order(site, 'a', 8)
   await ledger.through(8)
-  const refused = await site.a.try('role seek ledger orders --to oldest')
+  const refused = await site.a.try('role seek ledger orders --to oldest --yes')
   t.match(refused, { code: 6, stderr: 'set its position to 0-000000000000' })
   t.equal(refused.stdout.trim(), `orders was not moved back on a: its store already has the events up to entry ${from}`)
-  t.match(await site.a.try(`role seek ledger orders --to ${from}`), {
+  t.match(await site.a.try(`role seek ledger orders --to ${from} --yes`), {
     code: 6,
     stderr: `set its position to ${from - 1}-`
   })
   t.same(ledger.store().numbers, [1, 2, 3, 4, 6, 7, 8])
   ledger.reset()
-  await site.a.run(`role seek ledger orders --to ${from}`)
+  await site.a.run(`role seek ledger orders --to ${from} --yes`)
   t.same(await ledger.through(8), [8])
 })
 
@@ -79,19 +83,19 @@ t.test('a move that makes no sense is refused', async t => {
     ['orders --to 1.5', 2, '--to needs'],
     ['orders --to end --node b', 2, 'b does not hold']
   ] as const)
-    t.match(await site.a.try(`role seek ledger ${words}`), { code, stderr }, words)
+    t.match(await site.a.try(`role seek ledger ${words} --yes`), { code, stderr }, words)
 })
 
 t.test('a replay from the oldest event goes back before the start, and meets a skipped event again', async t => {
   ledger.reset()
-  t.match(await site.a.try('role seek ledger orders --to oldest'), { code: 0, stdout: 'from entry 1 on a' })
+  t.match(await site.a.try('role seek ledger orders --to oldest --yes'), { code: 0, stdout: 'from entry 1 on a' })
   await until('the stop', async () => {
     const { items } = await site.a.client.call('problem-list')
     return items.some(({ object }) => object === 'role/ledger/orders')
   })
   t.match((await site.a.try('why role/ledger')).stdout, 'has stopped at entry')
   t.same(ledger.store().numbers, [0, 1, 2, 3, 4])
-  await site.a.run('role seek ledger orders --to next')
+  await site.a.run('role seek ledger orders --to next --yes')
   t.same(await ledger.through(8), [0, 1, 2, 3, 4, 6, 7, 8])
 })
 
@@ -112,7 +116,7 @@ t.test('a role for every node keeps its position on the node', async t => {
   await order(site, 'a', 9)
   await site.b.start()
   t.same(await local.through(9, 'copies'), [9], 'it starts where the node got the role, although that was down')
-  t.match(await site.b.try('role seek local copies --to end'), { stderr: 'HIVE_WRITE_DENIED' })
+  t.match(await site.b.try('role seek local copies --to end --yes'), { stderr: 'HIVE_WRITE_DENIED' })
   await stopAgent(site, 'b')
   await order(site, 'a', 10)
   await site.b.start()

@@ -67,7 +67,7 @@ t.test('one bad address among 100, and an update, repeat one mail and no follow-
   await signUp(all)
   await site.a.run('role update mailer --set sender=shop')
   await problemOf(site, 'a', 'consumer-failing', 'mailer')
-  await site.a.run('role seek mailer welcome --to next')
+  await site.a.run('role seek mailer welcome --to next --yes')
   t.strictSame(await welcomed('user-99', 200), good)
   t.strictSame(sent(), withSlowTwice(good))
 })

@@ -18,7 +18,8 @@ async function remedyOf(site: Site, type: string, { name }: Ledger): Promise<str
   return await until(`${type} of ${name}`, async () => {
     const { items } = await site.node('n').client.call('problem-list')
     const problem = items.find(one => one.type === type && one.object.startsWith(`role/${name}`))
-    return /hivemind (role seek [\w -]+)/.exec(problem?.remedy ?? '')?.[1]
+    const seek = /hivemind (role seek [\w -]+)/.exec(problem?.remedy ?? '')?.[1]
+    return seek && `${seek.trim()} --yes`
   })
 }
 

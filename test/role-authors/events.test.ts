@@ -61,10 +61,10 @@ t.test('a narrowed schema replaces the declaration, and the consumers go on', as
 
 t.test('a seek backwards says which events get no follow-ups again', async t => {
   const index = await use(3)
-  t.match((await dev.type('role seek billing usage --to end')).stderr, /^(?!.*follow-ups)/s)
+  t.match((await dev.type('role seek billing usage --to end --yes')).stderr, /^(?!.*follow-ups)/s)
   rmSync(store)
   t.match(
-    (await dev.type('role seek billing usage --to oldest')).stderr,
+    (await dev.type('role seek billing usage --to oldest --yes')).stderr,
     `up to entry ${index} get no follow-up events`
   )
   await use(4)

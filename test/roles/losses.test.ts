@@ -106,7 +106,7 @@ t.test('each command that takes a role from its last node says so', async t => {
 t.test('renaming a node and removing a secret name the role that suffers', async t => {
   t.match(await outcome('node rename b c', 'n\n'), [6, /^detaches the setting bell\.b of doors/])
   await site.a.run(`secret set code --file ${file} --roles doors`)
-  t.match(await outcome('secret remove code'), [0, /^removes the secret code from the doors role/])
+  t.match(await outcome('secret remove code --yes'), [0, /^removes the secret code from the doors role/])
 })
 
 t.test('setting a secret asks the roles that get a new value', async t => {

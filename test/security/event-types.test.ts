@@ -33,7 +33,7 @@ t.test('a consumer stops at an event that anybody could have appended', async t 
   t.match((await problemOf(site, 'a', 'consumer-stopped', 'other')).cause, /no role declares the type/)
   await asAdmin(`role enable ${users.source}`)
   t.match((await problemOf(site, 'a', 'consumer-stopped', 'users')).cause, /was declared later/)
-  await asAdmin('role seek users all --to next')
+  await asAdmin('role seek users all --to next --yes')
 })
 
 t.test('a plain node, an operator and another role are refused', async t => {

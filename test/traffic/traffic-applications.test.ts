@@ -185,7 +185,7 @@ t.test('applications behind routes', { skip }, async t => {
     t.same([(await ask('admin.test', office)).status, (await ask('admin.test', ann)).status], [401, 403])
     await site.a.run('route change admin.test --accept opens:admin.test --allow', '')
     await answer(200, 'admin.test', ann)
-    await site.a.run('secret remove nginx.staff')
+    await site.a.run('secret remove nginx.staff --yes')
     await answer(403, 'admin.test', ann)
   })
 

@@ -100,7 +100,7 @@ t.test(
 
     await type('upgrade finish')
     const { stderr } = await type('role update ledger --rollback')
-    await type(/hivemind (role seek ledger copies .*)/.exec(stderr)?.[1] ?? '')
+    await type(`${/hivemind (role seek ledger copies .*)/.exec(stderr)?.[1]} --yes`)
     await order(site, 'a', 3)
     t.strictSame(await ledger.through(3, 'copies'), [1, 2, 3])
   }

@@ -72,7 +72,7 @@ export class Team {
   }
 
   async replayFrom(entry: number): Promise<void> {
-    const words = ['role', 'seek', 'billing', this.running.consumer, '--to', String(entry)]
+    const words = ['role', 'seek', 'billing', this.running.consumer, '--to', String(entry), '--yes']
     const text = await this.#persist(async () => {
       const answer = await this.#type(words)
       if (answer.code === EXIT.ok) throw new Error(`role seek went back over billed entries: ${answer.text}`)
@@ -147,7 +147,7 @@ export class Team {
     const keyOf = (command: string): string => command.replace(/ --node .*/, '')
     const command = seeks.find(one => !this.#followed.has(keyOf(one)))
     if (command === undefined) return
-    const { code, text } = await this.#type(command.split(' '))
+    const { code, text } = await this.#type([...command.split(' '), '--yes'])
     if (code === EXIT.ok || code === EXIT.partial) this.#followed.add(keyOf(command))
     else if (!seeksIn(text).includes(command)) await this.#seekAsTold(text)
   }

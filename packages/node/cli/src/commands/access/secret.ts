@@ -4,7 +4,7 @@
 import { type Client, newRecoveryKey, type Secret } from '@hivemind/api'
 import { EXIT, HivemindError, LIMITS } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
-import { announce, confirmOnTerminal, readRecoveryKey, readSecretValue } from '@hivemind/command/input'
+import { announce, confirm, readRecoveryKey, readSecretValue } from '@hivemind/command/input'
 import {
   ageText,
   fields,
@@ -180,7 +180,7 @@ export const secretRemove = defineCommand({
         role => `removes the secret ${name} from the ${role.name} role, which will fail wherever it needs the secret`
       )
     await announce(context, losses, { yes: true })
-    await confirmOnTerminal(context, yes, name, `remove the secret ${name}, whose value cannot be shown or recovered`)
+    await confirm(context, yes, name, `remove the secret ${name}, whose value cannot be shown or recovered`)
     const reply = await client.call('secret-remove', { params: { name }, query: { ...reasonOf(reason) } })
     showWritten(context, reply, `removed ${name}`)
     return EXIT.ok

@@ -2,7 +2,7 @@
 import type { DeclaredEventType } from '@hivemind/api'
 import { EXIT, producerTokensOf, withProducerTokens } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
-import { announce } from '@hivemind/command/input'
+import { announce, confirm } from '@hivemind/command/input'
 import {
   fields,
   printable,
@@ -119,7 +119,11 @@ export const eventTypeRemove = defineCommand({
   async run({ operands: [type = ''], options: { reason, yes } }, context) {
     const client = await context.client()
     const { item } = await client.call('event-type-show', { params: { type } }).catch(explainAge)
-    if (!item.enabled) await announce(context, lostByRemoving(item), { yes }) // Otherwise the leader refuses it.
+    // The leader refuses to remove the declaration of an enabled role.
+    if (!item.enabled) {
+      await announce(context, lostByRemoving(item), { yes: true })
+      await confirm(context, yes, type, `remove the declaration of ${type}, so that its events are no longer checked`)
+    }
     const reply = await client.call('event-type-remove', { params: { type }, query: { ...reasonOf(reason) } })
     showWritten(context, reply, `removed the declaration of ${type}`)
     return EXIT.ok
