@@ -163,7 +163,7 @@ t.test('records that the servers could not serve are refused, on every node', as
 
 t.test('settings that cannot work are refused, and name servers keep the last good ones', async t => {
   const enable = async (agent: string, over: object, on = 'f,g,h') =>
-    await site.node(agent).try('role enable dns --on', on, '--config', configOf(over))
+    await site.node(agent).try('role enable dns --reset --on', on, '--config', configOf(over))
   const keyFile = join(site.node('f').dataDir, 'missing.key')
   for (const agent of ['d', 'f']) {
     const { code, stderr } = await enable(agent, { transfer: { allow: ['10.0.0.0/33'] } })

@@ -136,11 +136,11 @@ t.test('role update changes one setting, and says which others a new --config re
     stderr: /no setting dept; did you mean "depth"/
   })
   await site.a.run('role update pool --set depth=3 --dry-run')
-  t.match(await site.a.try('role enable', join(directory, 'pool.ts'), '--dry-run'), {
+  t.match(await site.a.try('role enable', join(directory, 'pool.ts'), '--reset', '--dry-run'), {
     code: 0,
-    stderr: /depth was 2, and would get its default.*would run pool on all nodes and not only on b/s
+    stderr: /depth was 2, and would get its default/
   })
-  const again = ['role', 'enable', join(directory, 'pool.ts'), '--data-dir', site.a.dataDir]
+  const again = ['role', 'enable', join(directory, 'pool.ts'), '--reset', '--data-dir', site.a.dataDir]
   t.match(await ran(again, { typed: 'no\n' }), { exit: 6, err: /reset these settings of pool.*depth/ })
   await site.a.run('role update pool --unset title')
   t.match(await site.a.try('role update pool --config {"depth":4}'), {
@@ -167,9 +167,9 @@ t.test('role update changes the nodes alone, and undoes a reset by role enable',
   await site.a.run('role update pool --on a,b')
   t.notMatch(await shown(), { selector: 'pool=yes' })
   t.match(await shown(), { members: ['a', 'b'], config: { depth: 4 } })
-  t.match(await site.a.try('role enable', join(directory, 'pool.ts'), '--on', 'a,b'), {
+  t.match(await site.a.try('role enable', join(directory, 'pool.ts'), '--on', 'a,b', '--reset'), {
     code: 0,
-    stderr: /warning: these settings of pool were reset: depth\n.*role update pool --rollback/
+    stderr: /the setting depth was 4, and gets its default/
   })
   await site.a.run('role update pool --on b --detach --yes')
   await site.a.run('role update pool --rollback')
@@ -179,11 +179,7 @@ t.test('role update changes the nodes alone, and undoes a reset by role enable',
 t.test('on a terminal, commands say what they lose before they do it', async t => {
   const refused = async (...words: readonly string[]): Promise<unknown> =>
     await ran([...words, '--data-dir', site.a.dataDir], { typed: 'no\n' })
-  t.match(await refused('role', 'enable', join(directory, 'pool.ts'), '--set', 'depth=4'), {
-    exit: 6,
-    err: /This will run pool on all nodes and not only on b/
-  })
-  t.match(await refused('role', 'disable', 'pool'), { exit: 6, err: /on all nodes, and forget its settings/ })
+  t.match(await refused('role', 'disable', 'pool'), { exit: 6, err: /disable role pool on all nodes\./ })
   t.match(await refused('secret', 'remove', 'token'), { exit: 6, err: /cannot be shown or recovered/ })
 })
 
@@ -202,7 +198,7 @@ t.test('role enable says why a role is not ready, and which packages it lacks', 
     reconcile () { throw new Error('the pump is missing') }`
   )
   t.match(await site.a.try('role enable', broken, '-l', 'wet'), { code: 0, stderr: /no node can run pump yet/ })
-  t.match(await site.a.try('role enable', broken), {
+  t.match(await site.a.try('role enable', broken, '-l', ''), {
     code: 10,
     stderr: /pump is not ready on a, b: the pump is missing.*missing on a, b; run there: apt-get install pumpd\n/s
   })

@@ -77,7 +77,7 @@ t.test('commands for users', { skip }, async t => {
 
   await t.test('a reset that leaves users without targets is a problem, and can be undone', async t => {
     const { port, address } = settings
-    await site.a.run('role enable ssh-proxy --on b --config', JSON.stringify({ port, address }))
+    await site.a.run('role enable ssh-proxy --reset --on b --config', JSON.stringify({ port, address }))
     await until('the problem', async () => /critical +role\/ssh-proxy +no-targets/.test(await site.a.run('problems')))
     await site.a.run('role update ssh-proxy --rollback')
     t.match(await site.a.run('role show ssh-proxy -o json'), '"127.0.0.1:1"')

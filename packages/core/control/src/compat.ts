@@ -117,6 +117,11 @@ const setsUsageEvents = (entry: Content): boolean =>
 
 export const PROCESS_UPDATES_SINCE = '0.1.8'
 export const PRODUCERS_SINCE = '0.1.8'
+export const DISABLED_ROLES_SINCE = '0.1.9'
+
+/** Whether an entry keeps the settings of the role that it disables. Members of 0.1.8 would forget them. */
+const keepsDisabledRole = ({ type, body }: Content): boolean =>
+  type === 'role-disabled' && Object(body).keeps !== undefined
 
 /** Whether an entry creates the token of a producer. Members of 0.1.7 would not limit the number of its sessions. */
 function createsProducer({ type, body }: Content): boolean {
@@ -134,6 +139,12 @@ function takesOverEventType(entry: Content, { eventTypes, roles }: Owners): bool
     })
   )
 }
+
+/** Whether an entry finishes the upgrade to a release, or to a later one. */
+const finishesUpgradeTo =
+  (since: string) =>
+  ({ type, body }: Content): boolean =>
+    type === 'upgrade-finished' && !isOlder(String(Object(body).release), since)
 
 export interface Addition {
   /** As users know it, such as "moving a process". It is stored in the state, so it never changes. */
@@ -168,7 +179,9 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'the usage events of ssh users', since: '0.1.8', isIn: setsUsageEvents },
   { name: 'updating a process', since: PROCESS_UPDATES_SINCE, isIn: ({ type }) => type === 'process-updated' },
   { name: 'a producer token', since: PRODUCERS_SINCE, isIn: createsProducer },
-  { name: 'taking over an event type', since: TAKEOVER_SINCE, isIn: takesOverEventType }
+  { name: 'taking over an event type', since: TAKEOVER_SINCE, isIn: takesOverEventType },
+  { name: 'finishing the upgrade to 0.1.9', since: '0.1.9', isIn: finishesUpgradeTo('0.1.9') },
+  { name: 'keeping the settings of a disabled role', since: DISABLED_ROLES_SINCE, isIn: keepsDisabledRole }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

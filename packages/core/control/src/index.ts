@@ -24,6 +24,7 @@ export { EVENT_NAME, eventIn } from './cluster/events.ts'
 export { lostMembers, nextLineage } from './cluster/recovery.ts'
 export {
   checkUnderstood,
+  DISABLED_ROLES_SINCE,
   everyoneRuns,
   type HeldBack,
   heldBack,
@@ -79,7 +80,7 @@ export { addedFields, narrowingOf, withFormatsOf } from './registry/schema-versi
 export { KEY } from './registry/shape.ts'
 export { holderText, keysOf, nameKey } from './registry/unique-keys.ts'
 export { consumerAt, declaredConsumers, isLatecomer } from './roles/consumers.ts'
-export { lastOwnEntry, recordsHandovers, shareEvents } from './roles/handovers.ts'
+export { HANDOVERS_SINCE, lastOwnEntry, recordsHandovers, shareEvents } from './roles/handovers.ts'
 export { adoptedKind } from './roles/kind-adoption.ts'
 export { withDroppedFields } from './roles/kind-versions.ts'
 export { checkRoleKinds, isSameSchema } from './roles/kinds.ts'

@@ -15,6 +15,7 @@ const emptyTables = (): Pick<Control, Table> => ({
   keys: new Map(),
   settings: new Map(),
   roles: new Map(),
+  disabledRoles: new Map(),
   grants: new Map(),
   tasks: new Map(),
   ledger: new Map(),

@@ -42,7 +42,8 @@ export const TABLES = [
   'secrets',
   'consumers',
   'eventTypes',
-  'marks'
+  'marks',
+  'disabledRoles'
 ] as const
 export type Table = (typeof TABLES)[number]
 type RecordOf<Name extends Table> = Control[Name] extends Map<infer _Key, infer Value> ? Value : never

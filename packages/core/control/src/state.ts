@@ -211,6 +211,9 @@ export interface Role extends RoleSpec {
   readonly previous?: PreviousVersion
 }
 
+/** What is kept of a disabled role, so that enabling it again restores its settings, account and members. */
+export type DisabledRole = Pick<Role, 'id' | 'source' | 'config' | 'members' | 'selector' | 'user'>
+
 /** The assignment of a role to one of its holders. */
 export interface Grant {
   /** `role/member`. */
@@ -311,6 +314,7 @@ export interface Control {
   readonly keys: Map<string, KeyClaim>
   readonly settings: Map<string, Setting>
   readonly roles: Map<string, Role>
+  readonly disabledRoles: Map<string, DisabledRole>
   readonly grants: Map<string, Grant>
   readonly consumers: Map<string, Consumer>
   readonly eventTypes: Map<string, EventType>

@@ -237,7 +237,8 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
   'key-claimed': { readonly key: string; readonly holder: string }
   'key-released': { readonly key: string; readonly holder: string }
   'role-enabled': RoleEnabled
-  'role-disabled': { readonly role: string; readonly from: number }
+  /** With `keeps`, since 0.1.9, the state keeps the role's settings, account and members until it is enabled again. */
+  'role-disabled': { readonly role: string; readonly from: number; readonly keeps?: true }
   /** The leader or an admin assigns a role to a member, perhaps in place of another. `after` is the last grant. */
   'role-granted': {
     readonly role: string

@@ -14,7 +14,7 @@ import type { Consumer, Control, Retirement, Role } from '../state.ts'
 import { put } from '../state-hash.ts'
 import { runsOn } from './placement.ts'
 
-const SINCE = '0.1.8'
+export const HANDOVERS_SINCE = '0.1.8'
 
 type Owner = NodeId | ''
 type Subscriber = Pick<ConsumerSpec, 'name' | 'events'>
@@ -27,7 +27,7 @@ interface Site {
   readonly records: Map<string, Consumer>
 }
 
-export const recordsHandovers = ({ releases }: Pick<Control, 'releases'>): boolean => releases.has(SINCE)
+export const recordsHandovers = ({ releases }: Pick<Control, 'releases'>): boolean => releases.has(HANDOVERS_SINCE)
 
 export const shareEvents = (one: Pick<Subscriber, 'events'>, other: Pick<Subscriber, 'events'>): boolean =>
   one.events.some(type => other.events.includes(type))

@@ -164,6 +164,7 @@ export function applyRoleEnabled(
     changedAt: at,
     grantedIndex: control.roles.get(id)?.grantedIndex ?? index
   }
+  drop(control, 'disabledRoles', id)
   putRole(control, role)
   defineRoleKinds(control, id, role.kinds, index, at)
   declareAndTakeOver(control, id, role, index)
@@ -304,9 +305,19 @@ export function checkRoleDisabled(control: Control, { role, from }: EntryBodies[
 
 export function applyRoleDisabled(control: Control, { body }: EnvelopeOf<'role-disabled'>): readonly Change[] {
   for (const grant of grantsOf(control, body.role)) endGrant(control, grant)
-  handOver(control, body.role, control.roles.get(body.role), undefined)
+  const role = control.roles.get(body.role)
+  handOver(control, body.role, role, undefined)
   drop(control, 'roles', body.role)
+  if (role !== undefined && body.keeps === true) keepDisabledRole(control, role)
   return [{ type: 'roles-changed' }]
+}
+
+/** When the table is full, the role that was disabled first is forgotten. */
+function keepDisabledRole(control: Control, { id, source, config, members, selector, user }: Role): void {
+  const [oldest] = control.disabledRoles.keys()
+  if (oldest !== undefined && control.disabledRoles.size >= LIMITS.rolesMax) drop(control, 'disabledRoles', oldest)
+  const optional = { ...(selector !== undefined && { selector }), ...(user !== undefined && { user }) }
+  put(control, 'disabledRoles', id, { id, source, config, members, ...optional })
 }
 
 /** A grant names the one before it, so of repeated grants, or of grants by two leaders, only one applies. */

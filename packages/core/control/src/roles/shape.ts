@@ -139,7 +139,7 @@ const manifest: Shape = {
 }
 
 export const enabled: Shape = { role: name, ...manifest, source, members, selector, user, from: whole(0) }
-export const disabled: Shape = { role: name, from: whole(1) }
+export const disabled: Shape = { role: name, from: whole(1), keeps: shape.marked }
 export const granted: Shape = {
   role: name,
   member: shape.id,
@@ -196,6 +196,10 @@ export const stored = shaped(
     grantedIndex: whole(1)
   },
   'a role'
+)
+export const storedDisabled = shaped(
+  { id: name, source, config: definition, members, selector, user },
+  'a disabled role'
 )
 export const storedGrant = shaped(
   {

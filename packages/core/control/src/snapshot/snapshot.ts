@@ -17,6 +17,7 @@ import type {
   Consumer,
   Control,
   CronJob,
+  DisabledRole,
   EpochChange,
   EventType,
   Failure,
@@ -73,6 +74,7 @@ export interface ControlSnapshot {
   readonly settings?: readonly Setting[]
   /** Absent when there are none. */
   readonly roles?: readonly Role[]
+  readonly disabledRoles?: readonly DisabledRole[]
   readonly grants?: readonly Grant[]
   readonly consumers?: readonly Consumer[]
   readonly eventTypes?: readonly EventType[]
@@ -114,6 +116,7 @@ export function exportState(control: Control): ControlSnapshot {
     keys: [...control.keys.values()],
     ...(control.settings.size === 0 ? {} : { settings: [...control.settings.values()] }),
     ...(control.roles.size === 0 ? {} : { roles: [...control.roles.values()] }),
+    ...(control.disabledRoles.size === 0 ? {} : { disabledRoles: [...control.disabledRoles.values()] }),
     ...(control.grants.size === 0 ? {} : { grants: [...control.grants.values()] }),
     ...(control.consumers.size === 0 ? {} : { consumers: [...control.consumers.values()] }),
     ...(control.eventTypes.size === 0 ? {} : { eventTypes: [...control.eventTypes.values()] }),

@@ -73,3 +73,17 @@ t.test('a process runs as the account of its template, or of its role at the tim
     { code: 'HIVE_FACT_MALFORMED' }
   )
 })
+
+t.test('a disabled role keeps its setup only if the entry says so, until it is enabled again', async t => {
+  const control = founded()
+  apply(control, 'role-enabled', enabling('web', { user: 'www-data', config: { port: 80 } }))
+  apply(control, 'role-disabled', { role: 'web', from: 1 })
+  t.equal(control.disabledRoles.size, 0)
+  apply(control, 'role-enabled', enabling('web', { user: 'www-data', config: { port: 80 } }))
+  apply(control, 'role-disabled', { role: 'web', from: 1, keeps: true })
+  const restored = importState(JSON.parse(JSON.stringify(exportState(control))))
+  t.match('code' in restored ? restored : restored.disabledRoles.get('web'), { user: 'www-data', config: { port: 80 } })
+  t.ok(control.releases.has('0.1.9'), 'no node of 0.1.8 can join')
+  apply(control, 'role-enabled', enabling('web'))
+  t.equal(control.disabledRoles.size, 0)
+})

@@ -75,6 +75,7 @@ export type Applied = Readonly<
     | 'keys'
     | 'spellings'
     | 'roles'
+    | 'disabledRoles'
     | 'grants'
     | 'members'
     | 'failures'

@@ -89,7 +89,7 @@ export class Reloader {
   }
 
   async #enable(): Promise<Loaded> {
-    const body = { source: this.#source, config: this.#given }
+    const body = { source: this.#source, config: this.#given, reset: ['settings' as const] }
     const {
       item: { role, index }
     } = await this.#client.call('role-enable', { body }, { deadlineMs: LOADING_MS })

@@ -3,19 +3,21 @@ import { HivemindError, index, isOlder } from '@hivemind/base'
 import { checkVoterOnly, type EntryBodies, errorFromCode } from '@hivemind/control'
 import type { LocalNode } from '../../status/local-node.ts'
 
+/** A cluster that was founded by the release, or a later one, has no upgrade to finish. */
+export async function isUpgradeFinished(node: LocalNode, release: string): Promise<boolean> {
+  if (node.control().releases.has(release)) return true
+  const version = await foundingVersion(node)
+  return version !== undefined && !isOlder(version, release)
+}
+
 /**
- * A cluster that was founded by the release, or a later one, has no upgrade to finish.
- *
  * @param action - such as "a process can be updated"
  * @throws {HivemindError} HIVE_UPGRADE_PENDING
  */
 export async function checkUpgradeFinished(node: LocalNode, release: string, action: string): Promise<void> {
-  const control = node.control()
-  if (control.releases.has(release)) return
   // The leader refuses this node's write, and a voter then decides.
-  if (checkVoterOnly(control, node.view().self, '') !== null) return
-  const version = await foundingVersion(node)
-  if (version !== undefined && !isOlder(version, release)) return
+  if (checkVoterOnly(node.control(), node.view().self, '') !== null) return
+  if (await isUpgradeFinished(node, release)) return
   const message = `${action} only after the upgrade to ${release} is finished`
   throw new HivemindError(errorFromCode('HIVE_UPGRADE_PENDING', message))
 }

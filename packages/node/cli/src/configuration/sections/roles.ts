@@ -20,9 +20,11 @@ import {
   type Session,
   type Spec
 } from '@hivemind/command/configuration'
+import { tryAccepting } from '@hivemind/command/input'
 import { awaitReady, followUpdate, isRow } from '@hivemind/command/roles'
 import * as z from 'zod'
 import { isChosen } from '../../roles/departures.ts'
+import { type EnableBody, RESET_ALL, sendEnable } from '../../roles/enabling.ts'
 import { forecastRole } from '../../roles/forecast.ts'
 import { distributeSource, type RoleSource } from '../../roles/source.ts'
 import { jsonObject, nodesField, requireNodes } from './fields.ts'
@@ -143,23 +145,30 @@ async function send(change: Change, session: Session): Promise<Outcome> {
   const { nodes: members = [], selector = '', user, settings = {} } = spec as z.input<typeof schema>
   const source = await sourceOf(change, spec, session)
   const body = { source, members, selector, ...(user !== undefined && { user }), config: settings ?? {}, reason }
+  const enabled = cluster.roles.find(one => one.name === name)
+  // A file describes the whole role, so nothing is kept that it leaves out.
+  const enable = async (fields: Pick<EnableBody, 'dryRun' | 'accept'>) =>
+    await sendEnable(session.context, { ...body, reset: RESET_ALL, ...fields }, enabled)
   if (isDryRun) {
     // Only a dry run of `role enable` returns the settings with their defaults, and those that the role adds itself.
-    const { role } = (await client.call('role-enable', { body: { ...body, dryRun: true } })).item
+    const trial = await tryAccepting(async accept => await enable({ dryRun: true, accept }))
+    const { role } = trial.result.item
     const { config = body.config } = role
     if (role.name !== name) throw usageError(`its code belongs to the role ${role.name}`)
     requireKnown(body.config, config)
-    const enabled = cluster.roles.find(one => one.name === name)
     const losses =
       enabled === undefined
         ? []
         : await forecastRole(session.context, enabled, { config, isEligible: node => isChosen(body, node) })
-    return { spec: normalised({ ...spec, settings: config }, name), losses: [...losses, ...(role.warnings ?? [])] }
+    return {
+      spec: normalised({ ...spec, settings: config }, name),
+      losses: [...losses, ...trial.losses, ...(role.warnings ?? [])]
+    }
   }
   const now = (await client.call('role-list', {})).items.find(one => one.name === name)
   if (now?.revision !== present?.version)
     throw new HivemindError(errorOf('HIVE_CLI_OUTDATED', 'it was changed after the plan was made'))
-  if (differsIn(PLACEMENT_FIELDS, change)) await client.call('role-enable', { body })
+  if (differsIn(PLACEMENT_FIELDS, change)) await enable({})
   else await client.call('role-update', { params: { name }, body: { source, config: body.config, reason } })
   return {}
 }

@@ -3,6 +3,8 @@ import { EVENT_AUTHORS, NAMES } from '@hivemind/base'
 import * as z from 'zod'
 import { list, one, written } from '../../schemas/envelope.ts'
 import {
+  accept,
+  acceptQuery,
   count,
   dryRun,
   index,
@@ -14,7 +16,7 @@ import {
   strings,
   time
 } from '../../schemas/primitive.ts'
-import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
+import { LEADER_ERRORS, LOSS_ERRORS, type Routes } from '../../schemas/route.ts'
 
 export const roleName = named(NAMES.role)
 const settings = z.record(z.string(), jsonValue)
@@ -33,7 +35,7 @@ const roleBody = z.strictObject({
     .array(z.string().min(1).max(128))
     .max(1_000)
     .default([])
-    .meta({ description: 'Names or IDs of members that may run it; empty for all.' }),
+    .meta({ description: 'Names or IDs of members that may run it. A new role runs on all by default.' }),
   selector: z
     .string()
     .max(1_024)
@@ -43,10 +45,16 @@ const roleBody = z.strictObject({
         'Use members with these tags, including those that join or are tagged later. With `members`, use only the ' +
         'listed members that have the tags now.'
     }),
-  config: settings.default({}),
+  config: settings.default({}).meta({ description: 'Settings to change. Objects are merged field by field.' }),
   user: named(NAMES.account).optional().meta({
-    description: 'Account to run as. The default is the account of the agent.'
+    description: 'Account to run as. A new role runs under the account of the agent by default.'
   }),
+  reset: z
+    .array(z.enum(['settings', 'nodes', 'user']))
+    .max(3)
+    .optional()
+    .meta({ description: 'What to replace with this request and the defaults, instead of keeping it. Since 0.1.9.' }),
+  accept: accept.optional(),
   dryRun: dryRun.optional(),
   reason: reason.optional()
 })
@@ -257,6 +265,9 @@ const roleWritten = written
       warnings: strings
         .optional()
         .meta({ description: 'What the change means for events; each completes "this ...". Since 0.1.7.' }),
+      kept: z.boolean().optional().meta({
+        description: 'Its settings, account and nodes are kept while it is disabled, or were restored. Since 0.1.9.'
+      }),
       companion: z.string().optional().meta({ description: 'A required role that was enabled along with it.' }),
       adopts: strings
         .optional()
@@ -287,13 +298,15 @@ export const routes = {
   },
 
   'role-enable': {
-    about: 'Enable a role, or change its settings, members or version. This agent reads its code.',
+    about:
+      'Enable a role, or change its settings, members or version. The role keeps the settings, account and members ' +
+      'that the request does not name. This agent reads its code.',
     method: 'POST',
     path: '/v1/roles',
     permission: 'admin',
     body: roleBody,
     response: one('RoleEnabled', roleWritten),
-    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+    errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
   },
 
   'role-update': {
@@ -312,11 +325,21 @@ export const routes = {
       nodes: roleBody.pick({ members: true, selector: true }).optional().meta({
         description: 'New members for the role, applied all at once. Cannot be combined with `source` or `config`.'
       }),
+      rollback: z
+        .boolean()
+        .optional()
+        .meta({
+          description:
+            'Whether this returns to an earlier state, which is never refused for a loss. The default is true if ' +
+            '`source` and `config` are those of `previous`. Settings that were changed after the release then stay. ' +
+            'Since 0.1.9.'
+        }),
+      accept: accept.optional(),
       dryRun: dryRun.optional(),
       reason: reason.optional()
     }),
     response: one('RoleUpdating', roleWritten),
-    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+    errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
   },
 
   'role-update-decide': {
@@ -352,9 +375,11 @@ export const routes = {
     params: byRole,
     query: z.strictObject({
       member: z.string().min(1).max(128).optional().meta({ description: 'Disable it on this member only.' }),
+      accept: acceptQuery.optional(),
+      dryRun: z.enum(['true', 'false']).optional().meta({ description: 'Check the request and change nothing.' }),
       reason: reason.optional()
     }),
     response: one('RoleDisabled', roleWritten),
-    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+    errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
   }
 } as const satisfies Routes

@@ -1,7 +1,15 @@
 /** What handlers need for the handovers of consumers: above all, it asks the holders what is still unread. */
 import type { ConsumerBacklog } from '@hivemind/api'
 import { type EventSpan, HivemindError, type NodeId } from '@hivemind/base'
-import { consumerAt, everyoneRuns, fenceOf, isUnreachable, positionsOf, recordsHandovers } from '@hivemind/control'
+import {
+  consumerAt,
+  everyoneRuns,
+  fenceOf,
+  HANDOVERS_SINCE,
+  isUnreachable,
+  positionsOf,
+  recordsHandovers
+} from '@hivemind/control'
 import { oneLine } from '@hivemind/role/protocol'
 import { BACKLOGS_MAX, type Input, type Output } from '../../../calls/table.ts'
 import type { NextRole } from '../../../roles/code/consumer-changes.ts'
@@ -105,7 +113,12 @@ async function leftBy(call: AnyCall, { role, holders, name, events }: Predecesso
 export async function beginHandovers(call: AnyCall): Promise<void> {
   const control = call.node.control()
   if (recordsHandovers(control) || !everyoneRuns(control, VERSION)) return
-  const entry = draft(call, 'upgrade-finished', { release: VERSION }, { reason: 'the cluster has its first consumer' })
+  const entry = draft(
+    call,
+    'upgrade-finished',
+    { release: HANDOVERS_SINCE },
+    { reason: 'the cluster has its first consumer' }
+  )
   try {
     await waitForApplied(call, (await proposeOne(call, entry)).index)
   } catch (error) {

@@ -37,6 +37,7 @@ import { memberNamed } from '../../call/lookups.ts'
 import { checkUpgradeFinished } from '../../call/upgrade-gate.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { withKeptFields } from './kind-adoption.ts'
+import { describeMerged } from './role-changes/kept-setup.ts'
 
 /** Status by process id; null when its node reported none. */
 type Statuses = ReadonlyMap<string, ProcessStatus | null>
@@ -226,12 +227,12 @@ async function describeRole(
     throw new HivemindError(errorOf('HIVE_NOT_FOUND', `no role "${text}" is enabled`, { hint }))
   }
   requirePermission(call.caller, 'admin', 'loading the code of a role') // Reading its manifest runs it.
-  const runsHere = member === call.node.view().self
-  const { name: role, warnings: _warnings, ...manifest } = await call.node.describeRole(source, {}, undefined, runsHere)
+  const merged = await describeMerged(call.node, { source, config: {}, placement: { members: [member] } })
+  const { name: role, warnings: _warnings, ...manifest } = merged.described
   const before = call.node.control().roles.get(role)
-  return before === undefined
-    ? withKeptFields(call.node.control(), { role, source, members: [member], from: 0, ...manifest })
-    : enableOn(call, before, member)
+  if (before !== undefined) return enableOn(call, before, member)
+  const account = merged.user === undefined ? {} : { user: merged.user }
+  return withKeptFields(call.node.control(), { role, source, members: [member], ...account, from: 0, ...manifest })
 }
 
 /** The entry that enables a role on one more node. It drops removed nodes, of which a role may still list one. */

@@ -4,9 +4,11 @@ import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/ba
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {
   copySource,
+  DISABLED_ROLES_SINCE,
   declaredBy,
   type EntryBodies,
   errorFromCode,
+  everyoneRuns,
   fenceOf,
   grantsOf,
   holdersOf,
@@ -31,9 +33,13 @@ import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed, unknownRole } from '../../call/lookups.ts'
+import { isUpgradeFinished } from '../../call/upgrade-gate.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { beginHandovers, warnOfBacklogs } from './consumer-backlogs.ts'
 import { adoptKinds, asEnabled, kindsToAdopt, withKeptFields, withoutKinds } from './kind-adoption.ts'
+import { describeMerged, type EnableRequest, type MergedRole } from './role-changes/kept-setup.ts'
+import { accountLosses, checkRoleLosses } from './role-changes/losses.ts'
+import { describeRollback, requestedPrevious } from './role-changes/rollback.ts'
 import { requireCopies } from './role-code.ts'
 import { mayReadOutput, replyOfVoter, withUpdateError } from './role-errors.ts'
 import { hereOf } from './role-nodes.ts'
@@ -61,13 +67,15 @@ export const handlers: HandlersOf<'roles'> = {
   /** Also enables the companion of a shipped role, which is a second role that it needs, unless that is enabled. */
   async 'role-enable'(call) {
     const { source } = call.body
-    const placement = await choosePlacement(call, call.body)
+    await catchUp(call) // The request is merged with the present state.
+    const namesNodes = call.body.members.length > 0 || call.body.selector.trim() !== ''
+    const placement = namesNodes ? await choosePlacement(call, call.body) : undefined
     const companion = shippedRoleAt(source)?.companion
     const isMissing = companion !== undefined && !call.node.control().roles.has(companion)
     // Reading code takes most of the time, and happens before anything is written.
     const [first, second] = await Promise.all([
-      describe(call, call.body, placement),
-      isMissing ? describe(call, { source: { type: 'package', at: companion }, config: {} }, { members: [] }) : null
+      describe(call, { ...call.body, placement }),
+      isMissing ? describe(call, { source: { type: 'package', at: companion }, config: {} }) : null
     ])
     for (const one of [first, second]) if (one !== null) kindsToAdopt(call, one.fact)
     const enabled = await enable(call, first)
@@ -86,12 +94,12 @@ export const handlers: HandlersOf<'roles'> = {
     const from = role.revision
     const where = source ?? { ...role.source }
     const runsHere = runsOn(call.node.control(), role, call.node.view().self)
-    const { name, warnings, ...described } = await call.node.describeRole(
-      where,
-      config ?? role.config,
-      role.user,
-      runsHere
-    )
+    const load = async (settings: Role['config']) => await call.node.describeRole(where, settings, role.user, runsHere)
+    const previous = call.body.rollback === false ? undefined : requestedPrevious(role, source, config)
+    const { name, warnings, ...described } =
+      previous === undefined
+        ? await load(config ?? role.config)
+        : await describeRollback(call.node, role, previous, load)
     if (name !== role.id) {
       const message = `${where.packedFrom ?? where.at} is role ${name}, expected ${role.id}`
       const hint = `Correct the name in its code, or add it alongside ${role.id}: hivemind role enable SOURCE.`
@@ -102,6 +110,8 @@ export const handlers: HandlersOf<'roles'> = {
     const fact = withoutEarlyEvents(call.node.control(), wanted, config === undefined)
     const { members, selector } = role
     const warned = await reviewEvents(call, { ...fact, members, ...(selector !== undefined && { selector }) }, warnings)
+    if (previous === undefined && call.body.rollback !== true)
+      await checkRoleLosses(call, name, { config: fact.config }, call.body.accept)
     const { written } = await writeVersion(call, 'role-update-begun', fact)
     const updated = {
       name,
@@ -138,19 +148,25 @@ export const handlers: HandlersOf<'roles'> = {
   },
 
   async 'role-disable'(call) {
-    const { member, reason } = call.query
+    const { member, reason, dryRun } = call.query
     const role = requireRole(call, call.params.name)
-    const written = await proposeOne(
-      call,
-      member === undefined
-        ? draft(call, 'role-disabled', { role: role.id, from: role.revision }, { reason })
-        : draft(call, 'role-enabled', await withoutMember(call, role, member), { reason })
-    )
-    await waitForApplied(call, written.index)
     const { id: name, version, revision } = role
-    return one(call, 'RoleDisabled', { ...written, role: { name, version, revision } }, 'linearizable')
+    const keeps = member === undefined && (await keepsDisabledRoles(call))
+    const entry =
+      member === undefined
+        ? draft(call, 'role-disabled', { role: name, from: revision, ...(keeps && { keeps }) }, { reason })
+        : draft(call, 'role-enabled', await withoutMember(call, role, member), { reason })
+    const placement = 'members' in entry.body ? entry.body : null
+    await checkRoleLosses(call, name, { placement }, call.query.accept)
+    const written = await (dryRun === 'true' ? checkOne : proposeOne)(call, entry)
+    await waitForApplied(call, written.index)
+    const disabled = { name, version, revision, ...(keeps && { kept: true }) }
+    return one(call, 'RoleDisabled', { ...written, role: disabled }, 'linearizable')
   }
 }
+
+const keepsDisabledRoles = async ({ node }: AnyCall): Promise<boolean> =>
+  everyoneRuns(node.control(), DISABLED_ROLES_SINCE) && (await isUpgradeFinished(node, DISABLED_ROLES_SINCE))
 
 /** A role as a deployer sees it. Its settings and output are left out, because they may concern other applications. */
 const withoutDetails = (role: ApiRole): ApiRole => ({ ...role, config: {}, previous: null, update: null, here: null })
@@ -176,28 +192,25 @@ async function reviewEvents(
 
 const warningsField = (warnings: string[]): Pick<ApiRole, 'warnings'> => (warnings.length === 0 ? {} : { warnings })
 
-type EnableOptions = Pick<Call<'role-enable'>['body'], 'source' | 'config' | 'user'>
-type Described = { readonly fact: EntryBodies['role-enabled']; readonly warnings: readonly string[] | undefined }
+interface Described extends Pick<MergedRole, 'before'> {
+  readonly fact: EntryBodies['role-enabled']
+  readonly warnings: readonly string[] | undefined
+}
 
 /** Load the code of a role, and make the entry that enables it from its manifest. */
-async function describe(
-  { node }: Call<'role-enable'>,
-  { source, config, user }: EnableOptions,
-  placement: Placement
-): Promise<Described> {
-  const runsHere = runsOn(node.control(), placement, node.view().self)
-  const { name: role, warnings, ...described } = await node.describeRole(source, config, user, runsHere)
-  const manifest = forAllMembers(node.control(), role, source, described)
-  const from = node.control().roles.get(role)?.revision ?? 0
+async function describe({ node }: Call<'role-enable'>, request: EnableRequest): Promise<Described> {
+  const { source } = request
+  const { described, placement, user, before } = await describeMerged(node, request)
+  const { name: role, warnings, ...spec } = described
   const fact = withKeptFields(node.control(), {
     role,
     source: copySource(source),
     ...placement,
     ...(user === undefined ? {} : { user }),
-    from,
-    ...manifest
+    from: before?.revision ?? 0,
+    ...forAllMembers(node.control(), role, source, spec)
   })
-  return { fact: withoutEarlyEvents(node.control(), fact, false), warnings }
+  return { fact: withoutEarlyEvents(node.control(), fact, false), warnings, before }
 }
 
 /** Write the entry with a version of a role, or only try it. */
@@ -219,8 +232,10 @@ async function writeVersion<Type extends 'role-enabled' | 'role-update-begun'>(
   return { written, adopted }
 }
 
-async function enable(call: Call<'role-enable'>, { fact, warnings }: Described) {
+async function enable(call: Call<'role-enable'>, { fact, warnings, before }: Described) {
   const warned = await reviewEvents(call, fact, warnings)
+  const losses = accountLosses(fact.role, before?.user, fact.user)
+  await checkRoleLosses(call, fact.role, { config: fact.config, placement: fact, losses }, call.body.accept)
   const { written, adopted } = await writeVersion(call, 'role-enabled', fact)
   const { role: name, version, from, selector, config } = fact
   return {
@@ -231,6 +246,7 @@ async function enable(call: Call<'role-enable'>, { fact, warnings }: Described) 
       revision: from + 1,
       config: config as Settings,
       ...(selector === undefined ? {} : { selector }),
+      ...(before?.revision === 0 && { kept: true }),
       ...(adopted.length === 0 ? {} : { adopts: adopted.map(({ id }) => id) }),
       ...workOf(fact),
       ...warned
@@ -252,6 +268,7 @@ async function moveRole(call: Call<'role-update'>, placement: Placement) {
     )
   const entry = draft(call, 'role-enabled', withPlacement(call, role, placement), { reason })
   const warned = await reviewEvents(call, entry.body)
+  await checkRoleLosses(call, name, { placement }, call.body.accept)
   const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
   await waitForApplied(call, written.index)
   const { selector } = placement

@@ -1,15 +1,13 @@
-/** `hivemind role`: enables, updates, inspects and asks roles, and helps to write a new one. */
+/** `hivemind role`: updates, inspects and asks roles, and helps to write a new one. */
 import { resolve } from 'node:path'
 import type { Client, ConsumerBacklog, Role, RoleNode } from '@hivemind/api'
 import { consumerRows } from '@hivemind/api/consumer-rows'
-import { EXIT, HivemindError, type Impact, shellWord } from '@hivemind/base'
-import { SHIPPED_ROLES } from '@hivemind/catalogue'
+import { EXIT, HivemindError, shellWord } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
 import { checksText } from '@hivemind/command/health'
-import { announce, confirm, parseJsonObject, selectorOption, splitWords } from '@hivemind/command/input'
+import { parseJsonObject, selectorOption } from '@hivemind/command/input'
 import {
   checkOption,
-  dryRunOf,
   formatDuration,
   type Result,
   reasonOf,
@@ -20,28 +18,28 @@ import {
   showWritten,
   yesOption
 } from '@hivemind/command/output'
-import { awaitReady, codeNote, followUpdate, onOption, showAnswer } from '@hivemind/command/roles'
+import { codeNote, followUpdate, onOption, showAnswer } from '@hivemind/command/roles'
 import { knowsProblems } from '../../../compat.ts'
-import { jobsLosingRole } from '../../../roles/cron-forecast.ts'
-import { isChosen, mayRunOn, type Node } from '../../../roles/departures.ts'
+import { sendUpdate } from '../../../roles/enabling.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
-import {
-  backlogsOf,
-  handoverNotes,
-  reportEarlierEvents,
-  reportHandovers,
-  unreadByDisabling
-} from '../../../roles/handovers.ts'
-import { lostByDisabling, lostByEnabling } from '../../../roles/losses.ts'
-import { processesLeftRunning, reportOutdatedProcesses } from '../../../roles/role-processes.ts'
-import { distributeSource, ignorePermissionsOption, inPlaceOption, isSameOrigin } from '../../../roles/source.ts'
-import { type NextVersion, settingsLosingValue, workLosingCode } from '../../../roles/version-forecast.ts'
+import { backlogsOf, handoverNotes, reportHandovers } from '../../../roles/handovers.ts'
+import { reportOutdatedProcesses } from '../../../roles/role-processes.ts'
+import { ignorePermissionsOption, inPlaceOption } from '../../../roles/source.ts'
+import { settingsLosingValue, workLosingCode } from '../../../roles/version-forecast.ts'
 import { consumersTable } from '../../../terminal/consumers-text.ts'
 import { DECLARE, describeCode, holderOf, problemCheck, roleChecks, undeclaredText } from './checks.ts'
-import { initialSettings, setOption, settingsOf, tryQuietly, writeSettings } from './settings.ts'
+import { setOption, settingsOf, type TrialFields, tryQuietly, writeSettings } from './settings.ts'
 import { findingsText, nodesText, rolesTable, roleText } from './text.ts'
 import { roleTool, type ScaffoldResult, testRole } from './tool.ts'
-import { changeNodes, confirmAgain, isInPlace, nextSource, previousOf, resumeOrAbort } from './update.ts'
+import {
+  changeNodes,
+  confirmAgain,
+  isInPlace,
+  nextSource,
+  previousOf,
+  resumeOrAbort,
+  rollbackSettingsForOlderAgent
+} from './update.ts'
 
 export const roleList = defineCommand({
   name: 'role list',
@@ -124,157 +122,6 @@ async function nodesOf(client: Client, { name, holding }: Role): Promise<readonl
   }
 }
 
-const SHIPPED = SHIPPED_ROLES.filter(({ name }) => !SHIPPED_ROLES.some(({ companion }) => companion === name))
-  .map(({ name }) => name)
-  .join(', ')
-
-export const roleEnable = defineCommand({
-  name: 'role enable',
-  about: 'Enable a role, or change its settings, nodes or version.',
-  details:
-    'The command waits until the role is ready on its nodes. Otherwise it shows the reason and exits with 10, or ' +
-    'with 8 if --wait times out. If no node matches yet, or a secret is missing, it says so and exits with 0. ' +
-    'Settings that are not given get their defaults; hivemind role update changes individual settings, or only the ' +
-    'nodes, and undoes a reset with --rollback. A directory is packed with its production dependencies, and the ' +
-    'cluster delivers it to the nodes that need it. A tarball (.tgz, .tar.gz or .tar) is delivered the same way, and ' +
-    'must contain those dependencies. A package, or a single file, must be on every node that runs the role. Agents ' +
-    'are not restarted. With --user, the process runs under that account in a directory of its own; this requires an ' +
-    'agent that runs as root and an account that can read the code. Where that fails, the agent tries again every ' +
-    'ten seconds; see hivemind role doctor. Settings that cannot work are refused. A node that cannot use new ' +
-    'settings, for example because a file is missing there, keeps its previous settings.',
-  examples: [
-    'hivemind role enable ./pages --on b,c',
-    'hivemind role enable /opt/roles/pages --config \'{"directory":"/var/www"}\'',
-    'hivemind role enable pages-1.0.0.tgz',
-    'hivemind role enable ./pages --in-place',
-    'hivemind role enable hivemind-role-pages -l zone=ams',
-    'hivemind role enable /opt/roles/pages --user www-data',
-    'hivemind role enable dns --on d,e --set zone=hive.internal'
-  ],
-  operands: [{ name: 'SOURCE', about: `A shipped role (${SHIPPED}), a path, a tarball, or the name of a package.` }],
-  excess: 'only one role can be enabled at a time; separate the nodes of --on with commas',
-  options: {
-    on: {
-      kind: 'text',
-      value: 'NAMES',
-      repeats: ',',
-      about: 'Nodes that may run it, separated by commas. The default is all nodes.'
-    },
-    selector: {
-      ...selectorOption,
-      about:
-        'Run it on nodes with these tags, including nodes that join or are tagged later. With --on, only on the ' +
-        'listed nodes that currently have the tags.'
-    },
-    user: {
-      kind: 'text',
-      value: 'USER',
-      about: 'Account to run as. The default is the account of the agent.'
-    },
-    config: { kind: 'text', short: 'c', value: 'JSON', about: 'Settings: a JSON object, or @FILE.' },
-    set: setOption,
-    wait: { kind: 'duration', value: 'TIME', default: '2m', about: 'Maximum time to wait until the role is ready.' },
-    detach: { kind: 'flag', about: 'Return without waiting.' },
-    'in-place': inPlaceOption,
-    'ignore-permissions': ignorePermissionsOption,
-    'dry-run': checkOption,
-    reason: reasonOption,
-    yes: yesOption
-  },
-  async run({ operands: [text = ''], options }, context) {
-    const { on, selector = '', user, reason, 'dry-run': dryRun } = options
-    const members = splitWords(on ?? '')
-    const client = await context.client()
-    const source = await distributeSource(context, client, text, options, dryRun)
-    const config = settingsOf(options, source)
-    const { items: enabled } = await client.call('role-list', {})
-    const before = (name: string): Role | undefined => enabled.find(role => role.name === name)
-    const body = {
-      source,
-      members,
-      selector,
-      ...(user !== undefined && { user }),
-      ...(config !== undefined && { config })
-    }
-    const losses = (name: string): string[] =>
-      enabled.filter(role => role.name === name).flatMap(role => lostByEnabling(role, body))
-    const write = async (isTried: boolean) =>
-      await client.call('role-enable', { body: { ...body, ...dryRunOf(isTried), ...reasonOf(reason) } })
-    const forecast = async (tried: NextVersion | undefined): Promise<readonly Impact[]> => {
-      const role = tried === undefined ? enabled.find(one => isSameOrigin(one.source, source)) : before(tried.name)
-      if (role === undefined) return tried?.warnings ?? []
-      const change = { config: config ?? {}, isEligible: (node: Node) => isChosen(body, node) }
-      const next = tried ?? (await tryQuietly(role, write))
-      return [
-        ...(await forecastRole(context, role, change)),
-        ...(await workLosingCode(client, role, next)),
-        ...(next.warnings ?? [])
-      ]
-    }
-    const reply = await writeSettings(context, options, name => before(name)?.config, write, forecast, losses)
-    const { role } = reply.item
-    showWritten(context, reply, `enabled ${role.name} ${role.version}, revision ${role.revision}`)
-    for (const setting of before(role.name) === undefined ? initialSettings(source, config, role.config) : [])
-      context.progress.hint(`(it starts with ${setting}; hivemind role update ${role.name} --set changes that)`)
-    if (role.companion !== undefined) context.progress.hint(`(with the role ${role.companion}, which it needs)`)
-    for (const kind of role.adopts ?? [])
-      context.progress.hint(
-        `(it ${dryRun ? 'would take' : 'has taken'} over the kind ${kind}, which an operator defined; ` +
-          'its resources stay)'
-      )
-    for (const loss of losses(role.name)) context.progress.print(`warning: this ${dryRun ? 'would' : 'will'} ${loss}`)
-    if (dryRun) return EXIT.ok
-    if (selector !== '' && members.length === 0 && role.selector === undefined)
-      context.progress.hint(
-        '(it runs on the nodes that have these tags now, because nodes of an earlier release cannot follow tag ' +
-          'changes. Enable it again once hivemind upgrade status shows no such nodes.)'
-      )
-    if (before(role.name) !== undefined) await reportOutdatedProcesses(context, role.name)
-    if (options.detach) return EXIT.ok
-    const code = await awaitReady(context, role, options.wait)
-    if (role.consumers?.length) await reportHandovers(context, role.name, reply.item.index - 1)
-    if (role.consumers?.length && before(role.name) === undefined)
-      await reportEarlierEvents(context, role.name, reply.item.index)
-    if (code !== EXIT.ok || role.companion === undefined) return code
-    return await awaitReady(context, { name: role.companion, revision: 1 }, options.wait)
-  }
-})
-
-export const roleDisable = defineCommand({
-  name: 'role disable',
-  about: 'Disable a role on all nodes or on one. Its process stops; its side effects remain.',
-  details:
-    'A role that is disabled on all nodes loses its settings. To use them again, save them first: hivemind role show ' +
-    'NAME -o json shows them as item.config. Disabling it on one node cancels a running update. Its managed ' +
-    'processes keep running.',
-  examples: ['hivemind role disable pages', 'hivemind role disable pages --on b --yes'],
-  operands: [{ name: 'NAME', about: 'Name of an enabled role.' }],
-  options: {
-    on: { kind: 'text', value: 'NAME', about: 'Disable it on this node only. Another node may take over.' },
-    reason: reasonOption,
-    yes: yesOption
-  },
-  async run({ operands: [name = ''], options: { on, reason, yes } }, context) {
-    const client = await context.client()
-    const role = (await client.call('role-list', {})).items.find(one => one.name === name)
-    const losses = role === undefined ? [] : lostByDisabling(role, on)
-    const action = `disable role ${name} ${on === undefined ? 'on all nodes' : `on ${on}`}`
-    if (role !== undefined) {
-      const isEligible = (node: Node): boolean =>
-        on !== undefined && node.id !== on && node.name !== on.toLowerCase() && mayRunOn(role, node)
-      await announce(context, await forecastRole(context, role, { isEligible, namesNodes: true }), { yes: true })
-      const stopped = on === undefined ? [jobsLosingRole(client, name), unreadByDisabling(client, role)] : []
-      await announce(context, (await Promise.all(stopped)).flat(), { yes: true })
-      await announce(context, await processesLeftRunning(client, name, on), { yes: true })
-    }
-    await confirm(context, yes, name, [action, ...losses].join(', and '))
-    for (const loss of yes ? losses : []) context.progress.print(`warning: this will ${loss}`)
-    const reply = await client.call('role-disable', { params: { name }, query: { member: on, ...reasonOf(reason) } })
-    showWritten(context, reply, `disabled ${name}${on === undefined ? '' : ` on ${on}`}`)
-    return EXIT.ok
-  }
-})
-
 export const roleUpdate = defineCommand({
   name: 'role update',
   about: 'Update a role on one node at a time, change its nodes, or show the progress of its update.',
@@ -317,7 +164,7 @@ export const roleUpdate = defineCommand({
     abort: { kind: 'flag', about: 'Cancel the running update: return to the previous version everywhere.' },
     rollback: {
       kind: 'flag',
-      about: 'Roll out the version and settings that were in use before an update or a reset.'
+      about: 'Undo the last release, and keep later changes of settings. Without one, undo the last such change.'
     },
     'in-place': inPlaceOption,
     'ignore-permissions': ignorePermissionsOption,
@@ -354,11 +201,12 @@ export const roleUpdate = defineCommand({
         ? await previousOf(context, role)
         : { source: await nextSource(context, client, role, text, options), ...(config !== undefined && { config }) }
       if (isInPlace(role) && text !== null && next.source.at === role.source.at) context.progress.hint(codeNote(role))
-      const write = async (isTried: boolean) =>
-        await client.call('role-update', {
-          params: { name },
-          body: { ...next, ...dryRunOf(isTried), ...reasonOf(reason) }
-        })
+      // The agent takes a request for exactly the previous code and settings as a rollback by default.
+      const intent = rollback || next.source.at === role.previous?.source.at ? { rollback } : {}
+      const write = async (fields: TrialFields) =>
+        await sendUpdate(client, name, { ...next, ...intent, ...fields, ...reasonOf(reason) }, async () =>
+          rollback ? await rollbackSettingsForOlderAgent(client, role) : undefined
+        )
       const replaced = options.config === undefined ? undefined : role.config
       // A rollback that keeps the code has no other purpose than to change the settings.
       const asked = config ?? (rollback && next.source.at === role.source.at ? {} : role.config)
@@ -369,9 +217,10 @@ export const roleUpdate = defineCommand({
         write,
         async tried => {
           const version = tried ?? (await tryQuietly(role, write))
+          const impacts = await forecastRole(context, role, { config: version.config ?? next.config ?? role.config })
           return [
             ...settingsLosingValue(role, asked, version),
-            ...(await forecastRole(context, role, { config: next.config ?? role.config })),
+            ...(rollback ? impacts.map(impact => (typeof impact === 'string' ? impact : impact.text)) : impacts),
             ...(await workLosingCode(client, role, version)),
             ...(version.warnings ?? [])
           ]

@@ -3,7 +3,15 @@ import type { Role } from '@hivemind/api'
 import { announcementsIn, canonical, didYouMean, HivemindError, type Impact, parseJson } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type Context, parsedBy, usageError } from '@hivemind/command'
-import { announce, canAsk, confirm, parseJsonObject, parsePairs, splitWords } from '@hivemind/command/input'
+import {
+  announce,
+  canAsk,
+  confirm,
+  parseJsonObject,
+  parsePairs,
+  splitWords,
+  tryAccepting
+} from '@hivemind/command/input'
 import { isRow } from '@hivemind/command/roles'
 import { skipTrial } from '../../../compat.ts'
 import { amountOf } from '../../../role-commands/options.ts'
@@ -106,26 +114,35 @@ function jsonOf(text: string): unknown {
   }
 }
 
+/** The fields with which a request is only tried. */
+export interface TrialFields {
+  readonly dryRun?: true
+  readonly accept?: string[]
+}
+
+const tryWrite = async <Reply>(write: (fields: TrialFields) => Promise<Reply>) =>
+  await tryAccepting(async accept => await write({ dryRun: true, ...(accept && { accept }) }))
+
 /**
- * Write settings. With --set they are tried first, since a role may ignore a mistyped name. Says which settings lose
- * their value without being named; a command that has --yes first asks about that on a terminal.
+ * Write settings. With --set they are tried first, since a role may ignore a mistyped name. If all settings are
+ * replaced, it says which ones return to their defaults, and asks about that on a terminal.
  *
- * @param before - the present settings of the role that the reply names
+ * @param before - the present settings of the role that the reply names, if the write replaces them all
  * @param forecast - what the role says that the write takes away; it gets the role as it was tried, if it was
- * @param losses - what else that role loses, for the same question
  */
 export async function writeSettings<Reply extends { readonly item: { readonly role: Written } }>(
   context: Context,
   options: SettingOptions & { readonly 'dry-run': boolean; readonly yes?: boolean },
   before: (role: string) => Settings | undefined,
-  write: (dryRun: boolean) => Promise<Reply>,
-  forecast: (tried: Written | undefined) => Promise<readonly Impact[]>,
-  losses: (role: string) => readonly string[] = () => []
+  write: (fields: TrialFields) => Promise<Reply>,
+  forecast: (tried: Written | undefined) => Promise<readonly Impact[]>
 ): Promise<Reply> {
   const { config, set = [], unset = '', 'dry-run': dryRun } = options
   const keys = Object.keys(parsePairs('--set', set))
   const asks = options.yes === false && !dryRun && canAsk(context)
-  const tried = keys.length > 0 || dryRun || asks ? await write(true).catch(error => skipTrial(error, dryRun)) : null
+  const trial =
+    keys.length > 0 || dryRun || asks ? await tryWrite(write).catch(error => skipTrial(error, dryRun)) : null
+  const tried = trial?.result
   const kept = tried?.item.role.config
   const ignored = keys.find(key => kept !== undefined && valueAt(kept, key) === undefined)
   if (ignored !== undefined)
@@ -139,32 +156,22 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   const role = tried?.item.role
   const resets =
     asks && role !== undefined
-      ? [
-          ...resetText(
-            role.name,
-            lostBy(role).map(([key]) => key)
-          ),
-          ...losses(role.name)
-        ]
+      ? resetText(
+          role.name,
+          lostBy(role).map(([key]) => key)
+        )
       : []
-  const foreseen = await forecast(role)
+  const foreseen = [...(await forecast(role)), ...(trial?.losses ?? [])]
   await announce(context, foreseen, { yes: !asks || resets.length > 0, dryRun })
   await confirm(context, resets.length === 0, role?.name ?? '', resets.join('; and '))
-  const reply = dryRun && tried !== null ? tried : await write(false)
+  const reply = dryRun && tried !== undefined ? tried : await write({})
   // A script enables a new role without a trial, which would load its code a second time.
   const said = announcementsIn(foreseen).map(withoutNumbers)
   const unsaid = reply.item.role.warnings?.filter(one => !said.includes(withoutNumbers(one)))
   await announce(context, unsaid ?? [], { yes: true })
-  const lost = lostBy(reply.item.role)
-  for (const [key, value] of lost)
+  for (const [key, value] of lostBy(reply.item.role))
     context.progress.hint(
       `(the setting ${key} was ${JSON.stringify(value)}, and ${dryRun ? 'would get' : 'gets'} its default)`
-    )
-  if (lost.length > 0 && !dryRun)
-    warnOfReset(
-      context,
-      reply.item.role.name,
-      lost.map(([key]) => key)
     )
   return reply
 }
@@ -173,26 +180,16 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
 const withoutNumbers = (warning: string): string =>
   warning.replace(/at least \d+ events? \(.*?\)|any events in entr[\w ]+\d/, 'events')
 
-function warnOfReset({ progress }: Context, role: string, keys: readonly string[]): void {
-  progress.print(`warning: these settings of ${role} were reset: ${keys.join(', ')}`)
-  progress.hint(
-    `To undo it: hivemind role update ${role} --rollback. To keep settings, change them individually with ` +
-      'role update --set, and nodes with role update --on.'
-  )
-}
-
 const resetText = (role: string, keys: readonly string[]): readonly string[] =>
-  keys.length === 0
-    ? []
-    : [`reset these settings of ${role}, which role update --set and --on would keep: ${keys.join(', ')}`]
+  keys.length === 0 ? [] : [`reset these settings of ${role}: ${keys.join(', ')}`]
 
 /** Try a write only to see what it takes away. If it is refused, the write itself reports that. */
 export const tryQuietly = async (
   { name, version }: Role,
-  write: (dryRun: boolean) => Promise<{ readonly item: { readonly role: Written } }>
+  write: (fields: TrialFields) => Promise<{ readonly item: { readonly role: Written } }>
 ): Promise<Written> =>
-  await write(true).then(
-    ({ item }) => item.role,
+  await tryWrite(write).then(
+    ({ result }) => result.item.role,
     (error: unknown) => {
       if (error instanceof HivemindError) return { name, version }
       throw error

@@ -7,7 +7,7 @@ import type { Client, LogRow, Role } from '@hivemind/api'
 import { canonical, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type Context, errorOf, usageError } from '@hivemind/command'
-import { announce, confirm, splitWords } from '@hivemind/command/input'
+import { announce, confirm, splitWords, tryAccepting } from '@hivemind/command/input'
 import { dryRunOf, reasonOf, showWritten } from '@hivemind/command/output'
 import { awaitReady, codeNote } from '@hivemind/command/roles'
 import { lacksRoute } from '../../../compat.ts'
@@ -65,20 +65,20 @@ export async function nextSource(
 }
 
 /**
- * Choose what `--rollback` restores. If `role enable` has just reset the settings, those come back. Otherwise the
- * previous version of the code is preferred, because rolling back settings twice would only swap them again.
+ * Choose what `--rollback` asks for: the previous version, to which the agent adds the settings that were changed after
+ * the release. A role without one returns to its earlier settings.
  */
 export async function previousOf(
   context: Context,
   role: Role
 ): Promise<{ readonly source: RoleSource; readonly config: Role['config'] }> {
   const { name, source, previous } = role
-  const earlier = await earlierSettings(await context.client(), role).catch((error: unknown) => {
+  if (previous != null) return { source: previous.source, config: previous.config }
+  const config = await earlierSettings(await context.client(), role).catch((error: unknown) => {
     if (lacksRoute(error)) return null
     throw error
   })
-  if (earlier !== null && (earlier.wereReset || previous == null)) return { source, config: earlier.config }
-  if (previous != null) return { source: previous.source, config: previous.config }
+  if (config !== null) return { source, config }
   const problem = `no earlier version of ${name} is kept, and this node's log has no earlier settings for this version`
   throw new HivemindError(
     errorOf('HIVE_CLI_USAGE', problem, {
@@ -87,6 +87,12 @@ export async function previousOf(
         'member longer.'
     })
   )
+}
+
+/** An agent of 0.1.8 does not merge settings. If any was changed after the release, all present values stay. */
+export async function rollbackSettingsForOlderAgent(client: Client, role: Role): Promise<Role['config'] | undefined> {
+  if (role.previous == null || (await earlierSettings(client, role)) === null) return undefined
+  return { ...role.previous.config, ...role.config }
 }
 
 interface NodeOptions {
@@ -104,21 +110,27 @@ export async function changeNodes(context: Context, name: string, options: NodeO
   const members = splitWords(on ?? '')
   if (on !== undefined && members.length === 0) throw usageError('--on names no node', 'For all nodes, use -l "".')
   const client = await context.client()
-  const write = async (isTried: boolean) =>
+  const write = async (isTried: boolean, accept?: string[]) =>
     await client.call('role-update', {
       params: { name },
-      body: { nodes: { members, selector }, ...dryRunOf(isTried), ...reasonOf(reason) }
+      body: { nodes: { members, selector }, accept, ...dryRunOf(isTried), ...reasonOf(reason) }
     })
-  const trial = await write(true)
+  const { result: trial, losses } = await tryAccepting(async accept => await write(true, accept))
   const [{ item: present }, nodes] = await Promise.all([
     client.call('role-show', { params: { name } }),
     client.members()
   ])
   const isEligible = (node: Node): boolean => isChosen({ members, selector }, node)
   const dropped = departureOf(name, nodes, nodes.filter(isEligible))?.nodes ?? []
-  await announce(context, trial.item.role.warnings ?? [], { yes: options.yes || dropped.length > 0, dryRun })
+  await announce(context, [...(trial.item.role.warnings ?? []), ...losses], {
+    yes: options.yes || dropped.length > 0,
+    dryRun
+  })
   if (dropped.length > 0) {
-    await announce(context, await forecastRole(context, present, { isEligible, namesNodes: true }), { yes: true })
+    await announce(context, await forecastRole(context, present, { isEligible, namesNodes: true }), {
+      yes: true,
+      dryRun
+    })
     const action = `disable role ${name} on ${dropped.join(', ')}, which stops what it serves there`
     if (dryRun || options.yes) context.progress.print(`warning: this ${dryRun ? 'would' : 'will'} ${action}`)
     else await confirm(context, false, name, action)
@@ -136,15 +148,9 @@ interface Revision extends Pick<Role, 'version' | 'source' | 'config'> {
   readonly from: number
 }
 
-interface EarlierSettings {
-  readonly config: Role['config']
-  /** Whether `role enable` has replaced them, and not an update. */
-  readonly wereReset: boolean
-}
-
 /** @returns null if the last change was one of the code, or if the log of this node tells of none */
-async function earlierSettings(client: Client, role: Role): Promise<EarlierSettings | null> {
-  let later = { from: role.revision, type: '' }
+async function earlierSettings(client: Client, role: Role): Promise<Role['config'] | null> {
+  let laterFrom = role.revision
   let isAborted = false
   for await (const { type, payload } of entriesOf(client, role)) {
     const body = Object(payload) as Partial<Revision> & {
@@ -155,14 +161,13 @@ async function earlierSettings(client: Client, role: Role): Promise<EarlierSetti
     const written = type === 'role-enabled' || type === 'role-update-begun' ? [body as Revision] : (body.enables ?? [])
     const revision = written.find(one => one.role === role.name)
     if (revision === undefined) continue
-    const isVoid = revision.from >= later.from || (isAborted && type === 'role-update-begun')
+    const isVoid = revision.from >= laterFrom || (isAborted && type === 'role-update-begun')
     if (type === 'role-update-begun') isAborted = false
     if (isVoid) continue
     if (revision.source.at !== role.source.at || revision.version !== role.version) return null
-    if (canonical(revision.config) !== canonical(role.config))
-      return { config: revision.config, wereReset: later.type === 'role-enabled' }
+    if (canonical(revision.config) !== canonical(role.config)) return revision.config
     if (revision.from === 0) return null
-    later = { from: revision.from, type }
+    laterFrom = revision.from
   }
   return null
 }

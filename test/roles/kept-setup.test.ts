@@ -1,0 +1,111 @@
+/**
+ * Goal: commands change only the part of a role's setup that they name, and an admin can repair a role that hangs.
+ * Method: a voter `a`, a member `b`, and versions of a team's role that are packed from different folders.
+ */
+import { chmodSync } from 'node:fs'
+import { dirname } from 'node:path'
+import t from 'tap'
+import { startSite } from '../rig/index.ts'
+
+if (process.getuid?.() !== 0) {
+  t.pass('', { skip: 'needs root to run a role under another account' })
+  process.exit()
+}
+
+const site = await startSite({ t, nodes: { a: {}, b: { voter: false } } })
+const { a } = site
+chmodSync(site.directory, 0o755)
+
+const SETTINGS = `token: z.string(), price: z.int().default(1), deny: z.array(z.string()).optional(),
+  smtp: z.object({ host: z.string().default(''), port: z.int().default(25) }).prefault({})`
+const LOSSES = `losses(change, _view, config) {
+  if (config.token === 'hang') for (const end = Date.now() + 6_000; Date.now() < end; );
+  if (change.type === 'disabled' && config.token === 'guard') return [{ kind: 'opens', name: 'gate', text: 'opens it' }]
+  if (change.type !== 'settings' || config.deny === undefined || change.config.deny !== undefined) return []
+  return [{ kind: 'opens', name: 'till', text: 'admits everybody' }]
+}`
+
+/** @returns the folder of this version */
+function release(version: string, settings = ''): string {
+  site.write(`${version}/package.json`, JSON.stringify({ name: 'till', version, type: 'module', main: 'index.ts' }))
+  const code = `import { defineRole } from '@hivemind/role'
+    import { z } from 'zod'
+    export const role = defineRole({
+      name: 'till', version: '${version}', holders: 'every', config: z.strictObject({ ${SETTINGS}, ${settings} }),
+      select: () => 0, reconcile() {}, ${LOSSES}
+    })`
+  return dirname(site.write(`${version}/index.ts`, code))
+}
+
+async function setup() {
+  const { config, members, user } = (await a.client.call('role-show', { params: { name: 'till' } })).item
+  return { config, members, user }
+}
+
+const first = release('1.0.0')
+const config = { token: 'x', price: 5, smtp: { host: 'mail', port: 587 } }
+const kept = { config, members: ['b'], user: 'nobody' }
+
+t.test('a second role enable keeps the settings, account and nodes that it does not name', async t => {
+  await a.run(`role enable ${first} --on b --user nobody --detach --set token=x --set price=5 --set smtp.host=mail`)
+  await a.run(`role enable ${first} --detach --set smtp.port=587`)
+  t.strictSame(await setup(), kept)
+  await a.run(`role enable ${release('1.0.1')} --detach`)
+  t.strictSame(await setup(), kept, 'also from another folder')
+  const { source } = (await a.client.call('role-show', { params: { name: 'till' } })).item
+  await a.client.call('role-enable', { body: { source, members: [], selector: '' } }, { deadlineMs: 60_000 })
+  t.strictSame(await setup(), kept, 'also with the request of 0.1.8')
+})
+
+t.test('a disabled role gets its setup back', async t => {
+  t.notMatch((await a.try('role disable till --yes')).stderr, 'forget')
+  t.match(await a.try(`role enable ${first} --detach`), { code: 0, stderr: 'account and nodes that it had' })
+  t.strictSame(await setup(), kept)
+})
+
+t.test('a reset or a file that drops the account is refused unless it is accepted', async t => {
+  const file = site.write(
+    'hivemind.yaml',
+    `hivemind: 1\nroles:\n  till:\n    directory: ${first}\n    settings: { token: x }\n`
+  )
+  const reset = `role enable ${first} --reset --set token=x --detach`
+  for (const line of [`${reset} --yes`, `${reset} --dry-run`, `apply -f ${file} --yes`, `plan -f ${file}`])
+    t.match(await a.try(line), { code: 6, stderr: '--accept unprotects:till' }, line)
+  t.strictSame(await setup(), kept)
+  await a.run(`apply -f ${file} --yes --accept unprotects:till`)
+  t.strictSame(await setup(), {
+    config: { token: 'x', price: 1, smtp: { host: '', port: 25 } },
+    members: [],
+    user: null
+  })
+})
+
+t.test('a rollback undoes the settings of its release, and keeps later changes', async t => {
+  await a.run(`role update till ${release('2.0.0', 'tax: z.int().default(0)')} --set smtp.port=465 --set token=y`)
+  await a.run('role update till --set price=7 --set tax=19 --set smtp.host=relay --set deny=["10.0.0.1"]')
+  t.match(await a.try('role update till --rollback'), { code: 0, stderr: 'drops the setting tax=19' })
+  t.strictSame((await setup()).config, { token: 'x', price: 7, deny: ['10.0.0.1'], smtp: { host: 'relay', port: 25 } })
+})
+
+t.test('the agent refuses new settings and a departure for the losses of the role', async t => {
+  const params = { name: 'till' }
+  const refusal = (name: string) => ({ code: 'HIVE_LOSS_REFUSED', details: { losses: [{ kind: 'opens', name }] } })
+  await t.rejects(a.client.call('role-update', { params, body: { config: { token: 'x' } } }), refusal('till'))
+  await a.run('role update till --unset deny --set token=guard --accept opens:till')
+  await t.rejects(a.client.call('role-disable', { params, query: {} }), refusal('gate'))
+  await t.rejects(a.client.call('role-update', { params, body: { nodes: { members: ['a'] } } }), refusal('gate'))
+  await a.run('role update till --on a --yes --accept opens:gate')
+})
+
+t.test('a rollback is not refused for a loss', async t => {
+  await a.run(`role update till ${release('3.0.0')} --set deny=["10.0.0.1"]`)
+  t.match(await a.try('role update till --rollback'), { code: 0, stderr: 'warning: this admits everybody' })
+})
+
+t.test('an admin can change and disable a role that hangs', async t => {
+  await a.run('role update till --set token=hang')
+  await a.run('role enable', first, '--set', 'price=9', '--detach')
+  t.match(await setup(), { config: { token: 'hang', price: 9 } })
+  await a.run('role disable till --yes')
+  t.strictSame((await a.client.call('role-list')).items, [])
+})
