@@ -53,24 +53,28 @@ export class RemoteRecords {
 
   /** @param keys - the names that may differ from `zone`; null for all */
   plan(zone: Source, keys: Iterable<NameKey> | null): readonly NameChange[] {
-    const changes = [...(keys ?? new Set([...this.#nodes.keys(), ...zone.nodes.keys()]))].map(key =>
-      this.#planName(key, zone)
-    )
+    const markers = keyOf(joined(MARKERS, zone.apex))
+    // Release 0.1.8 wrote no markers. Later on, adding and removing an equal record must not delete a foreign one.
+    const adoptsEqual = keys === null && !this.#nodes.keys().some(key => isBelow(key, markers))
+    // A record of ours among the markers could claim a foreign set.
+    const changes = [...(keys ?? new Set([...this.#nodes.keys(), ...zone.nodes.keys()]))]
+      .filter(key => !isBelow(key, markers))
+      .map(key => this.#planName(key, zone, adoptsEqual))
     return [...changes, ...(keys === null ? this.#dropUnusedMarkers(zone) : [])].filter(
       ({ removed, added }) => removed.length + added.length > 0
     )
   }
 
-  #planName(key: NameKey, { apex, key: apexKey, nodes }: Source): NameChange {
+  #planName(key: NameKey, { apex, key: apexKey, nodes }: Source, adoptsEqual: boolean): NameChange {
     const setsOf = (node: Node | undefined): readonly RecordSet[] =>
       node?.sets.filter(({ name, type }) => !belongsToServer(name, type, apexKey)) ?? []
     const present = setsOf(this.#nodes.get(key))
     const wanted = setsOf(nodes.get(key))
     const isGenerated = generatedNames(apex).some(name => isBelow(key, keyOf(name)))
-    // A set without a marker is adopted if that loses nothing, or if it is an outdated copy of a node or a service.
+    // A set without a marker is also ours if it is an outdated copy of a node or a service.
     const isOwn = (set: RecordSet): boolean =>
       this.#nodes.has(keyOf(markerOf(set, apex).name)) ||
-      wanted.some(one => one.type === set.type && (isGenerated || hasSameRecords(one, set)))
+      wanted.some(one => one.type === set.type && (isGenerated || (adoptsEqual && hasSameRecords(one, set))))
     const own = present.filter(isOwn)
     const foreign = present.filter(set => !own.includes(set))
     const next = wanted.filter(set => !foreign.some(other => areExclusive(set, other)))
@@ -88,7 +92,9 @@ export class RemoteRecords {
     const sets = [...foreign, ...next]
     if (sets[0] === undefined) this.#nodes.delete(key)
     else this.#nodes.set(key, { name: sets[0].name, sets })
-    const blocked = wanted.filter(set => !next.includes(set))
+    const blocked = wanted.filter(
+      set => !next.includes(set) && !foreign.some(other => other.type === set.type && hasSameRecords(set, other))
+    )
     this.#conflicts.delete(key)
     if (blocked.length > 0) this.#conflicts.set(key, blocked.map(titleOf))
     return change

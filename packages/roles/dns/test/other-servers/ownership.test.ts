@@ -60,6 +60,19 @@ t.test('a copy without markers is adopted', async t => {
   t.strictSame(copy(first.sets).sets, [])
 })
 
+t.test('adding and removing an equal record does not delete a foreign one', async t => {
+  const [own, www] = ['a.test A 10.0.0.3', 'www.a.test A 10.0.0.1']
+  const added = copy([...copy([], own).sets, setOf(www)], own, www)
+  t.strictSame([added.changes, added.conflicts], [[], []])
+  t.strictSame(copy(added.sets, own).lines, [own, www])
+})
+
+t.test('a record that looks like a marker is not copied', async t => {
+  const www = 'www.a.test A 10.0.0.1'
+  const forged = copy([], www).sets.filter(({ type }) => type === TYPE.TXT)
+  t.strictSame(copy([setOf(www)], `${nameText(forged[0]?.name as Name)} TXT mine`).changes, [])
+})
+
 t.test('a marker is removed if somebody else has deleted its record', async t => {
   const markers = copy([], 'www.a.test A 10.0.0.1').sets.filter(({ type }) => type === TYPE.TXT)
   t.equal(markers.length, 1)
