@@ -24,7 +24,7 @@ import { tryAccepting } from '@hivemind/command/input'
 import { awaitReady, followUpdate, isRow } from '@hivemind/command/roles'
 import * as z from 'zod'
 import { isChosen } from '../../roles/departures.ts'
-import { type EnableBody, RESET_ALL, sendEnable } from '../../roles/enabling.ts'
+import { type EnableBody, RESET_ALL, sendEnable, sendUpdate } from '../../roles/enabling.ts'
 import { forecastRole } from '../../roles/forecast.ts'
 import { distributeSource, type RoleSource } from '../../roles/source.ts'
 import { jsonObject, nodesField, requireNodes } from './fields.ts'
@@ -169,7 +169,8 @@ async function send(change: Change, session: Session): Promise<Outcome> {
   if (now?.revision !== present?.version)
     throw new HivemindError(errorOf('HIVE_CLI_OUTDATED', 'it was changed after the plan was made'))
   if (differsIn(PLACEMENT_FIELDS, change)) await enable({})
-  else await client.call('role-update', { params: { name }, body: { source, config: body.config, reason } })
+  // A file that returns to the previous version is not a rollback, which would keep later settings.
+  else await sendUpdate(client, name, { source, config: body.config, reason, rollback: false }, async () => body.config)
   return {}
 }
 
