@@ -170,15 +170,15 @@ t.test('an operator takes back its own rules for a path of a closed target, but 
   await createAsOperator('route', 'direct', { host: 'site.test', path: '/direct', ...rules })
   await site.run('route change site.test/confirmed --allow 192.0.2.0/24')
 
-  const removeResource = async (name: string): Promise<unknown> =>
-    await operator?.call('resource-remove', { params: { name: `route/${name}` } })
+  const removeResource = async (name: string, query = {}): Promise<unknown> =>
+    await operator?.call('resource-remove', { params: { name: `route/${name}` }, query })
   for (const path of ['command', 'file', 'confirmed']) {
     await t.rejects(askAsOperator('route-remove', { route: `site.test/${path}` }), /protects a path of site.test/)
     await t.rejects(removeResource(`site.test_${path}`), /protects a path of site.test/)
   }
   await askAsOperator('route-change', { route: 'site.test/own', allow: ['192.0.2.0/25'] })
   await t.resolves(askAsOperator('route-remove', { route: 'site.test/own' }, 'nginx', ['opens:site.test/own']))
-  await t.resolves(removeResource('direct'))
+  await t.resolves(removeResource('direct', { accept: 'opens:site.test/direct' }))
 })
 
 t.test('a balancer does not connect to what a name or a service hides, until an admin permits it', async t => {

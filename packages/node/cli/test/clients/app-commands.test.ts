@@ -112,7 +112,7 @@ t.test('remove waits until the application is gone, and says what stays', async 
     'app-remove': () => item({ ...PLAN, notes: ['these volumes keep their data'] }),
     'app-show': inTurn(shown({ state: 'removing' }), GONE)
   })
-  t.match(await app('remove shop'), { exit: 0, out: 'shop is removed\nthese volumes keep their data\n' })
+  t.match(await app('remove shop --yes'), { exit: 0, out: 'shop is removed\nthese volumes keep their data\n' })
 })
 
 const UNKNOWN_ASK = { problem: problem({ status: 400, code: 'HIVE_ROLE_ASK', exit: 2, retry: 'no' }) }

@@ -20,7 +20,9 @@ t.test('all overrides match the asks of declared commands', async t => {
     'image pull',
     'scale budget',
     'shadow start',
+    'user enable',
     'user import',
+    'user quota',
     'user usage',
     'volume discard'
   ])
