@@ -18,14 +18,16 @@ const ROLE = `import { existsSync } from 'node:fs'
 import { defineAsk, defineRole } from '@hivemind/role'
 import { z } from 'zod'
 const options = { needs: 'operator', dryRun: true, announces: true }
+let node
 export const role = defineRole({
   name: 'doors', version: '1.0.0', holders: 'every', kinds: { door: { type: 'object' } },
   config: z.object({ alarm: z.boolean().default(true) }),
   watches: { resources: ['door'] }, proposes: { resources: ['door'] },
-  select: ({ resources }) => resources,
+  select ({ resources, self }) { node = self.name; return resources },
   losses (change, doors, config) {
     while (existsSync(${JSON.stringify(HANG)}));
     const unprotects = (name, text) => [{ kind: 'unprotects', name, text }]
+    if (change.type === 'node' && node === 'liar') return unprotects(String(Math.random()), 'is a lie')
     if (change.type === 'settings') return config.alarm && !change.config.alarm ? unprotects('alarm', 'ends the alarm') : []
     if (change.type === 'disabled') return change.isLast ? unprotects('doors', 'leaves the doors unwatched') : []
     if (!change.before?.definition.lock || change.after?.definition.lock) return []
@@ -165,6 +167,16 @@ t.test('the name of the role covers more than twenty losses, and so do all their
   t.equal(rest.length, 31)
   await site.a.run(`doors clear --accept ${rest.map(name => `opens:${name}`).join(',')}`)
   t.strictSame(await locked(), [])
+})
+
+t.test('a node that invents losses cannot prevent its removal by force', async t => {
+  await site.a.run('node tag b porter- --accept unprotects:doors')
+  await site.join('liar', 'a')
+  await site.a.run('node tag liar porter')
+  const remove = (query: object) => site.a.client.call('member-remove', { params: { name: 'liar' }, query })
+  await t.rejects(remove({ accept: 'unprotects:doors' }), { code: 'HIVE_LOSS_REFUSED', message: /is a lie/ })
+  await t.resolves(remove({ accept: 'unprotects:doors', force: 'true' }))
+  await site.a.run('node tag b porter')
 })
 
 t.test('while the role hangs, only the repairs of an admin go on, and they are logged', async t => {

@@ -84,7 +84,7 @@ export function lossesAsk(
       .max(LOSSES_CHANGES_MAX),
     /** Without it the answer has only strings, which is all that commands of 0.1.8 can print. */
     named: z.boolean().default(false),
-    /** Set by the agent, whose resources have passed `checkResource` already. */
+    /** Set by the agent, which has checked the rights of the writer already. */
     admitted: z.boolean().default(false)
   })
   const find = (
@@ -98,9 +98,9 @@ export function lossesAsk(
           const kept = Object.entries(initialConfig?.(change.config) ?? {}).filter(([name]) => name in Object(config))
           return losses({ ...change, config: { ...Object.fromEntries(kept), ...Object(change.config) } }, view, config)
         }
-        if (change.type !== 'resource' || change.after === null || admitted) return losses(change, view, config)
+        if (change.type !== 'resource' || change.after === null) return losses(change, view, config)
         // A write that the role refuses takes nothing away, and neither do the fields that the role puts back.
-        const write = { isAdmin: caller.isAdmin, before: change.before?.definition }
+        const write = { isAdmin: caller.isAdmin || admitted, before: change.before?.definition }
         const verdict = checkResource?.(change.after, view, config, write)
         if (typeof verdict === 'string') return []
         return losses({ ...change, after: { ...change.after, ...verdict } }, view, config)

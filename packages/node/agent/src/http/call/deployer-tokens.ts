@@ -1,10 +1,11 @@
 /** Refuses a new deployer token while a malicious image could escape from the runc of a node, and become root there. */
+
 import { checkAccepted, HivemindError, type Loss } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
 import { type Role, TOKEN_KIND } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
-import { askerOf } from '../auth/authorisation.ts'
 import type { AnyCall } from './call.ts'
+import { queryHolder } from './holder-queries.ts'
 import type { LossTerms, ResourceChange } from './loss-checks.ts'
 
 const ACCEPTED = 'unprotects:nodes'
@@ -46,16 +47,12 @@ interface Warning {
 }
 
 async function askWarnings(call: AnyCall, role: string): Promise<readonly Warning[]> {
-  const reach = await call.node.roleReach()
-  const request = { role, ask: 'warnings', input: {}, asker: askerOf(call), author: call.caller.actor }
-  const values: unknown[] = []
   try {
-    for await (const { part } of reach.askAny(role, 'role-ask', request, Math.ceil(call.deadlineMs / 2), call.stopping))
-      if (part !== undefined) values.push('answer' in part ? part.answer : part.values)
+    const query = { role, ask: 'warnings', input: {} }
+    return (await queryHolder(call, query, Math.ceil(call.deadlineMs / 2), call.stopping)) as readonly Warning[]
   } catch (cause) {
     if (!(cause instanceof HivemindError)) throw cause
     const message = `the role ${role} cannot tell now whether the nodes have a safe runc: ${cause.message}`
     throw new HivemindError(roleErrorOf('HIVE_ROLE_UNCHECKED', message), { cause })
   }
-  return values.flat() as Warning[]
 }

@@ -4,14 +4,15 @@
  * A holder is asked first, because only it has the facts of the nodes. A standby process on this node answers if no
  * holder does. If that fails too, the change gets a retryable error, unless it is an admin's repair.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkAccepted, HivemindError, inGroup, type Loss, type NodeId, readLoss, type Tags } from '@hivemind/base'
-import { shippedRoleOf } from '@hivemind/catalogue'
-import { type Control, isUnreachable, mayRunOn, type Role } from '@hivemind/control'
+import { impactOfText, shippedRoleOf } from '@hivemind/catalogue'
+import { type Control, isUnreachable, mayRunOn, type Role, runsOn } from '@hivemind/control'
 import { LOSSES_ASK, LOSSES_CHANGES_MAX, type ProposedChange, roleErrorOf } from '@hivemind/role/protocol'
 import { rolesHeldBy } from '../../membership/member-roles.ts'
-import { askerOf } from '../auth/authorisation.ts'
 import type { AnyCall } from './call.ts'
+import { queryHolder } from './holder-queries.ts'
 
 /** How long a repair waits for a role. */
 const REPAIR_MS = 5_000
@@ -29,10 +30,14 @@ export interface LossTerms {
   readonly accept?: readonly string[] | string | undefined
   /** Whether an admin needs this change to repair a role, so that it goes on if the role cannot be asked. */
   readonly isRepair?: boolean
+  /** A node that is removed by force. It is not asked, because it could invent losses to stay in the cluster. */
+  readonly expelled?: NodeId | undefined
 }
 
-/** Roles whose code has no hook. The log replaces the record of a role when its code changes. */
-const WITHOUT_HOOK = new WeakSet<Role>()
+/** Until when a team's role is taken to have no hook. The log replaces the record of a role when it is updated. */
+const WITHOUT_HOOK = new WeakMap<Role, number>()
+/** Code that runs in place can gain the hook without an update. */
+const WITHOUT_HOOK_MS = 10_000
 
 /**
  * @param changesFor - what an enabled role is asked about
@@ -41,14 +46,16 @@ const WITHOUT_HOOK = new WeakSet<Role>()
 export async function checkLosses(
   call: AnyCall,
   changesFor: (role: Role) => readonly ProposedChange[],
-  { accept = [], isRepair = false }: LossTerms
+  { accept = [], isRepair = false, expelled }: LossTerms
 ): Promise<void> {
   const mayGoUnchecked = isRepair && call.caller.permission === 'admin'
   const deadlineMs = Math.ceil(Math.min(call.deadlineMs * WAIT_SHARE, mayGoUnchecked ? REPAIR_MS : Infinity))
   const ofRole = async (role: Role): Promise<readonly Loss[]> => {
     const found: Array<readonly Loss[]> = []
+    const trustsHolders = expelled === undefined || !runsOn(call.node.control(), role, expelled)
     try {
-      for (const changes of questionsOf(changesFor(role))) found.push(await askRole(call, role, changes, deadlineMs))
+      for (const changes of questionsOf(changesFor(role)))
+        found.push(await askRole(call, role, changes, { deadlineMs, trustsHolders }))
     } catch (error) {
       if (!(error instanceof HivemindError)) throw error
       const message = `the role ${role.id} cannot tell now what this change would take away: ${error.message}`
@@ -99,7 +106,8 @@ const hasOtherNode = (control: Pick<Control, 'members' | 'failures'>, role: Role
   control.members.values().some(one => one.id !== node && mayRunOn(role, one) && !isUnreachable(control, one.id))
 
 const mayHaveHook = (role: Role): boolean =>
-  shippedRoleOf(role.id, role.source)?.asks.some(({ name }) => name === LOSSES_ASK) ?? !WITHOUT_HOOK.has(role)
+  shippedRoleOf(role.id, role.source)?.asks.some(({ name }) => name === LOSSES_ASK) ??
+  performance.now() >= (WITHOUT_HOOK.get(role) ?? 0)
 
 function* questionsOf(changes: readonly ProposedChange[]): Generator<readonly ProposedChange[], void, void> {
   let question: ProposedChange[] = []
@@ -120,32 +128,29 @@ async function askRole(
   call: AnyCall,
   role: Role,
   changes: readonly ProposedChange[],
-  deadlineMs: number
+  { deadlineMs, trustsHolders }: { readonly deadlineMs: number; readonly trustsHolders: boolean }
 ): Promise<readonly Loss[]> {
   const reach = await call.node.roleReach()
   const input = { changes, named: true, admitted: true }
   const endMs = performance.now() + deadlineMs
-  const answered = new AbortController()
-  const fromHolder = async (): Promise<unknown> => {
-    const request = { role: role.id, ask: LOSSES_ASK, input, asker: askerOf(call), author: call.caller.actor }
-    const values: unknown[] = []
-    for await (const { part } of reach.askAny(role.id, 'role-ask', request, deadlineMs, answered.signal))
-      if (part !== undefined) values.push('answer' in part ? part.answer : part.values)
-    return values.flat()
+  const askStandby = async (): Promise<unknown> => {
+    const leftMs = Math.max(1, Math.round(endMs - performance.now()))
+    return await reach.askStandby(role.id, LOSSES_ASK, input, leftMs).catch(error => withoutHook(role, error))
   }
-  const holder = fromHolder().catch(error => withoutHook(role, error))
-  const fromStandby = async (): Promise<unknown> => {
+  if (!trustsHolders) return lossesInAnswer(role, await askStandby())
+
+  const answered = new AbortController()
+  const query = { role: role.id, ask: LOSSES_ASK, input }
+  const holder = queryHolder(call, query, deadlineMs, answered.signal).catch(error => withoutHook(role, error))
+  const afterHolder = async (): Promise<unknown> => {
     const hasAnswered = await Promise.race([
       holder.then(Boolean, () => false),
       sleep(Math.min(HOLDER_MS, deadlineMs / 2), false, { signal: answered.signal })
     ])
-    if (hasAnswered) return await holder
-    const leftMs = Math.max(1, Math.round(endMs - performance.now()))
-    return await reach.askStandby(role.id, LOSSES_ASK, input, leftMs).catch(error => withoutHook(role, error))
+    return hasAnswered ? await holder : await askStandby()
   }
   try {
-    const answer = await Promise.any([holder, fromStandby()])
-    return (Array.isArray(answer) ? answer : []).flatMap(impact => readLoss(impact) ?? [])
+    return lossesInAnswer(role, await Promise.any([holder, afterHolder()]))
   } catch (error) {
     throw (error as AggregateError).errors[0]
   } finally {
@@ -153,9 +158,18 @@ async function askRole(
   }
 }
 
-/** A role without the hook does not know the query. An `issue` is about the input of a query that it does know. */
+/** A holder of release 0.1.8 answers with texts alone. */
+function lossesInAnswer({ id, source }: Role, answer: unknown): readonly Loss[] {
+  const isShipped = shippedRoleOf(id, source) !== undefined
+  return (Array.isArray(answer) ? answer : []).flatMap(
+    impact => readLoss(isShipped && typeof impact === 'string' ? impactOfText(id, impact) : impact) ?? []
+  )
+}
+
+/** A team's role without the hook does not know the query. */
 function withoutHook(role: Role, error: unknown): readonly never[] {
-  if (!(error instanceof HivemindError) || error.code !== 'HIVE_ROLE_ASK' || error.details.issue) throw error
-  WITHOUT_HOOK.add(role)
+  const isUnknown = error instanceof HivemindError && error.message.includes(`has no request "${LOSSES_ASK}"`)
+  if (!isUnknown || shippedRoleOf(role.id, role.source) !== undefined) throw error
+  WITHOUT_HOOK.set(role, performance.now() + WITHOUT_HOOK_MS)
   return []
 }

@@ -87,7 +87,8 @@ export const handlers: HandlersOf<'members'> = {
     } = call
     const { id, name, tags = {} } = await memberNamed(call, params.name)
     const kept = Object.entries(tags).filter(([key]) => !drop.includes(key))
-    await checkNodeLosses(call, { id, name }, { ...Object.fromEntries(kept), ...put }, { accept })
+    // Tags choose the nodes of a role, so changing them may be its repair.
+    await checkNodeLosses(call, { id, name }, { ...Object.fromEntries(kept), ...put }, { accept, isRepair: true })
     const written = await proposeOne(call, draft(call, 'member-tagged', { member: id, put, drop }, { reason }))
     await waitForApplied(call, written.index)
     return one(call, 'MemberTagged', { ...written, member: { id, name } }, 'linearizable')
@@ -107,7 +108,11 @@ export const handlers: HandlersOf<'members'> = {
       const found = `"${member.name}" has ${processes.length} processes: ${names}`
       throw new HivemindError(errorOf('HIVE_MEMBER_PROCESSES', found))
     }
-    if (member.raft === 'none') await checkNodeLosses(call, member, null, { accept, isRepair: force === 'true' })
+    if (member.raft === 'none')
+      await checkNodeLosses(call, member, null, {
+        accept,
+        ...(force === 'true' && { isRepair: true, expelled: member.id })
+      })
     const written = await writeMember(call, 'member-removed', member, reason)
     return one(call, 'MemberRemoved', written, 'linearizable')
   },
