@@ -163,6 +163,57 @@ t.test('the changes of a file are judged together', async t => {
     )
 })
 
+/** The ids of what a file opens. Routes that it does not list stay. */
+function openedByFile(site: Site, file: Site): string[] {
+  const entriesOf = (routes: Site, isKept: (match: string) => boolean) =>
+    Object.entries(routes).flatMap(one => (isKept(one[0]) ? routeEntryOf(rowOf(...one).definition) : []))
+  const isFiled = (match: string): boolean => match in file
+  const others = entriesOf(site, match => !isFiled(match))
+  return openedBy(entriesOf(site, isFiled), entriesOf(file, isFiled), others).map(({ kind, name }) => `${kind}:${name}`)
+}
+
+const PUBLIC_SITE = { 'a.test': {}, 'a.test/admin': { auth } }
+
+t.test('a public site may get another host that protects the same paths', async t => {
+  const cases: ReadonlyArray<readonly [site: Site, file: Site, losses: readonly string[]]> = [
+    [PUBLIC_SITE, { 'b.test': {}, 'b.test/admin': { auth } }, []],
+    [{ ...PUBLIC_SITE, 'b.test/admin': { auth } }, { 'b.test': {} }, []],
+    [PUBLIC_SITE, { 'b.test': {}, 'b.test/admin': OTHER }, []],
+    [{ 'a.test': { auth }, 'a.test/public': {} }, { 'b.test': { auth }, 'b.test/public': {} }, []],
+    [PUBLIC_SITE, { 'b.test': {} }, ['opens:b.test']],
+    [PUBLIC_SITE, { 'b.test': {}, 'b.test/admin': { allow } }, ['opens:b.test']],
+    [{ ...PUBLIC_SITE, 'a.test/ops': { auth } }, { 'b.test': {}, 'b.test/admin': { auth } }, ['opens:b.test']],
+    [{ 'a.test/admin': { auth } }, { 'b.test': {}, 'b.test/admin': { auth } }, ['opens:b.test']],
+    [{ 'a.test': { auth }, 'c.test': {} }, { 'b.test': {} }, ['opens:b.test']]
+  ]
+  for (const [site, file, losses] of cases) t.strictSame(openedByFile(site, file), losses, JSON.stringify([site, file]))
+})
+
+t.test('a new target must not bypass the rules of its other routes', async t => {
+  const both = { to: ['service:other', 'service:web'] }
+  const wiki = { 'wiki.test': { auth }, 'p.test': OTHER }
+  const cases: ReadonlyArray<readonly [site: Site, file: Site, losses: readonly string[]]> = [
+    [wiki, { 'p.test': {} }, ['opens:p.test']],
+    [wiki, { 'p.test': both }, ['opens:p.test']],
+    [wiki, { 'new.test': both }, ['opens:new.test']],
+    [wiki, { 'p.test': { allow } }, ['opens:p.test']],
+    [{ ...wiki, 'wiki.test': { allow } }, { 'p.test': { allow: ['0.0.0.0/1'] } }, ['opens:p.test']],
+    [{ ...PUBLIC_SITE, 'p.test': OTHER }, { 'p.test': {} }, ['opens:p.test']],
+    [{ 'wiki.test': { auth }, 'wiki.test/x': OTHER }, { 'wiki.test/x': {} }, ['opens:wiki.test/x']],
+    [{ 'tcp:5000': { allow }, 'tcp:5001': OTHER }, { 'tcp:5001': {} }, ['opens:tcp:5001']],
+    [wiki, { 'p.test': { auth } }, []],
+    [{ ...wiki, 'q.test': { allow } }, { 'p.test': { allow } }, []],
+    [{ ...wiki, 'p.test': both }, { 'p.test': {} }, []],
+    [{ ...wiki, 'p.test': {} }, { 'wiki.test': { auth, ...OTHER }, 'p.test': OTHER }, []],
+    [{ ...PUBLIC_SITE, 'a.test': OTHER }, { 'a.test': {} }, []],
+    [{ 'a.test/admin': { auth }, 'a.test/api': OTHER }, { 'a.test/api': {} }, []],
+    [{ 'a.test': { auth }, 'a.test/public': {} }, { 'a.test/public': OTHER }, []]
+  ]
+  for (const [site, file, losses] of cases) t.strictSame(openedByFile(site, file), losses, JSON.stringify([site, file]))
+  const change = { before: rowOf('p.test', OTHER), after: rowOf('p.test') }
+  t.match(routeLosses(change, { routes: routesOf(wiki) }), [{ kind: 'opens', text: /to everybody, while wiki.test/ }])
+})
+
 t.test('a new password names the routes that it does not cover', async t => {
   const routes = routesOf({ 'a.test': {}, 'a.test/api': OTHER, 'b.test': OTHER })
   t.strictSame(laxerRouteNotes({}, rowOf('a.test', { auth }).definition, routes), [

@@ -36,7 +36,7 @@ export const routeEntryOf = (definition: Readonly<Record<string, unknown>>): Rou
 const segmentsOf = (path: string): string[] => (path === '/' ? [] : path.split('/').slice(1))
 
 /** The path of the requests that match both patterns; undefined if there are none. */
-function commonPath(one: string, other: string): string | undefined {
+export function commonPath(one: string, other: string): string | undefined {
   const ones = segmentsOf(one)
   const others = segmentsOf(other)
   const segments = Array.from({ length: Math.max(ones.length, others.length) }, (_, index) => {
@@ -164,12 +164,12 @@ export function openingsOf(before: RouteTable, after: RouteTable, changed: reado
   })
 }
 
-/** For a new route that is open although its service has a restricted one. */
-export const openSiblingLoss = (route: Match, sibling: RouteEntry): Loss =>
+/** For a route that leads to a service for the first time, and admits more clients than another route to it. */
+export const openSiblingLoss = (route: RouteEntry, sibling: RouteEntry): Loss =>
   opening(
     route,
-    `opens ${matchText(route)} to everybody, while ${matchText(sibling)} of the same service admits ` +
-      audienceOf(sibling.access)
+    `opens ${matchText(route)} to ${audienceOf(route.access)}, while ${matchText(sibling)} of the same service ` +
+      `admits ${audienceOf(sibling.access)}`
   )
 
 /** For a new route whose own list admits more than the one that it would inherit. */
