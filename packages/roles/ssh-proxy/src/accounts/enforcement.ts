@@ -171,6 +171,7 @@ export async function compactUsage(context: AccountsContext): Promise<void> {
   const { sums, removals } = context.view.writer.compaction(steadyNow())
   for (const facts of [sums, removals]) await writeAll(facts, context, 'old counts are summed up')
   await writeAll(context.view.removedKeys.surplus(), context, 'the oldest removed keys are forgotten')
+  await writeAll(context.view.formerLimits.surplus(context.view.users), context, 'the user was removed')
 }
 
 /**

@@ -50,7 +50,12 @@ export function* lostByUser(name: string, present: unknown, wanted: unknown, now
     yield `removes the user ${name} from ${groups.join(', ')}, and ends sessions that lose a target`
 }
 
-function* liftedLimits(name: string, before: UserDefinition, after: UserDefinition, now: number): Generator<Loss> {
+export function* liftedLimits(
+  name: string,
+  before: UserDefinition,
+  after: UserDefinition,
+  now: number
+): Generator<Loss> {
   const loss = (kind: Loss['kind'], text: string, remedy: string): Loss => ({
     kind,
     name: lossName(name),

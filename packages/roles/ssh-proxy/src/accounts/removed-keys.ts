@@ -1,5 +1,6 @@
 /**
- * Remembers the keys that commands have taken from users, so that an outdated file does not bring them back.
+ * Remembers the keys that commands have taken from users, and those that files have taken from disabled or expired
+ * users. A file must not bring them back, under any name.
  *
  * Each user's fingerprints are a resource of the kind `ssh-usage`, which outlives the user. Release 0.1.8 skips it.
  */
@@ -15,7 +16,13 @@ const PREFIX = 'removed-keys.'
 const KEYS_MAX = 64
 const USERS_MAX = 10_000
 
-const record = z.object({ fingerprints: z.array(z.string()) })
+const record = z.object({
+  /** Removed by a command. */
+  fingerprints: z.array(z.string()),
+  /** Removed by a file while the user had no access. They may return to a user who has none either. */
+  barred: z.array(z.string()).default([])
+})
+type KeyRecord = z.output<typeof record>
 
 /** The lines with the keys of a user, before and after a write. */
 export interface KeyChange {
@@ -29,9 +36,13 @@ function onlyIn(lines: readonly string[], others: readonly string[]): readonly s
   return found.length === 0 ? [] : [...new Set(found).difference(new Set(others.flatMap(fingerprintsOf)))]
 }
 
+export const addedKeys = ({ before, after }: KeyChange): readonly string[] => onlyIn(after, before)
+
 export class RemovedKeys {
   /** By the name of the user. */
-  readonly #records = new Map<string, z.output<typeof record> & { readonly row: ResourceRow }>()
+  readonly #records = new Map<string, KeyRecord & { readonly row: ResourceRow }>()
+  /** The names of the records by fingerprint; null until it is needed again. */
+  #index: Map<string, string[]> | null = null
 
   apply({ resources: { put, drop } }: StateChanges): void {
     const dropped = new Set(drop)
@@ -40,32 +51,36 @@ export class RemovedKeys {
     for (const row of put.filter(({ kind, name }) => kind === USAGE_KIND && name.startsWith(PREFIX))) {
       const { data } = record.safeParse(row.definition)
       if (data !== undefined) this.#records.set(row.name.slice(PREFIX.length), { ...data, row })
+      this.#index = null
     }
   }
 
-  /** The fingerprints of the removed keys that a change brings back. */
-  returning({ name, before, after }: KeyChange): readonly string[] {
-    const removed = this.#records.get(name)?.fingerprints
-    return removed === undefined ? [] : onlyIn(after, before).filter(one => removed.includes(one))
+  /** @param isBarred - whether the user is disabled or expired after the change */
+  lossesOf(change: KeyChange, isBarred: boolean): readonly Loss[] {
+    if (this.#records.size === 0) return []
+    return addedKeys(change).flatMap(key =>
+      this.#recordsWith(key).flatMap(([owner, { fingerprints }]): Loss[] => {
+        if (!fingerprints.includes(key)) return isBarred ? [] : [barredKeyLoss(change.name, key, owner)]
+        const text = `gives the user ${change.name} a key that a command has removed from ${owner}: ${key}`
+        return [{ kind: 'opens', name: lossName(change.name), text, remedy: 'Delete that key from the file.' }]
+      })
+    )
   }
 
-  lossesOf(change: KeyChange): readonly Loss[] {
-    const keys = this.returning(change).join(', ')
-    if (keys === '') return []
-    const text = `gives the user ${change.name} a key that a command has removed: ${keys}`
-    return [{ kind: 'opens', name: lossName(change.name), text, remedy: 'Delete that key from the file.' }]
+  /** @param moved - the fingerprints of keys that other users get at the same time */
+  remember({ name, before, after }: KeyChange, list: keyof KeyRecord, moved: ReadonlySet<string>): readonly RoleFact[] {
+    const removed = onlyIn(before, after).filter(key => !moved.has(key))
+    if (removed.length === 0) return []
+    const known = this.#records.get(name) ?? { fingerprints: [], barred: [] }
+    return [this.#write(name, { ...known, [list]: [...new Set([...known[list], ...removed])].slice(-KEYS_MAX) })]
   }
 
-  remember({ name, before, after }: KeyChange): readonly RoleFact[] {
-    const removed = onlyIn(before, after)
-    const known = this.#records.get(name)?.fingerprints ?? []
-    return removed.length === 0 ? [] : this.#write(name, [...new Set([...known, ...removed])].slice(-KEYS_MAX))
-  }
-
-  forget(change: KeyChange): readonly RoleFact[] {
-    const returned = this.returning(change)
-    const left = this.#records.get(change.name)?.fingerprints.filter(one => !returned.includes(one)) ?? []
-    return returned.length === 0 ? [] : this.#write(change.name, left)
+  /** The writes that take these keys out of all records. */
+  forget(keys: ReadonlySet<string>): readonly RoleFact[] {
+    const isLeft = (key: string): boolean => !keys.has(key)
+    return [...new Map([...keys].flatMap(key => this.#recordsWith(key)))].map(([name, { fingerprints, barred }]) =>
+      this.#write(name, { fingerprints: fingerprints.filter(isLeft), barred: barred.filter(isLeft) })
+    )
   }
 
   /** The removals that bring the number of records down to its limit. */
@@ -77,21 +92,48 @@ export class RemovedKeys {
       .map(removalOf)
   }
 
-  #write(name: string, fingerprints: readonly string[]): readonly RoleFact[] {
+  #recordsWith(key: string): Array<readonly [name: string, record: KeyRecord]> {
+    if (this.#index === null) {
+      this.#index = new Map()
+      for (const [name, { fingerprints, barred }] of this.#records)
+        for (const one of new Set([...fingerprints, ...barred])) this.#index.getOrInsert(one, []).push(name)
+    }
+    return (this.#index.get(key) ?? []).flatMap(name => {
+      const found = this.#records.get(name)
+      return found === undefined ? [] : [[name, found] as const]
+    })
+  }
+
+  #write(name: string, { fingerprints, barred }: KeyRecord): RoleFact {
     const before = this.#records.get(name)
-    if (before !== undefined && fingerprints.length === 0) return [removalOf(before)]
-    return [writeOf(before?.row, PREFIX + name, { fingerprints })]
+    if (before !== undefined && fingerprints.length + barred.length === 0) return removalOf(before)
+    return writeOf(before?.row, PREFIX + name, { fingerprints, barred })
   }
 }
+
+export const barredKeyLoss = (name: string, key: string, owner: string): Loss => ({
+  kind: 'opens',
+  name: lossName(name),
+  text: `admits ${name} with a key of the disabled or expired user ${owner}: ${key}`,
+  remedy: 'Set "enabled" to false, or delete that key from the file.'
+})
 
 /**
  * Call this before the keys are removed. It never throws, because nothing may stand in the way of a revocation.
  *
+ * @param barred - for a configuration file: the users without access, whose keys alone are remembered
  * @returns a warning if a key could not be recorded
  */
-export async function rememberKeys(changes: readonly KeyChange[], context: WriteContext): Promise<readonly string[]> {
+export async function rememberKeys(
+  changes: readonly KeyChange[],
+  context: WriteContext,
+  barred?: ReadonlySet<string>
+): Promise<readonly string[]> {
+  const removals = changes.filter(({ name, before }) => before.length > 0 && (barred?.has(name) ?? true))
+  if (removals.length === 0) return []
+  const moved = new Set(changes.flatMap(addedKeys))
   const error = await writeRecords(
-    changes.flatMap(change => context.view.removedKeys.remember(change)),
+    removals.flatMap(change => context.view.removedKeys.remember(change, barred ? 'barred' : 'fingerprints', moved)),
     context
   )
   return error === undefined ? [] : [`warning: a file could bring back the removed keys: ${error.message}`]
@@ -99,16 +141,15 @@ export async function rememberKeys(changes: readonly KeyChange[], context: Write
 
 /** Call this after keys were added. A failure only means that a file needs `--accept` once more. */
 export async function forgetKeys(changes: readonly KeyChange[], context: WriteContext): Promise<void> {
-  const { removedKeys } = context.view
-  if (context.dryRun || changes.every(change => removedKeys.returning(change).length === 0)) return
+  if (context.dryRun) return
+  const keys = new Set(changes.flatMap(addedKeys))
+  if (context.view.removedKeys.forget(keys).length === 0) return
   await context.refresh().catch(() => {}) // The same command may have written the record.
-  await writeRecords(
-    changes.flatMap(change => removedKeys.forget(change)),
-    context
-  )
+  await writeRecords(context.view.removedKeys.forget(keys), context)
 }
 
-async function writeRecords(facts: readonly RoleFact[], context: WriteContext): Promise<Error | undefined> {
+/** @returns the first error, which it never throws */
+export async function writeRecords(facts: readonly RoleFact[], context: WriteContext): Promise<Error | undefined> {
   if (context.dryRun || facts.length === 0) return undefined
   return await context.proposeAll(facts).then(
     results => results.find(({ error }) => error !== undefined)?.error,

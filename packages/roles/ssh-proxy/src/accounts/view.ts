@@ -14,6 +14,7 @@ import { AllowanceQueue } from '../shared/allowances.ts'
 import { type User, userOf } from '../shared/user.ts'
 import type { Config } from './config.ts'
 import { UsageEvents } from './events/usage-events.ts'
+import { FormerLimits } from './former-limits.ts'
 import { Proxies } from './proxies.ts'
 import { RemovedKeys } from './removed-keys.ts'
 import { MEGABITS_MAX } from './usage/report-limit.ts'
@@ -32,6 +33,7 @@ export interface AccountsView {
   readonly events: UsageEvents
   readonly proxies: Proxies
   readonly removedKeys: RemovedKeys
+  readonly formerLimits: FormerLimits
   readonly allowances: AllowanceQueue
   readonly mayPublishKept: () => boolean
   /** @returns why a node of the previous release would misread one of these users, or null */
@@ -56,6 +58,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
   readonly #saves = new PQueue({ concurrency: 1 })
   readonly #proxies = new Proxies()
   readonly #removedKeys = new RemovedKeys()
+  readonly #formerLimits = new FormerLimits()
   readonly #allowances = new AllowanceQueue()
   #capabilities: readonly string[] = []
   #view: AccountsView | null = null
@@ -80,7 +83,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
       this.#rows.set(row.id, row)
       this.#view = null
     }
-    for (const table of [this.#usage, this.#writer, this.#events, this.#proxies, this.#removedKeys])
+    for (const table of [this.#usage, this.#writer, this.#events, this.#proxies, this.#removedKeys, this.#formerLimits])
       table.apply(changes)
   }
 
@@ -100,6 +103,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
       events: this.#events,
       proxies: this.#proxies,
       removedKeys: this.#removedKeys,
+      formerLimits: this.#formerLimits,
       allowances: this.#allowances,
       mayPublishKept: () => mayPublishKept(this.#capabilities),
       upgradeProblem: users => upgradeProblem(users, this.#capabilities),

@@ -1,16 +1,16 @@
 /** The ask by which `hivemind apply` writes users. It checks thousands together, in linear time, and has no command. */
 import { randomBytes } from 'node:crypto'
 import { filedUser, USER, USER_BATCH_MAX, type UserBatchAnswer, withKeptSettings } from '@hivemind/contracts'
-import { type Ask, defineAsk, type ResourceRow, type RoleFact } from '@hivemind/role'
+import { type Ask, defineAsk, type ResourceRow, type RoleFact, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import { claimKeys, fieldProblem, onlyDisables, problemOfName } from '../../shared/access.ts'
 import { NEW_USER, type User, userName } from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { resetUsage } from '../enforcement.ts'
 import { withImpliedFields } from '../import/plan.ts'
-import { forgetKeys } from '../removed-keys.ts'
-import type { AccountsView } from '../view.ts'
-import { fileLosses, keyChangeOf } from './file-losses.ts'
+import { rememberKeys } from '../removed-keys.ts'
+import type { AccountsView, WriteContext } from '../view.ts'
+import { fileLosses, forgetRestored, isBarred } from './file-losses.ts'
 import { confirmBatch } from './withdrawal.ts'
 
 const order = z.strictObject({
@@ -55,6 +55,7 @@ export const applyAsk: Ask<unknown, AccountsView> = defineAsk(
     const group = given.tags[SOURCE_TAG]
     context.requireAccepted(fileLosses(filed, context.view).map(loss => ({ ...loss, group })))
     if (context.dryRun) return { refused: [], isWritten: false } satisfies UserBatchAnswer
+    const unrecorded = await rememberBarredKeys(steps, context)
     await resetUsage(
       steps.filter(({ user }) => user === undefined).map(({ name }) => name),
       context
@@ -75,12 +76,26 @@ export const applyAsk: Ask<unknown, AccountsView> = defineAsk(
       return error === undefined ? [] : [{ name, problem: error.message }]
     })
     const unwritten = new Set(refused.map(({ name }) => name))
-    await forgetKeys(filed.filter(({ name }) => !unwritten.has(name)).map(keyChangeOf), context)
+    await forgetRestored(
+      filed.filter(({ name }) => !unwritten.has(name)),
+      context
+    )
     const changes = steps.map(({ user = null, settings }) => ({ before: user, fields: settings }))
-    return { refused, isWritten: true, notes: await confirmBatch(changes, results, context) } satisfies UserBatchAnswer
+    const notes = [...unrecorded, ...(await confirmBatch(changes, results, context))]
+    return { refused, isWritten: true, notes } satisfies UserBatchAnswer
   },
   { needs: 'operator', ownNode: true, dryRun: true, announces: true, audit: ({ users }) => `${users.length} users` }
 )
+
+/** Without this, a file could remove a disabled or expired user, and the next one would admit their keys again. */
+async function rememberBarredKeys(steps: readonly Step[], context: WriteContext): Promise<readonly string[]> {
+  const now = steadyNow()
+  return await rememberKeys(
+    steps.map(({ name, user, settings }) => ({ name, before: user?.keys ?? [], after: settings?.keys ?? [] })),
+    context,
+    new Set(steps.flatMap(({ name, user }) => (user !== undefined && isBarred(user, now) ? name : [])))
+  )
+}
 
 /**
  * Run the checks of the single-user commands on a whole batch. Keys are checked against the state after the batch, so

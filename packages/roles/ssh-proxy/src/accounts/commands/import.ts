@@ -7,9 +7,9 @@ import { isFailover } from '../../shared/failover.ts'
 import { resetUsage } from '../enforcement.ts'
 import { type ImportStep, planImport } from '../import/plan.ts'
 import { type FileProblem, readUserFile } from '../import/user-file.ts'
-import { forgetKeys, rememberKeys } from '../removed-keys.ts'
+import { rememberKeys } from '../removed-keys.ts'
 import type { AccountsView } from '../view.ts'
-import { fileLosses, keyChangeOf } from './file-losses.ts'
+import { fileLosses, forgetRestored, keyChangeOf } from './file-losses.ts'
 import { confirmBatch } from './withdrawal.ts'
 
 /** The answer lists at most this many refused lines, and as many notes. */
@@ -41,8 +41,7 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(
     const plan = planImport(read, users)
     context.view.expectSupported(plan.steps.map(({ fields }) => fields))
     context.requireAccepted(fileLosses(plan.steps, context.view))
-    const keyChanges = plan.steps.map(keyChangeOf)
-    const unrecorded = await rememberKeys(keyChanges, { ...context, dryRun })
+    const unrecorded = await rememberKeys(plan.steps.map(keyChangeOf), { ...context, dryRun })
     const refused: FileProblem[] = [...plan.refused]
     const count = { created: 0, changed: 0 }
     if (!dryRun)
@@ -60,8 +59,8 @@ export const importAsk: Ask<unknown, AccountsView> = defineAsk(
       if (error !== undefined) refused.push({ line, name, problem: error.message })
       else count[user === null ? 'created' : 'changed']++
     }
-    await forgetKeys(
-      keyChanges.filter((_change, index) => results[index]?.error === undefined),
+    await forgetRestored(
+      plan.steps.filter((_step, index) => results[index]?.error === undefined),
       { ...context, dryRun }
     )
     const changes = plan.steps.map(({ user, fields }) => ({ before: user, fields }))

@@ -22,7 +22,7 @@ import { announceWithdrawn } from '../../shared/withdrawals.ts'
 import { dueSuspension, resetUsage } from '../enforcement.ts'
 import { withImpliedFields } from '../import/plan.ts'
 import { parseField, storedKeyLines } from '../import/user-file.ts'
-import { forgetKeys, rememberKeys } from '../removed-keys.ts'
+import { forgetKeys, rememberKeys, writeRecords } from '../removed-keys.ts'
 import type { AccountsContext, AccountsView, WriteContext } from '../view.ts'
 import { applyAsk } from './apply.ts'
 import { importAsk, importCommand } from './import.ts'
@@ -56,8 +56,10 @@ function answerFor(user: User, context: AccountsContext) {
 async function editUser(name: string, context: WriteContext, revise: (user: User) => Partial<UserDefinition>) {
   let removed = [] as readonly string[]
   let isWithdrawal = false
+  let before: User | undefined
   const row = await context.resources.change(await findUser(name, context), present => {
     const user = userOf(present)
+    before = user
     const fields = revise(user)
     context.view.expectSupported([fields])
     const problem = userProblem({ ...user, ...fields }, context.view.users)
@@ -73,7 +75,17 @@ async function editUser(name: string, context: WriteContext, revise: (user: User
   const user = userOf(row)
   if (!user.enabled || isSuspended(user, steadyNow())) await announceWithdrawn([row], context)
   const warnings = isWithdrawal ? await confirmChange(row, context) : []
-  return { ...answerFor(user, context), removed, notes: [...removed, ...warnings] }
+  const unrecorded = await rememberLimits(before ?? user, user, context)
+  return { ...answerFor(user, context), removed, notes: [...removed, ...warnings, ...unrecorded] }
+}
+
+/** @returns a warning if what the command has taken could not be recorded */
+async function rememberLimits(before: User, after: User, context: WriteContext): Promise<readonly string[]> {
+  const { formerLimits } = context.view
+  if (context.dryRun || formerLimits.afterCommand(before, after).length === 0) return []
+  await context.refresh().catch(() => {}) // The previous command may have written the record.
+  const error = await writeRecords(formerLimits.afterCommand(before, after), context)
+  return error === undefined ? [] : [`warning: an outdated file could undo this change: ${error.message}`]
 }
 
 /** The groups and keys that a change takes from a user, as sentences. */
