@@ -7,7 +7,7 @@ import { isFor, type View } from './view.ts'
 
 export function lossesOf(
   change: ProposedChange<Pick<Config, 'directory'>>,
-  { certificates, hosts }: Pick<View, 'certificates' | 'hosts'>,
+  { certificates, httpsHosts }: Pick<View, 'certificates' | 'httpsHosts'>,
   { directory }: Pick<Config, 'directory'>,
   now: number
 ): Impact[] {
@@ -24,7 +24,7 @@ export function lossesOf(
   const next = change.after === null ? '' : readCertificate(change.after)
   const losesChain = typeof next !== 'string' && lacksChain(next) && !lacksChain(lost)
   const left = [...valid.filter(one => one !== lost), ...(typeof next !== 'string' && isValid(next) ? [next] : [])]
-  return hosts
+  return httpsHosts
     .filter(host => isFor(host, lost) && !left.some(one => isFor(host, one)))
     .map(
       (host): Impact => ({

@@ -49,6 +49,8 @@ export interface View {
   readonly certificates: readonly Certificate[]
   readonly invalid: ReadonlyArray<{ readonly name: string; readonly problem: string }>
   /** Hosts of routes with HTTPS. */
+  readonly httpsHosts: readonly string[]
+  /** Those for which the CA can issue a certificate. */
   readonly hosts: readonly string[]
   /** By host, the log index of the last change of one of its routes. */
   readonly routeIndexes: ReadonlyMap<string, number>
@@ -98,11 +100,15 @@ const byName = ({ name: one }: { readonly name: string }, { name: other }: { rea
   one < other ? -1 : 1
 
 /** @param isPublic - whether the CA only knows names of the internet */
-function hostsOf(resources: readonly ResourceRow[], isPublic: boolean): Pick<View, 'hosts' | 'routeIndexes'> {
+function hostsOf(
+  resources: readonly ResourceRow[],
+  isPublic: boolean
+): Pick<View, 'httpsHosts' | 'hosts' | 'routeIndexes'> {
   const routes = readRows(ROUTE_HOSTS, resources).filter(({ definition }) => definition.https !== 'off')
-  const hosts = [...new Set(routes.map(({ definition }) => definition.host))]
+  const hosts = [...new Set(routes.map(({ definition }) => definition.host))].sort()
   return {
-    hosts: hosts.filter(host => nameProblem(host) === null && !(isPublic && isPrivate(host))).sort(),
+    httpsHosts: hosts,
+    hosts: hosts.filter(host => nameProblem(host) === null && !(isPublic && isPrivate(host))),
     routeIndexes: new Map(
       routes.flatMap(({ row: { changedIndex }, definition: { host } }) =>
         changedIndex === undefined ? [] : [[host, changedIndex]]

@@ -37,6 +37,14 @@ t.test('the hosts that lose their only certificate are named', async t => {
   t.strictSame(await cluster.lossesOfAsk('certificate-remove', { certificate: 'spare' }), [])
 })
 
+t.test('a private host, for which nothing can be ordered, loses its imported certificate too', async t => {
+  const wiki = issued('wiki', 'wiki.internal')
+  const own = harness({ ...role, reconcile: async () => {} }, { config: {} }).grant()
+  t.teardown(async () => await own.stop())
+  own.apply({ resources: [wiki, rowOf('route', 'wiki.internal', { host: 'wiki.internal' })] })
+  await t.rejects(own.ask('certificate-remove', { certificate: 'wiki' }), { code: 'HIVE_LOSS_REFUSED' })
+})
+
 t.test('only a change to a staging CA warns about renewals', async t => {
   const changeTo = async (directory: string) =>
     await cluster.losses({ type: 'settings', config: config.parse({ directory }) })
