@@ -1,0 +1,245 @@
+/**
+ * Goal: each loss of a shipped role is refused in a script and through the API, changes nothing, and goes through with
+ * the printed option. Method: a table of losses, on one real agent with nginx, sshd and runc.
+ *
+ * Roles: all.
+ */
+import { hash } from 'node:crypto'
+import { chmodSync, mkdirSync } from 'node:fs'
+import type { Client } from '@hivemind/api'
+import { DEPLOYER } from '@hivemind/contracts'
+import t from 'tap'
+import { IMAGE, writeImage } from '../../packages/tools/lab/src/demos/shop.ts'
+import { enterOwnNetwork, runSystem, unavailable } from '../rig/index.ts'
+import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
+import { recordInput } from './recorded-ask.ts'
+import { checkEveryWay, type LossCase } from './ways.ts'
+
+const skip = appsUnavailable() || unavailable('openssl', 'sshd', 'restic', 'mkfs.btrfs')
+if (skip !== false) {
+  t.pass('', { skip })
+  process.exit()
+}
+enterOwnNetwork()
+
+const site = appSite({ t })
+chmodSync(site.directory, 0o755) // One role runs as nobody.
+type Terms = { readonly accept?: string[] }
+
+const ask =
+  (role: string, name: string, input: object) =>
+  async (client: Client, terms: Terms): Promise<unknown> =>
+    await client.askRole({ role, ask: name, input, deadlineMs: 60_000, ...terms })
+
+const resources = (kind: string) => async (): Promise<unknown> =>
+  (await site.a.client.call('resource-list', { query: { kind } })).items.map(({ name, definition }) => [
+    name,
+    definition
+  ])
+
+const roleNamed = async (name: string) => (await site.a.client.call('role-list')).items.find(role => role.name === name)
+
+const configuration = (name: string, sections: object): Pick<LossCase, 'command' | 'dryRun'> => {
+  const file = site.write(`${name}.yaml`, JSON.stringify({ hivemind: 1, ...sections }))
+  return { command: `apply -f ${file}`, dryRun: `plan -f ${file}` }
+}
+
+const OFFICE = '--to service:office --allow 192.0.2.0/24'
+
+async function addRoute(match: string): Promise<void> {
+  await site.a.run(`route add ${match} ${OFFICE}`)
+}
+
+const ROUTES: readonly LossCase[] = [
+  {
+    title: 'a wider allow list',
+    async setUp() {
+      await site.a.try('route remove wide.test --yes')
+      await addRoute('wide.test')
+    },
+    command: 'route change wide.test --allow 192.0.0.0/8',
+    api: ask('nginx', 'route-change', { route: 'wide.test', allow: ['192.0.0.0/8'] }),
+    losses: ['opens:wide.test'],
+    state: resources('route')
+  },
+  {
+    title: 'the removal of a protected path below an open route',
+    setUp: () => addRoute('open.test/admin'),
+    command: 'route remove open.test/admin',
+    api: (client, { accept }) =>
+      client.call('resource-remove', { params: { name: 'route/open.test_admin' }, query: { accept: accept?.join() } }),
+    losses: ['opens:open.test/admin'],
+    state: resources('route')
+  },
+  {
+    title: 'a route in a file without its allow list',
+    async setUp() {
+      await site.a.try('route remove filed.test --yes')
+      await addRoute('filed.test')
+    },
+    ...configuration('route', { routes: { 'filed.test': { to: ['service:office'] } } }),
+    api: (client, terms) =>
+      client.call('resource-change', {
+        params: { name: 'route/filed.test' },
+        body: { definition: { host: 'filed.test', to: ['service:office'] }, ...terms }
+      }),
+    losses: ['opens:filed.test'],
+    state: resources('route')
+  },
+  {
+    title: "the removal of a host's only certificate",
+    async setUp() {
+      const [certificate, key] = [site.path('own.pem'), site.path('own.key')]
+      const words =
+        'req -x509 -newkey rsa:2048 -nodes -days 90 -subj /CN=open.test -addext subjectAltName=DNS:open.test'
+      runSystem('openssl', ...words.split(' '), '-keyout', key, '-out', certificate)
+      await site.a.run('certificate import', certificate, '--key', key)
+    },
+    command: 'certificate remove open.test',
+    api: ask('certificates', 'certificate-remove', { certificate: 'open.test' }),
+    losses: ['unprotects:open.test'],
+    state: resources('certificate')
+  }
+]
+
+const changeUser =
+  (name: string, definition: { enabled?: true }) =>
+  async (client: Client, terms: Terms): Promise<unknown> =>
+    await client.call('resource-change', { params: { name: `user/${name}` }, body: { definition, ...terms } })
+
+const USERS: readonly LossCase[] = [
+  {
+    title: 'a file that enables a disabled user',
+    setUp: () => site.a.run('user disable ada'),
+    ...configuration('enabled', { users: { ada: { enabled: true } } }),
+    api: changeUser('ada', { enabled: true }),
+    losses: ['opens:user/ada'],
+    state: resources('user')
+  },
+  {
+    title: 'a file that leaves out a quota',
+    setUp: () => site.a.run('user quota bob 1GB/day'),
+    ...configuration('quota', { users: { bob: {} } }),
+    api: changeUser('bob', {}),
+    losses: ['unprotects:user/bob'],
+    state: resources('user')
+  }
+]
+
+/** @param before - the `--set` that protects; `after` takes that back */
+const setting = (role: string, before: string, after: Record<string, unknown>) =>
+  ({
+    setUp: () => site.a.run(`role update ${role} --set ${before}`),
+    command: `role update ${role} ${Object.entries(after)
+      .map(([name, value]) => `--set ${name}=${JSON.stringify(value)}`)
+      .join(' ')}`,
+    async api(client, terms) {
+      const config = { ...(await roleNamed(role))?.config, ...after } as never
+      return await client.call(
+        'role-update',
+        { params: { name: role }, body: { config, ...terms } },
+        { deadlineMs: 60_000 }
+      )
+    },
+    state: async () => {
+      const { config, update } = (await roleNamed(role)) ?? {}
+      return [config, update]
+    }
+  }) satisfies Partial<LossCase>
+
+const SETTINGS: readonly LossCase[] = [
+  {
+    title: 'a shorter list of denied targets',
+    ...setting('ssh-proxy', 'deny=["*:25"]', { deny: [] }),
+    losses: ['opens:ssh-proxy/deny']
+  },
+  {
+    title: "a file that leaves out a role's account",
+    setUp: () => site.a.run('role enable host --user nobody'),
+    ...configuration('account', { roles: { host: {} } }),
+    api: async (client, terms) =>
+      await client.call(
+        'role-enable',
+        { body: { source: (await roleNamed('host'))?.source as never, reset: ['user'], ...terms } },
+        { deadlineMs: 60_000 }
+      ),
+    losses: ['unprotects:host'],
+    state: async () => (await roleNamed('host'))?.user
+  }
+]
+
+interface Shop {
+  readonly folder?: string
+  readonly route?: string
+  readonly auth?: string | undefined
+  readonly volume?: object
+}
+
+function composeFile(name: string, { folder = 'one', route = 'shop.test', volume = {}, ...access }: Shop): string {
+  mkdirSync(site.path(`${folder}/shop`), { recursive: true })
+  const web = {
+    image: IMAGE,
+    command: ['httpd', '-f', '-p', '8000'],
+    stop_grace_period: '1s',
+    storage_opt: { size: '64M' },
+    volumes: ['data:/data'],
+    'x-hivemind': { route, port: 8000, ...access }
+  }
+  const users = site.write(`${folder}/shop/users`, `ann:{SHA}${hash('sha1', 'secret', 'base64')}\n`)
+  const options = { 'x-hivemind': { size: '64M', ...volume } }
+  const file = {
+    services: { web },
+    volumes: { data: options },
+    ...(access.auth && { secrets: { staff: { file: users } } })
+  }
+  return site.write(`${folder}/shop/${name}.yaml`, JSON.stringify(file))
+}
+
+function release(name: string, before: Shop, after: Shop, losses: readonly string[]): Omit<LossCase, 'title'> {
+  const [earlier, later] = [composeFile(`${name}-before`, before), composeFile(`${name}-after`, after)]
+  const state = async (): Promise<unknown> => (await site.a.json('app history shop')).items.length
+  return {
+    async setUp() {
+      await site.a.try('app remove shop --yes')
+      await site.a.run('apply --yes -f', earlier)
+    },
+    command: `apply -f ${later}`,
+    dryRun: `plan -f ${later}`,
+    async api(client, terms) {
+      const input = await recordInput(site, 'app-apply', ['plan', '-f', later])
+      const body = { input: input as never, dryRun: true, accept: [...losses] }
+      const { item } = await client.call('role-ask', { params: { name: DEPLOYER, ask: 'app-apply' }, body })
+      return await ask(DEPLOYER, 'app-apply', { ...input, version: Object(item.answer).version })(client, terms)
+    },
+    losses,
+    state
+  }
+}
+
+const APPLICATIONS: readonly LossCase[] = [
+  {
+    title: 'a release without its password, its backups and its standby',
+    ...release('override', { auth: 'staff', volume: { backup: 'daily', standby: '1m' } }, {}, [
+      'opens:shop.test',
+      'unprotects:shop/data',
+      'unprotects:shop/data/standby'
+    ])
+  },
+  {
+    title: 'another project in a folder of the same name',
+    ...release('project', {}, { folder: 'other', route: 'blog.test' }, ['deletes:shop'])
+  }
+]
+
+t.before(async () => {
+  await site.init('a')
+  await site.join('b', 'a')
+  for (const role of ['nginx --on a', 'hypervisor --set reservedMiB=0', 'ssh-proxy --on a', 'certificates'])
+    await site.a.run(`role enable ${role}`)
+  await site.a.run('route add open.test --to service:public')
+  for (const user of ['ada', 'bob']) await site.a.run(`user add ${user}`)
+  await site.a.run('image import', IMAGE, await writeImage(site.directory))
+})
+
+for (const loss of [...ROUTES, ...USERS, ...SETTINGS, ...APPLICATIONS])
+  t.test(`${loss.title} is refused until it is accepted`, async t => await checkEveryWay(t, site.a, loss))
