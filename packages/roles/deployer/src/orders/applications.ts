@@ -9,7 +9,14 @@ import type { App, Release } from '../kinds.ts'
 import { hashesOf } from '../releases/checks.ts'
 import { rolloutEndedBy } from '../releases/consequences/untested.ts'
 import type { WantedService } from '../releases/draft.ts'
-import { presentSchedules, repeatedSchedules, schedulesIn, schedulesOf } from '../releases/protection.ts'
+import {
+  mergeSchedules,
+  presentSchedules,
+  repeatedSchedules,
+  returningSchedules,
+  schedulesIn,
+  schedulesOf
+} from '../releases/protection.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import {
   type Application,
@@ -114,17 +121,20 @@ export async function rollBack(
     throw new Error(
       `release ${release.number} has never served, and a rollback does not run jobs: apply its file again`
     )
+  const snapshot = new Snapshot(context.view)
   const { templates, notes, ...kept } = withPresentSafeguards(
     { services, templates: await readTemplates(release, context) },
     {
       app,
       serving: await readPresent(application, serving, context),
       onTrial: await readPresent(application, currentRelease(application.app), context),
-      snapshot: new Snapshot(context.view)
+      snapshot
     }
   )
   const repeated = { ...repeating(release, kept.services, application), templating: templates && { templates } }
-  const plan = await orderRelease({ ...repeated, origin: 'rollback', at: now }, context)
+  const present = servicesOf(application, currentRelease(application.app))
+  const schedules = mergeSchedules(repeated.schedules, returningSchedules(app, present, kept.services, snapshot))
+  const plan = await orderRelease({ ...repeated, schedules, origin: 'rollback', at: now }, context)
   return plan.refusals.length > 0 ? plan : { ...plan, notes: [...notes, ...plan.notes] }
 }
 

@@ -7,11 +7,18 @@ import type { Loss } from '@hivemind/role'
 import { supportsProtectedVolumes } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
-import { type Application, isProtected, type NamedSpec, ownValue, protectionOf } from '../state/applications.ts'
+import {
+  type Application,
+  isProtected,
+  type NamedSpec,
+  ownValue,
+  type Protection,
+  protectionOf
+} from '../state/applications.ts'
 import { colocatedGroups } from '../state/colocation.ts'
 import { expectedUseMiB, nodesFor } from '../state/free-memory.ts'
 import { currentRelease, type ScaledService } from '../state/history.ts'
-import { TAGS } from '../state/names.ts'
+import { TAGS, volumeResource } from '../state/names.ts'
 import { Snapshot } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
 
@@ -25,8 +32,9 @@ export interface Schedules {
 export const ownMountsOf = (services: readonly NamedSpec[]): ServiceSpec['volumes'] =>
   services.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external)
 
-export function schedulesIn(services: readonly NamedSpec[]): Schedules {
-  const volumes = ownMountsOf(services)
+export const schedulesIn = (services: readonly NamedSpec[]): Schedules => schedulesOfVolumes(ownMountsOf(services))
+
+function schedulesOfVolumes(volumes: ReadonlyArray<Protection & { readonly name: string }>): Schedules {
   return {
     backups: Object.fromEntries(volumes.flatMap(({ name, backup }) => (backup ? [[name, backup]] : []))),
     standbys: Object.fromEntries(volumes.flatMap(one => (one.standbySeconds ? [[one.name, one.standbySeconds]] : [])))
@@ -42,6 +50,29 @@ export const presentSchedules = (application: Application | undefined): Schedule
   schedulesOf(application?.releases.get(currentRelease(application.app)))
 
 /**
+ * A volume keeps its schedules when it leaves the file, and when its application is removed. These are the schedules
+ * of such volumes, as far as the next services mount them again.
+ */
+export function returningSchedules(
+  app: string,
+  present: readonly NamedSpec[],
+  next: readonly NamedSpec[],
+  snapshot: Snapshot
+): Schedules {
+  const mounted = new Set(ownMountsOf(present).map(({ name }) => name))
+  const volumes = ownMountsOf(next).flatMap(({ name }) => {
+    const row = mounted.has(name) ? undefined : snapshot.find(GUEST_KINDS.guest, volumeResource(app, { name }))
+    return row?.tags[TAGS.app] === app ? { ...(row.definition as Protection), name } : []
+  })
+  return schedulesOfVolumes(volumes)
+}
+
+export const mergeSchedules = (base: Schedules, overrides: Schedules): Schedules => ({
+  backups: { ...base.backups, ...overrides.backups },
+  standbys: { ...base.standbys, ...overrides.standbys }
+})
+
+/**
  * A rollback or restart keeps today's schedules, because going back to old code must not end backups or standbys.
  *
  * @param present - the services of the current release
@@ -50,10 +81,7 @@ export function repeatedSchedules(earlier: Schedules, today: Schedules, present:
   const mounted = new Set(ownMountsOf(present).map(({ name }) => name))
   const unmounted = <Value>(all: Readonly<Record<string, Value>>): Record<string, Value> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => !mounted.has(name)))
-  return {
-    backups: { ...unmounted(earlier.backups), ...today.backups },
-    standbys: { ...unmounted(earlier.standbys), ...today.standbys }
-  }
+  return mergeSchedules({ backups: unmounted(earlier.backups), standbys: unmounted(earlier.standbys) }, today)
 }
 
 export const withSchedules = (spec: ServiceSpec, schedules: Schedules): ServiceSpec => ({
@@ -107,14 +135,14 @@ export const endedBackup = (app: string, volume: string): Loss => ({
   kind: 'unprotects',
   name: `${app}/${volume}`,
   text: `ends the backups of the volume ${volume}`,
-  remedy: 'If a file is missing, add it with -f. Otherwise give the volume "backup" under "x-hivemind".'
+  remedy: 'If a file is missing, add it with -f. The volume needs "backup" under "x-hivemind".'
 })
 
 export const endedStandby = (app: string, volume: string): Loss => ({
   kind: 'unprotects',
   name: `${app}/${volume}/standby`,
   text: `deletes the standby of the volume ${volume}`,
-  remedy: 'If a file is missing, add it with -f. Otherwise give the volume "standby" under "x-hivemind".'
+  remedy: 'If a file is missing, add it with -f. The volume needs "standby" under "x-hivemind".'
 })
 
 /** A volume that leaves the file keeps its schedules, so only those that stay are concerned. */

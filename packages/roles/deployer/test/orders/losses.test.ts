@@ -87,3 +87,16 @@ t.test('a project that shares only the name of its folder does not replace anoth
   for (const url of ['git@example.com:acme/shop.git\n', 'https://ci:secret@example.com/Acme/shop/'])
     t.equal(repositoryOf(url), 'acme/shop')
 })
+
+t.test('a volume that no release mounts returns only with its backup and its standby', async t => {
+  const protection = { backup: 'hourly', standbySeconds: 60 }
+  for (const about of ['after the removal of its application', 'after it has left the file']) {
+    const deployer = upgraded()
+    if (about.includes('file')) await deployer.deploy({ web: {} })
+    deployer.put('vm', 'volume.shop_data0', { ...volumeDefinition(), ...protection }, { 'hivemind-app': 'shop' })
+    const lossesWith = async (fields: object) =>
+      await lossesOf(async terms => await deployer.plan(mounting(fields), terms))
+    t.strictSame(await lossesWith({}), ['unprotects:shop/data0', 'unprotects:shop/data0/standby'], about)
+    t.strictSame(await lossesWith(protection), [], about)
+  }
+})

@@ -124,3 +124,16 @@ t.test('a volume that has replaced another one is not kept', async t => {
     []
   )
 })
+
+t.test('a volume that returns keeps the backup that it got after that release', async t => {
+  const mounting = (fields: object) => ({ web: {}, db: { volumes: [{ name: 'data', path: '/data', ...fields }] } })
+  const deployer = upgraded()
+  await deployer.deploy(mounting({}))
+  deployer.put('vm', 'volume.shop_data', { ...volumeDefinition(), backup: 'daily' }, { 'hivemind-app': 'shop' })
+  await deployer.deploy(mounting({ backup: 'daily' }))
+  await deployer.deploy({ web: {} })
+  const { release } = await deployer.order('rollback', { release: 1 })
+  t.match(deployer.rows(RELEASE.name).find(({ definition }) => definition['number'] === release)?.definition, {
+    backups: { data: 'daily' }
+  })
+})
