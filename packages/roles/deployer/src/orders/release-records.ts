@@ -10,10 +10,11 @@ import { fittedRelease, nextNumber } from '../releases/checks.ts'
 import { withStops } from '../releases/consequences/stopped-services.ts'
 import type { Draft } from '../releases/draft.ts'
 import { hostsFromSource, hostsOf } from '../restores/copies.ts'
-import type { Application } from '../state/applications.ts'
+import { type Application, readRow } from '../state/applications.ts'
 import { scopeTags } from '../state/disk-groups.ts'
 import { pastAfter } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
+import { usersSecretsOf } from '../state/names.ts'
 import { changeApp, type OrderContext, withNextVersion } from './order.ts'
 import { SecretNames } from './private-parts.ts'
 
@@ -128,8 +129,15 @@ export async function writeRelease(change: ChangeWith<'release'>, context: Order
 
   const grounds = { cause, reason: RELEASE_REASONS.order.write(record.number, record.origin) }
   if (application !== undefined) return await changeApp(application, app => appWith(release, app), context, grounds)
+  await inBatches(leftoverUsers(change), context.removeSecret)
   const tags = scopeTags(context.caller.scope)
   await context.resources.create(APP.name, record.app, { definition: appWith(release, undefined), tags }, grounds)
+}
+
+/** The users of a removed application of this name. The pruner comes too late for the routes of its successor. */
+function leftoverUsers({ app, inventory }: Change): string[] {
+  const revisions = inventory.rows(REVISION.name).flatMap(row => readRow(REVISION, row) ?? [])
+  return [...new Set(revisions.flatMap(one => (one.app === app ? usersSecretsOf(app, one.spec) : [])))]
 }
 
 async function moveCanary(release: ProposedRelease, application: Application, context: OrderContext): Promise<void> {

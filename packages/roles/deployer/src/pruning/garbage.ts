@@ -8,7 +8,7 @@ import { appOfImage, ROUTE } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import { KINDS, RELEASE, REVISION, type Revision, releaseName, revisionName, VARIABLE_SET } from '../kinds.ts'
 import { surplusRecords } from '../rollout/resources/access-records.ts'
-import { type Application, readRow, servicesOf } from '../state/applications.ts'
+import { type Application, ownRevisions, readRow, servicesOf } from '../state/applications.ts'
 import { HISTORY_BUDGET, type Inventory, secretsOf, Usage } from '../state/inventory.ts'
 import { usersSecretsOf } from '../state/names.ts'
 import { obsoleteSets, setsIn, setsOf } from '../state/variable-sets.ts'
@@ -58,7 +58,7 @@ export function garbageOf(inventory: Inventory): Garbage {
 function revisionsWithUsers({ rows, applications }: Inventory): string[] {
   const newest = new Map<unknown, string>(
     [...applications.values()]
-      .flatMap(({ revisions }) => [...revisions])
+      .flatMap(ownRevisions)
       .sort(([, one], [, other]) => one.number - other.number)
       .flatMap(([name, { app, spec }]) => usersSecretsOf(app, spec).map(secret => [secret, name] as const))
   )

@@ -18,6 +18,8 @@ export interface Application {
   readonly releases: ReadonlyMap<number, Release>
   /** By the name of their resource. */
   readonly revisions: ReadonlyMap<string, Revision>
+  /** Revisions with a lower number are left over from a removed application of the same name. */
+  readonly firstNumber: number
 }
 
 /** A service as one release has it: a revision, and a number of replicas. */
@@ -51,8 +53,8 @@ export function readApplications(rows: readonly ResourceRow[]): ReadonlyMap<stri
     rows.flatMap(row => {
       const app = readRow(APP, row)
       if (app === undefined) return []
-      const application = { row, app, releases: new Map<number, Release>(), revisions: new Map<string, Revision>() }
-      return [[row.name, application] as const]
+      const parts = { releases: new Map<number, Release>(), revisions: new Map<string, Revision>(), firstNumber: 0 }
+      return [[row.name, { row, app, ...parts }] as const]
     })
   )
   for (const row of rows) {
@@ -61,10 +63,18 @@ export function readApplications(rows: readonly ResourceRow[]): ReadonlyMap<stri
     const application = found.get((release ?? revision)?.app ?? '')
     if (application === undefined) continue
     if (release !== undefined && lists(application.app, release)) application.releases.set(release.number, release)
-    if (revision !== undefined) application.revisions.set(row.name, revision)
+    if (revision === undefined) continue
+    application.revisions.set(row.name, revision)
+    // The revisions of the first release are the last ones that are written before the application itself.
+    if ((row.createdIndex ?? Infinity) < (application.row.createdIndex ?? 0))
+      application.firstNumber = Math.max(application.firstNumber, revision.number)
   }
   return found
 }
+
+/** The revisions by name, without those of a removed application of the same name. */
+export const ownRevisions = ({ revisions, firstNumber }: Application): Array<[string, Revision]> =>
+  [...revisions].filter(([, { number }]) => number >= firstNumber)
 
 /** The services of a release; none if the release does not exist, as for the number 0. */
 export function servicesOf({ row, app, releases, revisions }: Application, release: number): ServiceVersion[] {

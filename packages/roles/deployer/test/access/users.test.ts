@@ -86,3 +86,21 @@ t.test('a stored costly hash can be applied again and outlasts a restart, but ad
   deployer.end('succeeded')
   t.ok((await deployer.order('restart')).changed)
 })
+
+t.test('the users of a removed application do not return with one that takes its name at once', async t => {
+  const deployer = upgraded()
+  const auth = usersSecretName('shop', 'staff')
+  const open = { web: { routes: [{ host: 'a.test', port: 80 }] } }
+  await apply(deployer, lineOf('ann'))
+  deployer.role.setSecret(auth, lineOf('ann'))
+  deployer.put('hivemind-route-access', 'a.test', { app: 'shop', auth, allow: [], directives: [] })
+  deployer.put('hivemind-app', 'shop', null)
+
+  await deployer.deploy(open)
+  t.notMatch(deployer.role.secrets.join(), auth)
+  deployer.role.apply({ resources: deployer.role.resources.map((row, createdIndex) => ({ ...row, createdIndex })) })
+  t.match((await deployer.plan({ web: { ...open.web, content: 'v2' } })).announcements, [/^blocks all access/])
+  deployer.put('route', 'a.test', { host: 'a.test', auth }, { 'hivemind-app': 'shop' })
+  await deployer.prune()
+  t.strictSame(deployer.names(REVISION.name), ['shop.web.2'])
+})

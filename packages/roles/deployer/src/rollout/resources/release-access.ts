@@ -28,7 +28,7 @@ import {
 import type { ResourceRow } from '@hivemind/role'
 import { asLastingList, supportsRouteAccess } from '../../compat.ts'
 import { ACCESS_RECORD, type Release } from '../../kinds.ts'
-import { type NamedSpec, servicesOf } from '../../state/applications.ts'
+import { type NamedSpec, ownRevisions, servicesOf } from '../../state/applications.ts'
 import { type Ingress, ingressesOf, sha256, TAGS, usersPrefix, usersSecretsOf } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
 import { lastingAccess, withoutPrivateList } from './access-records.ts'
@@ -142,8 +142,8 @@ export class ReleaseAccess {
     if (!secret.startsWith(APPLICATION_USERS_PREFIX)) return false
     if ([...this.#next.values()].some(({ auth }) => auth === secret)) return false
     const owner = [...this.#snapshot.applications].find(([name]) => secret.startsWith(usersPrefix(name)))
-    const revisions = [...(owner?.[1].revisions.values() ?? [])]
-    return !revisions.some(({ app, spec }) => usersSecretsOf(app, spec).includes(secret))
+    const revisions = owner === undefined ? [] : ownRevisions(owner[1])
+    return !revisions.some(([, { app, spec }]) => usersSecretsOf(app, spec).includes(secret))
   }
 
   /** The users that the files give to a route, unless it has the password of a command. */
