@@ -97,15 +97,29 @@ t.test('the agent refuses new settings and a departure for the losses of the rol
   await a.run('role update till --on a --yes --accept opens:gate')
 })
 
-t.test('a rollback is not refused for a loss', async t => {
-  await a.run(`role update till ${release('3.0.0')} --set deny=["10.0.0.1"]`)
-  t.match(await a.try('role update till --rollback'), { code: 0, stderr: 'warning: this admits everybody' })
+t.test('a rollback keeps the protection that its release added, and undoes the rest', async t => {
+  const before = (await setup()).config
+  await a.run(`role update till ${release('3.0.0')} --set deny=["10.0.0.1"] --set price=8`)
+  t.match(await a.try('role update till --rollback'), { code: 0, stderr: /keeps the setting deny.* admits everybody/ })
+  t.strictSame((await setup()).config, { ...before, deny: ['10.0.0.1'] })
 })
 
-t.test('an admin can change and disable a role that hangs', async t => {
+t.test('a rollback of settings alone keeps their protection too', async t => {
+  await a.run(`role update till ${release('3.1.0')} --unset deny --accept opens:till`)
+  const { config: earlier } = await setup()
+  await a.run('role update till --set deny=["10.0.0.2"] --set price=9')
+  const body = { config: earlier, rollback: true, dryRun: true }
+  const { item } = await a.client.call('role-update', { params: { name: 'till' }, body }, { deadlineMs: 60_000 })
+  t.strictSame(item.role.config, { ...earlier, deny: ['10.0.0.2'] })
+})
+
+t.test('an admin can change, roll back and disable a role that hangs', async t => {
   await a.run('role update till --set token=hang')
   await a.run('role enable', first, '--set', 'price=9', '--detach')
   t.match(await setup(), { config: { token: 'hang', price: 9 } })
+  const body = { config: { token: 'x' }, rollback: true, dryRun: true }
+  const { item } = await a.client.call('role-update', { params: { name: 'till' }, body }, { deadlineMs: 60_000 })
+  t.notOk(item.role.config?.['deny'], 'a rollback goes on without its answer')
   await a.run('role disable till --yes')
   t.strictSame((await a.client.call('role-list')).items, [])
 })

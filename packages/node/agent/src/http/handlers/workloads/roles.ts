@@ -96,10 +96,11 @@ export const handlers: HandlersOf<'roles'> = {
     const runsHere = runsOn(call.node.control(), role, call.node.view().self)
     const load = async (settings: Role['config']) => await call.node.describeRole(where, settings, role.user, runsHere)
     const previous = call.body.rollback === false ? undefined : requestedPrevious(role, source, config)
-    const { name, warnings, ...described } =
-      previous === undefined
-        ? await load(config ?? role.config)
-        : await describeRollback(call.node, role, previous, load)
+    const isRollback = previous !== undefined || call.body.rollback === true
+    const given = config ?? role.config
+    const { name, warnings, ...described } = isRollback
+      ? await describeRollback(call, role, { earlier: given, isRelease: previous !== undefined }, load)
+      : await load(given)
     if (name !== role.id) {
       const message = `${where.packedFrom ?? where.at} is role ${name}, expected ${role.id}`
       const hint = `Correct the name in its code, or add it alongside ${role.id}: hivemind role enable SOURCE.`
@@ -110,8 +111,7 @@ export const handlers: HandlersOf<'roles'> = {
     const fact = withoutEarlyEvents(call.node.control(), wanted, config === undefined)
     const { members, selector } = role
     const warned = await reviewEvents(call, { ...fact, members, ...(selector !== undefined && { selector }) }, warnings)
-    if (previous === undefined && call.body.rollback !== true)
-      await checkRoleLosses(call, name, { config: fact.config }, call.body.accept)
+    if (!isRollback) await checkRoleLosses(call, name, { config: fact.config }, call.body.accept)
     const { written } = await writeVersion(call, 'role-update-begun', fact)
     const updated = {
       name,

@@ -2,13 +2,16 @@
  * Refuses a change of a role for the losses that its request does not accept. The role's hook finds those of new
  * settings and of nodes that it leaves. Each such change may be a repair, so it goes on if the role does not answer.
  */
-import { checkAccepted, type Loss, lossesOfError } from '@hivemind/base'
+import { checkAccepted, HivemindError, type Loss, lossesOfError } from '@hivemind/base'
 import { isUnreachable, mayRunOn, type Placement, type Role } from '@hivemind/control'
 import type { ProposedChange } from '@hivemind/role/protocol'
 import { rolesHeldBy } from '../../../../membership/member-roles.ts'
 import type { AnyCall } from '../../../call/call.ts'
 import { checkLosses, type LossTerms } from '../../../call/loss-checks.ts'
-import { isSameValue } from './settings.ts'
+import { changedPaths, copyValue, isSameValue, type Path, type Settings } from './settings.ts'
+
+/** The time for one question about a rollback. */
+const QUESTION_MS = 5_000
 
 export interface RoleChange {
   readonly config?: Role['config']
@@ -40,6 +43,41 @@ export async function checkRoleLosses(
     throw error
   })
   checkAccepted(losses, words)
+}
+
+export interface Safeguard {
+  readonly path: Path
+  /** What would be lost without its present value. */
+  readonly loss: Loss
+}
+
+/**
+ * Find the settings that cannot get the wanted values without a loss. A loss does not name its setting, so they are
+ * changed one after another. If the role stops answering, the remaining ones count as harmless.
+ */
+export async function findSafeguards(call: AnyCall, role: Role, wanted: Settings): Promise<Safeguard[]> {
+  const endMs = performance.now() + call.deadlineMs / 2
+  const safeguards: Safeguard[] = []
+  let harmless: Settings = role.config
+  for (const path of changedPaths(role.config, wanted)) {
+    const config = copyValue(harmless, wanted, path)
+    const deadlineMs = Math.max(1, Math.min(QUESTION_MS, endMs - performance.now()))
+    try {
+      await checkLosses({ ...call, deadlineMs }, ({ id }) => (id === role.id ? [{ type: 'settings', config }] : []), {})
+      harmless = config
+    } catch (error) {
+      if (!(error instanceof HivemindError)) throw error
+      const [loss] = lossesOfError(error)
+      if (loss !== undefined) safeguards.push({ path, loss })
+      // The present code may reject a value that only the previous code knows.
+      const isInvalid = error.cause instanceof HivemindError && error.cause.details.issue !== undefined
+      if (loss !== undefined || isInvalid) continue
+      const about = { role: role.id, actor: call.caller.actor, request: call.request.id }
+      call.log.warn(about, `a repair goes on unchecked: ${error.message}`)
+      break
+    }
+  }
+  return safeguards
 }
 
 function departureOf({ node }: AnyCall, role: Role, placement: Placement | null): readonly ProposedChange[] {

@@ -1,13 +1,16 @@
 /**
  * Chooses the settings for a rollback to the previous version of a role. The state has the settings from before the
- * release and the present ones. The log tells which of the differences came with the release.
+ * release and the present ones. The log tells which of the differences came with the release. A setting that protects
+ * something keeps its present value in any case.
  */
 import type { PreviousVersion, Role } from '@hivemind/control'
 import { History } from '../../../../history/history.ts'
 import type { ProposedRole } from '../../../../roles/inspection/role-inspection.ts'
 import type { LocalNode } from '../../../../status/local-node.ts'
+import type { AnyCall } from '../../../call/call.ts'
 import { isRefusedSettings } from './kept-setup.ts'
-import { isSameValue, revertRelease, type Settings } from './settings.ts'
+import { findSafeguards } from './losses.ts'
+import { copyValue, isSameValue, revertRelease, type Settings, valueAt } from './settings.ts'
 
 /** How many of a role's latest entries are searched for its release. */
 const ENTRIES_MAX = 1_000
@@ -22,26 +25,50 @@ export function requestedPrevious(
   return previous?.source.at === source?.at && isSameValue(previous?.config, config) ? previous : undefined
 }
 
+type Describe = (config: Settings) => Promise<ProposedRole>
+
 /**
- * Load the previous code with the settings that were changed since the release. If that code refuses one of them, the
- * setting gets its previous value, because a rollback must stay possible.
+ * Load the code of a rollback with the settings that were changed since the release, and with those that protect
+ * something. Its warnings name the latter.
  *
- * @param describe - loads the previous code
+ * @param earlier - the settings that the request asks for
+ * @param isRelease - whether they are those of the previous version; otherwise only settings are rolled back
  */
 export async function describeRollback(
-  node: LocalNode,
+  call: AnyCall,
   role: Role,
-  previous: PreviousVersion,
-  describe: (config: Settings) => Promise<ProposedRole>
+  { earlier, isRelease }: { readonly earlier: Settings; readonly isRelease: boolean },
+  describe: Describe
 ): Promise<ProposedRole> {
+  const wanted = isRelease ? await withLaterChanges(call.node, role, earlier) : earlier
+  const reverted = await describeWithFallback(role, wanted, earlier, describe)
+  const safeguards = await findSafeguards(call, role, reverted.config)
+  if (safeguards.length === 0) return reverted
+  const guarded = safeguards.reduce<Settings>((all, { path }) => copyValue(all, role.config, path), reverted.config)
+  const described = await describeWithFallback(role, guarded, reverted.config, describe)
+  const notes = safeguards
+    .filter(({ path }) => isSameValue(valueAt(described.config, path), valueAt(role.config, path)))
+    .map(({ path, loss }) => `keeps the setting ${path.join('.')} as it is, because its earlier value ${loss.text}`)
+  return { ...described, warnings: [...(described.warnings ?? []), ...notes] }
+}
+
+async function withLaterChanges(node: LocalNode, role: Role, earlier: Settings): Promise<Settings> {
   const released = await releasedSettings(node, role)
   // Without the release's entry, any difference may have been made afterwards, so all present values stay.
-  const wanted =
-    released === null ? { ...previous.config, ...role.config } : revertRelease(previous.config, released, role.config)
-  const names = new Set([...Object.keys(previous.config), ...Object.keys(wanted)])
-  let changed = [...names].filter(name => !isSameValue(wanted[name], previous.config[name]))
+  return released === null ? { ...earlier, ...role.config } : revertRelease(earlier, released, role.config)
+}
+
+/** If the code refuses a wanted setting, that gets its value from `fallback`, because a rollback must stay possible. */
+async function describeWithFallback(
+  role: Role,
+  wanted: Settings,
+  fallback: Settings,
+  describe: Describe
+): Promise<ProposedRole> {
+  const names = new Set([...Object.keys(fallback), ...Object.keys(wanted)])
+  let changed = [...names].filter(name => !isSameValue(wanted[name], fallback[name]))
   for (;;) {
-    const entries = [...names].map(name => [name, (changed.includes(name) ? wanted : previous.config)[name]] as const)
+    const entries = [...names].map(name => [name, (changed.includes(name) ? wanted : fallback)[name]] as const)
     try {
       return await describe(Object.fromEntries(entries.filter(([, value]) => value !== undefined)))
     } catch (error) {

@@ -43,3 +43,22 @@ function revertValue(previous: unknown, released: unknown, present: unknown): un
     ? revertRelease(previous, released, present)
     : present
 }
+
+/** The names that lead to a setting, or to a field of one. */
+export type Path = readonly string[]
+
+export const valueAt = (settings: unknown, path: Path): unknown => path.reduce(fieldOf, settings)
+
+export function changedPaths(before: unknown, after: unknown, path: Path = []): Path[] {
+  if (!isObject(before) || !isObject(after)) return isSameValue(before, after) ? [] : [path]
+  const names = new Set([...Object.keys(before), ...Object.keys(after)])
+  return [...names].flatMap(name => changedPaths(fieldOf(before, name), fieldOf(after, name), [...path, name]))
+}
+
+/** The settings with the value that `source` has at this path, or without one if it has none. */
+export function copyValue(settings: Settings, source: unknown, [name = '', ...rest]: Path): Settings {
+  const { [name]: present, ...others } = settings
+  const given = fieldOf(source, name)
+  const value = rest.length === 0 ? given : copyValue(isObject(present) ? present : {}, given, rest)
+  return value === undefined ? others : { ...settings, [name]: value }
+}
