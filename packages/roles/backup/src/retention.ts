@@ -19,6 +19,8 @@ const PERIODS: ReadonlyArray<readonly [keyof Config & `keep${string}`, (at: numb
   ['keepMonthly', at => new Date(at).toISOString().slice(0, 7)]
 ]
 
+export const RETENTION_SETTINGS = PERIODS.map(([setting]) => setting)
+
 /**
  * By time and not by the log, so that a record which a wrong clock has dated back does not displace a period's last.
  */

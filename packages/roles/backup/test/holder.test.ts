@@ -300,6 +300,20 @@ t.test('a shorter retention says first how many backups it deletes', async t => 
   const shortest = { keepLast: 1, keepHourly: 0, keepDaily: 0, keepWeekly: 0, keepMonthly: 0 }
   t.strictSame(
     lossesOf(shortest).map(({ kind, name, text }) => [kind, name, text]),
-    [['deletes', `backups/${SHOP}`, `deletes 2 of the 3 backups of ${SHOP}`]]
+    [
+      ['deletes', `backups/${SHOP}`, `deletes 2 of the 3 backups of ${SHOP}`],
+      [
+        'unprotects',
+        'backups',
+        'keeps fewer backups, because it lowers keepLast, keepHourly, keepDaily, keepWeekly, keepMonthly'
+      ]
+    ]
   )
+})
+
+t.test('a shorter retention that deletes nothing yet is a loss once there are backups', async t => {
+  const { view } = await backedUp()
+  const change = { type: 'settings', config: config.parse({ keepMonthly: 0 }) } as const
+  t.match(backupLosses(change, view, config.parse({})), { length: 1, 0: { kind: 'unprotects', name: 'backups' } })
+  t.strictSame(backupLosses(change, { ...view, subjects: { [SHOP]: emptySubject(SHOP) } }, config.parse({})), [])
 })

@@ -30,7 +30,10 @@ export class Backups implements Subject {
 
   async setUp(): Promise<void> {
     await enableBackups(this.#world.site)
-    await type(this.#world, ['role update hivemind-backup', ...RETENTION, READ_BACK].join(' --set '))
+    await type(
+      this.#world,
+      ['role update hivemind-backup --accept unprotects:backups', ...RETENTION, READ_BACK].join(' --set ')
+    )
   }
 
   /** The backup of this stop exists by now, so it is the last one without this write. */
