@@ -99,4 +99,6 @@ t.test('a backup schedule is a warning and a problem until backups are enabled',
   await site.a.run('backup enable', repository, '--recovery-key-file', '-', { input: recoveryKey })
   t.notMatch(expectOk(await apply(site)).stdout, /warning:/)
   await until('the end of the problem', async () => (await backupProblems()).length === 0)
+  await site.run('role disable hivemind-backup --yes')
+  t.match(await site.run('problems'), /backups-stopped/, 'the problem is back at once')
 })

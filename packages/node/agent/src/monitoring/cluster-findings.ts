@@ -178,8 +178,9 @@ function unserved(control: Control, { name, monitoring: { serves = [] } = {} }: 
   if (problem === undefined) return [general]
   // The role's own remedy says how to enable it, which does not help a role that only lacks a node.
   const serve = servingStep(needed)
-  const advice = role !== undefined && { remedy: serve.text, steps: [serve] }
-  return [{ cause: `${general.cause}: ${someNames(names)}`, ...problem, ...advice, role: '', object: general.object }]
+  // A disabled role does not come back by itself, so there is nothing to wait for.
+  const terms = role === undefined ? { afterMs: 0 } : { remedy: serve.text, steps: [serve] }
+  return [{ cause: `${general.cause}: ${someNames(names)}`, ...problem, ...terms, role: '', object: general.object }]
 }
 
 /** A role consumes the events that a shipped role appends only if a setting asks for them. */

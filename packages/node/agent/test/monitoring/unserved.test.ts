@@ -3,6 +3,7 @@ import { kindsOf, SHIPPED_ROLES } from '@hivemind/catalogue'
 import { type Control, type Kind, type Resource, type Role, type Secret, start } from '@hivemind/control'
 import t from 'tap'
 import { clusterFindings } from '../../src/monitoring/cluster-findings.ts'
+import { Debounce } from '../../src/monitoring/finding.ts'
 import { withTraits } from '../../src/monitoring/merge.ts'
 import { MANIFEST } from '../http/fixtures/applied.ts'
 
@@ -165,6 +166,12 @@ t.test('an enabled role without a node is one problem', async t => {
 
 t.test('a backup schedule without the role for backups is a warning', async t => {
   t.same(findings('vm', 'placement', { backup: 'hourly' }), ['warning backups-stopped role/hivemind-backup'])
+})
+
+t.test('backups that have stopped are reported without a delay', async t => {
+  const control = clusterWith([{ kind: 'vm', definition: { backup: 'hourly' } }])
+  control.kinds.set('vm', { id: 'vm', role: 'placement' } as Kind)
+  t.match(new Debounce().update(clusterFindings(control), 0, 0), [{ type: 'backups-stopped' }])
 })
 
 t.test('a cluster that used to be backed up misses the role for backups', async t => {
