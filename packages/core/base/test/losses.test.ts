@@ -1,6 +1,6 @@
 /** Goal: a loss passes only if it is named, and the printed words accept exactly what was refused. Method: examples. */
 import t from 'tap'
-import { type Loss, lossId, readLoss, refusedLosses } from '../src/index.ts'
+import { type Loss, lossId, lossRefusal, readLoss, refusedLosses } from '../src/index.ts'
 
 const opens = (name: string, group?: string): Loss => ({ kind: 'opens', name, text: `opens ${name}`, group })
 const many = (count: number, group: string): Loss[] =>
@@ -38,4 +38,9 @@ t.test('a name cannot end a list or reach a shell, and stays the same when it is
 t.test('a value without a known kind, a name and a text is not a loss', async t => {
   for (const value of [null, 'opens:a', { ...opens('a'), kind: 'breaks' }, opens(''), { kind: 'opens', name: 'a' }])
     t.equal(readLoss(value), null)
+})
+
+t.test('a hint has each sentence of its remedies once', async t => {
+  const losses = ['a', 'b'].map(name => ({ kind: 'opens', name, text: '', remedy: `Add -f. Close ${name}.` }) as const)
+  t.equal(lossRefusal(losses, 'Or accept.').hint, 'Add -f. Close a. Close b. Or accept.')
 })

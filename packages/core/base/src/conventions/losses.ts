@@ -95,6 +95,9 @@ const mergeTexts = (same: readonly Loss[]): Loss => ({
   text: [...new Set(same.map(({ text }) => text))].join(', and ')
 })
 
+/** Remedies may share a sentence, which a hint has only once. */
+const SENTENCE_BREAK = /(?<=\.) (?=[A-Z])/
+
 const errorOf = errorFactory(errors)
 
 /**
@@ -109,7 +112,7 @@ export function lossRefusal(
   const more = losses.length > 1 ? ` (and ${losses.length - 1} more)` : ''
   const remedies = [...new Set(losses.flatMap(({ remedy }) => remedy ?? []))].slice(0, 3)
   return errorOf('HIVE_LOSS_REFUSED', `this would lose something: it ${losses[0]?.text}${more}`, {
-    hint: [...remedies, howToAccept].join(' '),
+    hint: [...new Set(remedies.flatMap(remedy => remedy.split(SENTENCE_BREAK))), howToAccept].join(' '),
     losses
   })
 }

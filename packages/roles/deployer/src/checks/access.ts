@@ -48,7 +48,7 @@ export function backupWithOtherRights({ app, application, restore, inventory }: 
   })
 }
 
-const KEEP_RULES = 'If a file is missing, add it with -f. Otherwise give the route "auth" or "allow".'
+const KEEP_RULES = 'If a file is missing, add it with -f. The route needs "auth" or "allow".'
 
 /** These lines tell of the routes of others. A refused plan may name any host, so its caller must not read them. */
 export function routeRules(change: ChangeWith<'release'>): Consequence[] {
