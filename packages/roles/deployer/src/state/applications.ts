@@ -54,7 +54,8 @@ export function readApplications(rows: readonly ResourceRow[]): ReadonlyMap<stri
       const app = readRow(APP, row)
       if (app === undefined) return []
       const parts = { releases: new Map<number, Release>(), revisions: new Map<string, Revision>(), firstNumber: 0 }
-      return [[row.name, { row, app, ...parts }] as const]
+      const application = { row, app, ...parts }
+      return [[row.name, application] as const]
     })
   )
   for (const row of rows) {

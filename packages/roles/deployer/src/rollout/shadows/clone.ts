@@ -87,6 +87,7 @@ export function cloneOf(real: Application): Clone | undefined {
   return {
     originals: originals as Map<string, [Volume, ...Volume[]]>,
     application: {
+      firstNumber: 0,
       row: { ...row, name },
       app: { version: 0, wanted, serving: 0, scale: {}, past: [], rollout },
       releases: new Map([[wanted, { ...release, services: Object.fromEntries(counts) }]]),
