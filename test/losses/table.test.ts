@@ -201,7 +201,8 @@ function release(name: string, before: Shop, after: Shop, losses: readonly strin
   return {
     async setUp() {
       await site.a.try('app remove shop --yes')
-      await site.a.run('apply --yes -f', earlier)
+      // The volume outlives the removal, and may still have the schedules of the previous case.
+      await site.a.run('apply --yes --accept unprotects:shop/data,unprotects:shop/data/standby -f', earlier)
     },
     command: `apply -f ${later}`,
     dryRun: `plan -f ${later}`,
