@@ -4,6 +4,7 @@
  */
 import { Readable } from 'node:stream'
 import { parseArgs } from 'node:util'
+import { checkAccepted } from '@hivemind/base'
 import {
   BACKUP_RECORD,
   diskLabelOf,
@@ -217,6 +218,7 @@ export class RecoveryModel extends PlacedModel {
       propose,
       resources,
       caller: { isAdmin: true, author: 'test' },
+      requireAccepted: checkAccepted,
       signal: new AbortController().signal,
       announce() {},
       refresh: async () => {},
