@@ -302,6 +302,7 @@ export const fromRole = z.discriminatedUnion('type', [
     refusal: error
       .extend({
         notFound: z.boolean().optional(),
+        isPartial: z.boolean().optional(),
         needsRoot: z.boolean().optional(),
         issue: z.object({ field: text, text }).optional(),
         losses: z.array(z.unknown()).max(LOSS_LIMITS.listedMax).readonly().optional()

@@ -75,6 +75,7 @@ export class AskServer {
         message: text.slice(0, 4_000),
         changed,
         notFound: exit === EXIT.notFound,
+        ...(exit === EXIT.partial && { isPartial: true }),
         ...(error instanceof RootNeededError && { needsRoot: true })
       }
       return {

@@ -70,8 +70,9 @@ export class PendingCalls {
       const refused = error.losses?.flatMap(loss => readLoss(loss) ?? []) ?? []
       const details =
         refused.length > 0 ? lossRefusal(refused) : { ...detailsOf(error), ...(error.issue && { issue: error.issue }) }
-      const { changed = details.changed, notFound, needsRoot } = error
-      const reported = { ...details, changed, ...(notFound === true && { exit: EXIT.notFound }) }
+      const { changed = details.changed, notFound, isPartial, needsRoot } = error
+      const exit = notFound === true ? EXIT.notFound : isPartial === true ? EXIT.partial : details.exit
+      const reported = { ...details, changed, exit }
       call?.reject(needsRoot === true ? new RootNeededError(reported) : new HivemindError(reported))
     } else if (streams === true) call?.resolve(new StreamedAnswer(id, isList === true))
     else call?.resolve((written ?? losses) === undefined ? value : new WrittenAnswer(value, written, losses))

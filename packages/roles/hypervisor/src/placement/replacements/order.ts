@@ -14,6 +14,7 @@ import {
   replacementRows,
   restoreStatus,
   restoreText,
+  type Salvaged,
   salvageLines,
   stallWatch
 } from '@hivemind/contracts'
@@ -30,7 +31,7 @@ const POLL_MS = 100
 const START_MS = 3_600_000
 const SUCCESSORS_MS = 180_000
 
-export type Messages = AsyncGenerator<{ readonly message: string }, void, void>
+export type Messages<Result = void> = AsyncGenerator<{ readonly message: string }, Result, void>
 
 export const newSetId = (): string => randomBytes(6).toString('hex')
 
@@ -49,10 +50,12 @@ export async function* orderReplacements(
   for (const body of rows) await context.propose({ type: 'resource-created', body }, { reason: 'a restore needs it' })
   if (context.dryRun) return
   await context.refresh()
-  yield* awaitSwitch(
+  const switched = yield* awaitSwitch(
     rows.map(({ id }) => id),
     context
   )
+  const salvaged = salvagedIn(switched, context)
+  for (const message of salvaged.flatMap(salvageLines)) yield { message }
   const guests = (): readonly Vm[] =>
     [...context.view.vms.values()].filter(
       vm => isGuest(vm) && vm.type !== 'replica' && [vm.name, ...mountedBy(vm)].some(name => names.has(name))
@@ -61,6 +64,7 @@ export async function* orderReplacements(
   yield* awaitGuests(guests(), START_MS, context)
   yield* awaitSuccessors(retired, names, context)
   yield { message: `restored ${[...names].join(', ')}; ${disksLine(...names)} lists the replaced data` }
+  if (salvaged.some(isIncompleteSalvage)) throw incomplete('only the readable files were restored', { isPartial: true })
 }
 
 /** The IDs of the replicas that serve with one of these volumes. */
@@ -84,14 +88,15 @@ async function* awaitSuccessors(
   }
 }
 
-async function* awaitSwitch(ids: readonly string[], context: PlacementAskContext): Messages {
+/** @returns the restored volumes and guests */
+async function* awaitSwitch(ids: readonly string[], context: PlacementAskContext): Messages<readonly ResourceRow[]> {
   const isStalled = stallWatch()
   for (let shown = ''; ; await delay(POLL_MS, undefined, { signal: context.signal })) {
     const { view } = context
     const rows = ids.flatMap(id => view.rows.get(id) ?? [])
     const status = restoreStatus(rows, row => currentFact(row, view) ?? undefined)
     if (status === undefined) throw incomplete('the restore was cancelled, or a later one has superseded it')
-    if (status.phase === 'done') return yield* listUnreadable(rows, context)
+    if (status.phase === 'done') return rows
     const message = restoreText(status)
     if (message !== shown) yield { message }
     shown = message
@@ -100,12 +105,9 @@ async function* awaitSwitch(ids: readonly string[], context: PlacementAskContext
   }
 }
 
-async function* listUnreadable(rows: readonly ResourceRow[], { view }: PlacementAskContext): Messages {
-  const salvaged = rows.filter(isSalvaged).map(row => ({
+const salvagedIn = (rows: readonly ResourceRow[], { view }: PlacementAskContext): readonly Salvaged[] =>
+  rows.filter(isSalvaged).map(row => ({
     volume: row.name,
     node: view.members.get(row.parent)?.name ?? 'its node',
     unreadable: currentFact(row, view)?.unreadable
   }))
-  for (const message of salvaged.flatMap(salvageLines)) yield { message }
-  if (salvaged.some(isIncompleteSalvage)) throw incomplete('only the readable files were restored', { isPartial: true })
-}
