@@ -237,6 +237,7 @@ t.test('what a role writes for a caller names the caller, the reason, the role a
       'person:operator@a via role:accounts@a: hired',
       'person:admin@a via role:accounts@a: moved',
       'person:admin@a via role:accounts@a: moved',
+      'person:operator@a via role:accounts@a: left', // The keys of a removed user are remembered.
       'person:operator@a via role:accounts@a: left'
     ]
   )

@@ -274,13 +274,18 @@ export class Runner {
   async ask(name: string, given: unknown, caller: AskCaller): Promise<unknown> {
     const { ask, input } = checkAsk(this.#role, name, given, caller)
     if (this.#input !== null && needsCurrentView(this.#role, ask)) await this.#refreshView(this.#input, caller.signal)
-    const answer = async (terms: AskCaller): Promise<unknown> => await this.#answer(name, ask, input, terms)
+    // The first run is audited for the real caller, so that an ask which fails in its dry run leaves a record too.
+    let audited: AskCaller | null = caller
+    const answer = async (terms: AskCaller): Promise<unknown> =>
+      await this.#answer(name, ask, input, terms, audited).finally(() => {
+        audited = null
+      })
     return await answerUnlessLosing(this.#role.manifest.name, ask, caller, answer).catch(error => {
       throw askError(error)
     })
   }
 
-  async #answer(name: string, ask: Ask, input: never, caller: AskCaller): Promise<unknown> {
+  async #answer(name: string, ask: Ask, input: never, caller: AskCaller, audited: AskCaller | null): Promise<unknown> {
     const { standby = false, dryRun = false } = caller
     const state = standby ? STANDBY : this.#input
     if (state === null)
@@ -305,7 +310,7 @@ export class Runner {
     )
     const context = this.#context(state, signal, { view, host })
     try {
-      auditAsk(this.#host, name, ask, input, caller, context)
+      if (audited !== null) auditAsk(this.#host, name, ask, input, audited, context)
       const terms = { caller: callerOf(caller), dryRun, announce, requireAccepted: checkLosses, isHolder: !standby }
       return await ask.answer(input, Object.assign(context, terms))
     } catch (error) {
