@@ -150,7 +150,7 @@ t.test('no command of an operator leads to loopback, or into the application', a
   await t.rejects(askAsOperator('register', { name: 'x', port: 9_000, address: '127.0.0.1' }, 'host'), /needs an admin/)
   await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to: [LOCAL] }), /loopback/)
   await t.rejects(createAsOperator('route', 'x', { host: 'x.test', to: [LOCAL], adminTargets: [LOCAL] }), /admin/)
-  await site.run(`route add private.test --to ${BY_NAME} --https off --allow 127.0.0.1`)
+  await site.run('route add private.test --to http://localhost:9003 --https off --allow 127.0.0.1')
   await t.rejects(askAsOperator('route-change', { route: 'private.test', allow: [] }), /only an admin may change allow/)
   await askAsOperator('route-change', { route: 'admin.test', timeoutSeconds: 5 })
   t.match(
