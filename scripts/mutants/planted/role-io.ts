@@ -20,7 +20,7 @@ export const ROLE_IO: readonly Mutant[] = [
     file: 'roles/consumers/delivery.ts',
     test: 'role-consumers',
     bug: 'a batch that was read before a seek is delivered',
-    text: ' || this.#isOutdated(record)) return\n',
+    text: ' || this.#mustLocateAgain(record)) return\n',
     becomes: ') return\n'
   },
   {

@@ -1,4 +1,12 @@
-export { adminsPartOf, declared, kindIn, MUTE_KIND, protectionsToLog } from './access/protected-kinds.ts'
+export {
+  adminsPartOf,
+  declared,
+  HOLD_KIND,
+  isOnHold,
+  kindIn,
+  MUTE_KIND,
+  protectionsToLog
+} from './access/protected-kinds.ts'
 export { isForVoters, placingFields, readableBy, type SecretAccess } from './access/secret-readers.ts'
 export { groupsIn, PROVIDER_NAME, permissionOfGroups, readProvider, type SignOnProvider } from './access/sign-on.ts'
 export {

@@ -19,8 +19,18 @@ type Entry = Pick<Draft, 'type' | 'body'>
 /** The mute of a problem. It is a resource, so every release keeps it. */
 export const MUTE_KIND = 'hivemind-mute'
 
-/** People, their tokens and mutes; and the records by which `apply --prune` removes cron jobs. */
-const CORE: Protections = { reserved: ['hivemind-source'], privileged: [], admin: [PERSON_KIND, TOKEN_KIND, MUTE_KIND] }
+/** A restore writes one resource of this kind. While it exists, a team's consumers, schedules and cron jobs wait. */
+export const HOLD_KIND = 'hivemind-hold'
+
+export const isOnHold = ({ idsByKind }: Pick<Control, 'idsByKind'>): boolean =>
+  (idsByKind.get(HOLD_KIND)?.size ?? 0) > 0
+
+/** People, their tokens, mutes and the hold; and the records by which `apply --prune` removes cron jobs. */
+const CORE: Protections = {
+  reserved: ['hivemind-source'],
+  privileged: [],
+  admin: [PERSON_KIND, TOKEN_KIND, MUTE_KIND, HOLD_KIND]
+}
 
 /** During an update, those of both versions hold. */
 export function declared({ roles }: Roles, level: keyof Protections): readonly string[] {

@@ -4,6 +4,7 @@
  */
 import { backoffMs, type Index, index as toIndex } from '@hivemind/base'
 import type { Checkpoint, Consumer } from '@hivemind/control'
+import type { ConsumerOutcome } from '@hivemind/role/protocol'
 import type { EventBatch } from '../../events/local-events.ts'
 import { readPosition } from '../../history/position.ts'
 import type { ConsumerStatus } from '../process/local-status.ts'
@@ -169,6 +170,8 @@ export const batchLimit = (narrowing: Narrowing | null, scanned: number): number
 export type BatchFailure =
   | { readonly type: 'failed' | 'crashed'; readonly error: string; readonly stack?: string | undefined }
   | { readonly type: 'invalid'; readonly offset: number; readonly error: string }
+
+export type CallOutcome = ConsumerOutcome | BatchFailure
 
 export interface Setback {
   readonly narrowing: Narrowing

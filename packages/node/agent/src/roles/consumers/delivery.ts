@@ -7,27 +7,22 @@
  */
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
 import type { Checkpoint, Consumer, ConsumerSpec, Retirement } from '@hivemind/control'
-import type { ConsumerOutcome } from '@hivemind/role/protocol'
 import type { Events } from '../../events/event-reader.ts'
 import type { EventBatch, LoggedEvent } from '../../events/local-events.ts'
 import type { ConsumerStatus } from '../process/local-status.ts'
 import { type CheckpointStore, CheckpointWriter, positionStatusOf } from './checkpoints.ts'
 import {
   BATCH,
-  type BatchFailure,
-  batchLimit,
+  type CallOutcome,
   type ConsumerPositions,
   expectsPosition,
-  isRetried,
   lastAllowed,
   lostFollowUps,
   misplacement,
-  type Narrowing,
   type Obstacle,
   onlyEntryOf,
   positionToCheck,
   reliesOnStore,
-  retryDelayMs,
   rewindOf,
   setbackOf,
   skippedEntry,
@@ -36,8 +31,8 @@ import {
   type Tenure,
   withoutSkipped
 } from './decisions.ts'
-
-export type CallOutcome = ConsumerOutcome | BatchFailure
+import { Setbacks } from './setbacks.ts'
+import { StoreWatch } from './store-watch.ts'
 
 /** The role, as one of its consumers sees it. Its calls never reject. */
 export interface ConsumingRole {
@@ -56,6 +51,8 @@ export interface DeliveryOptions {
   readonly checkpoints: CheckpointStore
   readonly record: () => Consumer | undefined
   readonly isLatecomer: (record: Consumer) => boolean
+  /** Whether a restore has put the role's work on hold. */
+  readonly isOnHold: () => boolean
   /** Where it can go on after its successors. */
   readonly waitOf: (record: Consumer, retirement: Retirement, reached: number) => Promise<Obstacle>
   readonly tenure: () => Tenure
@@ -67,41 +64,47 @@ export interface DeliveryOptions {
   readonly warn: (message: string, stack?: string) => void
 }
 
+/**
+ * - `locating`: it must find out where to go on. It is here at first, and after each setback, because a call that has
+ *   failed may still have had its effect.
+ * - `reading`: it delivers the events after an entry.
+ * - `closed`: it delivers nothing more.
+ */
+type Phase = { readonly name: 'locating' | 'closed' } | Reading
+
+interface Reading {
+  readonly name: 'reading'
+  readonly after: Index
+  /** The batch that begins there, if it was read while the role applied the one before. */
+  readonly ahead?: Promise<EventBatch | null> | undefined
+}
+
+/** The session and the move for which it has last tried to locate its position. */
+interface Attempt {
+  readonly session: number | null
+  readonly move: ConsumerStatus['move']
+}
+
 const NO_OBSTACLE = { entry: null, error: '', skipTo: null } as const
-const RECHECK_MS = 10_000
-const PAUSE_MS = 1_000
-/** A replay may take only a moment, but somebody should learn that the store has lost data. */
-const REWIND_SHOWN_MS = 15 * 60_000
 
 export class Delivery {
   readonly #options: DeliveryOptions
   readonly #writer: CheckpointWriter
+  readonly #setbacks: Setbacks
+  readonly #store: StoreWatch
   #spec: ConsumerSpec
+  #phase: Phase = { name: 'locating' }
+  #attempt: Attempt = { session: null, move: { index: 0, after: null } }
   /** How far it has come, which may not be written yet; null until the last checkpoint is read. */
   #progress: Checkpoint | null = null
-  /** The entry after which the next batch begins; null if `#begin` must find it first. */
-  #after: Index | null = null
-  /** The session and the move for which that was tried last. */
-  #session: number | null = null
-  #move: ConsumerStatus['move'] = { index: 0, after: null }
-  #ahead: Promise<EventBatch | null> | null = null
-  #narrowing: Narrowing | null = null
-  #obstacle: Obstacle | null = null
-  #pause = ''
-  /** The session in which a stack was logged last. */
-  #tracedIn: number | null = null
-  #failures = 0
-  #retryAtMs = 0
-  #recheckAtMs = 0
-  #rewind: { readonly text: string; readonly untilMs: number } | null = null
-  #table: ConsumerStatus['table']
   #isWorking = false
-  #isClosed = false
 
   constructor(options: DeliveryOptions, spec: ConsumerSpec) {
     this.#options = options
     this.#spec = spec
     this.#writer = new CheckpointWriter(options.checkpoints, options.warn)
+    this.#setbacks = new Setbacks(options.nowMs, options.warn)
+    this.#store = new StoreWatch(options.nowMs)
   }
 
   /** Take the declaration of the version that runs now, and do what has become due. */
@@ -120,7 +123,7 @@ export class Delivery {
 
   /** Deliver nothing more. */
   close(): void {
-    this.#isClosed = true
+    this.#enter({ name: 'closed' })
   }
 
   /** Write the checkpoint now, so that a clean stop repeats no events. Never rejects. */
@@ -133,34 +136,38 @@ export class Delivery {
     const record = this.#options.record()
     const logged = record?.member === '' ? record.checkpoint : null
     const { applied: position = null, scanned: index = null } = this.#progress ?? logged ?? {}
-    const lag = index === null ? null : Math.max(0, this.#options.end() - index)
-    const checkpointError = this.#writer.lastingError(this.#options.nowMs())
-    const rewind = this.#rewind !== null &&
-      this.#options.nowMs() < this.#rewind.untilMs && { rewind: this.#rewind.text }
-    const table = this.#table && { table: this.#table }
     const known = {
       name: this.#spec.name,
       position,
       index,
-      lag,
-      checkpointError,
-      move: this.#move,
-      ...rewind,
-      ...table
+      lag: index === null ? null : Math.max(0, this.#options.end() - index),
+      checkpointError: this.#writer.lastingError(this.#options.nowMs()),
+      move: this.#attempt.move,
+      ...this.#store.status()
     }
     if (this.#awaitsAdmin(record)) return { ...known, ...NO_OBSTACLE, state: 'unconfirmed' }
-    if (this.#obstacle !== null) return { ...known, ...this.#obstacle }
-    const state = this.#after !== null && this.#hasRole() ? 'running' : 'starting'
-    return { ...known, ...NO_OBSTACLE, error: this.#pause, state }
+    const { obstacle, pause } = this.#setbacks
+    if (obstacle !== null) return { ...known, ...obstacle }
+    const state = this.#phase.name === 'reading' && this.#hasRole() ? 'running' : 'starting'
+    return { ...known, ...NO_OBSTACLE, error: pause, state }
+  }
+
+  /** A step that was under way when the delivery was closed must not open it again. */
+  #enter(phase: Phase): void {
+    if (this.#phase.name !== 'closed') this.#phase = phase
   }
 
   /** `resume` takes over the store, which may still belong to the cluster that was backed up. */
   #awaitsAdmin(record: Consumer | undefined): boolean {
-    return this.#spec.resumes && record?.isUnconfirmed === true
+    return record?.isUnconfirmed === true && (this.#spec.resumes || this.#options.isOnHold())
   }
 
   #hasRole(): boolean {
     return this.#options.role.session() !== null || this.#options.role.isAsleep()
+  }
+
+  #mayWork(record: Consumer): boolean {
+    return this.#phase.name !== 'closed' && !this.#awaitsAdmin(record) && this.#hasRole()
   }
 
   async #run(): Promise<void> {
@@ -174,14 +181,14 @@ export class Delivery {
   #nextStep(): Promise<void> | null {
     const record = this.#options.record()
     if (record === undefined || !this.#mayWork(record)) return null
-    const isDue = this.#options.nowMs() >= this.#retryAtMs
+    const { isDue, isStopped } = this.#setbacks
     if (record.retirement?.isWaiting && !this.#isFinishing(record))
       return isDue ? this.#wait(record, record.retirement) : null
-    if (this.#isOutdated(record)) return this.#begin(record)
-    if (!isDue || (this.#obstacle !== null && !isRetried(this.#obstacle))) return null
-    if (this.#after === null) return this.#begin(record)
-    if (this.#spec.rechecks && this.#options.nowMs() >= this.#recheckAtMs) return this.#recheck()
-    return this.#after < this.#end() ? this.#deliver(this.#after) : null
+    if (this.#mustLocateAgain(record)) return this.#locate(record)
+    if (!isDue || isStopped) return null
+    if (this.#phase.name !== 'reading') return this.#locate(record)
+    if (this.#spec.rechecks && this.#store.isRecheckDue) return this.#recheck()
+    return this.#phase.after < this.#end() ? this.#deliver(this.#phase) : null
   }
 
   #end(): number {
@@ -192,58 +199,58 @@ export class Delivery {
 
   #isFinishing({ retirement, movedIndex }: Consumer): boolean {
     if (retirement?.isFinishing !== true) return false
-    return movedIndex !== this.#move.index || (this.#progress?.scanned ?? 0) < retirement.index
+    return movedIndex !== this.#attempt.move.index || (this.#progress?.scanned ?? 0) < retirement.index
   }
 
   /** It looks again from time to time, because the last checkpoint of a successor may be late. */
   async #wait(record: Consumer, retirement: Retirement): Promise<void> {
     await this.flush()
     this.#holdUp(await this.#options.waitOf(record, retirement, this.#progress?.scanned ?? 0))
-    this.#backOff()
-  }
-
-  #mayWork(record: Consumer): boolean {
-    return !this.#isClosed && !this.#awaitsAdmin(record) && this.#hasRole()
+    this.#setbacks.backOff()
   }
 
   /** Whether the role has started again, or an admin has moved the consumer. */
-  #isOutdated({ movedIndex }: Consumer): boolean {
+  #mustLocateAgain({ movedIndex }: Consumer): boolean {
     const session = this.#options.role.session()
-    return movedIndex !== this.#move.index || (session !== null && session !== this.#session)
+    return movedIndex !== this.#attempt.move.index || (session !== null && session !== this.#attempt.session)
   }
 
-  async #begin(record: Consumer): Promise<void> {
-    const { role, end } = this.#options
-    this.#session = role.session()
-    this.#after = null
-    this.#ahead = null
-    if (this.#session === null) return role.wake()
-    const isMoved = record.movedIndex !== this.#move.index
+  async #locate(record: Consumer): Promise<void> {
+    const { role } = this.#options
+    const { move } = this.#attempt
+    const session = role.session()
+    this.#attempt = { session, move }
+    this.#enter({ name: 'locating' })
+    if (session === null) return role.wake()
+    const isMoved = record.movedIndex !== move.index
     if (isMoved) {
-      this.#clearObstacle()
-      this.#rewind = null
-      this.#pause = ''
+      this.#setbacks.clear()
+      this.#store.noteRewind(null)
     }
     try {
-      const checkpoint = this.#progress ?? (await this.#writer.load(record))
-      this.#progress = checkpoint
-      const { resumes } = this.#spec
-      const outcome: CallOutcome = resumes ? await this.#resume() : { type: 'resumed', position: checkpoint.applied }
-      if (outcome.type !== 'resumed') return this.#failResume(outcome)
-      const positions = { record, checkpoint, resumes, applied: outcome.position }
-      const scanned = await this.#startOf(positions, outcome.followUp ?? null)
-      if (typeof scanned === 'object') return this.#holdUp(scanned)
-      this.#reportRewind(rewindOf(positions, scanned))
-      const movedIndex = toIndex(Math.max(record.movedIndex, checkpoint.movedIndex))
-      this.#progress = { applied: outcome.position, scanned, movedIndex }
-      this.#after = scanned
-      // That `resume` works says nothing about an event that fails, unless the store has it after all.
-      const isPassed = scanned !== checkpoint.scanned || scanned >= end()
-      if (isPassed || this.#obstacle?.state !== 'failing') this.#clearObstacle()
+      await this.#beginReading(record)
     } finally {
-      const after = this.#after === null ? null : (skippedEntry(record) ?? this.#after)
-      if (isMoved || this.#move.after === null) this.#move = { index: record.movedIndex, after }
+      const after = this.#phase.name === 'reading' ? (skippedEntry(record) ?? this.#phase.after) : null
+      if (isMoved || move.after === null) this.#attempt = { session, move: { index: record.movedIndex, after } }
     }
+  }
+
+  async #beginReading(record: Consumer): Promise<void> {
+    const checkpoint = this.#progress ?? (await this.#writer.load(record))
+    this.#progress = checkpoint
+    const { resumes } = this.#spec
+    const outcome: CallOutcome = resumes ? await this.#resume() : { type: 'resumed', position: checkpoint.applied }
+    if (outcome.type !== 'resumed') return this.#failResume(outcome)
+    const positions = { record, checkpoint, resumes, applied: outcome.position }
+    const scanned = await this.#startOf(positions, outcome.followUp ?? null)
+    if (typeof scanned === 'object') return this.#holdUp(scanned)
+    this.#reportRewind(rewindOf(positions, scanned))
+    const movedIndex = toIndex(Math.max(record.movedIndex, checkpoint.movedIndex))
+    this.#progress = { applied: outcome.position, scanned, movedIndex }
+    this.#enter({ name: 'reading', after: scanned })
+    // That `resume` works says nothing about an event that fails, unless the store has it after all.
+    const isPassed = scanned !== checkpoint.scanned || scanned >= this.#options.end()
+    if (isPassed || this.#setbacks.obstacle?.state !== 'failing') this.#setbacks.clear()
   }
 
   async #startOf(
@@ -260,7 +267,7 @@ export class Delivery {
 
   #reportRewind(text: string | null): void {
     if (text === null) return
-    this.#rewind = { text, untilMs: this.#options.nowMs() + REWIND_SHOWN_MS }
+    this.#store.noteRewind(text)
     this.#options.warn(text)
   }
 
@@ -276,55 +283,43 @@ export class Delivery {
     const record = this.#options.record()
     if (record === undefined || !this.#mayWork(record)) return { type: 'interrupted' }
     const outcome = await this.#options.role.resume(expectsPosition(record, this.#progress ?? record.checkpoint))
-    if (outcome.type === 'resumed') this.#table = outcome.table
-    this.#recheckAtMs = this.#options.nowMs() + RECHECK_MS
+    this.#store.heard(outcome)
     return outcome
   }
 
-  async #deliver(after: Index): Promise<void> {
-    const { role } = this.#options
-    const read = (await this.#ahead) ?? (await this.#read(after))
-    this.#ahead = null
+  async #deliver({ after, ahead }: Reading): Promise<void> {
+    const { role, pause } = this.#options
+    this.#enter({ name: 'reading', after })
+    const read = (await ahead) ?? (await this.#read(after))
     const record = this.#options.record()
-    if (record === undefined || !this.#mayWork(record) || this.#isOutdated(record)) return
+    if (record === undefined || !this.#mayWork(record) || this.#mustLocateAgain(record)) return
     const batch = withoutSkipped(read, record)
-    const {
-      events,
-      scanned: { index: scanned }
-    } = batch
+    const { events } = batch
+    const scanned = batch.scanned.index
     if (scanned <= after) throw new Error(`entry ${after + 1} cannot be read at present`)
-    this.#pause = events.length === 0 ? '' : this.#options.pause(this.#spec)
     if (events.length === 0) return this.#advance(batch)
-    if (this.#pause !== '') {
-      this.#retryAtMs = this.#options.nowMs() + PAUSE_MS
-      return
-    }
+    this.#setbacks.pauseFor(pause(this.#spec))
+    if (this.#setbacks.pause !== '') return
     if (role.session() === null) return role.wake()
     const applying = role.apply(events, this.#progress?.applied ?? null)
-    if (scanned < this.#end()) this.#ahead = this.#read(scanned).catch(() => null) // An error comes again in its turn.
+    // An error of this read comes again in its turn.
+    const next = scanned < this.#end() ? this.#read(scanned).catch(() => null) : undefined
     const outcome = await applying
-    this.#recheckAtMs = this.#options.nowMs() + RECHECK_MS
-    if (outcome.type === 'applied') this.#advance(batch)
+    this.#store.heard(outcome)
+    if (outcome.type === 'applied') this.#advance(batch, next)
     else this.#failBatch(events, outcome)
   }
 
   async #read(after: Index): Promise<EventBatch> {
-    const limit = this.#spec.each ? 1 : batchLimit(this.#narrowing, after)
+    const limit = this.#spec.each ? 1 : this.#setbacks.batchLimit(after)
     const query = { after, types: this.#spec.events, limit, bytesMax: BATCH.bytesMax }
     return await this.#options.events.read(query, { isForRole: true, through: this.#end() })
   }
 
-  #advance({ events, scanned: { index: scanned } }: EventBatch): void {
+  #advance({ events, scanned: { index: scanned } }: EventBatch, ahead?: Reading['ahead']): void {
     this.#progress &&= { ...this.#progress, applied: events.at(-1)?.position ?? this.#progress.applied, scanned }
-    this.#after = scanned
-    if (scanned >= (this.#narrowing?.through ?? 0)) this.#narrowing = null
-    this.#clearObstacle()
-  }
-
-  #clearObstacle(): void {
-    this.#obstacle = null
-    this.#failures = 0
-    this.#retryAtMs = 0
+    this.#enter({ name: 'reading', after: scanned, ahead })
+    this.#setbacks.pass(scanned)
   }
 
   #failResume(outcome: CallOutcome): void {
@@ -333,7 +328,7 @@ export class Delivery {
     else if ('error' in outcome)
       this.#holdUp({ ...NO_OBSTACLE, state: 'failing', error: `resume: ${outcome.error}` }, outcome)
     else this.#holdUp(null)
-    this.#backOff()
+    this.#setbacks.backOff()
   }
 
   /** Narrowing ends after a few steps, so only a single event waits for its next try. */
@@ -345,34 +340,22 @@ export class Delivery {
             outcome
           )
         : null
-    this.#narrowing = setback?.narrowing ?? this.#narrowing
+    if (setback !== null) this.#setbacks.narrow(setback.narrowing)
     this.#holdUp(setback?.obstacle ?? null, outcome)
-    if (setback === null || onlyEntryOf(events) !== null) this.#backOff()
+    if (setback === null || onlyEntryOf(events) !== null) this.#setbacks.backOff()
   }
 
   /** The log or the checkpoint could not be read. */
   #fail(error: unknown): void {
     const isCompacted = error instanceof HivemindError && error.code === 'HIVE_LOG_COMPACTED'
-    const entry = isCompacted && this.#after !== null ? this.#after + 1 : null
+    const entry = isCompacted && this.#phase.name === 'reading' ? this.#phase.after + 1 : null
     this.#holdUp({ state: isCompacted ? 'compacted' : 'failing', entry, error: (error as Error).message, skipTo: null })
-    this.#backOff()
+    this.#setbacks.backOff()
   }
 
-  /** The next step asks for the position again, since a call that has failed may still have had its effect. */
   #holdUp(obstacle: Obstacle | null, outcome?: CallOutcome): void {
-    this.#after = null
-    this.#ahead = null
-    if (obstacle === null) return
+    this.#enter({ name: 'locating' })
     const stack = outcome !== undefined && 'stack' in outcome ? outcome.stack : undefined
-    // A new process may have other code, so its first error is logged too.
-    const isNew = obstacle.state !== this.#obstacle?.state || (stack !== undefined && this.#session !== this.#tracedIn)
-    if (isNew) this.#options.warn(`${obstacle.state}: ${obstacle.error}`, stack)
-    if (stack !== undefined) this.#tracedIn = this.#session
-    this.#obstacle = obstacle
-  }
-
-  #backOff(): void {
-    this.#failures++
-    this.#retryAtMs = this.#options.nowMs() + retryDelayMs(this.#failures)
+    if (obstacle !== null) this.#setbacks.record(obstacle, { stack, session: this.#attempt.session })
   }
 }

@@ -11,6 +11,8 @@ import {
   fenceOf,
   highWaterMark,
   isLatecomer,
+  isOnHold,
+  isShippedRole,
   type Role,
   roleAt
 } from '@hivemind/control'
@@ -22,8 +24,8 @@ import { type ConsumerStatus, STALLED_MS } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { BacklogReader } from './backlog.ts'
 import { checkpointPath, localCheckpoints, loggedCheckpoints } from './checkpoints.ts'
-import { onlyEntryOf } from './decisions.ts'
-import { type CallOutcome, type ConsumingRole, Delivery } from './delivery.ts'
+import { type CallOutcome, onlyEntryOf } from './decisions.ts'
+import { type ConsumingRole, Delivery } from './delivery.ts'
 
 /** What the consumers use of the role's supervisor. */
 export interface ConsumerHost extends Pick<ConsumingRole, 'session' | 'isAsleep' | 'wake'> {
@@ -174,6 +176,7 @@ export class RoleConsumers {
         end: () => appliedIndex.value,
         record: () => consumerAt(control(), role, name, self.id),
         isLatecomer: record => isLatecomer(control(), record),
+        isOnHold: () => isOnHold(control()) && !isShippedRole(role),
         waitOf: async (...question) => {
           await this.#removals
           return await new BacklogReader(this.#node, role).waitOf(...question)

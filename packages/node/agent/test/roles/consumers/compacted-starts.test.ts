@@ -36,6 +36,7 @@ async function stateOn(log: MemoryLog, node: string, applied: string | null = nu
       events: log,
       end: () => log.applied.value,
       isLatecomer: (record: Consumer) => isLatecomer(log.control, record),
+      isOnHold: () => false,
       waitOf: () => Promise.reject(new Error('it has no successor')),
       tenure: () => ({ fence: index(1), isOutdated: false }),
       pause: () => '',

@@ -8,7 +8,8 @@ import { setImmediate as settle } from 'node:timers/promises'
 import { draw, type Index, nodeId, prng, type RandomSource, index as toIndex } from '@hivemind/base'
 import t from 'tap'
 import type { LoggedEvent } from '../../../src/events/local-events.ts'
-import { type CallOutcome, Delivery } from '../../../src/roles/consumers/delivery.ts'
+import type { CallOutcome } from '../../../src/roles/consumers/decisions.ts'
+import { Delivery } from '../../../src/roles/consumers/delivery.ts'
 import { MemoryLog } from './memory-log.ts'
 
 const SEEDS = 40
@@ -110,6 +111,7 @@ class Model {
         nowMs: () => this.#nowMs,
         warn() {},
         isLatecomer: () => false,
+        isOnHold: () => false,
         waitOf: () => Promise.reject(new Error('it has no successor')),
         tenure: () => ({ fence: toIndex(1), isOutdated: false }),
         pause: () => '',

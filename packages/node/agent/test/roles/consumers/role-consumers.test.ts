@@ -4,7 +4,7 @@
  */
 import { setImmediate as settle } from 'node:timers/promises'
 import { type Index, nodeId } from '@hivemind/base'
-import type { EntryBodies, Role } from '@hivemind/control'
+import { type EntryBodies, HOLD_KIND, type Role } from '@hivemind/control'
 import type { Request } from '@hivemind/kernel'
 import type { ConsumerCall, ConsumerOutcome } from '@hivemind/role/protocol'
 import t from 'tap'
@@ -232,6 +232,17 @@ t.test('a store is not taken over before an admin has confirmed it', async t => 
   world.session = 2
   await pass(0)
   t.strictSame([got(), consumers.status()[0]?.state], [['resume'], 'unconfirmed'])
+})
+
+t.test('a consumer without a store waits after a restore only while the hold exists', async t => {
+  const { log, consumers, sell, got } = await makeHolder()
+  log.control.consumers.set(log.record.id, { ...log.record, isUnconfirmed: true })
+  log.control.idsByKind.set(HOLD_KIND, new Set(['R1']))
+  const held = await sell()
+  t.strictSame([got(), consumers.status()[0]?.state], [[], 'unconfirmed'])
+  log.control.idsByKind.delete(HOLD_KIND)
+  const next = await sell()
+  t.strictSame(got(), [[held, next]])
 })
 
 t.test('a call without progress ends the process, unless the role may be waiting', async t => {

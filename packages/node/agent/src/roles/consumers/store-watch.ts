@@ -1,0 +1,40 @@
+/** What the agent has learned about the store of a consumer from its calls, and when it asks the store again. */
+import type { ConsumerStatus } from '../process/local-status.ts'
+import type { CallOutcome } from './decisions.ts'
+
+const RECHECK_MS = 10_000
+/** A replay may take only a moment, but somebody should learn that the store has lost data. */
+const REWIND_SHOWN_MS = 15 * 60_000
+
+export class StoreWatch {
+  readonly #nowMs: () => number
+  #recheckAtMs = 0
+  #rewind: { readonly text: string; readonly untilMs: number } | null = null
+  #table: ConsumerStatus['table']
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs
+  }
+
+  get isRecheckDue(): boolean {
+    return this.#nowMs() >= this.#recheckAtMs
+  }
+
+  /** A call of the role has ended. */
+  heard(outcome: CallOutcome): void {
+    if (outcome.type === 'resumed') this.#table = outcome.table
+    this.#recheckAtMs = this.#nowMs() + RECHECK_MS
+  }
+
+  /** @param text - what the store has lost; null to forget an earlier loss */
+  noteRewind(text: string | null): void {
+    this.#rewind = text === null ? null : { text, untilMs: this.#nowMs() + REWIND_SHOWN_MS }
+  }
+
+  status(): Pick<ConsumerStatus, 'rewind' | 'table'> {
+    return {
+      ...(this.#rewind !== null && this.#nowMs() < this.#rewind.untilMs && { rewind: this.#rewind.text }),
+      ...(this.#table && { table: this.#table })
+    }
+  }
+}
