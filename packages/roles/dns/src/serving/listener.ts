@@ -133,7 +133,8 @@ export class Listener {
     const closed = new AbortController()
     socket.once('close', () => closed.abort())
     let rest: Buffer = Buffer.alloc(0)
-    for await (const chunk of socket as AsyncIterable<Buffer>) {
+    // The default iterator would destroy the socket at the client's end, with the answers that are still queued.
+    for await (const chunk of socket.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk])
       let at = 0
       while (at + 2 <= rest.length) {
