@@ -2,9 +2,9 @@
  * Finds out whether a repository has backups of the cluster that are newer than those of a recovery key. Each key has
  * its own folder, which only that key can open, so this compares the times of the files.
  */
-import { createHmac, hash } from 'node:crypto'
 import { globSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { AwsClient } from 'aws4fetch'
 import type { Repository } from './repository.ts'
 
 /** A snapshot's file, with its path below the repository's location. */
@@ -57,20 +57,23 @@ async function listBucket({ location, keys }: Repository, signal: AbortSignal): 
   const address = location.slice('s3:'.length)
   const { origin, pathname } = new URL(/^https?:/.test(address) ? address : `https://${address}`)
   const [bucket = '', ...parts] = decodeURIComponent(pathname).split('/').filter(Boolean)
-  let region = keys['AWS_DEFAULT_REGION'] ?? 'us-east-1'
+  const client = new AwsClient({
+    accessKeyId: keys['AWS_ACCESS_KEY_ID'] ?? '',
+    secretAccessKey: keys['AWS_SECRET_ACCESS_KEY'] ?? '',
+    sessionToken: keys['AWS_SESSION_TOKEN'] ?? '',
+    service: 's3',
+    region: keys['AWS_DEFAULT_REGION'] ?? 'us-east-1',
+    retries: 0
+  })
   const list = async (folder: string, isRetry = false): Promise<string> => {
-    const query = { delimiter: '/', 'list-type': '2', prefix: [...parts, folder].join('/') }
-    const url = new URL(`${origin}/${bucket}?${queryOf(query)}`)
-    const response = await fetch(url, {
-      headers: signedHeaders(url, keys, region, new Date()),
-      redirect: 'error',
-      signal
-    })
+    const prefix = encodeURIComponent([...parts, folder].join('/'))
+    const url = `${origin}/${bucket}?delimiter=%2F&list-type=2&prefix=${prefix}`
+    const response = await client.fetch(url, { redirect: 'error', signal })
     const xml = await response.text()
     if (response.ok) return xml
     const named = response.headers.get('x-amz-bucket-region') ?? textOf(xml, 'Region')
     if (isRetry || named === undefined) throw new Error(`the listing failed with status ${response.status}`)
-    region = named
+    client.region = named
     return await list(folder, true)
   }
   const files: SnapshotFile[] = []
@@ -78,38 +81,4 @@ async function listBucket({ location, keys }: Repository, signal: AbortSignal): 
     for (const [entry] of (await list(`${folder}/snapshots/`)).matchAll(/<Contents>.*?<\/Contents>/gs))
       files.push({ path: `${folder}/snapshots/`, writtenAt: Date.parse(textOf(entry, 'LastModified') ?? '') })
   return files
-}
-
-/** The parameters must be sorted by name. */
-const queryOf = (parameters: Readonly<Record<string, string>>): string =>
-  Object.entries(parameters)
-    .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
-    .join('&')
-    .replaceAll(/[!'()*]/g, character => `%${character.charCodeAt(0).toString(16).toUpperCase()}`)
-
-/** The headers of a GET with AWS Signature Version 4. The query of the URL must be in its canonical form. */
-export function signedHeaders(url: URL, keys: Repository['keys'], region: string, now: Date): Record<string, string> {
-  const time = now.toISOString().replaceAll(/[-:]|\.\d+/g, '')
-  const token = keys['AWS_SESSION_TOKEN']
-  const emptyBody = hash('sha256', '')
-  const headers = {
-    'x-amz-content-sha256': emptyBody,
-    'x-amz-date': time,
-    ...(token !== undefined && { 'x-amz-security-token': token })
-  }
-  const signed = Object.entries({ host: url.host, ...headers })
-  const names = signed.map(([name]) => name).join(';')
-  const lines = signed.map(([name, value]) => `${name}:${value}`)
-  const request = ['GET', url.pathname, url.search.slice(1), ...lines, '', names, emptyBody].join('\n')
-  const scope = [time.slice(0, 8), region, 's3', 'aws4_request']
-  const toSign = ['AWS4-HMAC-SHA256', time, scope.join('/'), hash('sha256', request)].join('\n')
-  const signature = [...scope, toSign]
-    .reduce(
-      (key, text) => createHmac('sha256', key).update(text).digest(),
-      Buffer.from(`AWS4${keys['AWS_SECRET_ACCESS_KEY']}`)
-    )
-    .toString('hex')
-  const credential = `${keys['AWS_ACCESS_KEY_ID']}/${scope.join('/')}`
-  const authorization = `AWS4-HMAC-SHA256 Credential=${credential},SignedHeaders=${names},Signature=${signature}`
-  return { ...headers, authorization }
 }

@@ -4,17 +4,14 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
-import { listClusterSnapshots, newerBackupTime, signedHeaders } from '../../src/client/other-keys.ts'
+import { listClusterSnapshots, newerBackupTime } from '../../src/client/other-keys.ts'
 
 const OLD = 'cluster/00000000000000aa'
 const NEW = 'cluster/00000000000000bb'
 const DAY_MS = 86_400_000
 const TIMES = { [OLD]: DAY_MS, [`${OLD}@2`]: 2 * DAY_MS, [NEW]: 3 * DAY_MS }
 const never = new AbortController().signal
-const keys = {
-  AWS_ACCESS_KEY_ID: 'AKIAIOSFODNN7EXAMPLE',
-  AWS_SECRET_ACCESS_KEY: 'wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY'
-}
+const keys = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'secret' }
 
 t.test('the files of a directory tell whether another key has newer backups', async t => {
   const location = t.testdir()
@@ -47,10 +44,4 @@ t.test('a bucket is listed in the region that it names', async t => {
   t.teardown(() => void server.close())
   const location = `s3:http://127.0.0.1:${(server.address() as AddressInfo).port}/bucket/prod`
   t.equal(newerBackupTime(await listClusterSnapshots({ location, keys }, never), OLD, 2 * DAY_MS), 3 * DAY_MS)
-})
-
-t.test('the signature matches the example for listing a bucket in the documentation of S3', async t => {
-  const url = new URL('https://examplebucket.s3.amazonaws.com/?max-keys=2&prefix=J')
-  const { authorization } = signedHeaders(url, keys, 'us-east-1', new Date('2013-05-24T00:00:00Z'))
-  t.match(authorization, /Signature=34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7$/)
 })
