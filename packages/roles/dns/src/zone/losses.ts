@@ -36,9 +36,20 @@ function* lostNames(before: Config, after: Config): Generator<string> {
       yield `stops serving the zone ${zone} and its records; add it to the "zones" setting to keep it`
 }
 
+const admitsLocalClients = ({ clients }: Config): boolean =>
+  clients === undefined || clients.some(one => one === LOCAL || one.endsWith('/0'))
+
 function* lostAccess(before: Config, after: Config): Generator<Impact> {
-  if (after.clients === undefined && before.clients !== undefined)
-    yield { kind: 'opens', name: 'dns/clients', text: ANY_CLIENT, remedy: 'Keep the "clients" setting.' }
+  const opened = (text: string): Impact => ({
+    kind: 'opens',
+    name: 'dns/clients',
+    text,
+    remedy: 'Keep the "clients" setting.'
+  })
+  if (after.clients === undefined && before.clients !== undefined) yield opened(ANY_CLIENT)
+  // A setting that is left out gets this value.
+  else if (isDeepStrictEqual(after.clients, [LOCAL]) && !admitsLocalClients(before))
+    yield opened('lets any client in a private network query the name servers')
   else if (after.clients === undefined && !isDeepStrictEqual(before.listen, after.listen))
     yield `${ANY_CLIENT} at their new address; restrict this with the "clients" setting`
   if (before.transfer.keyFile !== '' && after.transfer.keyFile === '' && after.transfer.allow.length > 0) {
