@@ -2,10 +2,10 @@
  * Goal: commands change only the part of a role's setup that they name, and an admin can repair a role that hangs.
  * Method: a voter `a`, a member `b`, and versions of a team's role that are packed from different folders.
  */
-import { chmodSync } from 'node:fs'
+import { chmodSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'
 import t from 'tap'
-import { startSite } from '../rig/index.ts'
+import { startSite, until } from '../rig/index.ts'
 
 if (process.getuid?.() !== 0) {
   t.pass('', { skip: 'needs root to run a role under another account' })
@@ -26,12 +26,14 @@ const LOSSES = `losses(change, _view, config) {
 }`
 
 /** @returns the folder of this version */
-function release(version: string, settings = ''): string {
+function release(version: string, settings = '', name = 'till'): string {
   site.write(`${version}/package.json`, JSON.stringify({ name: 'till', version, type: 'module', main: 'index.ts' }))
   const code = `import { defineRole } from '@hivemind/role'
     import { z } from 'zod'
+    import { existsSync } from 'node:fs'
+    if ('${version}' === '5.0.0' && existsSync('${site.path('crash')}')) process.exit(1)
     export const role = defineRole({
-      name: 'till', version: '${version}', holders: 'every', config: z.strictObject({ ${SETTINGS}, ${settings} }),
+      name: '${name}', version: '${version}', holders: 'every', config: z.strictObject({ ${SETTINGS}, ${settings} }),
       select: () => 0, reconcile() {}, ${LOSSES}
     })`
   return dirname(site.write(`${version}/index.ts`, code))
@@ -61,6 +63,14 @@ t.test('a disabled role gets its setup back', async t => {
   t.notMatch((await a.try('role disable till --yes')).stderr, 'forget')
   t.match(await a.try(`role enable ${first} --detach`), { code: 0, stderr: 'account and nodes that it had' })
   t.strictSame(await setup(), kept)
+})
+
+t.test('a role that gets a new name is refused without its account', async t => {
+  const line = `role enable ${release('1.0.0', '', 'register')} --detach --set token=x`
+  t.match(await a.try(line), { code: 6, stderr: /instead of nobody.*--accept unprotects:register/s })
+  await a.run(`${line} --user nobody`)
+  await a.run('role disable register --yes')
+  release('1.0.0')
 })
 
 t.test('a reset or a file that drops the account is refused unless it is accepted', async t => {
@@ -115,11 +125,35 @@ t.test('a rollback of settings alone keeps their protection too', async t => {
 
 t.test('an admin can change, roll back and disable a role that hangs', async t => {
   await a.run('role update till --set token=hang')
+  const hasty = a.client.call('role-disable', { params: { name: 'till' }, query: {} }, { deadlineMs: 2_000 })
+  await t.rejects(hasty, { code: 'HIVE_ROLE_UNCHECKED', details: { hint: /7 seconds/ } }, 'but not in a shorter time')
   await a.run('role enable', first, '--set', 'price=9', '--detach')
   t.match(await setup(), { config: { token: 'hang', price: 9 } })
   const body = { config: { token: 'x' }, rollback: true, dryRun: true }
   const { item } = await a.client.call('role-update', { params: { name: 'till' }, body }, { deadlineMs: 60_000 })
   t.notOk(item.role.config?.['deny'], 'a rollback goes on without its answer')
+  await a.run('role disable till --yes')
+  t.strictSame((await a.client.call('role-list')).items, [])
+})
+
+t.test('an admin can change, roll back and disable a role that crashes, and remove its node', async t => {
+  const crashing = release('5.0.0')
+  const crash = async (): Promise<void> => {
+    site.write('crash', '')
+    await a.run('role restart till --detach')
+    await until('its crash', async () => JSON.stringify(await a.problems()).includes('exited with code 1'))
+  }
+  await a.run(`role enable ${first} --reset --on b --set token=guard`)
+  await a.run(`role update till ${crashing}`)
+  await crash()
+  await a.run('role update till --rollback')
+  t.match(await a.json('role show till'), { item: { version: '1.0.0' } })
+
+  rmSync(site.path('crash'))
+  await a.run(`role update till ${crashing}`)
+  await crash()
+  await a.run('role update till --on a,b --yes --detach')
+  await a.run('node remove b --force --yes --reason broken')
   await a.run('role disable till --yes')
   t.strictSame((await a.client.call('role-list')).items, [])
 })

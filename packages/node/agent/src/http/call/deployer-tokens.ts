@@ -6,7 +6,7 @@ import { type Role, TOKEN_KIND } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
 import type { AnyCall } from './call.ts'
 import { queryHolder } from './holder-queries.ts'
-import type { LossTerms, ResourceChange } from './loss-checks.ts'
+import { acceptedIn, type LossTerms, type ResourceChange } from './loss-checks.ts'
 
 const ACCEPTED = 'unprotects:nodes'
 
@@ -22,11 +22,11 @@ const warnsAboutTokens = ({ id, source, watches }: Role): boolean =>
 export async function checkDeployerTokens(
   call: AnyCall,
   changes: readonly ResourceChange[],
-  { accept = [] }: LossTerms
+  terms: LossTerms
 ): Promise<void> {
   if (!changes.some(({ before, after }) => isDeployerToken(after) && !isDeployerToken(before))) return
   const role = [...call.node.control().roles.values()].find(warnsAboutTokens)
-  if (role === undefined || accept.includes(ACCEPTED)) return
+  if (role === undefined || acceptedIn(terms).includes(ACCEPTED)) return
   const losses = (await askWarnings(call, role.id))
     .filter(({ object }) => object.startsWith('runc/') && object !== 'runc/unknown')
     .map(

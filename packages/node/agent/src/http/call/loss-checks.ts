@@ -8,16 +8,18 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkAccepted, HivemindError, inGroup, type Loss, type NodeId, readLoss, type Tags } from '@hivemind/base'
 import { impactOfText, shippedRoleOf } from '@hivemind/catalogue'
-import { type Control, isUnreachable, mayRunOn, type Role, runsOn } from '@hivemind/control'
+import { mayRunOn, type Role, runsOn } from '@hivemind/control'
 import { LOSSES_ASK, LOSSES_CHANGES_MAX, type ProposedChange, roleErrorOf } from '@hivemind/role/protocol'
-import { rolesHeldBy } from '../../membership/member-roles.ts'
+import { departureOf } from '../../membership/member-roles.ts'
 import type { AnyCall } from './call.ts'
 import { queryHolder } from './holder-queries.ts'
 
-/** How long a repair waits for a role. */
+/** How long a repair tries to get the answer of a role. */
 const REPAIR_MS = 5_000
+const RETRY_MS = 250
 /** Any other change waits for this share of the caller's time, so that the error arrives before the caller gives up. */
 const WAIT_SHARE = 0.8
+const LONGER_TIMEOUT = 'To repair a role that does not answer, give the request a timeout of at least 7 seconds.'
 /** How long the holder has before a standby process is asked too. */
 const HOLDER_MS = 2_000
 /** Characters of the changes in one question, which must fit into a line to the role. */
@@ -34,6 +36,9 @@ export interface LossTerms {
   readonly expelled?: NodeId | undefined
 }
 
+export const acceptedIn = ({ accept = [] }: LossTerms): readonly string[] =>
+  typeof accept === 'string' ? accept.split(',') : accept
+
 /** Until when a team's role is taken to have no hook. The log replaces the record of a role when it is updated. */
 const WITHOUT_HOOK = new WeakMap<Role, number>()
 /** Code that runs in place can gain the hook without an update. */
@@ -46,27 +51,70 @@ const WITHOUT_HOOK_MS = 10_000
 export async function checkLosses(
   call: AnyCall,
   changesFor: (role: Role) => readonly ProposedChange[],
-  { accept = [], isRepair = false, expelled }: LossTerms
+  terms: LossTerms
 ): Promise<void> {
-  const mayGoUnchecked = isRepair && call.caller.permission === 'admin'
-  const deadlineMs = Math.ceil(Math.min(call.deadlineMs * WAIT_SHARE, mayGoUnchecked ? REPAIR_MS : Infinity))
-  const ofRole = async (role: Role): Promise<readonly Loss[]> => {
-    const found: Array<readonly Loss[]> = []
-    const trustsHolders = expelled === undefined || !runsOn(call.node.control(), role, expelled)
-    try {
-      for (const changes of questionsOf(changesFor(role)))
-        found.push(await askRole(call, role, changes, { deadlineMs, trustsHolders }))
-    } catch (error) {
-      if (!(error instanceof HivemindError)) throw error
-      const message = `the role ${role.id} cannot tell now what this change would take away: ${error.message}`
-      if (!mayGoUnchecked) throw new HivemindError(roleErrorOf('HIVE_ROLE_UNCHECKED', message), { cause: error })
-      const { actor } = call.caller
-      call.log.warn({ role: role.id, actor, request: call.request.id }, `a repair goes on unchecked: ${message}`)
+  const roles = [...call.node.control().roles.values()]
+  const found = await Promise.all(roles.map(async role => await findLosses(call, role, changesFor(role), terms)))
+  checkAccepted(
+    found.flatMap(({ losses }) => losses),
+    acceptedIn(terms)
+  )
+}
+
+export interface Finding {
+  readonly losses: readonly Loss[]
+  /** Why a repair goes on unchecked. The present code may reject a setting that only another version knows. */
+  readonly unchecked?: 'rejected' | 'unanswered'
+}
+
+/** @throws {HivemindError} HIVE_ROLE_UNCHECKED */
+export async function findLosses(
+  call: AnyCall,
+  role: Role,
+  changes: readonly ProposedChange[],
+  { isRepair = false, expelled }: LossTerms
+): Promise<Finding> {
+  if (!mayHaveHook(role)) return { losses: [] }
+  const waitMs = Math.ceil(call.deadlineMs * WAIT_SHARE)
+  const isAdminRepair = isRepair && call.caller.permission === 'admin'
+  // A short timeout must not turn a healthy role into one that does not answer.
+  const mayGoUnchecked = isAdminRepair && waitMs >= REPAIR_MS
+  const trustsHolders = expelled === undefined || !runsOn(call.node.control(), role, expelled)
+  const found: Array<readonly Loss[]> = []
+  try {
+    for (const question of questionsOf(changes)) {
+      const ask = async (deadlineMs: number): Promise<readonly Loss[]> =>
+        await askRole(call, role, question, { deadlineMs, trustsHolders })
+      found.push(await (mayGoUnchecked ? insist(ask) : ask(waitMs)))
     }
-    return inGroup(role.id, found.flat())
+    return { losses: inGroup(role.id, found.flat()) }
+  } catch (error) {
+    if (!(error instanceof HivemindError)) throw error
+    const message = `the role ${role.id} cannot tell now what this change would take away: ${error.message}`
+    if (!mayGoUnchecked && !(isAdminRepair && isRejection(error))) {
+      const refusal = roleErrorOf('HIVE_ROLE_UNCHECKED', message, isAdminRepair ? { hint: LONGER_TIMEOUT } : {})
+      throw new HivemindError(refusal, { cause: error })
+    }
+    const { actor } = call.caller
+    call.log.warn({ role: role.id, actor, request: call.request.id }, `a repair goes on unchecked: ${message}`)
+    return { losses: inGroup(role.id, found.flat()), unchecked: isRejection(error) ? 'rejected' : 'unanswered' }
   }
-  const losses = await Promise.all([...call.node.control().roles.values()].filter(mayHaveHook).map(ofRole))
-  checkAccepted(losses.flat(), typeof accept === 'string' ? accept.split(',') : accept)
+}
+
+const isRejection = ({ details }: HivemindError): boolean => details.issue !== undefined
+
+/** Ask again until the time of a repair is over, because a role that restarts fails at once, but only for a moment. */
+async function insist<Answer>(ask: (deadlineMs: number) => Promise<Answer>): Promise<Answer> {
+  const endMs = performance.now() + REPAIR_MS
+  const leftMs = (): number => Math.max(1, Math.ceil(endMs - performance.now()))
+  for (;;) {
+    try {
+      return await ask(leftMs())
+    } catch (error) {
+      if (!(error instanceof HivemindError) || isRejection(error) || leftMs() <= 2 * RETRY_MS) throw error
+    }
+    await sleep(RETRY_MS)
+  }
 }
 
 /** Ask the roles that own the kinds of these resources. @throws {HivemindError} as `checkLosses` */
@@ -90,20 +138,16 @@ export async function checkNodeLosses(
   terms: LossTerms
 ): Promise<void> {
   const control = call.node.control()
-  const held = rolesHeldBy(control, id)
   const changesFor = (role: Role): readonly ProposedChange[] => {
     const change = { type: 'node', id, name, tags } as const
-    const isLeaving = held.includes(role.id) && (tags === null || !mayRunOn(role, { id, tags }))
-    const isLast = !hasOtherNode(control, role, id)
-    if (isLeaving) return [change, { type: 'disabled', nodes: [name], isLast }]
+    const { nodes, isLast } = departureOf(control, role.id, member => member.id !== id && mayRunOn(role, member))
     // A role that runs nowhere has nothing to lose, and its first node must not wait for it.
-    return isLast && !held.includes(role.id) ? [] : [change]
+    if (!nodes.includes(name)) return isLast ? [] : [change]
+    const keepsRole = tags !== null && mayRunOn(role, { id, tags })
+    return keepsRole ? [change] : [change, { type: 'disabled', nodes: [name], isLast }]
   }
   await checkLosses(call, changesFor, terms)
 }
-
-const hasOtherNode = (control: Pick<Control, 'members' | 'failures'>, role: Role, node: NodeId): boolean =>
-  control.members.values().some(one => one.id !== node && mayRunOn(role, one) && !isUnreachable(control, one.id))
 
 const mayHaveHook = (role: Role): boolean =>
   shippedRoleOf(role.id, role.source)?.asks.some(({ name }) => name === LOSSES_ASK) ??

@@ -37,7 +37,7 @@ import { isUpgradeFinished } from '../../call/upgrade-gate.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { beginHandovers, warnOfBacklogs } from './consumer-backlogs.ts'
 import { adoptKinds, asEnabled, kindsToAdopt, withKeptFields, withoutKinds } from './kind-adoption.ts'
-import { describeMerged, type EnableRequest, type MergedRole } from './role-changes/kept-setup.ts'
+import { describeMerged, type EnableRequest, formerAccount, type MergedRole } from './role-changes/kept-setup.ts'
 import { accountLosses, checkRoleLosses } from './role-changes/losses.ts'
 import { describeRollback, requestedPrevious } from './role-changes/rollback.ts'
 import { requireCopies } from './role-code.ts'
@@ -234,7 +234,8 @@ async function writeVersion<Type extends 'role-enabled' | 'role-update-begun'>(
 
 async function enable(call: Call<'role-enable'>, { fact, warnings, before }: Described) {
   const warned = await reviewEvents(call, fact, warnings)
-  const losses = accountLosses(fact.role, before?.user, fact.user)
+  const account = before === undefined ? formerAccount(call.node.control(), fact.role, fact) : before.user
+  const losses = accountLosses(fact.role, account, fact.user)
   await checkRoleLosses(call, fact.role, { config: fact.config, placement: fact, losses }, call.body.accept)
   const { written, adopted } = await writeVersion(call, 'role-enabled', fact)
   const { role: name, version, from, selector, config } = fact

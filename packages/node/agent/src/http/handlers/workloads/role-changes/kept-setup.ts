@@ -5,9 +5,9 @@
 import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
-import { type DisabledRole, type Placement, type Role, runsOn } from '@hivemind/control'
+import { type DisabledRole, type Placement, type Role, type RoleSpec, runsOn, typesTakenOver } from '@hivemind/control'
 import type { ProposedRole } from '../../../../roles/inspection/role-inspection.ts'
-import type { LocalNode } from '../../../../status/local-node.ts'
+import type { Applied, LocalNode } from '../../../../status/local-node.ts'
 import type { Call } from '../../../call/call.ts'
 import { mergeSettings, type Settings } from './settings.ts'
 
@@ -79,6 +79,18 @@ async function describeWith(node: LocalNode, request: EnableRequest, before: Set
       'Correct the settings. The role keeps those that you do not name; to start from the defaults, add --reset.'
     throw new HivemindError({ ...error.details, hint }, { cause: error })
   }
+}
+
+/** The account of the role that a new name replaces: that came from the same place, or declared one of its types. */
+export function formerAccount(
+  control: Applied,
+  name: string,
+  spec: RoleSpec & Pick<Role, 'source'>
+): string | undefined {
+  const owners = typesTakenOver(control, name, spec).map(({ role }) => role)
+  return [...control.roles.values(), ...control.disabledRoles.values()].find(
+    ({ id, source, user }) => user !== undefined && (owners.includes(id) || originOf(source) === originOf(spec.source))
+  )?.user
 }
 
 /** Nodes that were removed are dropped. An empty list would mean all nodes, so at least one must remain. */
