@@ -5,39 +5,27 @@
  * Roles: all.
  */
 import { hash } from 'node:crypto'
-import { chmodSync, mkdirSync } from 'node:fs'
+import { chmodSync, mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Client } from '@hivemind/api'
-import { DEPLOYER } from '@hivemind/contracts'
 import t from 'tap'
 import { IMAGE, writeImage } from '../../packages/tools/lab/src/demos/shop.ts'
-import { enterOwnNetwork, runSystem, unavailable } from '../rig/index.ts'
+import { Client as SshClient, serveSink } from '../rig/clients/ssh-clients.ts'
+import { enterOwnNetwork, runSystem, unavailable, until } from '../rig/index.ts'
 import { appSite, appsUnavailable } from '../rig/steps/applications.ts'
-import { recordInput } from './recorded-ask.ts'
+import { ask, casesOn, type Terms } from './cases.ts'
 import { checkEveryWay, type LossCase } from './ways.ts'
 
-const skip = appsUnavailable() || unavailable('openssl', 'sshd', 'restic', 'mkfs.btrfs')
+const skip = appsUnavailable() || unavailable('openssl', 'sshd', 'ssh', 'restic', 'mkfs.btrfs')
 if (skip !== false) {
   t.pass('', { skip })
   process.exit()
 }
 enterOwnNetwork()
 
-const site = appSite({ t })
+const site = appSite({ t, own: 'a' })
 chmodSync(site.directory, 0o755) // One role runs as nobody.
-type Terms = { readonly accept?: string[] }
-
-const ask =
-  (role: string, name: string, input: object) =>
-  async (client: Client, terms: Terms): Promise<unknown> =>
-    await client.askRole({ role, ask: name, input, deadlineMs: 60_000, ...terms })
-
-const resources = (kind: string) => async (): Promise<unknown> =>
-  (await site.a.client.call('resource-list', { query: { kind } })).items.map(({ name, definition }) => [
-    name,
-    definition
-  ])
-
-const roleNamed = async (name: string) => (await site.a.client.call('role-list')).items.find(role => role.name === name)
+const { deployerAsk, resources, roleNamed, setting } = casesOn(site)
 
 const configuration = (name: string, sections: object): Pick<LossCase, 'command' | 'dryRun'> => {
   const file = site.write(`${name}.yaml`, JSON.stringify({ hivemind: 1, ...sections }))
@@ -107,6 +95,22 @@ const changeUser =
   async (client: Client, terms: Terms): Promise<unknown> =>
     await client.call('resource-change', { params: { name: `user/${name}` }, body: { definition, ...terms } })
 
+async function addUserWithTraffic(name: string): Promise<void> {
+  const sink = await serveSink()
+  const target = `127.0.0.1:${sink.port}`
+  const key = site.path(`${name}.key`)
+  runSystem('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', key)
+  await site.a.run(`role update ssh-proxy --yes --set targets=${target}`)
+  await site.a.run('user add', name, readFileSync(`${key}.pub`, 'utf8'))
+  await until('a session', async () => {
+    const client = new SshClient(['-i', key, '-p', '2222', '-W', target, `nobody@${site.network.ip('a')}`])
+    client.child.stdin?.end('some traffic')
+    await client.ended
+    return sink.received() > 0 || Promise.reject(new Error(client.errors))
+  })
+  await until('the usage', async () => (await site.a.json('user usage', name)).item.bytes > 0)
+}
+
 const USERS: readonly LossCase[] = [
   {
     title: 'a file that enables a disabled user',
@@ -123,35 +127,42 @@ const USERS: readonly LossCase[] = [
     api: changeUser('bob', {}),
     losses: ['unprotects:user/bob'],
     state: resources('user')
+  },
+  {
+    title: 'a new user with the name of one that has traffic in this month',
+    setUp: () => site.a.run('user remove eve --yes'),
+    command: 'user add eve',
+    api: (client, terms) =>
+      client.call('resource-create', { body: { kind: 'user', name: 'eve', definition: {}, ...terms } }),
+    losses: ['repeats:user/eve'],
+    state: resources('user')
   }
 ]
 
-/** @param before - the `--set` that protects; `after` takes that back */
-const setting = (role: string, before: string, after: Record<string, unknown>) =>
-  ({
-    setUp: () => site.a.run(`role update ${role} --set ${before}`),
-    command: `role update ${role} ${Object.entries(after)
-      .map(([name, value]) => `--set ${name}=${JSON.stringify(value)}`)
-      .join(' ')}`,
-    async api(client, terms) {
-      const config = { ...(await roleNamed(role))?.config, ...after } as never
-      return await client.call(
-        'role-update',
-        { params: { name: role }, body: { config, ...terms } },
-        { deadlineMs: 60_000 }
-      )
-    },
-    state: async () => {
-      const { config, update } = (await roleNamed(role)) ?? {}
-      return [config, update]
-    }
-  }) satisfies Partial<LossCase>
+const SECONDARY = { allow: ['192.0.2.1'] }
+const TSIG_KEY = site.write(
+  'transfer.key',
+  `key "hive" { algorithm hmac-sha256; secret "${hash('sha256', '', 'base64')}"; };`
+)
 
 const SETTINGS: readonly LossCase[] = [
   {
     title: 'a shorter list of denied targets',
     ...setting('ssh-proxy', 'deny=["*:25"]', { deny: [] }),
     losses: ['opens:ssh-proxy/deny']
+  },
+  {
+    title: 'zone transfers without their key',
+    ...setting('dns', `transfer=${JSON.stringify({ ...SECONDARY, keyFile: TSIG_KEY })}`, {
+      transfer: { ...SECONDARY, keyFile: '' }
+    }),
+    losses: ['opens:dns/transfer']
+  },
+  {
+    title: 'name servers without their list of clients',
+    ...setting('dns', 'clients=["192.0.2.0/24"]', { clients: undefined }),
+    command: 'role update dns --unset clients',
+    losses: ['opens:dns/clients']
   },
   {
     title: "a file that leaves out a role's account",
@@ -206,12 +217,7 @@ function release(name: string, before: Shop, after: Shop, losses: readonly strin
     },
     command: `apply -f ${later}`,
     dryRun: `plan -f ${later}`,
-    async api(client, terms) {
-      const input = await recordInput(site, 'app-apply', ['plan', '-f', later])
-      const body = { input: input as never, dryRun: true, accept: [...losses] }
-      const { item } = await client.call('role-ask', { params: { name: DEPLOYER, ask: 'app-apply' }, body })
-      return await ask(DEPLOYER, 'app-apply', { ...input, version: Object(item.answer).version })(client, terms)
-    },
+    api: deployerAsk('app-apply', `plan -f ${later}`, losses),
     losses,
     state
   }
@@ -232,15 +238,56 @@ const APPLICATIONS: readonly LossCase[] = [
   }
 ]
 
+/** Says that it is a release with known escapes. */
+const OLD_RUNC = site.write(
+  'old-runc',
+  `#!/bin/sh\ntest "$1" = --version && exec echo 'runc version 1.2.7'\nexec runc "$@"\n`
+)
+chmodSync(OLD_RUNC, 0o755)
+
+const ORDERS = `import { defineEvent, defineRole } from '@hivemind/role'
+const ordered = defineEvent('shop.ordered', {})
+export const role = defineRole({ name: 'orders', version: '1.0.0', holders: 'every', events: [ordered], select: () => 0, reconcile () {} })`
+
+const OTHERS: readonly LossCase[] = [
+  {
+    title: 'a deployer token for nodes whose runc has known escapes',
+    async setUp() {
+      await site.a.try('access-token revoke ci')
+      await site.a.run(`role update hypervisor --set runc=${OLD_RUNC}`)
+      await until('the version', async () => (await site.a.try('doctor')).stdout.includes('runc/1.2.7'))
+    },
+    command: 'access-token create ci --permission deployer --apps shop',
+    hasYes: false,
+    dryRun: null,
+    api(client, terms) {
+      const definition = { hash: '0'.repeat(64), permission: 'deployer', owner: '', expiresAt: Date.now() + 600_000 }
+      return client.call('resource-create', { body: { kind: 'access-token', name: 'ci', definition, ...terms } })
+    },
+    losses: ['unprotects:nodes'],
+    state: async () => (await site.a.json('access-token list')).items.length
+  },
+  {
+    title: 'an event with a mistyped type',
+    setUp: () =>
+      site.a.run('role enable', join(t.testdir({ 'orders.ts': ORDERS }), 'orders.ts'), '--ignore-permissions'),
+    command: 'log append --type shop.orderd {}',
+    hasYes: false,
+    losses: ['skips:shop.orderd'],
+    state: async () => (await site.a.try('log tail --type shop.orderd')).stdout
+  }
+]
+
 t.before(async () => {
   await site.init('a')
   await site.join('b', 'a')
-  for (const role of ['nginx --on a', 'hypervisor --set reservedMiB=0', 'ssh-proxy --on a', 'certificates'])
+  for (const role of ['nginx --on a', 'hypervisor --set reservedMiB=0', 'ssh-proxy --on a', 'certificates', 'dns'])
     await site.a.run(`role enable ${role}`)
   await site.a.run('route add open.test --to service:public')
   for (const user of ['ada', 'bob']) await site.a.run(`user add ${user}`)
+  await addUserWithTraffic('eve')
   await site.a.run('image import', IMAGE, await writeImage(site.directory))
 })
 
-for (const loss of [...ROUTES, ...USERS, ...SETTINGS, ...APPLICATIONS])
+for (const loss of [...ROUTES, ...USERS, ...SETTINGS, ...APPLICATIONS, ...OTHERS])
   t.test(`${loss.title} is refused until it is accepted`, async t => await checkEveryWay(t, site.a, loss))

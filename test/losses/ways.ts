@@ -11,6 +11,8 @@ export interface LossCase {
   readonly command: string
   /** By default the command with `--dry-run`; null for a command that has none. */
   readonly dryRun?: string | null
+  /** False for a command that asks no other question, and therefore lacks `--yes`. */
+  readonly hasYes?: false
   /** The same change through the API; absent if only the client can see the loss. */
   readonly api?: (client: Client, terms: { readonly accept?: string[] }) => Promise<unknown>
   readonly losses: readonly string[]
@@ -24,10 +26,11 @@ const printedOption = (stderr: string): string[] | undefined =>
 export async function checkEveryWay(t: Test, node: Node, loss: LossCase): Promise<void> {
   const { setUp, command, dryRun = `${command} --dry-run`, api, state } = loss
   const losses = loss.losses.toSorted()
+  const confirmed = loss.hasYes === false ? command : `${command} --yes`
   await setUp()
   const before = await state()
 
-  for (const line of [command, `${command} --yes`, `${command} --accept opens:other`, ...(dryRun ? [dryRun] : [])]) {
+  for (const line of new Set([command, confirmed, `${command} --accept opens:other`, dryRun ?? command])) {
     const { code, stderr } = await node.try(line)
     if (!t.strictSame([code, printedOption(stderr)], [6, losses], line)) t.comment(stderr)
   }
@@ -41,7 +44,7 @@ export async function checkEveryWay(t: Test, node: Node, loss: LossCase): Promis
   }
   t.strictSame(await state(), before, 'nothing has changed')
 
-  await node.run(`${command} --yes --accept ${losses.join(',')}`)
+  await node.run(`${confirmed} --accept ${losses.join(',')}`)
   t.notSame(await state(), before, 'the printed option lets it through')
   if (api === undefined) return
   await setUp()
