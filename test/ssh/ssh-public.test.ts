@@ -70,8 +70,8 @@ await site.a.run('role enable ssh-proxy --on b --config', JSON.stringify(BASE))
 for (const user of ['ada', 'bob']) await site.a.run('user add', user, makeKey(user))
 await applied('authorized_keys', / bob /)
 
-const configure = async (settings: object, file: string, form: RegExp): Promise<void> => {
-  await site.a.run('role update ssh-proxy --config', JSON.stringify({ ...BASE, ...settings }), '-y')
+const configure = async (settings: object, file: string, form: RegExp, ...words: string[]): Promise<void> => {
+  await site.a.run('role update ssh-proxy --config', JSON.stringify({ ...BASE, ...settings }), '-y', ...words)
   await applied(file, form)
 }
 function ssh(user: string, words: readonly string[] = [], to = ECHO): Client {
@@ -222,7 +222,7 @@ await t.test('the deny list overrides targets, and the log has each forward that
     .map(name => read(`forwards/${name}`))
     .join('')
   t.equal(logged.replace(/^\S+Z /, ''), `ada from 127.0.0.14 to ${PUBLIC} port ${echo.port}\n`)
-  await configure({}, 'authorized_keys', /127\.0\.0\.1/)
+  await configure({}, 'authorized_keys', /127\.0\.0\.1/, '--accept', 'opens:ssh-proxy/deny')
 })
 
 await t.test('a wider target ends no session, unless it closes an address', async t => {

@@ -208,7 +208,7 @@ t.test('applications behind routes', { skip }, async t => {
 
   await t.test('a removed secret and an ejected instance are problems', async t => {
     const broken = await serve((_, answer) => answer.writeHead(500).end())
-    await site.a.run(`route add flaky.test --to ${to},http://127.0.0.1:${broken.port}`)
+    await site.a.run(`route add flaky.test --accept opens:flaky.test --to ${to},http://127.0.0.1:${broken.port}`)
     const requests = async () => await Promise.all(Array.from({ length: 50 }, async () => await ask('flaky.test')))
     t.match(await hasProblem('instance-ejected', requests), { object: 'route/flaky.test', cause: String(broken.port) })
     t.match(await hasProblem('auth-secret'), { object: 'secret/nginx.staff', cause: /admit nobody/ })
