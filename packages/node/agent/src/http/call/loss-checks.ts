@@ -92,8 +92,8 @@ export async function findLosses(
     if (!(error instanceof HivemindError)) throw error
     const message = `the role ${role.id} cannot tell now what this change would take away: ${error.message}`
     if (!mayGoUnchecked && !(isAdminRepair && isRejection(error))) {
-      const refusal = roleErrorOf('HIVE_ROLE_UNCHECKED', message, isAdminRepair ? { hint: LONGER_TIMEOUT } : {})
-      throw new HivemindError(refusal, { cause: error })
+      const details = roleErrorOf('HIVE_ROLE_UNCHECKED', message, isAdminRepair ? { hint: LONGER_TIMEOUT } : {})
+      throw new HivemindError(details, { cause: error })
     }
     const { actor } = call.caller
     call.log.warn({ role: role.id, actor, request: call.request.id }, `a repair goes on unchecked: ${message}`)
