@@ -68,7 +68,7 @@ t.test('two proxies and one voter', { skip }, async t => {
   await t.test('user disable names a proxy that is cut off, and no other', async t => {
     t.notMatch(await hivemind('user', 'disable', 'eve'), /warning/)
     t.notOk(await send('eve', 'b', 1), 'the command has waited for the proxies')
-    await hivemind('user', 'enable', 'eve')
+    await hivemind('user', 'enable', 'eve', '--yes')
     await synced()
     site.b.freeze()
     try {
