@@ -27,6 +27,7 @@ import { updateSubject, updateSummary, type Withhold } from './process/withheld-
 import type { RoleAsk } from './reach/handlers.ts'
 import type { RoleReach } from './reach/role-reach.ts'
 import type { ReportingRole } from './role-reports.ts'
+import { ConsumerCheck } from './supervision/consumer-check.ts'
 import { type AskProblems, RegressionCheck } from './supervision/regression-check.ts'
 
 type RollingUpdateOptions = AdmissionOptions & Pick<NodeServices, 'self' | 'request'> & { readonly withhold: Withhold }
@@ -43,6 +44,8 @@ interface Turn {
   readonly beganMs: number
   /** The comparison with the old version; null if that did not work here, and absent until that is known. */
   regression?: RegressionCheck | null
+  /** The same comparison for its consumers; absent if the old version did not work here. */
+  consumers?: ConsumerCheck
   /** The admission check, which begins when the new version is ready. */
   trial?: AdmissionTrial
   /** Whether the wait for the consumers that the new version lacks is over. */
@@ -88,6 +91,10 @@ export class RollingUpdate {
       if (status.state === 'ready') turn.regression = new RegressionCheck(problemsOf(supervised))
     }
     turn.regression ??= null
+    if (turn.regression !== null && supervised?.revision === role.revision) {
+      const { state, consumers = [] } = supervised.localStatus()
+      if (state === 'ready') turn.consumers = new ConsumerCheck(consumers)
+    }
     turn.hasDrained ||= this.#time.ms - turn.beganMs >= DRAIN_MS_MAX || !this.#isDraining(role, supervised)
     return turn.regression?.needsOldVersion === true || !turn.hasDrained ? role : next
   }
@@ -128,7 +135,11 @@ export class RollingUpdate {
     const status = role?.revision === turn.revision ? role.localStatus(true) : null
     if (status?.state === 'ready' && status.problem === '') {
       turn.trial ??= new AdmissionTrial(async waitedMs => await askAdmission(this.#options, turn.role, waitedMs), now)
-      const verdicts = [turn.regression ? turn.regression.problem(now) : '', turn.trial.problem(now)]
+      const verdicts = [
+        turn.regression ? turn.regression.problem(now) : '',
+        turn.consumers ? turn.consumers.problem(status.consumers ?? [], now) : '',
+        turn.trial.problem(now)
+      ]
       return verdicts.find(Boolean) ?? (verdicts.includes(null) ? null : '')
     }
     // A failure of the health check makes a role that was ready fail, and need not wait for the time limit.

@@ -9,7 +9,7 @@ type Found = Pick<Problem, 'type' | 'object' | 'severity' | 'cause'>
 export type AskProblems = () => Promise<readonly Found[] | null>
 
 /** A new process may have a problem while it starts. The monitor waits as long before it shows one. */
-const LASTING_MS = 10_000
+export const LASTING_MS = 10_000
 const PAUSE_MS = 500
 
 const keyOf = ({ type, object }: Found): string => `${type} ${object}`
