@@ -69,7 +69,7 @@ t.test('one member holds the role, another one takes over when it fails, and the
   export const role = defineRole({
     name: 'lead', version: '1.0.0', holders: 'one', proposes: { events: ['led'] }, config: z.object({}),
     select: () => 0,
-    schedules: { bill: { cron: '@yearly', catchUp: true, run () { throw new Error('no database') } } },
+    schedules: { bill: { cron: '@yearly', run () { throw new Error('no database') } } },
     async reconcile (_view, { propose, self, fence }) {
       await propose({ type: 'event-appended', body: { event: 'led', payload: { by: self.name, fence } } })
     }

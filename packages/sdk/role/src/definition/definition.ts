@@ -461,13 +461,17 @@ function needsLaterSdk({ config, select, track, reconcile, events }: Parts, cons
   )
 }
 
-/** Schedules that catch up write when they ran last, unless each node remembers it for itself. */
+/**
+ * Schedules that catch up write when they ran last, unless each node remembers it for itself. A schedule without
+ * `catchUp` declares the kind in either case, because that tells the agent that this version has the new default.
+ */
 function withLastRuns<Input extends Pick<ManifestInput, 'holders' | 'proposes'>>(
   input: Input,
   schedules: ConvertedParts['schedules']
 ): Input {
   const { holders, proposes = {} } = input
-  if (holders === 'every' || !Object.values(schedules).some(({ catchUp }) => catchUp)) return input
+  if (!Object.values(schedules).some(({ catchUp }) => catchUp === undefined || (catchUp && holders !== 'every')))
+    return input
   return { ...input, proposes: { ...proposes, resources: [...(proposes.resources ?? []), LAST_RUN_KIND] } }
 }
 

@@ -31,7 +31,7 @@ export interface Schedule<Config, View = unknown> {
   readonly timeZone?: string
   /**
    * Whether it runs once as soon as possible when it was due while no node held the role, or when a run was
-   * interrupted; false by default. When it was last due is remembered by the cluster, or by each node if every node
+   * interrupted; true by default. When it was last due is remembered by the cluster, or by each node if every node
    * holds the role. A run that throws is not retried, and stays a problem until a person removes its record.
    */
   readonly catchUp?: boolean
@@ -47,7 +47,8 @@ export interface TimedWork {
     | {
         readonly cron: string
         readonly timeZone: string
-        readonly catchUp: boolean
+        /** Undefined if the author has left it to the default. */
+        readonly catchUp: boolean | undefined
       }
   /** A schedule needs a `ScheduleContext`. */
   readonly run: (context: Context<unknown>) => Promise<void>
@@ -69,7 +70,7 @@ export function timedWorkOf<Config, View>(
       checkMs(`every.${name}.ms`, ms, DAY_MS, INTERVAL_MS_MIN)
       return { name: `every.${name}`, when: { ms }, run: run as TimedWork['run'] }
     }),
-    ...Object.entries(schedules).map(([name, { cron, timeZone = 'UTC', catchUp = false, run }]) => ({
+    ...Object.entries(schedules).map(([name, { cron, timeZone = 'UTC', catchUp, run }]) => ({
       name: `schedules.${name}`,
       when: { cron, timeZone, catchUp },
       run: run as unknown as TimedWork['run']

@@ -34,7 +34,7 @@ export const SCHEDULE_FAILED = defineProblem({
   severity: 'warning',
   afterMs: 0,
   meaning:
-    'A run of a [schedule with `catchUp`](role-sdk.md#work-at-times) has failed. It is not retried, and later runs ' +
+    'A run of a [schedule that catches up](role-sdk.md#work-at-times) has failed. It is not retried, and later runs ' +
     'do not clear the problem.',
   advice:
     'Read `role logs`, do the missed work manually, and remove the record with the command that the problem shows.',

@@ -142,6 +142,12 @@ export type AskTerms = z.output<typeof askTerms>
 const stateAge = z.object({ ms: z.number().min(0), behind: z.boolean() })
 export type StateAge = z.output<typeof stateAge>
 
+const scheduleTerms = z.object({
+  /** The default of `catchUp`. */
+  catchUp: z.boolean()
+})
+export type ScheduleTerms = z.output<typeof scheduleTerms>
+
 export const fromAgent = z.discriminatedUnion('type', [
   /** Which role to load. No state follows when only the manifest is needed. */
   z.object({
@@ -179,7 +185,7 @@ export const fromAgent = z.discriminatedUnion('type', [
     resources: z.object({ put: z.array(resource), drop: z.array(id) }),
     feeds: z.object({ put: z.array(feed), drop: z.array(z.object({ topic, origin: id })) })
   }),
-  z.object({ type: z.literal('now'), index, fence: index.min(1), degraded: z.boolean() }),
+  z.object({ type: z.literal('now'), index, fence: index.min(1), degraded: z.boolean(), schedules: scheduleTerms.optional() }),
   /**
    * This node has confirmed with a quorum that it holds the role: it may work until then, in milliseconds since the
    * system started. Null for a role without a lease.

@@ -20,7 +20,7 @@ import { errorFrom, roleError } from '../errors.ts'
 import type { Trace } from '../failures/error-report.ts'
 import type { LogEvent } from '../failures/log-entry.ts'
 import type { WithDefaults } from '../kinds/defaults.ts'
-import type { StateAge } from '../protocol/messages.ts'
+import type { ScheduleTerms, StateAge } from '../protocol/messages.ts'
 import { type AskTerms, AUDITED_MAX, type Origin } from '../protocol/messages.ts'
 import type { Cluster, LogPosition, ResourceRow, RoleFact, Self } from '../state/state.ts'
 import type { Lease } from './lease.ts'
@@ -69,6 +69,8 @@ export interface RunnerInput {
   readonly index: number
   readonly fence: number
   readonly degraded: boolean
+  /** Absent where schedules run only on request. */
+  readonly schedules?: ScheduleTerms | undefined
 }
 
 /** Who sends a request to the role. */

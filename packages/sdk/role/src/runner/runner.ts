@@ -155,6 +155,7 @@ export class Runner {
     this.#input = input
     if (isGranted) this.#startingUntil = performance.now() + STARTING_MS
     const { signal } = this.#abortController
+    if (input.schedules !== undefined) this.#timetable.follow(input.schedules)
     if (isGranted) this.#timetable.start(this.#timedContexts(input, signal), signal)
     try {
       const value = this.#tracker.view({ self: this.#host.self, degraded: input.degraded })

@@ -155,6 +155,42 @@ t.test('a missed run is made up for once, if the author wants it', async t => {
   t.ok((saved[0] ?? 0) >= NOON + HOUR)
 })
 
+t.test('a schedule without catchUp makes up for a missed run once the agent makes that the default', async t => {
+  setClock(t, NOON + HOUR)
+  const ran: string[] = []
+  const daily = (name: string) => ({ cron: '@daily', run: () => void ran.push(name) })
+  const work = timedWorkOf({}, { declined: { ...daily('declined'), catchUp: false }, unsaid: daily('unsaid') })
+  const { timetable, saved, stop } = start(t, work, NOON - 24 * HOUR)
+  await new Promise(setImmediate)
+  timetable.follow({ catchUp: true })
+  while (saved.length === 0) await new Promise(setImmediate)
+  await stop()
+  t.strictSame(ran, ['unsaid'])
+})
+
+t.test('a run whose record is refused is not repeated', async t => {
+  setClock(t, NOON + HOUR)
+  let runs = 0
+  let writes = 0
+  const lastRuns: LastRuns = {
+    read: async () => (writes < 2 ? NOON - 24 * HOUR : Date.now()),
+    async write() {
+      if (++writes === 1) throw new Error('the disks of the voters are nearly full')
+    }
+  }
+  const work = timedWorkOf({}, { books: { cron: '@daily', catchUp: true, run: () => void runs++ } })
+  const timetable = new Timetable(work, { emit() {}, lastRuns })
+  const revoked = new AbortController()
+  timetable.start(() => CONTEXT, revoked.signal)
+  while (writes < 2) {
+    await new Promise(setImmediate)
+    timetable.followClock() // This ends the pause before the retry.
+  }
+  revoked.abort()
+  await timetable.ended
+  t.equal(runs, 1)
+})
+
 t.test('a schedule that a step of the clock has made due does not wait for its timer', async t => {
   let now = NOON
   t.intercept(Date, 'now', { value: () => now })

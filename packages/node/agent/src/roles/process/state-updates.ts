@@ -6,6 +6,7 @@
  * journal of changed resources tells which ones to compare, so a write costs the same with any number of them.
  */
 
+import { isDeepStrictEqual } from 'node:util'
 import type { Index } from '@hivemind/base'
 import {
   type Control,
@@ -26,12 +27,14 @@ import {
   type FromAgent,
   type MemberRow,
   type ResourceRow,
-  ROWS_MAX
+  ROWS_MAX,
+  type ScheduleTerms
 } from '@hivemind/role/protocol'
 import type { ResolvedAddresses } from '../../addresses/host-names.ts'
 import { type NatTable, NO_NAT } from '../../addresses/nat-table.ts'
 import { parseFacts } from '../../facts/observations.ts'
 import type { RoleProcess } from './role-process.ts'
+import { scheduleTermsOf } from './schedule-terms.ts'
 
 export type Rows = FromAgent & { readonly type: 'rows' }
 export type WatchedState = Pick<
@@ -235,7 +238,13 @@ export const resourceRow = ({
   changedIndex
 })
 
-type Told = Pick<DesiredState, 'fence' | 'degraded'>
+type Told = Pick<DesiredState, 'fence' | 'degraded'> & { readonly schedules: ScheduleTerms }
+
+const toTell = ({ fence, degraded, control, role }: DesiredState): Told => ({
+  fence,
+  degraded,
+  schedules: scheduleTermsOf(control, role)
+})
 
 /** Sends rows to a supervised process, and remembers what its last `now` message said. */
 export class StateSender {
@@ -277,17 +286,18 @@ export class StateSender {
     return this.#sentRows || !this.wasTold(desired)
   }
 
-  /** Whether it knows its fence, and whether there is a quorum. */
-  wasTold({ fence, degraded }: Told): boolean {
-    return this.#told?.fence === fence && this.#told.degraded === degraded
+  /** Whether it knows its fence, whether there is a quorum, and how to run its schedules. */
+  wasTold(desired: DesiredState): boolean {
+    return isDeepStrictEqual(this.#told, toTell(desired))
   }
 
   /** Tell it that the state is complete. */
-  sendNow(process: Pick<RoleProcess, 'send'>, { fence, degraded, control }: DesiredState): void {
+  sendNow(process: Pick<RoleProcess, 'send'>, desired: DesiredState): void {
+    const { fence, control } = desired
     if (fence === null) return
     this.#sentRows = false
-    process.send({ type: 'now', index: control.appliedIndex, fence, degraded })
-    this.#told = { fence, degraded }
+    this.#told = toTell(desired)
+    process.send({ type: 'now', index: control.appliedIndex, ...this.#told, fence })
   }
 
   /** The role was revoked, so it needs a `now` message before it works again. */

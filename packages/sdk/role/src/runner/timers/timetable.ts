@@ -1,5 +1,6 @@
 /** The timers of a role: its intervals (`every`), its `schedules`, and the alarm that `context.again` sets. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { wallMs } from '@hivemind/base'
 import type { Context } from '../../context/context.ts'
 import { type DueTimes, keyOf, type TimedWork } from '../../definition/timed-work.ts'
@@ -7,6 +8,7 @@ import { roleError } from '../../errors.ts'
 import { type Trace, traceOf } from '../../failures/error-report.ts'
 import { type Problem, sdkProblem } from '../../monitoring/problems.ts'
 import { steadyNow } from '../../protocol/agent-clock.ts'
+import type { ScheduleTerms } from '../../protocol/messages.ts'
 import { messageOf } from '../../source-location.ts'
 import type { RunnerEvent, RunnerHost } from '../host.ts'
 import type { FailedRuns } from './failed-runs.ts'
@@ -23,11 +25,16 @@ const GRID_MS = 1_000
 
 type TimetableHost = Pick<RunnerHost, 'emit' | 'lastRuns' | 'failedRuns'>
 
+type Cron = Exclude<TimedWork['when'], { readonly ms: number }>
+
+const catchesUp = ({ catchUp }: Cron, terms: ScheduleTerms): boolean => catchUp ?? terms.catchUp
+
 export class Timetable {
   readonly #work: readonly TimedWork[]
   readonly #options: TimetableHost
   #ended = Promise.resolve()
   #timers: readonly Timer[] = []
+  #terms: ScheduleTerms = { catchUp: false }
 
   constructor(work: readonly TimedWork[], options: TimetableHost) {
     this.#work = work
@@ -42,11 +49,19 @@ export class Timetable {
   start(context: () => Context<unknown>, signal: AbortSignal): void {
     const { emit, lastRuns, failedRuns } = this.#options
     if (lastRuns === undefined) return
-    const options = { context, signal, lastRuns, failedRuns, emit, wakeUps: new WakeUps(signal) }
+    const terms = (): ScheduleTerms => this.#terms
+    const options = { context, signal, terms, lastRuns, failedRuns, emit, wakeUps: new WakeUps(signal) }
     this.#ended = this.#ended.then(async () => {
       this.#timers = this.#work.map(work => new Timer(work, options))
       await Promise.all(this.#timers.map(async timer => await timer.run()))
     })
+  }
+
+  /** Run the schedules on these terms from now on. */
+  follow(terms: ScheduleTerms): void {
+    if (isDeepStrictEqual(terms, this.#terms)) return
+    this.#terms = terms
+    for (const timer of this.#timers) timer.endPause()
   }
 
   /** Let the schedules look at the clock now, because it has stepped. */
@@ -65,7 +80,7 @@ export class Timetable {
 
   /** The problem about failed runs, which may be those of an earlier process, version or holder. */
   async problems(role: string, context: Context<unknown>): Promise<readonly Problem[]> {
-    if (!this.#work.some(({ when }) => 'catchUp' in when && when.catchUp)) return []
+    if (!this.#work.some(({ when }) => 'cron' in when && catchesUp(when, this.#terms))) return []
     const record = await this.#options.failedRuns?.read(context)
     return record ? [sdkProblem('schedule-failed', `role/${role}`, { role, ...record })] : []
   }
@@ -131,9 +146,16 @@ interface TimerOptions {
   readonly wakeUps: WakeUps
   readonly context: () => Context<unknown>
   readonly signal: AbortSignal
+  readonly terms: () => ScheduleTerms
   readonly lastRuns: LastRuns
   readonly failedRuns: FailedRuns | undefined
   readonly emit: (event: RunnerEvent) => void
+}
+
+interface FinishedRun {
+  readonly due: DueTimes
+  readonly beganMs: number
+  readonly hasFailed: boolean
 }
 
 class Timer {
@@ -142,6 +164,8 @@ class Timer {
   #problem: string | null | undefined
   /** When the latest pause of a schedule ends. */
   #pauseEndMs: number | null = null
+  /** The last run, until it is recorded. A write that is refused must not make the schedule repeat that run. */
+  #unrecorded: FinishedRun | null = null
   isRunning = false
 
   constructor(work: TimedWork, options: TimerOptions) {
@@ -168,13 +192,19 @@ class Timer {
     }
   }
 
-  async #runScheduled({ cron, timeZone, catchUp }: Exclude<TimedWork['when'], { readonly ms: number }>): Promise<void> {
+  async #runScheduled(when: Cron): Promise<void> {
+    await this.#record()
+    while (!this.#options.signal.aborted) await this.#runUnder(this.#options.terms(), when)
+  }
+
+  /** Returns when the terms have changed, or the role was revoked. */
+  async #runUnder(terms: ScheduleTerms, when: Cron): Promise<void> {
     const { context, lastRuns, signal } = this.#options
     const { parseSchedule, timesBetween } = await import('../../cron/schedule.ts')
-    const schedule = parseSchedule(cron, timeZone)
-    const name = keyOf(this.#work.name)
-    let after = catchUp ? await lastRuns.read(name, context()) : steadyNow()
-    while (!signal.aborted) {
+    const schedule = parseSchedule(when.cron, when.timeZone)
+    const catchUp = catchesUp(when, terms)
+    let after = catchUp ? await lastRuns.read(keyOf(this.#work.name), context()) : steadyNow()
+    while (!signal.aborted && this.#options.terms() === terms) {
       const now = steadyNow()
       if (after - now > REPEATED_MS) after = now
       const dueMs = schedule.nextRun(after) ?? Infinity
@@ -185,20 +215,26 @@ class Timer {
         const due = { scheduledAt: new Date(dueMs), alsoDue }
         const note = catchUp ? ` (scheduled for ${due.scheduledAt.toISOString()})` : ''
         const hasFailed = !(await this.#runOnce(withTimes(context(), due), note))
-        // The failure is recorded before the run counts as past, so that a crash in between only repeats the run.
-        if (catchUp && hasFailed) await this.#recordFailure(name, due)
         after = catchUp ? now : steadyNow()
-        if (catchUp && !signal.aborted) await lastRuns.write(name, now, context())
+        if (catchUp) this.#unrecorded = { due, beganMs: now, hasFailed }
+        await this.#record()
       }
     }
   }
 
-  /** The record takes the place of the failure in the role's status, so that removing it leaves no problem behind. */
-  async #recordFailure(name: string, { scheduledAt, alsoDue }: DueTimes): Promise<void> {
-    const { context, failedRuns } = this.#options
-    if (failedRuns === undefined) return
-    await failedRuns.add(name, [scheduledAt, ...alsoDue], context())
-    this.#report(null)
+  /** A failure is recorded before the run counts as past, so that a crash in between only repeats the run. */
+  async #record(): Promise<void> {
+    if (this.#unrecorded === null) return
+    const { context, lastRuns, failedRuns, signal } = this.#options
+    const { due, beganMs, hasFailed } = this.#unrecorded
+    const name = keyOf(this.#work.name)
+    if (hasFailed && failedRuns !== undefined) {
+      await failedRuns.add(name, [due.scheduledAt, ...due.alsoDue], context())
+      // The record takes the place of the failure in the role's status, so that removing it leaves no problem behind.
+      this.#report(null)
+    }
+    if (!signal.aborted) await lastRuns.write(name, beganMs, context())
+    this.#unrecorded = null
   }
 
   /** @returns as `#attempt` */
