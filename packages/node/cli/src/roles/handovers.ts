@@ -3,13 +3,6 @@ import type { Client, ConsumerBacklog, Role } from '@hivemind/api'
 import { eventSpanText, HivemindError, isNodeEventType, shellWord } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { lacksRoute } from '../compat.ts'
-import { asEmpty } from './forecast.ts'
-
-interface Seek {
-  readonly consumer: string
-  readonly to: number
-  readonly node: string | undefined
-}
 
 /** An agent of an earlier release knows none. */
 export async function backlogsOf(client: Client, name: string, unread = false): Promise<readonly ConsumerBacklog[]> {
@@ -106,23 +99,4 @@ export async function unreadByDisabling(client: Client, { name, consumes }: Role
       ? []
       : `stops ${subjectOf(backlog)} while it still has ${eventSpanText(backlog.unread)} to read`
   )
-}
-
-/** What a seek to an entry repeats or gives up. The lines are for `announce`. A store refuses a repetition itself. */
-export async function lostBySeeking(client: Client, name: string, { consumer, to, node }: Seek): Promise<string[]> {
-  const [roles, holders, backlogs] = await Promise.all([
-    client.call('role-list', {}),
-    client.call('role-nodes', { params: { name }, query: node === undefined ? {} : { on: node } }).catch(asEmpty),
-    backlogsOf(client, name)
-  ])
-  const spec = roles.items.find(role => role.name === name)?.consumes?.find(one => one.name === consumer)
-  return holders.items.flatMap(({ node: holder, here }) => {
-    const last = Number.parseInt(here?.consumers?.find(one => one.name === consumer)?.position ?? '0', 10)
-    if (spec?.resumes === false && to <= last)
-      return `makes ${consumer} on ${holder} apply the events in entries ${to} to ${last} a second time`
-    const left = backlogs.find(one => one.consumer === consumer && (one.node ?? holder) === holder)?.wait?.unreadFrom
-    return left != null && left < to
-      ? `gives up the events from entry ${left} that ${consumer} on ${holder} had not read`
-      : []
-  })
 }

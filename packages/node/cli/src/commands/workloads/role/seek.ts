@@ -3,7 +3,7 @@ import { EXIT } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
 import { announce, confirm } from '@hivemind/command/input'
 import { reasonOf, reasonOption, resultOf, showWritten, yesOption } from '@hivemind/command/output'
-import { lostBySeeking } from '../../../roles/handovers.ts'
+import { effectsOfSeeking, generalEffect } from '../../../roles/seek-effects.ts'
 
 const PLACES = ['next', 'oldest', 'end', 'stored'] as const
 type Place = (typeof PLACES)[number] | number
@@ -13,12 +13,6 @@ function readPlace(text: string | undefined): Place {
   if (named !== undefined) return named
   if (/^[1-9]\d{0,14}$/.test(text ?? '')) return Number(text)
   throw usageError(`--to needs ${PLACES.join(', ')} or the index of an entry`)
-}
-
-function effectOf(to: Exclude<Place, 'stored'>): string {
-  if (to === 'next') return 'skip what blocks it'
-  if (to === 'end') return 'skip all events so far'
-  return `continue from ${to === 'oldest' ? 'the oldest event' : `entry ${to}`}, which can repeat or skip events`
 }
 
 interface Replay {
@@ -73,7 +67,8 @@ export const roleSeek = defineCommand({
     `"stored" continues from the position in the role's store. After a restore or a recovery, any of them lets the ` +
     'consumer take over that store. A consumer with a store never gets an event twice. If you move it back, the ' +
     'command prints the SQL for a replay instead, and exits with 6. It exits with 10 if a holder has not resumed. ' +
-    'This requires admin permission, and confirmation for any place except "stored".',
+    'This requires admin permission. For any place except "stored", the command says which events it repeats or ' +
+    'skips, and needs confirmation.',
   examples: [
     'hivemind role seek ledger orders --to next --reason "the order was a test"',
     'hivemind role seek ledger orders --to stored',
@@ -96,9 +91,10 @@ export const roleSeek = defineCommand({
   async run({ operands: [name = '', consumer = ''], options: { to: place, node, reason, yes } }, context) {
     const to = readPlace(place)
     const client = await context.client()
-    if (typeof to === 'number')
-      await announce(context, await lostBySeeking(client, name, { consumer, to, node }), { yes: true })
-    if (to !== 'stored') await confirm(context, yes, consumer, `make ${consumer} of ${name} ${effectOf(to)}`)
+    if (to !== 'stored') {
+      await announce(context, await effectsOfSeeking(client, name, { consumer, to, node }), { yes: true })
+      await confirm(context, yes, consumer, `make ${consumer} of ${name} ${generalEffect(to)}`)
+    }
     const reply = await client.call('role-seek', {
       params: { name },
       body: { consumer, to, node, ...reasonOf(reason) }
