@@ -45,6 +45,7 @@ import type { LocalNode } from './status/local-node.ts'
 import { StateAge } from './status/state-age.ts'
 import { CommitSaver } from './storage/commit-saver.ts'
 import type { DataDirectory } from './storage/data-directory.ts'
+import type { UnreadEntries } from './storage/log-retention.ts'
 import { openStorage, type Storage, writeCommitted } from './storage/startup-recovery.ts'
 import { VERSION } from './version.ts'
 
@@ -149,7 +150,6 @@ export class Agent {
       behindNat: () => nat.table,
       stateAge: () => this.#stateAge.present(this.#runtime.clusterStatus().lagTicks),
       events: this.#runtime.events,
-      retainEntries: settings.retainEntries,
       development: parts.development,
       backup: { create: ms => this.#node.backup(ms), recoveryKeys: () => this.#secrets.recoveryKeys() }
     })
@@ -194,6 +194,8 @@ export class Agent {
       trace: switches,
       tickMs: settings.tickMs,
       retainEntries: settings.retainEntries,
+      snapshotIndex: storage.snapshotIndex,
+      unreadEntries: () => this.#unreadEntries(),
       makeNet: calls.connect(broadcasts.connect(libp2pNet({ identity, listen: addresses.listen }))),
       onFenced: effect => {
         void this.#fenced(effect)
@@ -202,6 +204,16 @@ export class Agent {
       onInternalError: error => this.stopOnInternalError(error),
       onHandedOver: () => this.#handedOver()
     })
+  }
+
+  /** Most clusters have no consumers, and never load their code. */
+  async #unreadEntries(): Promise<readonly UnreadEntries[]> {
+    const { node, storage, directory } = this.#parts
+    const { kernel } = node.started
+    if (kernel.control.consumers.size === 0) return []
+    const { findUnreadEntries } = await import('./roles/unread-entries.ts')
+    const { events } = this.#runtime
+    return await findUnreadEntries({ kernel, wal: storage.wal, events, dataDirectory: directory.path })
   }
 
   #createMonitor(context: AgentContext): Monitor {
@@ -215,6 +227,7 @@ export class Agent {
       restoreSockets: () => Promise.all([this.#http?.restoreSocket(), this.#lite.restore()]),
       history: () => this.#node,
       wal: storage.wal,
+      retention: this.#runtime.retention,
       whenWritten: () => this.#runtime.whenWritten(),
       notices: () => switches.notices(context.kernel.name),
       lastWords: () => this.#lastWords.current(),

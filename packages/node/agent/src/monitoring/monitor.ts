@@ -33,6 +33,7 @@ import type { Rollback } from '../copies/disk-stamp.ts'
 import { SERVICES_TOPIC } from '../facts/topics.ts'
 import { WRITE_MS } from '../secrets/writes.ts'
 import { diskShortage } from '../storage/disk-full.ts'
+import type { LogRetention } from '../storage/log-retention.ts'
 import type { CandidateCache } from './causes/candidate-cache.ts'
 import { DrainErrors } from './causes/drain-errors.ts'
 import { clusterFindings, linkFindings, spaceFindings } from './cluster-findings.ts'
@@ -46,6 +47,7 @@ import { Debounce, type Finding, type NodeProblem } from './finding.ts'
 import { HostWatch, type HostWatchOptions } from './host/host-watch.ts'
 import { LagWatch, type LagWatchOptions } from './host/lag-watch.ts'
 import { type Checks, findingsOf, Readings } from './host/readings.ts'
+import { retentionFindings } from './host/retention-findings.ts'
 import { SpaceWatch } from './host/space-watch.ts'
 import { isOfDisabledRole, mayReport, mergeProblems, type Report, withOneUpgrade, withTraits } from './merge.ts'
 import { drainsIn, endedMutes, MuteIndex, withCausesAndMutes } from './mutes.ts'
@@ -72,6 +74,7 @@ export interface RoleReporter {
 
 interface MonitorOptions extends HostWatchOptions, Pick<LagWatchOptions, 'whenWritten'> {
   readonly wal: Wal
+  readonly retention: Pick<LogRetention, 'check'>
   readonly snapshotFails: () => boolean
   /** Null while this node has no roles. */
   readonly roleReports: () => RoleReporter | null
@@ -339,6 +342,7 @@ export class Monitor {
       'the HTTPS port': () => nodeFindings(kernel.name, null, https()),
       'the processes': () => processFindings(kernel),
       'the log': () => [...relayFindings(kernel), ...cutOffFindings(kernel), ...splitFindings(kernel)],
+      compaction: async () => retentionFindings(kernel.name, await this.#options.retention.check(this.#space.isShort)),
       'the snapshots': () =>
         this.#options.snapshotFails() ? [finding('snapshot-fails', `node/${kernel.name}`, { node: kernel.name })] : [],
       'copies of disks': () => [

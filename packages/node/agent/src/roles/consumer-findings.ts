@@ -7,8 +7,6 @@ import type { ConsumerStatus } from './process/local-status.ts'
 
 /** A number of entries would say little, because a fast consumer passes a million sooner than a slow one passes ten. */
 const BEHIND_MS = 60_000
-/** A lag of this share of the entries that the log keeps is a problem, however young those are. */
-const RETAINED_SHARE = 0.75
 /** Leaves room for the rest of a cause. */
 const ERROR_MAX = 280
 
@@ -20,7 +18,6 @@ interface LogEnd {
 
 /** What the watch needs to know about the log of this node. */
 export interface ConsumedLog {
-  readonly retainEntries: number
   /** The entry that has last moved a consumer. */
   readonly movedIndex: (role: string, consumer: string) => number | undefined
 }
@@ -59,17 +56,13 @@ export class ConsumerWatch {
     return { ...found, isOver }
   }
 
-  /** A consumer that is held up has its problem already, but that does not say that its events are about to go. */
+  /** A consumer that is held up has its problem already. */
   #lagOf(status: ConsumerStatus, nowMs: number): Finding | null {
-    const { name, state, lag } = status
-    const { retainEntries } = this.#log
-    // The lag of a replaced consumer includes all that its successors have read.
-    const isAtRisk = state !== 'compacted' && state !== 'replaced' && (lag ?? 0) >= retainEntries * RETAINED_SHARE
-    const isLate =
-      (state === 'starting' || state === 'running') && this.#ends.get(name)?.some(end => isOverdue(end, nowMs)) === true
-    if (!isAtRisk && !isLate) return null
+    const { name, state } = status
+    if (state !== 'starting' && state !== 'running') return null
+    if (this.#ends.get(name)?.some(end => isOverdue(end, nowMs)) !== true) return null
     const fault = faultOf(this.#role, this.#node, status)
-    return finding('consumer-behind', objectOf(fault), { ...fault, retained: isAtRisk ? retainEntries : null })
+    return finding('consumer-behind', objectOf(fault), fault)
   }
 
   #rewindOf(status: ConsumerStatus): Finding | null {

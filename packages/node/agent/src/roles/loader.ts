@@ -72,10 +72,7 @@ function hasCode(dataDirectory: string): boolean {
 
 interface RoleLoaderOptions
   extends AgentContext,
-    Pick<
-      NodeServices,
-      'storage' | 'events' | 'retainEntries' | 'problems' | 'backup' | 'behindNat' | 'stateAge' | 'development'
-    > {
+    Pick<NodeServices, 'storage' | 'events' | 'problems' | 'backup' | 'behindNat' | 'stateAge' | 'development'> {
   readonly secrets: { readonly askVoter: AskVoter; readonly audit: RolesOptions['audit'] }
   readonly broadcasts: Broadcasts
 }
@@ -135,7 +132,6 @@ export class RoleLoader {
       behindNat: rest.behindNat,
       development,
       events: rest.events,
-      retainEntries: rest.retainEntries,
       appliedIndex: runtime.appliedIndex,
       readSecret: async request => await secrets.askVoter('secret-read', request, SECRET_MS),
       writeSecret: async request => await secrets.askVoter('secret-write', request, SECRET_MS),

@@ -112,7 +112,6 @@ export class Roles {
     })
     this.#secrets = new RoleSecrets(node)
     this.reports = new RoleReports(self.name, this.#supervisors, control, role => this.#footprint.crashLoopOf(role), {
-      retainEntries: node.retainEntries,
       warn: (role, message) => log.warn({ role }, message),
       movedIndex(name, consumer) {
         const role = control().roles.get(name)

@@ -44,15 +44,15 @@ import { AppliedIndex } from '../storage/applied-index.ts'
 import type { DataDirectory } from '../storage/data-directory.ts'
 import { diskFullError } from '../storage/disk-full.ts'
 import { LogLane } from '../storage/log-lane.ts'
+import { LogRetention, type LogRetentionOptions } from '../storage/log-retention.ts'
 import { encodeSnapshot, SnapshotStore } from '../storage/snapshot-store.ts'
-import { firstEntryToKeep } from '../storage/startup-recovery.ts'
 import { Clock } from './clock.ts'
 import { FrameCache } from './frame-cache.ts'
 import { PauseDetector } from './pause-detector.ts'
 import { isOversized, proposeInHalves } from './split-proposals.ts'
 import type { TraceFile } from './trace-file.ts'
 
-export interface RuntimeOptions {
+export interface RuntimeOptions extends Pick<LogRetentionOptions, 'retainEntries' | 'snapshotIndex' | 'unreadEntries'> {
   readonly kernel: Kernel
   readonly identity: Identity
   readonly wal: Wal
@@ -61,7 +61,6 @@ export interface RuntimeOptions {
   readonly calls: PeerCalls
   readonly log: Logger
   readonly tickMs: number
-  readonly retainEntries: number
   readonly makeNet: (events: Omit<NetEvents, 'onCall'>) => Net
   readonly directory: DataDirectory
   /** The cluster does not accept this node any more. */
@@ -97,6 +96,7 @@ export class Runtime {
   readonly #snapshots: SnapshotStore
   readonly indexes: LogIndexes
   readonly events: EventReader
+  readonly retention: LogRetention
   readonly #changeListeners = new Set<() => void>()
   readonly #pauseDetector: PauseDetector
   readonly #failureAges: FailureAgeFile
@@ -134,6 +134,7 @@ export class Runtime {
       applied: () => this.appliedIndex.value,
       catchUp: deadlineMs => this.#catchUp(deadlineMs)
     })
+    this.retention = new LogRetention(options)
     this.transfers = new LogTransfers({
       wal,
       db,
@@ -397,7 +398,7 @@ export class Runtime {
   }
 
   async #takeSnapshot({ index, term, snapshot }: Effect & { type: 'take-snapshot' }): Promise<void> {
-    const { wal, log, outcomes, retainEntries } = this.#options
+    const { wal, log, outcomes } = this.#options
     const bytes = await this.#encodeSnapshot(snapshot)
     // The log on disk keeps all entries, so those in memory can go.
     if (bytes === null) return this.feed({ type: 'snapshot-taken', index })
@@ -406,8 +407,8 @@ export class Runtime {
       const saved = await this.#snapshots.save({ index, term, bytes }, () => outcomes.save())
       this.feed({ type: 'snapshot-taken', index }) // Also when a newer one from a peer replaces it.
       if (!saved) return log.info({ index }, 'the snapshot was not saved, because a peer sent a newer one')
-      const first = await wal.dropBefore(firstEntryToKeep(index, wal.last().index, retainEntries))
-      log.info({ index, bytes: bytes.length, first }, 'snapshot taken')
+      await this.retention.afterSnapshot(index)
+      log.info({ index, bytes: bytes.length, first: wal.first() }, 'snapshot taken')
     } catch (error) {
       this.#options.onDiskFailure(error)
     }

@@ -2,7 +2,7 @@
  * Startup recovery: opens the log and the database, and finds out what is still usable. When entries may be lost, the
  * node has a repair mark: it gets the entries through that index from peers before it votes freely again.
  */
-import { HivemindError, type Index, LIMITS, index as toIndex, term as toTerm } from '@hivemind/base'
+import { HivemindError, type Index, index as toIndex, term as toTerm } from '@hivemind/base'
 import type { ControlSnapshot } from '@hivemind/control'
 import { type Db, openDb } from '@hivemind/db'
 import type { Identity } from '@hivemind/net'
@@ -177,7 +177,3 @@ function describeDamage(damage: Damage): string {
       return damage.reason
   }
 }
-
-/** First entry to keep after a snapshot. Peers that are slightly behind then need no snapshot. */
-export const firstEntryToKeep = (snapshotIndex: Index, lastIndex: Index, retainEntries: number): Index =>
-  toIndex(Math.max(1, Math.min(snapshotIndex - LIMITS.logTrailingEntries, lastIndex - retainEntries)))

@@ -153,7 +153,6 @@ function runRole(t: Test, dataDirectory: string, over: Partial<Role>, code: stri
     calls: new PeerCalls(),
     behindNat: () => new Map(),
     storage: { wal: {}, db: {} } as never,
-    retainEntries: 2_000,
     events: {} as never,
     appliedIndex: {} as never,
     readSecret: async () => {

@@ -16,7 +16,7 @@ const RUNNING: ConsumerStatus = {
   move: { index: 1, after: 1 },
   checkpointError: ''
 }
-const LOG = { retainEntries: 2_000, movedIndex: () => 1 }
+const LOG = { movedIndex: () => 1 }
 const AT_7 = { entry: 7, skipTo: 7 }
 const LOGS = 'role logs ledger --on b'
 const seek = (target: string): string => `role seek ledger orders --to ${target} --node b`
@@ -24,9 +24,6 @@ const seek = (target: string): string => `role seek ledger orders --to ${target}
 t.test('each state has its problem and its commands', async t => {
   const cases: ReadonlyArray<readonly [Partial<ConsumerStatus>, ...string[]]> = [
     [{}],
-    [{ lag: 1_499 }],
-    [{ lag: 1_500 }, 'warning consumer-behind', 'role show ledger'],
-    [{ state: 'failing', lag: 1_500 }, 'warning consumer-failing', LOGS, 'warning consumer-behind', 'role show ledger'],
     [{ checkpointError: 'no space' }, 'warning checkpoint-failing', 'status'],
     [{ state: 'starting', index: null, lag: null }],
     [{ state: 'failing' }, 'warning consumer-failing', LOGS],

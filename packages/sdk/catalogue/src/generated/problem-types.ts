@@ -57,6 +57,8 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' consumer-behind': {"about":["role"],"reporter":"own-node"},
   ' consumer-rewound': {"about":["role"],"reporter":"own-node"},
   ' checkpoint-failing': {"about":["role"],"reporter":"own-node"},
+  ' consumer-holds-log': {"about":["role"],"reporter":"own-node"},
+  ' unread-events-expire': {"about":["node"],"reporter":"own-node"},
   ' cron-failed': {"about":["cron"],"reporter":"voter"},
   ' cron-missed': {"about":["cron"],"reporter":"voter"},
   ' cron-blocked': {"about":["cron"],"reporter":"voter"},

@@ -185,7 +185,13 @@ export const fromAgent = z.discriminatedUnion('type', [
     resources: z.object({ put: z.array(resource), drop: z.array(id) }),
     feeds: z.object({ put: z.array(feed), drop: z.array(z.object({ topic, origin: id })) })
   }),
-  z.object({ type: z.literal('now'), index, fence: index.min(1), degraded: z.boolean(), schedules: scheduleTerms.optional() }),
+  z.object({
+    type: z.literal('now'),
+    index,
+    fence: index.min(1),
+    degraded: z.boolean(),
+    schedules: scheduleTerms.optional()
+  }),
   /**
    * This node has confirmed with a quorum that it holds the role: it may work until then, in milliseconds since the
    * system started. Null for a role without a lease.

@@ -36,6 +36,10 @@ export class SpaceWatch {
     this.#options = options
   }
 
+  get isShort(): boolean {
+    return this.#level !== 'enough'
+  }
+
   /** Call it after entries were applied. The log uses its last part without growing. */
   checkIfGrown(): void {
     if (this.#level !== 'enough' || this.#options.wal.sizeBytes() !== this.#logBytes) void this.check()

@@ -154,19 +154,12 @@ export const CONSUMER_TYPES = {
     reporter: 'own-node',
     severity: 'warning',
     afterMs: 0,
-    meaning:
-      "A consumer is more than a minute behind its node's log, or lags by three quarters of the retained entries.",
+    meaning: "A consumer is more than a minute behind its node's log.",
     advice: 'Watch its lag in `role show`. If the lag grows, make `apply` or its store faster.',
-    cause: (fault: ConsumerFault & { readonly retained: number | null }) =>
-      fault.retained === null
-        ? `${subject(fault)} is more than a minute behind the log`
-        : `${subject(fault)} is so far behind that it may miss events: its node keeps only ${fault.retained} entries`,
-    remedy: ({ role, node, retained }) => [
+    cause: (fault: ConsumerFault) => `${subject(fault)} is more than a minute behind the log`,
+    remedy: ({ role }) => [
       step('See whether its lag shrinks (', hivemind`role show ${role}`, ').'),
-      step('If not, fix the consumer or speed it up before the log drops the events that it needs.'),
-      ...(retained === null
-        ? []
-        : [step(`To gain time, raise retainEntries in agent.json on ${node}, and restart that agent.`)])
+      step('If not, fix the consumer or speed it up.')
     ]
   }),
 

@@ -6,6 +6,7 @@ import { CLUSTER_TYPES } from './cluster.ts'
 import { CONSUMER_TYPES } from './consumers.ts'
 import { HOST_TYPES } from './host.ts'
 import { NODE_TYPES } from './node.ts'
+import { RETENTION_TYPES } from './retention.ts'
 import { ROLE_TYPES } from './roles.ts'
 import { TASK_TYPES } from './tasks.ts'
 
@@ -16,6 +17,7 @@ export const problemTypes = {
   ...NODE_TYPES,
   ...ROLE_TYPES,
   ...CONSUMER_TYPES,
+  ...RETENTION_TYPES,
   ...TASK_TYPES
 }
 

@@ -52,8 +52,6 @@ export interface NodeServices extends SpaceSource {
   readonly silentMs: (member: NodeId, timeoutMs: number) => Promise<number | null>
   readonly storage: { readonly wal: Pick<Wal, 'first' | 'read'>; readonly db: Pick<Db, 'latestEvents'> }
   readonly events: Pick<Events, 'check' | 'positionAt' | 'first' | 'read' | 'outcomeOf'>
-  /** How many entries the log of this node keeps. */
-  readonly retainEntries: number
   /** The last entry that `events` can read. */
   readonly appliedIndex: Pick<AppliedIndex, 'value' | 'subscribe'>
 
