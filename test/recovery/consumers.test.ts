@@ -12,6 +12,8 @@ interface Loss {
   readonly keep: () => Promise<unknown>
   /** Go on from the kept history, on the node `n`. */
   readonly goBack: () => Promise<void>
+  /** Runs once the roles are on that node. */
+  readonly afterwards?: () => Promise<unknown>
 }
 
 async function remedyOf(site: Site, type: string, { name }: Ledger): Promise<string> {
@@ -28,7 +30,7 @@ async function problemTypesOf(site: Site, { name }: Ledger): Promise<readonly st
   return items.filter(({ object }) => object === `role/${name}/orders`).map(({ type }) => type)
 }
 
-async function loseHistory(t: Test, site: Site, { keep, goBack }: Loss): Promise<void> {
+async function loseHistory(t: Test, site: Site, { keep, goBack, afterwards }: Loss): Promise<void> {
   const type = async (node: string, line: string) => expectOk(await typeAt(site, node, line))
   const kept = new Ledger(site.directory, 'kept')
   const lost = new Ledger(site.directory, 'lost')
@@ -51,6 +53,7 @@ async function loseHistory(t: Test, site: Site, { keep, goBack }: Loss): Promise
 
   await until('a leader', async () => (await site.node('n').client.status()).leader)
   for (const { name } of [kept, lost]) await type('n', `node add n --role ${name}`)
+  await afterwards?.()
   await order(site, 'n', 4)
   while ((await fill('n')) <= lostIndex);
   await order(site, 'n', 5)
@@ -83,7 +86,9 @@ t.test('consumers miss no event of a restored cluster', async t => {
       const { address } = await site.add('n')
       await site.node('n').run('backup restore', file, '--name', 'n', '--listen', address)
       await site.node('n').start()
-    }
+    },
+    // Without the hold, this is a cluster that an earlier release has restored.
+    afterwards: async () => await site.node('n').run('resource remove hivemind-hold/restore --yes')
   })
 })
 

@@ -36,7 +36,8 @@ t.test('a paused restore runs no roles and jobs until they are started', async t
       ])
     )
   const plain = await restore('plain', [])
-  t.match(plain.stdout, /starts +roles (idle, certificates|certificates, idle); jobs beat\nnowhere +roles host: /)
+  t.match(plain.stdout, /starts +roles (idle, certificates|certificates, idle)\n/)
+  t.match(plain.stdout, /on hold +consumers and schedules of idle; jobs beat\nnowhere +roles host: /)
   t.match(plain.stderr, /role that has none.*hivemind node add NODE --role ROLE/)
   t.match(plain.stderr, /restore with --paused/)
   t.match((await restore('n', ['--paused'])).stdout, /paused +roles (idle, certificates|certificates, idle); jobs beat/)
@@ -47,6 +48,7 @@ t.test('a paused restore runs no roles and jobs until they are started', async t
   t.teardown(() => command(['agent', 'stop']))
   const shown = async (words: readonly string[]) =>
     (JSON.parse(ok(await command([...words, '-o', 'json'])).stdout) as { item: Record<string, unknown> }).item
+  await until('the end of the hold', async () => (await command(['backup', 'resume'])).code === 0)
   await until('a leader', async () => (await command(['status'])).code === 0)
   t.match(await shown(['role', 'show', 'idle']), { here: null, holdingCount: 0, config: { level: 'debug' } })
   t.match(await shown(['role', 'show', 'certificates']), { here: null, holdingCount: 0 }, 'its tags fit the new node')

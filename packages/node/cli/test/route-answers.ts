@@ -282,6 +282,7 @@ export const answers: Answers = {
   'key-release': () => ({ item: { ...PLACE, key: 'ip-1', holder: 'job' } }),
   'broadcast-send': () => ({ item: { topic: 'purge', peers: 3 } }),
   'upgrade-finish': () => ({ item: PLACE }),
+  'backup-resume': () => ({ item: { roles: ['mail'], consumers: ['mail/send'], jobs: [] } }),
   'epoch-bump': () => ({ item: { ...PLACE, epoch: 4 } }),
   'config-list': () => ({
     items: [

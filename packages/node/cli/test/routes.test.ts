@@ -102,6 +102,7 @@ t.test('commands call their routes and show the response', async t => {
     ['key release ip-1 --holder job', 'key-release', /released ip-1/],
     ['epoch show', 'epoch-show', /3 +7 +2026.*operator +lost/],
     ['epoch history', 'epoch-show', /^EPOCH +INDEX[\s\S]*3 +7 +2026.*operator +lost/],
+    ['backup resume', 'backup-resume', /^resumed consumers mail\/send; any schedules of mail$/m],
     ['epoch bump --yes', 'epoch-bump', /epoch 4\nindex 813/],
     ['config get members.failed', 'config-list', /members\.failed +never +2026/],
     ['config set members.failed keep', 'config-set', /set members\.failed to keep\nindex 813/],

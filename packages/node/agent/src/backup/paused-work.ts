@@ -1,5 +1,5 @@
 /**
- * The roles and scheduled jobs that a restored cluster starts by itself, and how to restore it with all of them paused.
+ * The roles and scheduled jobs of a restored cluster, and the entries that put them on hold or pause them.
  *
  * A restored cluster often runs beside the one that was backed up: after a drill, or when that one turns out to be
  * alive. Two clusters that serve the same names or run the same jobs do damage.
@@ -11,13 +11,16 @@ import {
   type EntryBodies,
   type Envelope,
   exportState,
+  HOLD_KIND,
   importState,
+  isOnHold,
   mayRunOn,
   type Role,
   step
 } from '@hivemind/control'
 import type { Wal } from '@hivemind/wal'
 import { encodeEnvelope } from '@hivemind/wire'
+import { heldWork } from '../recovery/held-work.ts'
 
 export interface RestoredWork {
   /** Roles that may run on the restored node, which is new and has no tags. */
@@ -31,9 +34,11 @@ export interface RestoredWork {
   readonly namingNodes: ReadonlyArray<{ readonly role: string; readonly namesAll: boolean }>
   /** Jobs that are not paused. */
   readonly jobs: readonly string[]
+  /** Roles whose consumers and schedules wait for an admin, as the jobs do. */
+  readonly rolesOnHold: readonly string[]
 }
 
-export const restoredWork = ({ roles, jobs, members }: Control, node: NodeId): RestoredWork => ({
+export const restoredWork = ({ roles, jobs, members, consumers }: Control, node: NodeId): RestoredWork => ({
   roles: [...roles.values()].filter(role => mayRunOn(role, { id: node })).map(({ id }) => id),
   rolesWithoutNode: [...roles.values()].filter(role => !mayRunOn(role, { id: node })).map(({ id }) => id),
   namingNodes: [...roles.values()]
@@ -42,34 +47,29 @@ export const restoredWork = ({ roles, jobs, members }: Control, node: NodeId): R
       role: role.id,
       namesAll: members.size > 1 && [...members.values()].every(member => mayRunOn(role, member))
     })),
-  jobs: [...jobs.values()].filter(({ paused }) => !paused).map(({ id }) => id)
+  jobs: [...jobs.values()].filter(({ paused }) => !paused).map(({ id }) => id),
+  rolesOnHold: heldWork({ roles, jobs, consumers }).roles
 })
 
+interface Pause {
+  /** Whether to pause all roles and jobs, in addition to the hold. */
+  readonly paused: boolean
+  readonly reason: string
+  readonly actor: string
+  readonly at: WallMs
+}
+
 /**
- * Append entries that pause all work. Roles keep their settings: each is limited to one of the old nodes, which the
- * restore removes, so it runs nowhere until it is added to a node again.
+ * Append the entries that keep a restored cluster from doing the work of its original.
  *
  * @param control - the state after the whole log; it is not changed
  * @returns the state after the new entries
  */
-export async function pauseWork(
-  wal: Wal,
-  control: Control,
-  { roles, jobs }: RestoredWork,
-  given: { readonly reason: string; readonly actor: string; readonly at: WallMs }
-): Promise<Control> {
+export async function pauseWork(wal: Wal, control: Control, work: RestoredWork, pause: Pause): Promise<Control> {
+  const envelopes = [...holdEntries(control, work, pause), ...(pause.paused ? pauseEntries(control, work, pause) : [])]
+  if (envelopes.length === 0) return control
   const after = importState(exportState(control))
   if ('code' in after) throw new HivemindError(after)
-  const [member] = control.members.keys()
-  const envelopes = [
-    ...(member === undefined
-      ? []
-      : roles.flatMap(id => {
-          const role = control.roles.get(id)
-          return role === undefined ? [] : [envelopeOf('role-enabled', limitedTo(role, [member]), given)]
-        })),
-    ...jobs.map(id => envelopeOf('cron-paused', { id, paused: true }, given))
-  ]
   const term = control.appliedTerm
   const entries = envelopes.map((envelope, place) => {
     const at = toIndex(control.appliedIndex + 1 + place)
@@ -77,8 +77,31 @@ export async function pauseWork(
     if (error !== null) throw new HivemindError(error)
     return { index: at, term, kind: 'command' as const, payload: encodeEnvelope(envelope) }
   })
-  if (entries.length > 0) await wal.append({ hard: null, truncateFrom: null, entries, commit: after.appliedIndex })
+  await wal.append({ hard: null, truncateFrom: null, entries, commit: after.appliedIndex })
   return after
+}
+
+function holdEntries(control: Control, { rolesOnHold, jobs }: RestoredWork, pause: Pause): Envelope[] {
+  if (rolesOnHold.length + jobs.length === 0 || isOnHold(control)) return []
+  const id = `R${randomBytes(8).toString('hex')}`
+  const hold = { id, kind: HOLD_KIND, name: 'restore', definition: {}, tags: {}, parent: '', keys: [] }
+  return [envelopeOf('resource-created', hold, pause)]
+}
+
+/**
+ * Roles keep their settings: each is limited to one of the old nodes, which the restore removes, so it runs nowhere
+ * until it is added to a node again.
+ */
+function pauseEntries(control: Control, { roles, jobs }: RestoredWork, pause: Pause): Envelope[] {
+  const [member] = control.members.keys()
+  return [
+    ...roles.flatMap(id => {
+      const role = control.roles.get(id)
+      if (role === undefined || member === undefined) return []
+      return envelopeOf('role-enabled', limitedTo(role, [member]), pause)
+    }),
+    ...jobs.map(id => envelopeOf('cron-paused', { id, paused: true }, pause))
+  ]
 }
 
 function limitedTo(role: Role, members: Role['members']): EntryBodies['role-enabled'] {
@@ -95,10 +118,10 @@ function limitedTo(role: Role, members: Role['members']): EntryBodies['role-enab
   return { ...rest, role: id, from: revision, members }
 }
 
-function envelopeOf<Type extends 'role-enabled' | 'cron-paused'>(
+function envelopeOf<Type extends 'resource-created' | 'role-enabled' | 'cron-paused'>(
   type: Type,
   body: EntryBodies[Type],
-  { reason, actor, at }: Parameters<typeof pauseWork>[3]
+  { reason, actor, at }: Pause
 ): Envelope {
   const txid = randomBytes(8).toString('hex')
   return { version: 1, txid, actor, cause: '', reason, trace: '', at, session: '', sequence: 0, type, body }

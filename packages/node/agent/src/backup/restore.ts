@@ -69,7 +69,6 @@ export interface Restored {
   readonly stateHash: string
   readonly entries: number
   readonly lost: number
-  /** Roles and jobs that start with the agent or, if `paused`, would have. */
   readonly work: RestoredWork
   readonly paused: boolean
   readonly secrets: RestoredSecrets
@@ -176,7 +175,7 @@ async function buildIn(
     const mark = fingerprint([chain, id]).low
     const at = wallMs(Date.now())
     const work = restoredWork(control, id)
-    const now = paused ? await pauseWork(wal, control, work, { reason, actor, at }) : control
+    const now = await pauseWork(wal, control, work, { paused, reason, actor, at })
     const addresses = await chooseAddresses({ listen: listen ?? null, advertise: advertise ?? null }, [])
     const written = await forceConfiguration(wal, now, {
       how: 'restore',

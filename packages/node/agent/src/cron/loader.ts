@@ -1,6 +1,6 @@
 /** Loads the scheduler on the leader when there are cron jobs, and calls it regularly. */
 import { wallMs } from '@hivemind/base'
-import type { CronJob } from '@hivemind/control'
+import { type CronJob, isOnHold } from '@hivemind/control'
 import type { AgentContext } from '../runtime/runtime.ts'
 import type { Scheduler } from './scheduler.ts'
 
@@ -41,7 +41,7 @@ export class CronLoader {
   }
 
   /**
-   * The next times at which a job is due; none while it is paused.
+   * The next times at which a job is due; none while it is paused or on hold.
    *
    * @throws {HivemindError} HIVE_CRON_SCHEDULE
    */
@@ -50,13 +50,14 @@ export class CronLoader {
     count: number
   ): Promise<readonly number[]> {
     const { schedule, zone, paused, tickedAt } = job
-    if (paused) return []
+    if (paused || isOnHold(this.#agent.kernel.control)) return []
     const { parseSchedule, timesBetween } = await import('@hivemind/role/cron')
     const after = wallMs(Math.max(tickedAt, this.#agent.kernel.now))
     return timesBetween(parseSchedule(schedule, zone), after, Number.POSITIVE_INFINITY, count)
   }
 
   #tick(): void {
+    if (isOnHold(this.#agent.kernel.control)) return
     if (this.#scheduler !== null) return this.#scheduler.proposeDue()
     if (!this.#loading) void this.#load()
   }

@@ -16,7 +16,7 @@ export interface RoutesByNoun {
   'joins': 'join-token-list' | 'join-token-create' | 'join-token-revoke' | 'join-request-list' | 'join-request-show' | 'join-request-approve' | 'join-request-deny'
   'log': 'log-append' | 'log-read' | 'log-follow' | 'log-search' | 'log-show'
   'members': 'member-list' | 'member-show' | 'member-why' | 'member-rename' | 'member-tag' | 'member-remove' | 'leave'
-  'state': 'state-export' | 'backup-save'
+  'state': 'state-export' | 'backup-save' | 'backup-resume'
   'upgrade': 'upgrade-finish'
   'changes': 'change-follow'
   'debug': 'debug-state' | 'debug-show' | 'debug-set' | 'debug-report'

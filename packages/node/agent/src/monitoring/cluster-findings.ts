@@ -6,6 +6,7 @@ import {
   dataOn,
   holdersOf,
   isDraining,
+  isOnHold,
   isShutOut,
   isUnreachable,
   missingCapabilities,
@@ -18,6 +19,7 @@ import {
 } from '@hivemind/control'
 import { type BrokenLink, obstacleToHolding } from '@hivemind/kernel'
 import { consumersOf, versionsOf } from '../events/type-users.ts'
+import { heldWork, namesOfHeld } from '../recovery/held-work.ts'
 import type { Finding } from './finding.ts'
 import { NAMES_SHOWN, someNames } from './problem-types/cluster.ts'
 import { finding } from './problem-types/index.ts'
@@ -39,6 +41,7 @@ export const clusterFindings = (
   ...unreachableNodes(control, lastWords),
   ...shutOutNodes(control),
   ...unfinishedRotation(control),
+  ...(isOnHold(control) ? [finding('work-on-hold', 'cluster', namesOfHeld(heldWork(control)))] : []),
   ...unsupportedSize(control),
   ...SHIPPED_ROLES.filter(({ name }) => isAbsent(control, name)).flatMap(role => [
     ...unserved(control, role),

@@ -18,6 +18,8 @@ interface LogEnd {
 
 /** What the watch needs to know about the log of this node. */
 export interface ConsumedLog {
+  /** Whether a restore has put the work of a role on hold. */
+  readonly isOnHold: (role: string) => boolean
   /** The entry that has last moved a consumer. */
   readonly movedIndex: (role: string, consumer: string) => number | undefined
 }
@@ -46,6 +48,8 @@ export class ConsumerWatch {
   }
 
   #obstacleOf(status: ConsumerStatus): Finding | null {
+    // The problem of the hold lists all consumers that wait for it.
+    if (status.state === 'unconfirmed' && this.#log.isOnHold(this.#role)) return null
     const found = obstacleFinding(this.#role, this.#node, status)
     if (found === null) return null
     const { name } = status

@@ -16,6 +16,7 @@ import {
   roleErrorOf
 } from '@hivemind/role/protocol'
 import { HostNames } from '../addresses/host-names.ts'
+import { isRoleOnHold } from '../recovery/held-work.ts'
 import { RoleCode } from './code/role-code.ts'
 import { RoleSources, type Sourced } from './code/role-sources.ts'
 import type { Backlog, BacklogQuestion } from './consumers/backlog.ts'
@@ -113,6 +114,7 @@ export class Roles {
     this.#secrets = new RoleSecrets(node)
     this.reports = new RoleReports(self.name, this.#supervisors, control, role => this.#footprint.crashLoopOf(role), {
       warn: (role, message) => log.warn({ role }, message),
+      isOnHold: name => isRoleOnHold(control(), control().roles.get(name)),
       movedIndex(name, consumer) {
         const role = control().roles.get(name)
         return role && consumerAt(control(), role, consumer, self.id)?.movedIndex

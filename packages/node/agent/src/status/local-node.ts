@@ -76,6 +76,7 @@ export type Applied = Readonly<
     | 'spellings'
     | 'roles'
     | 'disabledRoles'
+    | 'idsByKind'
     | 'grants'
     | 'members'
     | 'failures'

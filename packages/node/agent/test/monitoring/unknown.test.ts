@@ -46,7 +46,7 @@ t.test('an invalid entry in the answer of a role erases no other', async t => {
       ask: async () => [LEAK, entry],
       localStatus: () => ({ state: 'ready', problem: '', crashes: 0 }) as never
     }
-    const log = { movedIndex: () => 1, warn() {} }
+    const log = { movedIndex: () => 1, isOnHold: () => false, warn() {} }
     const found = await new RoleReports('b', new Map([['pumps', role]]), start, () => null, log).findings()
     t.match(found[0]?.remedy, /^Fix the role's code, .* role update pumps$/)
     t.strictSame(linesOf(found), [`warning: role pumps does not report its problems: ${why}`, 'critical: it leaks'])

@@ -16,7 +16,7 @@ const RUNNING: ConsumerStatus = {
   move: { index: 1, after: 1 },
   checkpointError: ''
 }
-const LOG = { movedIndex: () => 1 }
+const LOG = { movedIndex: () => 1, isOnHold: () => false }
 const AT_7 = { entry: 7, skipTo: 7 }
 const LOGS = 'role logs ledger --on b'
 const seek = (target: string): string => `role seek ledger orders --to ${target} --node b`

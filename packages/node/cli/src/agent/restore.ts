@@ -17,8 +17,8 @@ export interface Restored {
   readonly stateHash: string
   readonly entries: number
   readonly lost: number
-  /** Roles and jobs that start with the agent or, if `paused`, would have; and roles whose nodes are all gone. */
-  readonly work: Readonly<Record<'roles' | 'jobs' | 'rolesWithoutNode', readonly string[]>> & {
+  /** `roles` start with the agent unless `paused`. `jobs` and `rolesOnHold` wait for `backup resume`. */
+  readonly work: Readonly<Record<'roles' | 'jobs' | 'rolesWithoutNode' | 'rolesOnHold', readonly string[]>> & {
     readonly namingNodes: ReadonlyArray<{ readonly role: string; readonly namesAll: boolean }>
   }
   readonly paused: boolean
@@ -115,7 +115,10 @@ export function showRestored(context: Context, kind: string, restored: Restored,
         ['excluded', `${lost} old nodes; they can join again after hivemind agent reset`],
         ['directory', dataDir],
         ...secretRows(secrets),
-        [paused ? 'paused' : 'starts', workText(work)],
+        paused
+          ? ['paused', workText({ roles: work.roles, jobs: work.jobs }) || 'no roles or jobs']
+          : ['starts', workText({ roles: work.roles }) || 'no roles'],
+        ...heldRows(work),
         ...placelessRows(work)
       ])
   })
@@ -132,13 +135,22 @@ export function showRestored(context: Context, kind: string, restored: Restored,
     context.progress.hint(
       'then assign a node to each role that has none (its settings are kept): hivemind node add NODE --role ROLE'
     )
-  if (work.roles.length + work.jobs.length === 0) return
-  context.progress.hint(
-    paused
-      ? 'then start each when you are ready: hivemind node add NODE --role ROLE; hivemind cron resume JOB'
-      : 'These roles and jobs start with the agent. If the old cluster may still run them, stop the agent, run hivemind agent reset and ' +
-          'restore with --paused.'
-  )
+  if (paused && work.roles.length + work.jobs.length > 0)
+    context.progress.hint(
+      'then start each when you are ready: hivemind node add NODE --role ROLE; hivemind cron resume JOB'
+    )
+  if (heldRows(work).length > 0)
+    context.progress.hint('then, once the old cluster has stopped, resume what is on hold: hivemind backup resume')
+  if (!paused && work.roles.length > 0)
+    context.progress.hint(
+      'These roles start with the agent. If the old cluster may still run them, stop the agent, run hivemind agent ' +
+        'reset and restore with --paused.'
+    )
+}
+
+function heldRows({ rolesOnHold: roles, jobs }: Restored['work']): ReadonlyArray<readonly [string, string]> {
+  const text = workText({ 'consumers and schedules of': roles, jobs })
+  return text === '' ? [] : [['on hold', text]]
 }
 
 function secretRows({ readable, unreadable }: Restored['secrets']): ReadonlyArray<readonly [string, string]> {
@@ -149,10 +161,11 @@ function secretRows({ readable, unreadable }: Restored['secrets']): ReadonlyArra
 const placelessRows = ({ rolesWithoutNode: roles }: Restored['work']): ReadonlyArray<readonly [string, string]> =>
   roles.length === 0 ? [] : [['nowhere', `roles ${roles.join(', ')}: they were enabled for nodes that are gone`]]
 
-function workText({ roles, jobs }: Restored['work']): string {
-  const list = (what: string, names: readonly string[]) => (names.length === 0 ? [] : [`${what} ${names.join(', ')}`])
-  return [...list('roles', roles), ...list('jobs', jobs)].join('; ') || 'no roles or jobs'
-}
+/** Such as "roles a, b; jobs c"; empty if all lists are. */
+export const workText = (lists: Readonly<Record<string, readonly string[]>>): string =>
+  Object.entries(lists)
+    .flatMap(([what, names]) => (names.length === 0 ? [] : `${what} ${names.join(', ')}`))
+    .join('; ')
 
 /** Say how people get in after a restore or a recovery has ended their tokens. */
 export function explainRevoked({ progress }: Pick<Context, 'progress'>, tokens: number, dataDir: string): void {

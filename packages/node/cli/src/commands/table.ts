@@ -87,6 +87,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AnyCommand>>> = {
   'backup inspect': async () => anyCommand((await import('./recovery/backup.ts')).backupInspect),
   'backup verify': async () => anyCommand((await import('./recovery/backup.ts')).backupVerify),
   'backup restore': async () => anyCommand((await import('./recovery/backup.ts')).backupRestore),
+  'backup resume': async () => anyCommand((await import('./recovery/backup.ts')).backupResume),
   'epoch show': async () => anyCommand((await import('./recovery/epoch.ts')).epochShow),
   'epoch history': async () => anyCommand((await import('./recovery/epoch.ts')).epochHistory),
   'epoch bump': async () => anyCommand((await import('./recovery/epoch.ts')).epochBump),

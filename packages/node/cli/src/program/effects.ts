@@ -38,20 +38,21 @@ const WITHOUT_CURRENT_STATE = names(`
 export const REPEATABLE = names(`
   access-token revoke, address add, address remove, agent https, agent reset, agent run, agent start, agent stop,
   app cancel, app cp, app env, app promote, app remove, app scale, app start, app stop, apply, auth login, auth logout,
-  auth provider, backup enable, backup repair, backup restore, backup verify, certificate add, certificate import,
-  certificate remove, config set, config unset, cp add, cp remove, cp replace, cron add, cron pause, cron remove,
-  cron resume, debug log-level, debug trace, dns delete, dns import, dns resync, dns set, event-type remove,
-  fleet delete, image import, image pull, image remove, init, join, join-request approve, join-request deny,
-  join-token revoke, key claim, key release, kind define, kind remove, leave, network add, network remove, node drain,
-  node remove, node rename, node start, node stop, node tag, package add, person change, person remove, plan, pool add,
-  pool change, pool remove, problems mute, problems unmute, process remove, process reset, process start, process stop,
-  process update, recover apply, recover inspect, recover plan, resource change, resource create, resource remove,
-  role disable, role enable, role move, route add, route change, route lift-limits, route purge, route remove,
-  scale announce, scale pause, scale resume, scale withdraw, secret remove, secret set, secret unlock,
-  service deregister, service register, setup, shadow stop, state import, task cancel, upgrade finish, upgrade run,
-  user add, user disable, user enable, user group, user import, user key, user quota, user remove, vm adopt, vm define,
-  vm deprovision, vm discard, vm shutdown, vm snapshot, vm snapshot-remove, vm start, vm stop, vm undefine,
-  volume adopt, volume confirm, volume define, volume discard, volume remove`)
+  auth provider, backup enable, backup repair, backup restore, backup resume, backup verify, certificate add,
+  certificate import, certificate remove, config set, config unset, cp add, cp remove, cp replace, cron add, cron pause,
+  cron remove, cron resume, debug log-level, debug trace, dns delete, dns import, dns resync, dns set,
+  event-type remove, fleet delete, image import, image pull, image remove, init, join, join-request approve,
+  join-request deny, join-token revoke, key claim, key release, kind define, kind remove, leave, network add,
+  network remove, node drain, node remove, node rename, node start, node stop, node tag, package add, person change,
+  person remove, plan, pool add, pool change, pool remove, problems mute, problems unmute, process remove,
+  process reset, process start, process stop, process update, recover apply, recover inspect, recover plan,
+  resource change, resource create, resource remove, role disable, role enable, role move, route add, route change,
+  route lift-limits, route purge, route remove, scale announce, scale pause, scale resume, scale withdraw,
+  secret remove, secret set, secret unlock, service deregister, service register, setup, shadow stop, state import,
+  task cancel, upgrade finish, upgrade run, user add, user disable, user enable, user group, user import, user key,
+  user quota, user remove, vm adopt, vm define, vm deprovision, vm discard, vm shutdown, vm snapshot,
+  vm snapshot-remove, vm start, vm stop, vm undefine, volume adopt, volume confirm, volume define, volume discard,
+  volume remove`)
 
 /**
  * A second run does the work again, undoes the first one, or cannot show a secret again. Each has the command that

@@ -96,7 +96,7 @@ export const NOUNS: Readonly<Record<string, string>> = {
 /** The verbs that come first under a noun. The others follow as they are defined, and `remove` is last. */
 const FIRST_VERBS: Readonly<Record<string, string>> = {
   app: 'list show logs env exec run jobs stop start restart scale rollback history promote backup restore check',
-  backup: 'enable list verify restore',
+  backup: 'enable list verify restore resume',
   dns: 'records query set delete',
   log: 'tail search show',
   node: 'list show drain tag',

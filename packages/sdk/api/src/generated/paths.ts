@@ -135,6 +135,7 @@ export const PATHS = {
   'upgrade-finish': post('/v1/upgrade/finish'),
   'role-backlogs': get('/v1/roles/{name}/backlogs'),
   'process-update': post('/v1/processes/{name}/update'),
+  'backup-resume': post('/v1/backup/resume'),
 } as const satisfies Record<string, RoutePath>
 
 export type RouteName = keyof typeof PATHS

@@ -104,6 +104,7 @@ export const PERMISSIONS = {
   'broadcast-watch': 'viewer',
   'state-export': 'admin',
   'backup-save': 'admin',
+  'backup-resume': 'admin',
   'debug-state': 'viewer',
   'debug-show': 'viewer',
   'debug-set': 'admin',

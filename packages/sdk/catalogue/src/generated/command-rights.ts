@@ -43,6 +43,7 @@ export const COMMAND_RIGHTS = new Map<string, CommandRight>([
   ['backup list', {"needs":"viewer","scoped":{}}],
   ['backup repair', {"needs":"admin"}],
   ['backup restore', {"needs":"root","ownNode":true}],
+  ['backup resume', {"needs":"admin"}],
   ['backup save', {"needs":"admin"}],
   ['backup verify', {"needs":"operator"}],
   ['broadcast watch', {"needs":"viewer"}],

@@ -10,6 +10,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' running-out': {"about":["node"],"reporter":"own-node"},
   ' capability-missing': {"about":["role"],"reporter":"voter"},
   ' more-problems': {"about":["cluster","node","role"],"reporter":"own-node","hidesOthers":true},
+  ' work-on-hold': {"about":["cluster"],"reporter":"voter"},
   ' problems-unknown': {"about":["node","role"],"reporter":"own-node","hidesOthers":true},
   ' unconfirmed': {"about":["node","role","cluster"],"reporter":"voter","hidesOthers":true},
   ' link-broken': {"about":["node"],"reporter":"voter"},

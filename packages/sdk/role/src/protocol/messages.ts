@@ -143,6 +143,8 @@ const stateAge = z.object({ ms: z.number().min(0), behind: z.boolean() })
 export type StateAge = z.output<typeof stateAge>
 
 const scheduleTerms = z.object({
+  /** Whether they wait for an admin after a restore. */
+  isOnHold: z.boolean(),
   /** The default of `catchUp`. */
   catchUp: z.boolean()
 })

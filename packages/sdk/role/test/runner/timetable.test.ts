@@ -162,7 +162,7 @@ t.test('a schedule without catchUp makes up for a missed run once the agent make
   const work = timedWorkOf({}, { declined: { ...daily('declined'), catchUp: false }, unsaid: daily('unsaid') })
   const { timetable, saved, stop } = start(t, work, NOON - 24 * HOUR)
   await new Promise(setImmediate)
-  timetable.follow({ catchUp: true })
+  timetable.follow({ isOnHold: false, catchUp: true })
   while (saved.length === 0) await new Promise(setImmediate)
   await stop()
   t.strictSame(ran, ['unsaid'])

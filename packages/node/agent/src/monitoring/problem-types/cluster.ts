@@ -35,8 +35,33 @@ type Unconfirmed =
   | { readonly silent: readonly string[] }
   | { readonly role: string; readonly noun: string; readonly names: readonly string[] }
 
+export type HeldNames = Readonly<Record<'roles' | 'consumers' | 'jobs', readonly string[]>>
+
+function heldText({ roles, consumers, jobs }: HeldNames): string {
+  const lists = { consumers, 'cron jobs': jobs, 'any schedules of': roles }
+  const parts = Object.entries(lists).filter(([, names]) => names.length > 0)
+  return parts.map(([what, names]) => `${what} ${someNames(names)}`).join('; ') || 'any new schedules and cron jobs'
+}
+
 export const CLUSTER_TYPES = {
   'more-problems': MORE_PROBLEMS,
+
+  'work-on-hold': defineProblem({
+    about: ['cluster'],
+    reporter: 'voter',
+    severity: {
+      rule: 'critical if a consumer or cron job waits, otherwise warning',
+      of: ({ consumers, jobs }) => (consumers.length + jobs.length > 0 ? 'critical' : 'warning')
+    },
+    afterMs: 0,
+    meaning: 'Your consumers, schedules and cron jobs [wait after a restore](../how-to/backups.md#resume-your-work).',
+    advice: 'Unless the original cluster still runs, run `backup resume`.',
+    cause: (held: HeldNames) => `the cluster was restored, so these wait for an admin: ${heldText(held)}`,
+    remedy: () => [
+      step('If the original cluster still runs, as in a drill, leave them waiting.'),
+      step('Otherwise resume them: ', hivemind`backup resume`)
+    ]
+  }),
 
   'problems-unknown': defineProblem({
     about: ['node', 'role'],

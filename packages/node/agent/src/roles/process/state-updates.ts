@@ -316,7 +316,7 @@ export interface DesiredState {
   readonly degraded: boolean
   readonly behindNat: NatTable
   readonly resolved: ResolvedAddresses
-  readonly control: WatchedState & Pick<Control, 'appliedIndex' | 'cluster'>
+  readonly control: WatchedState & Pick<Control, 'appliedIndex' | 'cluster' | 'idsByKind'>
 }
 
 /** Whether the role should run: this node holds the role, and there is a quorum or the role works without one. */

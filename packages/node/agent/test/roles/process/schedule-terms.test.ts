@@ -6,7 +6,10 @@ import { scheduleTermsOf } from '../../../src/roles/process/schedule-terms.ts'
 
 const source = { type: 'path', at: '/opt/books' }
 const clusterOf = (...versions: string[]) =>
-  ({ members: new Map(versions.map((version, id) => [id, { name: `n${id}`, version }])) }) as unknown as Control
+  ({
+    idsByKind: new Map(),
+    members: new Map(versions.map((version, id) => [id, { name: `n${id}`, version }]))
+  }) as unknown as Control
 
 function enabledNow(holders: 'one' | 'every'): Role {
   const schedules = { monthly: { cron: '@monthly', run() {} } }

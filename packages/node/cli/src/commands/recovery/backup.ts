@@ -1,6 +1,6 @@
 /**
- * `hivemind backup save`, `inspect`, `verify` and `restore`, which work with a backup of the log and the state. The
- * commands about repositories and volumes belong to the clients of roles.
+ * `hivemind backup save`, `inspect`, `verify`, `restore` and `resume`, which work with a backup of the log and the
+ * state. The commands about repositories and volumes belong to the clients of roles.
  */
 
 import { createReadStream, existsSync, rmSync, statSync } from 'node:fs'
@@ -20,9 +20,13 @@ import {
 import type { BackupSource } from '@hivemind/command/clients'
 import { runningPid, runOffline, stopAgents } from '@hivemind/command/local-agent'
 import {
+  dryRunOption,
   fields,
   formatCount,
   formatDuration,
+  reasonOf,
+  reasonOption,
+  resultOf,
   STDOUT,
   type Style,
   showFileResult,
@@ -38,7 +42,8 @@ import {
   restore,
   restoreHere,
   restoreOptions,
-  showRestored
+  showRestored,
+  workText
 } from '../../agent/restore.ts'
 import { startAgent } from '../../agent/start.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
@@ -356,7 +361,8 @@ export const backupRestore = defineCommand({
     'guest disks. The data directory must be new, empty, or freed with hivemind agent reset, which keeps guest ' +
     'disks; a damaged backup leaves the directory unchanged. The old nodes, join tokens, access tokens and login ' +
     'links become invalid: an old node must join again after hivemind agent reset, and people need a new link. Roles ' +
-    'that run on every node and scheduled jobs start with the agent, unless you use --paused.',
+    'that run on every node start with the agent, unless you use --paused. Your consumers, schedules and cron jobs ' +
+    'wait for hivemind backup resume.',
   examples: [
     'hivemind backup restore s3:https://s3.example.com/backups --keys-file s3.env --recovery-key-file recovery.key',
     'hivemind backup restore monday.hivebak --data-dir ./new --name n1 --listen 10.0.0.5:7400',
@@ -423,3 +429,24 @@ async function reassignRoles(context: Context, { id, work }: Restored): Promise<
   const rolesWithoutNode = work.rolesWithoutNode.filter(role => !moved.includes(role))
   return { ...work, roles: [...work.roles, ...moved], rolesWithoutNode }
 }
+
+export const backupResume = defineCommand({
+  name: 'backup resume',
+  about: 'Resume the consumers, schedules and cron jobs that a restore has put on hold.',
+  details:
+    'Run this only when the original cluster has stopped for good. A consumer with a store continues from the ' +
+    'position in that store. The others may repeat work that the original cluster did after the backup, so the ' +
+    'command lists them, and needs --accept for them.',
+  examples: ['hivemind backup resume', 'hivemind backup resume --accept repeats:mailer/welcome'],
+  operands: [],
+  options: { 'dry-run': dryRunOption, reason: reasonOption },
+  async run({ options: { 'dry-run': dryRun, reason } }, context) {
+    const client = await context.client()
+    const reply = await client.call('backup-resume', { body: { dryRun, ...reasonOf(reason) } })
+    const { consumers, jobs, roles } = reply.item
+    const resumed = workText({ consumers, jobs, 'any schedules of': roles })
+    const verb = dryRun ? 'would resume' : 'resumed'
+    context.output.show(resultOf(reply, () => (resumed === '' ? 'nothing is on hold' : `${verb} ${resumed}`)))
+    return EXIT.ok
+  }
+})

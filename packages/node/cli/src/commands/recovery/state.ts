@@ -34,8 +34,8 @@ export const stateImport = defineCommand({
   details:
     'The new cluster starts a new epoch without the old log; to keep the log, restore a backup instead. The ' +
     'data directory must be new, empty, or freed with hivemind agent reset. ' +
-    'The old nodes and tokens become invalid. Roles that run on every node and ' +
-    'scheduled jobs start with the agent, unless you use --paused.',
+    'The old nodes and tokens become invalid. Roles that run on every node start with the agent, unless you use ' +
+    '--paused. Your consumers, schedules and cron jobs wait for hivemind backup resume.',
   examples: ['hivemind state import state.json --data-dir ./new --name n1 --listen 127.0.0.1:7400'],
   operands: [{ name: 'FILE', about: 'Output of hivemind state export.' }],
   isLocal: true,

@@ -1,7 +1,7 @@
-/** The routes for exporting the applied state, and downloading a backup. */
+/** The routes for exporting the applied state, downloading a backup, and resuming work after a restore. */
 import * as z from 'zod'
 import { one } from '../../schemas/envelope.ts'
-import { count } from '../../schemas/primitive.ts'
+import { accept, count, dryRun, reason } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
 
 /** The applied state in its stored format, which has a version of its own. */
@@ -11,6 +11,14 @@ const exportedState = z
     state: z.looseObject({ version: z.literal(1), appliedIndex: count, hash: z.string() })
   })
   .meta({ id: 'ExportedState' })
+
+const resumedWork = z
+  .object({
+    roles: z.array(z.string()).meta({ description: 'The roles whose schedules were on hold, if they have any.' }),
+    consumers: z.array(z.string()).meta({ description: 'As `ROLE/CONSUMER`.' }),
+    jobs: z.array(z.string())
+  })
+  .meta({ id: 'ResumedWork' })
 
 export const routes = {
   'state-export': {
@@ -31,6 +39,16 @@ export const routes = {
     needsNoVoter: true,
     response: z.string(),
     stream: { media: 'application/octet-stream', row: z.string(), when: 'always' },
+    errors: LEADER_ERRORS
+  },
+
+  'backup-resume': {
+    about: 'Resume the consumers, schedules and cron jobs that a restore has put on hold.',
+    method: 'POST',
+    path: '/v1/backup/resume',
+    permission: 'admin',
+    body: z.strictObject({ dryRun: dryRun.optional(), accept: accept.optional(), reason: reason.optional() }),
+    response: one('WorkResumed', resumedWork),
     errors: LEADER_ERRORS
   }
 } as const satisfies Routes

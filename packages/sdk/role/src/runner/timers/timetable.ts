@@ -34,7 +34,7 @@ export class Timetable {
   readonly #options: TimetableHost
   #ended = Promise.resolve()
   #timers: readonly Timer[] = []
-  #terms: ScheduleTerms = { catchUp: false }
+  #terms: ScheduleTerms = { isOnHold: false, catchUp: false }
 
   constructor(work: readonly TimedWork[], options: TimetableHost) {
     this.#work = work
@@ -194,7 +194,10 @@ class Timer {
 
   async #runScheduled(when: Cron): Promise<void> {
     await this.#record()
-    while (!this.#options.signal.aborted) await this.#runUnder(this.#options.terms(), when)
+    while (!this.#options.signal.aborted) {
+      const terms = this.#options.terms()
+      await (terms.isOnHold ? this.#pause(TIMER_MS_MAX) : this.#runUnder(terms, when))
+    }
   }
 
   /** Returns when the terms have changed, or the role was revoked. */
