@@ -1,7 +1,7 @@
 /** `hivemind role seek`: moves a durable consumer of a role on, or back. */
 import { EXIT } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
-import { announce, confirm } from '@hivemind/command/input'
+import { announce, canAsk, confirm } from '@hivemind/command/input'
 import { reasonOf, reasonOption, resultOf, showWritten, yesOption } from '@hivemind/command/output'
 import { effectsOfSeeking, generalEffect } from '../../../roles/seek-effects.ts'
 
@@ -35,6 +35,9 @@ function outcomeText({ node, from, problem, remedy, replay }: Outcome, isAhead: 
   if (!isAhead) return `continues from entry ${from} on ${node}`
   return `was not moved back on ${node}: its store already has the events up to entry ${replay?.storedThrough ?? from - 1}`
 }
+
+/** Without a terminal, a seek that a remedy names works only with `--yes`. */
+const forScripts = (text: string): string => text.replaceAll(/hivemind role seek( \S+){4}( --node \S+)?/g, '$& --yes')
 
 /** It leaves out the COMMIT, so that pasting it alone repeats nothing. */
 function replayAdvice(first: number, holders: readonly Outcome[]): string {
@@ -102,7 +105,9 @@ export const roleSeek = defineCommand({
     const { from: wanted, nodes } = reply.item
     const isReplay = to === 'oldest' || typeof to === 'number'
     const ahead = nodes.filter(({ from }) => isReplay && from !== null && from > (wanted ?? Infinity))
-    const lines = nodes.map(holder => `${consumer} ${outcomeText(holder, ahead.includes(holder))}`)
+    const lines = nodes
+      .map(holder => `${consumer} ${outcomeText(holder, ahead.includes(holder))}`)
+      .map(line => (canAsk(context) ? line : forScripts(line)))
     for (const { node: holder, followedUpThrough: through } of nodes) {
       if (through === undefined) continue
       context.progress.print(
