@@ -64,8 +64,10 @@ await site.a.run(`role enable ${source} --on b`)
 t.test('one bad address among 100, and an update, repeat one mail and no follow-up', async t => {
   const all = Array.from({ length: 100 }, (_, at) => ({ 30: 'slow-update', 60: 'bad' })[at] ?? `user-${at}`)
   const good = all.filter(to => to !== 'bad')
-  await signUp(all)
+  // An update would stop at an event that the old version has not met yet, so the bad address comes afterwards.
+  await signUp(all.slice(0, 60))
   await site.a.run('role update mailer --set sender=shop')
+  await Promise.all(all.slice(60).map(to => site.a.client.log.append({ type: 'signed-up', payload: { to } })))
   await problemOf(site, 'a', 'consumer-failing', 'mailer')
   await site.a.run('role seek mailer welcome --to next --yes')
   t.strictSame(await welcomed('user-99', 200), good)
