@@ -9,6 +9,7 @@ import { startSite, until } from '../rig/index.ts'
 const site = await startSite({ t, timeout: '60s' })
 const journal = site.path('journal')
 const outage = site.path('outage')
+const losses = 'repeats:office/mail,repeats:office.report,repeats:cron/sweep'
 const source = site.path('office.ts')
 
 writeFileSync(
@@ -71,15 +72,15 @@ t.test('a copy does none of the work of its original, and one problem says so', 
 
 t.test('only an admin can end the hold', async t => {
   const env = { HIVEMIND_TOKEN: (await copy.run('access-token create ops --permission operator')).trim() }
-  const member = await site.join('member', 'copy') // On a voter, root needs no token.
-  for (const line of ['backup resume', 'resource remove hivemind-hold/restore --yes'])
-    t.match((await member.try(line, { env })).stderr, /needs admin/, line)
+  const { token } = (await copy.json('join-token create')).item
+  const member = await site.join('member', 'copy', ['--token', token]) // On a voter, root needs no token.
+  for (const line of [`backup resume --accept ${losses}`, 'resource remove hivemind-hold/restore --yes'])
+    t.match((await member.try(line, { env })).stderr, /HIVE_API_FORBIDDEN.*admin/s, line)
 })
 
 t.test('one command resumes everything, once the work that may be repeated is accepted', async t => {
   await until('the mail of the original', () => countOn('a', 'mail to ada') > 0)
   await site.a.kill()
-  const losses = 'repeats:office/mail,repeats:office.report,repeats:cron/sweep'
   for (const line of ['backup resume', 'backup resume --dry-run'])
     t.match(await copy.try(line), { code: 6, stderr: `--accept ${losses}\n` }, line)
   await copy.run('backup resume --dry-run --accept', losses)
