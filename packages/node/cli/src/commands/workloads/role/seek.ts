@@ -37,7 +37,8 @@ function outcomeText({ node, from, problem, remedy, replay }: Outcome, isAhead: 
 }
 
 /** Without a terminal, a seek that a remedy names works only with `--yes`. */
-const forScripts = (text: string): string => text.replaceAll(/hivemind role seek( \S+){4}( --node \S+)?/g, '$& --yes')
+const forScripts = (text: string): string =>
+  text.replaceAll(/hivemind role seek \S+ \S+ --to \w+( --node \S*[^\s.])?/g, '$& --yes')
 
 /** It leaves out the COMMIT, so that pasting it alone repeats nothing. */
 function replayAdvice(first: number, holders: readonly Outcome[]): string {
