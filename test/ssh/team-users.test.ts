@@ -154,6 +154,8 @@ t.test('the remedies bring back accounts and its usage events, and keep the sett
   await site.a.run('role disable accounts --yes')
   await follow('unattended')
   t.same((await configOf('ssh-proxy')).targets, ['db:5432'])
+  t.equal((await configOf('accounts')).usageEvents, '5m')
+  await site.a.run('role update accounts --unset usageEvents')
   await follow('events-off')
   t.equal((await configOf('accounts')).usageEvents, '1h')
 })
