@@ -101,14 +101,16 @@ const ASK_ERRORS: readonly string[] = [
   'HIVE_LOSS_REFUSED'
 ]
 
+const FREE_SPACE = "A disk of the role's node is full. Free some space there; hivemind problems names the node."
+
 /** What the caller gets for an error that the code of an ask has thrown. */
 export function askError(error: unknown): HivemindError {
   if (error instanceof HivemindError) return error
   // A role with a copy of this package has a class of its own.
-  const { details } = (error ?? {}) as Partial<HivemindError>
-  return details && ASK_ERRORS.includes(details.code)
-    ? new HivemindError(details)
-    : roleError('HIVE_ROLE_DECLINED', programmingErrorMessage(error).slice(0, 1_000))
+  const { details, code } = (error ?? {}) as Partial<Pick<HivemindError, 'details'> & { code: string }>
+  if (details && ASK_ERRORS.includes(details.code)) return new HivemindError(details)
+  const message = programmingErrorMessage(error).slice(0, 1_000)
+  return roleError('HIVE_ROLE_DECLINED', message, code === 'ENOSPC' ? { hint: FREE_SPACE } : {})
 }
 
 /** Asks and actions that do not say who may use them, as "ask launch". */

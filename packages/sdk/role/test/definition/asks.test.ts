@@ -1,4 +1,5 @@
 /** Requests to a role, and the facts that it publishes: checked, limited, and only while the role is held. */
+import { writeFileSync } from 'node:fs'
 import t from 'tap'
 import { z } from 'zod'
 import { harness } from '../../src/harness.ts'
@@ -108,4 +109,12 @@ t.test('a dry run sees its own writes, and leaves nothing', async t => {
   t.teardown(async () => await cluster.stop())
   t.same(await cluster.ask('add', {}, { dryRun: true }), [{ port: 80 }, null])
   t.same(cluster.written, [])
+})
+
+t.test('an ask that fails on a full disk advises to free space', async t => {
+  const asks = { save: defineAsk(z.object({}), () => writeFileSync('/dev/full', 'x')) }
+  const cluster = harness(greeter({ asks })).apply({}).grant()
+  await cluster.settled()
+  await t.rejects(cluster.ask('save'), { code: 'HIVE_ROLE_DECLINED', details: { hint: /Free some space/ } })
+  await cluster.stop()
 })
