@@ -1,7 +1,7 @@
 /** What writes of routes open. The role checks single writes, and `hivemind apply` those of a whole file. Pure. */
 
 import {
-  addedNetworks,
+  admitsMore,
   commonPath,
   inheritanceIn,
   isRestricted,
@@ -56,9 +56,6 @@ interface Arrival {
   readonly after: RouteTable
 }
 
-const admitsMore = ({ access }: RouteEntry, than: RouteEntry): boolean =>
-  lostRules(than.access, access).length > 0 || addedNetworks(than.access, access).length > 0
-
 /** Whether the backend is already public at the path of this route, under another host. */
 const hasOpenTwin = (entry: RouteEntry, { siblings }: Arrival): boolean =>
   siblings.some(({ path, access }) => path === entry.path && !isRestricted(access))
@@ -72,11 +69,11 @@ function bypassedBy(entry: RouteEntry, arrival: Arrival): RouteEntry | undefined
     if (!isRestricted(sibling.access)) return false
     const path = commonPath(sibling.path, entry.path)
     // A target can have a base path, so routes with different paths may still reach the same pages.
-    if (path === undefined) return sibling.host !== entry.host && !hasTwin && admitsMore(entry, sibling)
+    if (path === undefined) return sibling.host !== entry.host && !hasTwin && admitsMore(entry.access, sibling.access)
     const served = servingRoute(before, { host: sibling.host, path }) ?? sibling
     if (served !== sibling && leadsThere(served)) return false // That route is a sibling too, and decides.
     const serving = servingRoute(after, { host: entry.host, path }) ?? entry
-    return leadsThere(serving) && admitsMore(serving, sibling)
+    return leadsThere(serving) && admitsMore(serving.access, sibling.access)
   })
 }
 
@@ -90,7 +87,7 @@ function openedByNewRoute(entry: RouteEntry, arrival: Arrival): Loss[] {
 
 /** A route inherits nothing when its target changes, so its own rules must be enough. */
 function openedByNewTarget(entry: RouteEntry, arrival: Arrival): Loss[] {
-  if (isRestricted(entry.access) && arrival.siblings.some(one => !admitsMore(entry, one))) return []
+  if (isRestricted(entry.access) && arrival.siblings.some(one => !admitsMore(entry.access, one.access))) return []
   const sibling = bypassedBy(entry, arrival)
   if (sibling === undefined) return []
   const wider = widerListLosses(entry, sibling)

@@ -48,8 +48,6 @@ export function backupWithOtherRights({ app, application, restore, inventory }: 
   })
 }
 
-const KEEP_RULES = 'If a file is missing, add it with -f. The route needs "auth" or "allow".'
-
 /** These lines tell of the routes of others. A refused plan may name any host, so its caller must not read them. */
 export function routeRules(change: ChangeWith<'release'>): Consequence[] {
   const {
@@ -59,7 +57,7 @@ export function routeRules(change: ChangeWith<'release'>): Consequence[] {
   const { losses, announcements, notes } = forecastAccess(record, takeover.routed, snapshot.view)
   if (!writesRelease(change) || isOnlyShadow(change)) return note(notes)
   const openings = choosesAccess(change)
-    ? requireConsent(losses.map(loss => (loss.kind === 'opens' ? { ...loss, remedy: KEEP_RULES } : loss)))
+    ? requireConsent(losses)
     : announce(
         'opens',
         losses.map(({ text }) => text)

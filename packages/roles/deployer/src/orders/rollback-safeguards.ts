@@ -5,8 +5,10 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import {
+  type Access,
   accessIn,
   addedNetworks,
+  admitsMore,
   GUEST_KINDS,
   isRestricted,
   matchText,
@@ -28,6 +30,7 @@ import { sha256, volumeResource } from '../state/names.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 
 type Route = ServiceSpec['routes'][number]
+type Port = ServiceSpec['ports'][number]
 
 /** The services of a release, with the templates of their private parts. */
 export interface Contents {
@@ -97,30 +100,36 @@ function coveringRoute(routes: readonly Route[], route: Route): Route | undefine
 const routesOf = (services: readonly WantedService[]): Route[] =>
   services.flatMap(({ spec }) => spec.routes).filter(({ redirect }) => redirect === undefined)
 
-const filedAccess = ({ auth, settings, public: isPublic }: Route) =>
+const filedAccess = ({ auth, settings, public: isPublic }: Pick<Route, 'auth' | 'settings' | 'public'>) =>
   accessIn({ auth, allow: settings?.allow ?? (isPublic ? [] : PRIVATE_NETWORKS) })
 
 function withPresentRules(services: readonly WantedService[], { serving, snapshot }: Today): WantedService[] {
   const present = routesOf(serving.services)
   const earlier = routesOf(services)
   const matches = new Set(services.flatMap(({ spec }) => spec.routes).map(matchText))
-  const isProtected = (route: Route): boolean =>
-    isRestricted(filedAccess(route)) ||
-    isRestricted(accessIn(snapshot.routeWith(routeKey(route, sha256))?.definition ?? {}))
+  const rulesOf = (route: Route): Access[] => [
+    filedAccess(route),
+    accessIn(snapshot.routeWith(routeKey(route, sha256))?.definition ?? {})
+  ]
+  const isProtected = (route: Route): boolean => rulesOf(route).some(isRestricted)
   // Without its own route, a protected path would be open through the more general one.
   const paths = Map.groupBy(
     present.filter(route => !matches.has(matchText(route)) && isProtected(route)),
     route => coveringRoute(earlier, route)
   )
-  const privatePorts = new Set(
-    serving.services.flatMap(({ spec }) => spec.ports.filter(one => !one.public)).map(portHostOf)
-  )
+  const published = new Map(serving.services.flatMap(({ spec }) => spec.ports).map(one => [portHostOf(one), one]))
+  const bypasses = (port: Port, route: Route): boolean =>
+    port.protocol === undefined &&
+    port.target === route.port &&
+    rulesOf(route).some(rules => admitsMore(filedAccess(port), rules))
   return services.map(service => {
     const routes = service.spec.routes.flatMap(route => [
       route.redirect === undefined ? withRulesOf(coveringRoute(present, route), route) : route,
       ...(paths.get(route) ?? []).map(one => ({ ...one, port: route.port, test: route.test }))
     ])
-    const ports = service.spec.ports.map(one => (privatePorts.has(portHostOf(one)) ? { ...one, public: false } : one))
+    const ports = service.spec.ports
+      .filter(port => published.has(portHostOf(port)) || !routes.some(route => bypasses(port, route)))
+      .map(port => (published.get(portHostOf(port))?.public === false ? { ...port, public: false } : port))
     return ifValid({ ...service, spec: { ...service.spec, routes, ports } }, service)
   })
 }

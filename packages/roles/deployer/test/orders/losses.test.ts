@@ -41,6 +41,22 @@ t.test('a forgotten override file is refused until each of its losses is accepte
   t.equal((await deployer.apply(plain, {}, { ...OPERATOR, accept: ids })).release, 2)
 })
 
+t.test('a published port that leads past the rules of a route is refused once', async t => {
+  const routes = [SITE, { ...SITE, path: '/admin', settings: { allow: ['192.0.2.0/24'] } }]
+  const withPort = (target: number, more = {}) => ({ web: { routes, ports: [{ published: 8080, target, ...more }] } })
+  const lossesFor = async (deployer: Deployer, services: Services) =>
+    await lossesOf(async terms => await deployer.plan(services, terms))
+  const deployer = await serving(withPort(9000))
+  t.strictSame(await lossesFor(deployer, withPort(80, { protocol: 'udp' })), [])
+  t.strictSame(await lossesFor(deployer, withPort(80)), ['opens:tcp:8080'])
+  await deployer.apply(withPort(80), {}, { ...OPERATOR, accept: ['opens:tcp:8080'] })
+  deployer.end('succeeded')
+  t.strictSame(await lossesFor(deployer, { web: { ...withPort(80).web, environment: { VERSION: '2' } } }), [])
+
+  const open = await serving({ web: { ...withPort(80).web, routes: [SITE] } })
+  t.strictSame(await lossesFor(open, withPort(80)), ['opens:tcp:8080'], 'also if the rules come later')
+})
+
 t.test('the name of the application accepts more than 20 losses of a kind', async t => {
   const deployer = await serving(mounting({ backup: 'daily' }, 21))
   t.strictSame(await lossesOf(async terms => await deployer.apply(mounting({}, 21), {}, terms)), ['unprotects:shop'])

@@ -54,11 +54,11 @@ t.test('a removed user stays out if the users came from a variable', async t => 
 
 t.test('a password, an allow list and a private port stay', async t => {
   const { spec, users } = await rolledBack(
-    { routes: [SITE], ports: [{ published: 9090, target: 80, public: true }] },
+    { routes: [SITE], ports: [{ published: 9090, target: 9000, public: true }] },
     {
       ...withUsers('ann'),
       routes: [{ ...SITE, auth: 'staff', settings: { allow: ['10.8.0.0/24'], compress: true } }],
-      ports: [{ published: 9090, target: 80 }]
+      ports: [{ published: 9090, target: 9000 }]
     }
   )
   const [route] = spec.routes
@@ -136,4 +136,10 @@ t.test('a volume that returns keeps the backup that it got after that release', 
   t.match(deployer.rows(RELEASE.name).find(({ definition }) => definition['number'] === release)?.definition, {
     backups: { data: 'daily' }
   })
+})
+
+t.test('a port does not return past a password that the release has added', async t => {
+  const ports = [80, 9000].map(target => ({ published: 8000 + target, target }))
+  const { spec } = await rolledBack({ routes: [SITE], ports }, withUsers('ann'))
+  t.strictSame([spec.routes[0]?.auth, spec.ports.map(({ target }) => target)], ['staff', [9000]])
 })

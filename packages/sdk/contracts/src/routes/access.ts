@@ -134,6 +134,9 @@ export function addedNetworks(before: Access, after: Access): string[] {
   })
 }
 
+export const admitsMore = (access: Access, than: Access): boolean =>
+  lostRules(than, access).length > 0 || addedNetworks(than, access).length > 0
+
 const namedNetworks = ({ allow, directives }: Access): string[] => [
   ...allow,
   ...directives.filter(isAddressRule).map(rule => rule.slice(rule.indexOf(' ') + 1))

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
   accessIn,
+  admitsMore,
   audienceOf,
   type Exposure,
   exposuresOf,
@@ -95,12 +96,44 @@ const forgottenRules = (route: RouteEntry): Loss => ({
   remedy: 'To keep them for when the route returns, first run: hivemind upgrade finish.'
 })
 
+const KEEP_RULES = 'If a file is missing, add it with -f. The route needs "auth" or "allow".'
+
 type Order = Pick<Release, 'app' | 'origin' | 'takes'>
 
 const bypassesOf = ({ entry, inherited }: ReturnType<typeof routesAfter>[number]) => [
   ...(inherited?.unlike && !isRestricted(entry.access) ? [openSiblingLoss(entry, inherited.unlike)] : []),
   ...(inherited ? widerListLosses(entry, inherited.from ?? { ...entry, access: inherited.access }) : [])
 ]
+
+/** A published TCP port has no password and no paths, so it bypasses the routes to the same container port. */
+function portBypasses(routes: PlannedRoutes): Loss[] {
+  return routes
+    .filter(({ entry }) => entry.host.startsWith('tcp:'))
+    .flatMap(port =>
+      routes
+        .filter(({ service, ingress }) => service === port.service && ingress.port === port.ingress.port)
+        .filter(
+          ({ ingress, entry }) => ingress.isHttp && !ingress.redirect && admitsMore(port.entry.access, entry.access)
+        )
+        .map(
+          ({ entry }): Loss => ({
+            kind: 'opens',
+            name: openingName(port.entry),
+            text: `lets clients bypass the access rules of ${matchText(entry)} through the port ${port.entry.host}`,
+            remedy: 'Remove that entry of "ports", because the route already serves the service.'
+          })
+        )
+    )
+}
+
+function newPortBypasses(order: Order, routes: PlannedRoutes, snapshot: Snapshot): Loss[] {
+  const bypasses = portBypasses(routes)
+  const application = snapshot.applications.get(order.app)
+  if (bypasses.length === 0 || application === undefined) return bypasses
+  const present = routesAfter(order, servicesOf(application, application.app.serving), snapshot)
+  const known = new Set(portBypasses(present).map(({ text }) => text))
+  return bypasses.filter(({ text }) => !known.has(text))
+}
 
 /** Who gets in once these services serve. */
 export function forecastAccess(order: Order, next: readonly NamedSpec[], view: View): AccessForecast {
@@ -132,7 +165,11 @@ export function forecastAccess(order: Order, next: readonly NamedSpec[], view: V
       next,
       routes.map(({ definition }) => definition)
     ),
-    losses: [...openings, ...entriesOf(forgotten).map(forgottenRules)],
+    losses: [
+      ...openings.map(loss => ({ ...loss, remedy: KEEP_RULES })),
+      ...newPortBypasses(order, routes, snapshot),
+      ...entriesOf(forgotten).map(forgottenRules)
+    ],
     announcements: [
       ...listed(
         'blocks all access to these routes until the file sets "auth: SECRET" or "auth: false", because their ' +
