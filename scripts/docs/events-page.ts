@@ -51,6 +51,7 @@ const MEANINGS: Readonly<Record<EntryType, string>> = {
   'role-update-begun': 'A rolling update of a role began.',
   'role-update-reported': 'A node reported whether the new version of a role works.',
   'role-update-decided': 'A halted role update was resumed or aborted.',
+  'consumer-succeeded': 'A consumer took over from its predecessors.',
   'consumer-checkpointed': 'The holder of a role recorded the progress of a consumer.',
   'consumer-moved': 'An admin changed or confirmed the position of a consumer.',
   'task-added': 'A task was accepted.',

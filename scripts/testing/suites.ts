@@ -56,7 +56,10 @@ const COMPUTING: readonly string[] = [
     `damage/bit-flips-active damage/bit-flips-sealed damage/truncated-file crashes/crash
     model.property crashes/commit-after-truncation throughput crashes/torn-vote`
   ),
-  ...inPackage('agent', 'http/malformed-requests history/search-index roles/consumers/delivery.property'),
+  ...inPackage(
+    'agent',
+    'http/malformed-requests history/search-index roles/consumers/delivery.property roles/consumers/releases.property'
+  ),
   ...inPackage('compose', 'syntax.property'),
   ...inPackage('control', 'limits roles/tasks.property exactly-once.property malformed-entries.property'),
   ...inPackage('feed', 'forged-messages.property convergence.property'),

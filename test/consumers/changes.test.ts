@@ -1,8 +1,8 @@
 /**
- * Goal: a team replays, renames and rolls back a consumer or its role, follows what the commands print, and nothing is
- * lost or doubled without being named. Method: a real agent, and a role that bills into SQLite and appends invoices.
+ * Goal: a team replays, renames, splits and rolls back a consumer or its role while events arrive, and each event is
+ * booked once. Method: a real agent, and a role that bills into SQLite and appends invoices.
  */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -92,10 +92,20 @@ async function books(): Promise<{ charges: unknown[]; invoices: unknown[] }> {
   })
   const invoices = await until('the last invoice', async () => {
     const { items } = await site.a.json('log tail --type invoiced -n 5000')
-    const found: number[] = items.map(({ payload }: { payload: { usage: number } }) => payload.usage)
+    // A role that was disabled during a batch leaves refused entries.
+    const appended = items.filter(({ outcome }: { outcome?: string }) => outcome !== 'refused')
+    const found: number[] = appended.map(({ payload }: { payload: { usage: number } }) => payload.usage)
     return found.includes(last) && found
   })
   return { charges, invoices: invoices.sort((one, other) => one - other) }
+}
+
+const rows = (): unknown[] =>
+  inDatabase(db => db.prepare('SELECT consumer FROM hivemind_consumers').all()).map(row => row['consumer'])
+
+async function consumerNamed(name: string) {
+  const { item } = await site.a.client.call('role-show', { params: { name: 'billing' } })
+  return item.here?.consumers?.find(one => one.name === name)
 }
 
 const bookedOnce = () => ({ charges: used, invoices: used })
@@ -125,109 +135,90 @@ t.test('the printed SQL replays from an entry, and doubles neither a row nor a f
   t.match((await problemOf(site, 'a', 'consumer-rewound', 'billing')).cause, `repeats entries ${from} to ${reached}`)
 })
 
-t.test('a rename under traffic waits for the old consumer, and skips and repeats nothing', async t => {
-  const stderr = await whileBehind(`role update billing ${release('charges')}`)
-  t.match(stderr, 'replaces the consumer usage of billing with charges')
-  t.notMatch(stderr, 'stopped before')
+t.test('a rename under traffic skips and repeats nothing', async t => {
+  t.match(await whileBehind(`role update billing ${release('charges')}`), 'charges takes over from billing/usage')
   t.strictSame(await books(), bookedOnce())
 })
 
-t.test('after a rollback, the former consumer waits, and is offered the entry after its replacement', async t => {
-  const replaced = used.at(-1)
-  const { stderr } = expectOk(await underTraffic(site.a.try('role update billing --rollback')))
-  t.match(stderr, /brings back the consumer usage, which charges had replaced; it waits .* at least \d+ events/)
-  const [, command = ''] = /To continue, run: hivemind (.*)/.exec(stderr) ?? []
-  t.match((await problemOf(site, 'a', 'consumer-replaced', 'billing')).remedy, command)
-  t.match((await site.a.try('role show billing')).stdout, command)
-  t.match(await site.a.try(`role seek billing usage --to ${replaced} --yes`), { code: 6, stderr: 'a second time' })
-  t.match(await site.a.try(`role update billing ${release('other')}`), { code: 6, stderr: 'Let usage continue first' })
-  await site.a.run(command, '--yes')
+t.test('after a rollback, the former consumer continues by itself', async t => {
+  expectOk(await underTraffic(site.a.try('role update billing --rollback')))
   t.strictSame(await books(), bookedOnce())
+  t.strictSame(rows(), ['billing/usage'])
+})
+
+t.test('a failed update that renames the consumer leaves the old one running', async t => {
+  const broken = release('other')
+  const code = join(broken, 'index.ts')
+  writeFileSync(code, readFileSync(code, 'utf8').replace('consumes:', 'reconcile () { process.exit(1) }, consumes:'))
+  t.match(await underTraffic(site.a.try(`role update billing ${broken}`)), { code: 10 })
+  t.strictSame(await books(), bookedOnce())
+  await site.a.run('role update billing --abort')
 })
 
 t.test('a replay of what a predecessor has applied needs the SQL too, and repeats no follow-up', async t => {
   const from = used.at(-2) ?? 0
   await site.a.run(`role update billing ${release('bills', "if (event.payload.cents < 0) throw new Error('no')")}`)
+  await books()
   replay(await replaySql('bills', from), from)
   t.strictSame(await books(), bookedOnce())
 })
 
-t.test('the rename of a stuck consumer names the events that it skips, and its advice recovers them', async t => {
-  const skipped = [await use(-1), await use(), await use()]
-  await problemOf(site, 'a', 'consumer-failing', 'billing')
-  const events = `at least 3 events (entries ${skipped[0]} to ${skipped[2]})`
-  const update = `role update billing ${release('repaired')}`
-  t.match(
-    (await site.a.try(`${update} --dry-run`)).stderr,
-    `still has ${events} to read, and repaired receives only later events`
-  )
-  const named = `the consumer bills stopped before ${events}`
-  t.match(expectOk(await site.a.try(update)).stderr, named)
-  t.match((await site.a.try('role show billing')).stdout, named)
-  t.strictSame(
-    (await books()).charges,
-    used.filter(usage => !skipped.includes(usage))
-  )
-
-  writeFileSync(brake, '')
-  const { stderr } = expectOk(await site.a.try(`role update billing ${release('bills')}`))
-  const [finish = '', goOn = ''] = (stderr.match(/role seek billing bills .*/g) ?? []).map(line => `${line} --yes`)
-  await site.a.run(finish)
-  await site.a.try(finish, '--timeout', '3s') // Typed twice, it must not end the wait.
-  t.match(await site.a.try(goOn), { code: 6, stderr: 'still applying' })
-  rmSync(brake)
-  await until('the next wait', async () => (await site.a.try(goOn)).code === 0)
+t.test('a replay leaves out the events that an admin has skipped', async t => {
+  const from = await use()
+  for (const _skip of [1, 2]) {
+    const entry = await use(-1)
+    used.pop()
+    await until('the failure', async () => (await consumerNamed('bills'))?.entry === entry)
+    await site.a.run('role seek billing bills --to next --yes')
+  }
+  await books()
+  replay(await replaySql('bills', from), from)
   t.strictSame(await books(), bookedOnce())
 })
 
-t.test('a role that is enabled again says what its consumer has missed, or what another name would skip', async t => {
+t.test('the release that repairs a stuck consumer can also rename it', async t => {
+  const [entry] = [await use(-1), await use(), await use()]
+  await until('the failure', async () => (await consumerNamed('bills'))?.entry === entry)
+  await site.a.run(`role update billing ${release('repaired')}`)
+  t.strictSame(await books(), bookedOnce())
+})
+
+t.test('a disabled role comes back with a renamed consumer', async t => {
   await site.a.run('role disable billing --yes')
-  const events = `at least 1 event (entry ${await use()})`
-  const tried = await site.a.try(`role enable ${release('other')} --dry-run`)
-  t.match(tried.stderr, `starts other after ${events} that the consumer bills has left unread`)
-  const { stderr } = expectOk(await site.a.try(`role enable ${release('bills')}`))
-  t.match(stderr, `brings back the consumer bills, which then applies ${events}`)
+  await use()
+  await site.a.run(`role enable ${release('bills')}`)
   t.strictSame(await books(), bookedOnce())
 })
 
-t.test('work moves to a new consumer and back at one entry, while the old one keeps its name', async t => {
-  const invoicer = 'invoices: { events: [USED], each: (event, context) => invoice(event, context) },'
-  const split = release('bills', 'const invoice = () => {}', invoicer)
-  await whileBehind(`role update billing ${split}`)
-  t.strictSame(await books(), bookedOnce())
-  const again = await site.a.try(`role seek billing invoices --to ${used.at(-1)} --yes`)
-  t.match(
-    again.stderr,
-    `makes invoices on a apply the events in entries ${used.at(-1)} to ${used.at(-1)} a second time`
-  )
-  await whileBehind('role update billing --rollback')
-  t.strictSame(await books(), bookedOnce())
-  t.match((await site.a.try(`role update billing ${split} --dry-run`)).stderr, 'if bills has done its work meanwhile')
+const INVOICER =
+  "invoices: { events: [USED], formerly: 'billing/bills', each: (event, context) => invoice(event, context) },"
+
+t.test('work moves to a new consumer, back, and there again, while the old one keeps its name', async t => {
+  const split = `role update billing ${release('bills', 'const invoice = () => {}', INVOICER)}`
+  for (const command of [split, 'role update billing --rollback', split, 'role update billing --rollback']) {
+    await whileBehind(command)
+    t.strictSame(await books(), bookedOnce(), command)
+  }
 })
 
-/** The command that a warning advises. */
-const seekIn = (stderr: string): string => /hivemind (role seek .*)/.exec(stderr)?.[1] ?? ''
+t.test('a consumer waits if its row is gone, and its remedy restores the row', async t => {
+  inDatabase(db => db.exec('DROP TABLE hivemind_consumers'))
+  await use()
+  const { cause, remedy } = await problemOf(site, 'a', 'consumer-stopped', 'billing')
+  t.match(cause, 'hivemind_consumers has no row for billing/bills')
+  await site.a.run(/hivemind (role seek billing bills --to next --node a)/.exec(remedy)?.[1] ?? '', '--yes')
+  t.strictSame(await books(), bookedOnce())
+})
 
-t.test('a renamed role takes over its event types, and its advice applies the events from in between', async t => {
+t.test('a renamed role continues, and so does its former name after that is undone', async t => {
   const renamed = release('bills', '', '', 'shop')
   t.match(await site.a.try(`role enable ${renamed}`), { code: 6, stderr: 'disable the other role first' })
-  await site.a.run('role disable billing --yes')
-  const events = `at least 2 events (entries ${await use()} to ${await use()})`
-  const warning = `starts bills after ${events} that the consumer bills of the disabled role billing has left unread`
-  t.match(expectOk(await site.a.try(`role enable ${renamed} --dry-run`)).stderr, warning)
-  const { stderr } = expectOk(await site.a.try(`role enable ${renamed}`))
-  t.match(stderr, 'takes over the event type used from the disabled role billing')
-  t.match(stderr, warning)
-  await site.a.run(seekIn(stderr), '--yes')
-  t.strictSame(await books(), bookedOnce())
-})
-
-t.test('a role that gets its former name back waits, and is offered the entry after the other role', async t => {
-  await site.a.run('role disable shop --yes')
-  await use()
-  const { stderr } = expectOk(await site.a.try(`role enable ${release('bills')}`))
-  t.match(stderr, 'brings back the consumer bills, which shop/bills had replaced; it waits')
-  await use()
-  await site.a.run(seekIn(stderr), '--yes')
-  t.strictSame(await books(), bookedOnce())
+  for (const [former, source] of [
+    ['billing', renamed],
+    ['shop', release('bills')]
+  ]) {
+    for (const command of [`role disable ${former} --yes`, `role enable ${source}`])
+      expectOk(await underTraffic(site.a.try(command)))
+    t.strictSame(await books(), bookedOnce())
+  }
 })

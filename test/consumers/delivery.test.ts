@@ -7,12 +7,14 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { Ledger, order, stopAgent } from '../rig/fixtures/roles/ledger.ts'
-import { expectOk, startSite, until } from '../rig/index.ts'
+import { startSite, until } from '../rig/index.ts'
 
 const site = await startSite({ t, timeout: '60s', nodes: { a: {}, b: { voter: false } } })
 chmodSync(site.directory, 0o755)
 const ledger = new Ledger(site.directory, 'ledger')
+const local = new Ledger(site.directory, 'local', 'every')
 const enable = `role enable ${ledger.source}${process.getuid?.() === 0 ? ' --user nobody' : ''}`
+const DROP_BOTH = '--accept skips:ledger/orders,skips:ledger/copies'
 
 t.test('a consumer gets the events of its types from its start on', async t => {
   await order(site, 'a', 0)
@@ -40,6 +42,11 @@ t.test('an invalid payload stops only its consumer, until an admin skips it', as
     return item.here?.consumers?.find(({ state }) => state === 'invalid')
   })
   t.match(stopped, { name: 'orders', entry: invalid })
+  await until('the problem', async () => {
+    const { items } = await site.a.client.call('problem-list')
+    return items.some(({ object }) => object === 'role/ledger/orders')
+  })
+  t.match((await site.a.try('why role/ledger')).stdout, 'has stopped at entry')
   t.match(await site.a.try('role seek ledger orders --to next'), { code: 6, stderr: 'use --yes to make orders' })
   t.match(await site.a.try('role seek ledger orders --to next --yes'), {
     code: 0,
@@ -50,7 +57,7 @@ t.test('an invalid payload stops only its consumer, until an admin skips it', as
 
 t.test('an update can remove the last consumer, and a rollback misses no event', async t => {
   ledger.write('1.1.0', '')
-  await site.a.run(`role update ledger ${ledger.source}`)
+  await site.a.run(`role update ledger ${ledger.source} ${DROP_BOTH}`)
   t.match(await site.a.try('role seek ledger orders --to end --yes'), { code: 5, stderr: 'HIVE_CONSUMER_UNKNOWN' })
   await order(site, 'a', 7)
   await site.a.run('role update ledger --rollback')
@@ -86,20 +93,16 @@ t.test('a move that makes no sense is refused', async t => {
     t.match(await site.a.try(`role seek ledger ${words} --yes`), { code, stderr }, words)
 })
 
-t.test('a replay from the oldest event goes back before the start, and meets a skipped event again', async t => {
+t.test('a replay from the oldest event goes back before the start, and leaves out a skipped event', async t => {
   ledger.reset()
   t.match(await site.a.try('role seek ledger orders --to oldest --yes'), { code: 0, stdout: 'from entry 1 on a' })
-  await until('the stop', async () => {
-    const { items } = await site.a.client.call('problem-list')
-    return items.some(({ object }) => object === 'role/ledger/orders')
-  })
-  t.match((await site.a.try('why role/ledger')).stdout, 'has stopped at entry')
-  t.same(ledger.store().numbers, [0, 1, 2, 3, 4])
-  await site.a.run('role seek ledger orders --to next --yes')
   t.same(await ledger.through(8), [0, 1, 2, 3, 4, 6, 7, 8])
 })
 
 t.test('a new consumer can begin with the oldest event', async t => {
+  // In the same update, it would continue the work of the consumers that end.
+  ledger.write('1.1.0', '')
+  await site.a.run(`role update ledger ${ledger.source} ${DROP_BOTH}`)
   ledger.write(
     '1.2.0',
     `consumes: {
@@ -111,7 +114,6 @@ t.test('a new consumer can begin with the oldest event', async t => {
 })
 
 t.test('a role for every node keeps its position on the node', async t => {
-  const local = new Ledger(site.directory, 'local', 'every')
   await site.a.run(`role enable ${local.source} --on b --detach`)
   await order(site, 'a', 9)
   await site.b.start()
@@ -134,17 +136,13 @@ t.test('log tail finds the latest events of a type behind other entries', async 
   )
 })
 
-t.test('a rename says that a node which is down may skip events, and role show names them once it is back', async t => {
+t.test('a node that was stopped during a rename continues under the new name', async t => {
+  await local.through(11, 'copies')
   await stopAgent(site, 'b')
-  const missed = await order(site, 'a', 12)
-  const local = site.path('local-code')
-  const file = join(local, 'index.ts')
+  await order(site, 'a', 12)
+  const file = join(local.source, 'index.ts')
   writeFileSync(file, readFileSync(file, 'utf8').replace('copies: {', 'renamed: {').replace('1.0.0', '1.1.0'))
-  const { stderr } = expectOk(await site.a.try(`role update local ${local}`))
-  t.match(stderr, 'the consumer copies on b may have skipped events')
+  await site.a.run(`role update local ${local.source}`)
   await site.b.start()
-  const note = await until('the note', async () =>
-    /copies on b stopped .*/.exec((await site.a.try('role show local')).stdout)
-  )
-  t.match(note[0], `${missed}), and renamed began after them`)
+  t.same(await local.through(12, 'copies'), [9, 10, 11, 12])
 })

@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process'
 import pg from 'pg'
 import t, { type Test } from 'tap'
 import { inPostgres, type PostgresSql, type StoreOptions } from '../../packages/sdk/role/src/index.ts'
-import { checkProtocol, EVENTS, holder } from '../../packages/sdk/role/test/consumers/store-calls.ts'
+import { checkProtocol, checkSuccession, EVENTS, holder } from '../../packages/sdk/role/test/consumers/store-calls.ts'
 import { enterOwnNetwork, networkUnavailable } from '../rig/index.ts'
 import { openSession, Postgres, postgresUnavailable, query } from '../rig/programs/postgres.ts'
 import { POOLER_PORT, pgbouncerUnavailable, startPgbouncer } from './pgbouncer.ts'
@@ -79,6 +79,7 @@ function testHandlers(t: Test, port: number): void {
   }
 
   t.test('it books each event once', t => checkProtocol(t, storeOf({ port }), booked))
+  t.test('a successor takes the row', t => checkSuccession(t, storeOf({ port }), booked))
 
   for (const statement of [
     'COMMIT',
@@ -168,7 +169,7 @@ function testSchemas(t: Test): void {
     await psql(`${MOVE}; ALTER ROLE billing SET search_path = "Odd ""one"""`)
     await apply('1', 2)
     const tables: unknown[] = []
-    await holder(t, storeOf(), 1, { reportTable: table => tables.push(table) }).resume()
+    await holder(t, storeOf(), 1, { reportStore: ({ table }) => tables.push(table) }).resume()
     t.strictSame(tables, [{ dialect: 'postgres', schema: 'Odd "one"' }])
   })
 
@@ -202,12 +203,13 @@ function testSchemas(t: Test): void {
     await t.rejects(resume(), misplaced(/schema "public", but "billing".hivemind_consumers comes first/))
   })
 
-  t.test('a deleted row or a dropped table causes a replay, also beside the row of another cluster', async t => {
+  t.test('a deleted row or a dropped table causes no replay, also beside the row of another cluster', async t => {
     const { resume } = await veteran(t)
     await psql(`${MOVE}; UPDATE "Odd ""one""".hivemind_consumers SET cluster = 'production'`)
-    t.equal(await resume(), null)
+    await t.rejects(resume(), { name: 'MissingPosition' })
+    await holder(t, storeOf(), 1).resume()
     await psql('DELETE FROM hivemind_consumers')
-    t.equal(await resume(), null)
+    await t.rejects(resume(), { name: 'MissingPosition' })
     t.equal(await tablesIn('public'), 'hivemind_consumers\nused')
   })
 
@@ -248,7 +250,8 @@ function testWrites(t: Test): void {
     await psql(`ALTER TABLE hivemind_consumers ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
       CREATE POLICY inserts ON hivemind_consumers FOR INSERT WITH CHECK (true);
       CREATE POLICY reads ON hivemind_consumers FOR SELECT USING (true)`)
-    await t.rejects(resume(), /changed 0 rows instead of one.*row-level security/)
+    await t.rejects(resume(), /has no row for billing\/usage, or row-level security hides it/)
+    await t.rejects(holder(t, storeOf(), 1).resume(), /changed 0 rows instead of one.*row-level security/)
   })
 
   for (const [returned, error] of [

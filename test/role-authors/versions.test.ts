@@ -136,9 +136,10 @@ t.test('a change of the type is refused with the steps that work', async t => {
 })
 
 t.test('version 2 says first what is lost, reads its default, and copies the values', async t => {
-  const lost = /drops the setting level=5.*\n.*stops the consumer refunds/
-  t.match(await must(`role update sites ${second} --dry-run`), lost)
-  t.match(await amidEvents(`role update sites ${second} --set depth=5`), lost)
+  const lost = /drops the setting level=5/
+  const update = `role update sites ${second} --accept skips:sites/refunds`
+  t.match(await must(`${update} --dry-run`), lost)
+  t.match(await amidEvents(`${update} --set depth=5`), lost)
   const shop = { port: '8081', httpPort: 8081, verifyTls: true }
   t.strictSame(
     views(),

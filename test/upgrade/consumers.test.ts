@@ -1,13 +1,13 @@
 /**
  * Goal: no role with consumers is enabled while a member runs 0.1.5, and none with declared types while one runs 0.1.6.
- * Handovers begin with `upgrade finish`. Method: that release leads a real cluster, and the role is sent through either
- * member, also with a copy of today's SDK.
+ * Successions begin with `upgrade finish`. Method: that release leads a real cluster, and the role is sent through
+ * either member, also with a copy of today's SDK.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { Ledger, order, stopAgent, typeAt } from '../rig/fixtures/roles/ledger.ts'
-import { Recorder } from '../rig/fixtures/roles/recorder.ts'
+import { problemOf, Recorder } from '../rig/fixtures/roles/recorder.ts'
 import { expectOk, HIVEMIND, run, startSite, until } from '../rig/index.ts'
 import { oldRelease, RELEASES } from '../rig/old-release.ts'
 
@@ -68,40 +68,78 @@ t.test('declared types and stores wait for the last member of 0.1.6, whose roles
   t.same(await ledger.through(2), [1, 2])
 })
 
-t.test(
-  'a consumer of 0.1.7 waits after the rollback of a rename, but only once the upgrade is finished',
-  { skip },
-  async t => {
-    const { hivemind = '' } = oldRelease(RELEASES['0.1.7']) ?? {}
-    const site = await startSite({ t, each: name => (name === 'a' ? { hivemind } : {}) })
-    let cli = hivemind
-    const type = async (line: string) => expectOk(await run([...line.split(' '), '--data-dir', site.a.dataDir], cli))
-    const ledger = new Ledger(site.directory, 'ledger')
-    await type(`role enable ${ledger.source}`)
-    await order(site, 'a', 1)
-    await ledger.through(1, 'copies')
-    await stopAgent(site, 'a')
-    await site.a.start()
-    cli = HIVEMIND
-    const { client } = site.a
-    await until('the advice to finish', async () =>
-      (await client.call('problem-list')).items.some(({ type }) => type === 'upgrade-unfinished')
-    )
+for (const [release, wayBack] of [
+  ['0.1.7', '0.1.8 for'],
+  ['0.1.8', '0.1.9 for']
+] as const) {
+  t.test(
+    `a consumer that ${release} has renamed gets its work back once the upgrade is finished`,
+    { skip },
+    async t => {
+      const { hivemind = '' } = oldRelease(RELEASES[release]) ?? {}
+      const site = await startSite({ t, each: name => (name === 'a' ? { hivemind } : {}) })
+      let cli = hivemind
+      const attempt = async (line: string) => await run([...line.split(' '), '--data-dir', site.a.dataDir], cli)
+      const type = async (line: string) => expectOk(await attempt(line))
+      const ledger = new Ledger(site.directory, 'ledger')
+      const rename = (version: string, name: string): string => {
+        ledger.write(
+          version,
+          `consumes: { ${name}: { events: { 'shop.ordered': z.int() }, apply: all => book('copies', all) } }`
+        )
+        return ledger.source
+      }
+      await type(`role enable ${rename('1.0.0', 'copies')}`)
+      await order(site, 'a', 1)
+      await ledger.through(1, 'copies')
+      await type(`role update ledger ${rename('1.1.0', 'renamed')}`)
+      await order(site, 'a', 2)
+      await ledger.through(2, 'copies')
+      await stopAgent(site, 'a')
+      await site.a.start()
+      cli = HIVEMIND
+      const { client } = site.a
+      await until('the advice to finish', async () =>
+        (await client.call('problem-list')).items.some(({ type }) => type === 'upgrade-unfinished')
+      )
+      await order(site, 'a', 3)
+      await ledger.through(3, 'copies')
+      t.match((await attempt(`role update ledger ${rename('1.2.0', 'third')}`)).stderr, 'HIVE_UPGRADE_PENDING')
+      t.notMatch((await type('upgrade status')).stdout, wayBack, `the way back to ${release} is still open`)
 
+      await type('upgrade finish')
+      await type('role update ledger --rollback')
+      await order(site, 'a', 4)
+      t.strictSame(await ledger.through(4, 'copies'), [1, 2, 3, 4])
+    }
+  )
+}
+
+t.test('a consumer that waits since 0.1.8 goes on with the command of its problem', { skip }, async t => {
+  const { hivemind = '' } = oldRelease(RELEASES['0.1.8']) ?? {}
+  const site = await startSite({ t, each: name => (name === 'a' ? { hivemind } : {}) })
+  const type = async (line: string, cli = hivemind) =>
+    expectOk(await run([...line.split(' '), '--data-dir', site.a.dataDir], cli))
+  const ledger = new Ledger(site.directory, 'ledger')
+  for (const [number, name, command] of [
+    [1, 'copies', 'role enable'],
+    [2, 'renamed', 'role update ledger']
+  ] as const) {
     ledger.write(
-      '1.1.0',
-      "consumes: { renamed: { events: { 'shop.ordered': z.int() }, apply: all => book('copies', all) } }"
+      `1.${number}.0`,
+      `consumes: { ${name}: { events: { 'shop.ordered': z.int() }, apply: all => book('copies', all) } }`
     )
-    await type(`role update ledger ${ledger.source}`)
-    await order(site, 'a', 2)
-    await ledger.through(2, 'copies')
-    t.match((await type('role update ledger --rollback --dry-run')).stderr, 'first run: hivemind upgrade finish')
-    t.notMatch((await type('upgrade status')).stdout, '0.1.8 for', 'the way back to 0.1.7 is still open')
-
-    await type('upgrade finish')
-    const { stderr } = await type('role update ledger --rollback')
-    await type(`${/hivemind (role seek ledger copies .*)/.exec(stderr)?.[1]} --yes`)
-    await order(site, 'a', 3)
-    t.strictSame(await ledger.through(3, 'copies'), [1, 2, 3])
+    await type(`${command} ${ledger.source}`)
+    await order(site, 'a', number)
+    await ledger.through(number, 'copies')
   }
-)
+  await type('role update ledger --rollback')
+  await order(site, 'a', 3)
+  await stopAgent(site, 'a')
+  await site.a.start()
+  await type('upgrade finish', HIVEMIND)
+  await type('role update ledger --yes --config {}', HIVEMIND)
+  const { remedy } = await problemOf(site, 'a', 'consumer-replaced', 'ledger')
+  await type(`${/hivemind (role seek ledger copies --to \d+)/.exec(remedy)?.[1]} --yes`, HIVEMIND)
+  t.strictSame(await ledger.through(3, 'copies'), [1, 2, 3])
+})

@@ -9,7 +9,7 @@ export const SIGNED_UP = defineEvent('customer.signed-up', signUp, { needs: 'adm
 const refusal = { signUp: z.int().describe('The log index of the sign-up.'), name: text(), reason: text() }
 export const REFUSED = defineEvent('customer.refused', refusal, { needs: 'role' })
 
-/** A crash repeats recent sign-ups. Without this record, we would add a user again whom an admin has since removed. */
+/** A crash can repeat a sign-up. Without this record, we would add a user again whom an admin has since removed. */
 const DECISION = defineKind('sign-up-decision', {
   signUp: z.int().default(0),
   reason: text().default('').describe('Why the sign-up was refused; empty if it was accepted.')

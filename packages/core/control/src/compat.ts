@@ -16,6 +16,7 @@ import { TAKEOVER_SINCE } from './events/declarations.ts'
 import { namesReplaced, returnsUse, setsTags } from './members/join-tokens.ts'
 import { textFields } from './registry/schema.ts'
 import { hasSelector } from './roles/placement.ts'
+import { SUCCESSIONS_SINCE } from './roles/predecessors.ts'
 import { changesSetting } from './settings.ts'
 import type { Control } from './state.ts'
 import { put } from './state-hash.ts'
@@ -123,6 +124,16 @@ export const DISABLED_ROLES_SINCE = '0.1.9'
 const keepsDisabledRole = ({ type, body }: Content): boolean =>
   type === 'role-disabled' && Object(body).keeps !== undefined
 
+/** Whether an entry concerns the successors of consumers, which members of 0.1.8 do not record. */
+const concernsSuccessions = (entry: Content): boolean =>
+  entry.type === 'consumer-succeeded' ||
+  (entry.type === 'consumer-checkpointed' && Object(entry.body).stoppedAt !== undefined) ||
+  manifestsIn(entry).some(
+    manifest =>
+      'drops' in manifest ||
+      (Array.isArray(manifest.consumes) && manifest.consumes.some(spec => spec?.formerly !== undefined))
+  )
+
 /** Whether an entry creates the token of a producer. Members of 0.1.7 would not limit the number of its sessions. */
 function createsProducer({ type, body }: Content): boolean {
   if (type !== 'resource-created') return false
@@ -181,7 +192,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'a producer token', since: PRODUCERS_SINCE, isIn: createsProducer },
   { name: 'taking over an event type', since: TAKEOVER_SINCE, isIn: takesOverEventType },
   { name: 'finishing the upgrade to 0.1.9', since: '0.1.9', isIn: finishesUpgradeTo('0.1.9') },
-  { name: 'keeping the settings of a disabled role', since: DISABLED_ROLES_SINCE, isIn: keepsDisabledRole }
+  { name: 'keeping the settings of a disabled role', since: DISABLED_ROLES_SINCE, isIn: keepsDisabledRole },
+  { name: 'the successor of a consumer', since: SUCCESSIONS_SINCE, isIn: concernsSuccessions }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

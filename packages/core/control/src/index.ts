@@ -55,7 +55,7 @@ export * as shape from './entries/shape.ts'
 export * from './entries/tasks.ts'
 export { errorFromCode, errorOf, errors } from './errors.ts'
 export { declaredBy, typesTakenOver, wasDeclared } from './events/declarations.ts'
-export { checkNumberCounts, highWaterMark } from './events/high-water-marks.ts'
+export { checkNumberCounts, followUpMarkId, highWaterMark } from './events/high-water-marks.ts'
 export { type JournalPosition, recordChange, resourcesSince } from './indexes/change-journal.ts'
 export { childrenOf } from './indexes/child-index.ts'
 export { claimsOf } from './indexes/key-spelling.ts'
@@ -92,9 +92,19 @@ export { HANDOVERS_SINCE, lastOwnEntry, recordsHandovers, shareEvents } from './
 export { adoptedKind } from './roles/kind-adoption.ts'
 export { withDroppedFields } from './roles/kind-versions.ts'
 export { checkRoleKinds, isSameSchema } from './roles/kinds.ts'
-export { mayRunOn, type Placement, runsOn } from './roles/placement.ts'
+export { fenceOf, mayRunOn, type Placement, runsOn } from './roles/placement.ts'
 export {
-  fenceOf,
+  awaits,
+  consumerId,
+  hasOwnPlace,
+  leftBy,
+  planSuccessions,
+  recordsSuccessions,
+  type SiteChange,
+  SUCCESSIONS_SINCE,
+  type SuccessionPlan
+} from './roles/predecessors.ts'
+export {
   grantsOf,
   holdersOf,
   type MissingCapability,
@@ -107,7 +117,8 @@ export {
 } from './roles/roles.ts'
 export { isCheckpoint } from './roles/shape.ts'
 export { archivesOf, copySource, isShippedRole, neededArchives } from './roles/source.ts'
-export { formerEvents, heirsAmong, positionsOf } from './roles/takeover.ts'
+export { canHandOver, heirsOf, siteChanges } from './roles/successions.ts'
+export { positionsOf, rolesReplacedBy } from './roles/takeover.ts'
 export { presentSecretKey, rotationClaim, unseenKeyClaim } from './secrets/secrets.ts'
 export { previousAnswer, producerSession } from './sessions.ts'
 export {

@@ -31,7 +31,7 @@ import { checkKindDefined, checkKindRemoved } from './registry/kinds.ts'
 import { checkSpelling } from './registry/new-keys.ts'
 import { checkResourceChanged, checkResourceCreated, checkResourceRemoved } from './registry/resources.ts'
 import { checkKeyClaimed, checkKeyReleased } from './registry/unique-keys.ts'
-import { checkConsumerCheckpointed, checkConsumerMoved } from './roles/consumers.ts'
+import { checkConsumerCheckpointed, checkConsumerMoved, checkConsumerSucceeded } from './roles/consumers.ts'
 import { checkRoleDisabled, checkRoleEnabled, checkRoleGranted, checkRoleWrote, writtenEntry } from './roles/roles.ts'
 import { checkRoleUpdateBegun, checkRoleUpdateDecided, checkRoleUpdateReported } from './roles/rolling-update.ts'
 import { checkSecretKeyChanged, checkSecretRemoved, checkSecretResealed, checkSecretSet } from './secrets/secrets.ts'
@@ -142,6 +142,8 @@ export function checkEntry(control: Control, entry: KnownEnvelope): ErrorDetails
       return checkRoleGranted(control, entry.body)
     case 'role-wrote':
       return checkRoleWrote(control, entry.body) ?? checkEntry(control, writtenEntry(entry))
+    case 'consumer-succeeded':
+      return checkConsumerSucceeded(control, entry.body)
     case 'consumer-checkpointed':
       return checkConsumerCheckpointed(control, entry.body)
     case 'consumer-moved':

@@ -177,6 +177,8 @@ export interface KeyClaim {
 
 /** A rolling update (roles/rolling-update.ts). */
 export interface RoleUpdate {
+  /** Since 0.1.9: the `drops` of the entry that began it. */
+  readonly drops?: readonly string[]
   readonly to: RoleSpec & Pick<Role, 'source'>
   /** The revision of the new version. */
   readonly revision: number
@@ -253,6 +255,34 @@ export interface Consumer {
   readonly switchedIndex?: Index
   /** Since 0.1.8: the last grant that has ended (roles/grants.ts). */
   readonly formerHolder?: Pick<Grant, 'member' | 'fence'> & { readonly endedIndex: Index }
+  /** Since 0.1.9: present until it has taken over from its predecessors (roles/successions.ts). */
+  readonly succession?: Succession
+  /** The entry with which it last took over. Older checkpoints of a node no longer count. */
+  readonly succeededIndex?: Index
+  /** The IDs of predecessors under whose keys its store may still have its row, the latest first. */
+  readonly former?: readonly string[]
+  /** Types that it must not pass, even if its code does not read them, because nobody else is their reader. */
+  readonly owed?: readonly string[]
+  /** The entries that admins have skipped, in order. */
+  readonly skipped?: readonly Index[]
+  /** A replay from before this entry may be wrong, because of a split, a merge or a skip that is forgotten. */
+  readonly barrier?: Index
+}
+
+export interface Succession {
+  /** The last change of its role or of a predecessor's. */
+  readonly index: Index
+  /** A consumer that keeps work of its own, as in a merge, is one of them. */
+  readonly from: readonly Predecessor[]
+}
+
+export interface Predecessor {
+  /** The ID of its record. */
+  readonly id: string
+  /** The types whose events the successor takes over from it. */
+  readonly events: readonly string[]
+  /** It was away until that entry, while a sibling read the same events and may have done its work. */
+  readonly doubt?: { readonly sibling: string; readonly through: Index }
 }
 
 export interface Retirement {
@@ -268,6 +298,10 @@ export interface Retirement {
   readonly isWaiting?: true
   /** An admin has told it to apply the events that it had left, before it waits again. */
   readonly isFinishing?: true
+  /** Since 0.1.9: the role whose new consumers succeed it without naming it; empty if its work was given up. */
+  readonly openTo?: string
+  /** Since 0.1.9: it had no store of the SDK at the end, although an earlier version may have left a row. */
+  readonly isDetached?: true
 }
 
 export interface EpochChange {

@@ -34,7 +34,13 @@ import { applyProcessUpdated } from './processes/update.ts'
 import { applyKindDefined, applyKindRemoved } from './registry/kinds.ts'
 import { applyResourceChanged, applyResourceCreated, applyResourceRemoved } from './registry/resources.ts'
 import { applyKeyClaimed, applyKeyReleased } from './registry/unique-keys.ts'
-import { applyConsumerCheckpointed, applyConsumerMoved, mayStartConsumers, startConsumers } from './roles/consumers.ts'
+import {
+  applyConsumerCheckpointed,
+  applyConsumerMoved,
+  applyConsumerSucceeded,
+  mayStartConsumers,
+  startConsumers
+} from './roles/consumers.ts'
 import { applyRoleDisabled, applyRoleEnabled, applyRoleGranted, writtenEntry } from './roles/roles.ts'
 import {
   applyRoleUpdateBegun,
@@ -217,6 +223,8 @@ type Work = KnownEnvelope & {
 
 function applyWorkEntry(control: Control, entry: Work, at: Index): readonly Change[] {
   switch (entry.type) {
+    case 'consumer-succeeded':
+      return applyConsumerSucceeded(control, entry.body)
     case 'consumer-checkpointed':
       return applyConsumerCheckpointed(control, entry.body)
     case 'consumer-moved':

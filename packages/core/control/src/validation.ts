@@ -127,6 +127,7 @@ export const SHAPES: { readonly [Type in EntryType]: Shape } = {
   'role-update-reported': roles.updateReported,
   'role-update-decided': roles.updateDecided,
   'consumer-checkpointed': roles.consumerCheckpointed,
+  'consumer-succeeded': roles.consumerSucceeded,
   'consumer-moved': roles.consumerMoved,
   'task-added': tasks.added,
   'task-begun': tasks.begun,

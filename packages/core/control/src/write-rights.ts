@@ -123,6 +123,7 @@ function mayWrite(control: Control, writer: NodeId, { type, body }: Draft, now: 
     case 'event-appended':
     case 'role-update-reported':
     case 'consumer-checkpointed':
+    case 'consumer-succeeded':
     case 'task-begun':
     case 'task-reported':
       return true

@@ -1,6 +1,6 @@
 /** What the commands do only for agents and command lines of earlier releases. */
-import type { Client, Status } from '@hivemind/api'
-import { HivemindError, type InputIssue, isOlder } from '@hivemind/base'
+import type { Client, Role, Status } from '@hivemind/api'
+import { HivemindError, type InputIssue, isOlder, type Loss } from '@hivemind/base'
 
 const hasCode = (error: unknown, ...codes: readonly string[]): error is HivemindError =>
   error instanceof HivemindError && codes.includes(error.code)
@@ -62,4 +62,19 @@ export function issueInMessage(message: string, prefix: string): InputIssue | un
   if (!message.startsWith(prefix)) return undefined
   const [, field = '', text = ''] = /^([\w-]+)[^:]*: (.*)/s.exec(message.slice(prefix.length)) ?? []
   return { field, text }
+}
+
+/** An agent of 0.1.8 knows no successors, and does not refuse a version that leaves events without a reader. */
+export async function skipsOfOlderAgent(
+  client: Client,
+  { name: role, consumes = [] }: Role,
+  next: ReadonlyArray<{ readonly name: string; readonly events: readonly string[] }>
+): Promise<Loss[]> {
+  const losses = consumes.flatMap(({ name, events }): Loss[] => {
+    const skipped = events.filter(type => !next.some(one => one.name === name && one.events.includes(type)))
+    const text = `stops the consumer ${name} of ${role} from reading ${skipped.join(', ')}`
+    const remedy = 'To rename a consumer, upgrade the cluster first.'
+    return skipped.length === 0 ? [] : [{ kind: 'skips', name: `${role}/${name}`, text, remedy }]
+  })
+  return losses.length > 0 && isOlder((await client.call('status')).item.agent.version, '0.1.9') ? losses : []
 }

@@ -50,6 +50,7 @@ export {
   type ConsumerCall,
   type ConsumerOutcome,
   type Restriction,
+  type ResumeTerms,
   type StoreTable,
   storeTable
 } from './protocol/consumers.ts'

@@ -15,6 +15,13 @@ export interface ConsumerSpec {
   readonly startsEmpty?: boolean | undefined
   /** Since 0.1.8: it gets the events of one entry at a time. */
   readonly each?: true | undefined
+  /** Since 0.1.9: `role/name` of the consumer whose work it continues. */
+  readonly formerly?: string | undefined
+}
+
+export interface Drops {
+  /** Since 0.1.9: the consumers that may give up for good the types that nobody takes over. */
+  readonly drops?: readonly string[]
 }
 
 /** How far a consumer has come. No event between `applied` and `scanned` is left to deliver. */
@@ -25,6 +32,10 @@ export interface Checkpoint {
   readonly scanned: Index | null
   /** The last move that the consumer has followed, or the entry that started it. */
   readonly movedIndex: Index
+  /** Since 0.1.9: the consumer has stopped here for a successor, when its node had applied that entry. */
+  readonly stoppedAt?: Index | undefined
+  /** Its store may have committed more before that stop, without confirming it. */
+  readonly isUnsure?: true | undefined
 }
 
 export interface ConsumerBodies {
@@ -34,6 +45,17 @@ export interface ConsumerBodies {
     readonly consumer: string
     readonly member: NodeId
     readonly fence: Index
+  }
+  /** Since 0.1.9: a holder has found where the predecessors of a consumer stopped. It delivers nothing before this. */
+  'consumer-succeeded': Pick<Checkpoint, 'applied' | 'scanned'> & {
+    readonly role: string
+    readonly consumer: string
+    readonly member: NodeId
+    readonly fence: Index
+    /** The index of the succession that this completes. */
+    readonly changedIndex: Index
+    /** Its store takes the row of its only predecessor. That row has the last word, as it has after a crash. */
+    readonly takesRow?: true
   }
   /** An admin moves a consumer. That also lets it go on after a restore or a recovery. */
   'consumer-moved': {

@@ -5,7 +5,7 @@
  * and is counted, and changes nothing else.
  */
 import type { ClusterId, Epoch, Index, NodeId, Numbering, Tags, WallMs } from '@hivemind/base'
-import type { ConsumerBodies, ConsumerSpec } from './consumers.ts'
+import type { ConsumerBodies, ConsumerSpec, Drops } from './consumers.ts'
 import type { CronBodies } from './cron.ts'
 import type { RoleEvents, WithNodeEvents } from './events.ts'
 import type { ProcessBodies, ProcessTemplate } from './processes.ts'
@@ -236,7 +236,7 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
   'kind-removed': { readonly kind: string; readonly from: number }
   'key-claimed': { readonly key: string; readonly holder: string }
   'key-released': { readonly key: string; readonly holder: string }
-  'role-enabled': RoleEnabled
+  'role-enabled': RoleEnabled & Drops
   /** With `keeps`, since 0.1.9, the state keeps the role's settings, account and members until it is enabled again. */
   'role-disabled': { readonly role: string; readonly from: number; readonly keeps?: true }
   /** The leader or an admin assigns a role to a member, perhaps in place of another. `after` is the last grant. */
@@ -247,11 +247,12 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
     readonly after: Index
   }
   /** A rolling update of a role starts. `from` is the revision that it was changed from. */
-  'role-update-begun': RoleSpec & {
-    readonly role: string
-    readonly source: RoleSource
-    readonly from: number
-  }
+  'role-update-begun': RoleSpec &
+    Drops & {
+      readonly role: string
+      readonly source: RoleSource
+      readonly from: number
+    }
   /** The member whose turn it is reports that the new version works there, or the problem. */
   'role-update-reported': {
     readonly role: string

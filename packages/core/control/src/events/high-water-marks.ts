@@ -19,7 +19,7 @@ import {
 import type { EntryBodies, RoleSpec } from '../entries/envelope.ts'
 import type { HighWaterMark } from '../entries/events.ts'
 import { errorOf } from '../errors.ts'
-import type { Control, Retirement } from '../state.ts'
+import type { Consumer, Control, Retirement } from '../state.ts'
 import { put } from '../state-hash.ts'
 import { numbering } from './shape.ts'
 
@@ -63,9 +63,10 @@ export function checkNumberCounts(control: Tables, { role, once }: Wrote): Error
 /** Only what a manifest names can have a mark, which limits their number. */
 export function checkNumbering(
   control: Control,
-  { role, fact, once }: Wrote,
+  wrote: Wrote,
   { proposes, consumes = [] }: RoleSpec
 ): ErrorDetails | null {
+  const { role, fact, once } = wrote
   if (once === undefined || !mayNumber(control, role)) return null
   if (fact.type !== 'event-appended' || !numbering.holds(once))
     return errorOf('HIVE_FACT_MALFORMED', `once of ${fact.type}: expected an event with ${numbering.expected}`)
@@ -76,7 +77,9 @@ export function checkNumbering(
       `role ${role} numbers the event ${fact.body.event}, and does not list it by name`
     )
   }
-  if (!consumes.some(({ name }) => name === once.consumer))
+  // A follow-up that arrives after the takeover would not raise the mark of the successor, which appends it again.
+  const { openTo, successors = [] } = retirementOfFollowUp(control, wrote) ?? {}
+  if (!consumes.some(({ name }) => name === once.consumer) || (openTo !== undefined && successors.length > 0))
     return errorOf('HIVE_CONSUMER_UNKNOWN', `role ${role} has no consumer "${once.consumer}"`)
   // A source in the future would suppress the follow-ups of all events until then.
   const [source] = once.ordinal
@@ -143,4 +146,29 @@ function passOnMark(control: Control, wrote: Wrote, from: string): void {
   if (through === undefined) return
   const member = ownerOf(control, wrote.role, wrote.member)
   for (const to of successors) inheritFollowUps(control, { role: wrote.role, member, from, to, through })
+}
+
+function raiseMark(control: Control, id: string, mark: HighWaterMark | undefined): void {
+  const [source = 0, nth = 0] = control.marks.get(id)?.ordinal ?? []
+  if (mark !== undefined && (mark.ordinal[0] - source || mark.ordinal[1] - nth) > 0)
+    put(control, 'marks', id, { ...mark, id })
+}
+
+type Owned = Pick<Consumer, 'role' | 'name' | 'member'>
+
+export const followUpMarkId = ({ role, member, name }: Owned): string => `${role}/${member}/${followUpSeries(name)}`
+
+/** A batch that was never committed may have its follow-ups in the log, so the mark can be beyond the position. */
+export function inheritMark(control: Control, predecessor: Owned, successor: Owned): void {
+  raiseMark(control, followUpMarkId(successor), control.marks.get(followUpMarkId(predecessor)))
+}
+
+/** A renamed role continues the sequences of its former name. */
+export function inheritSequences(control: Control, former: string, role: string): void {
+  for (const mark of [...control.marks.values()]) {
+    const prefix = `${former}/${mark.member}/`
+    const series = mark.id.slice(prefix.length)
+    if (mark.id.startsWith(prefix) && !series.startsWith(followUpSeries('')))
+      raiseMark(control, `${role}/${mark.member}/${series}`, mark)
+  }
 }

@@ -12,16 +12,16 @@ import type { ConsumerSpec } from '../entries/consumers.ts'
 import type { EntryBodies } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import type { Consumer, Control, Role } from '../state.ts'
-import { put } from '../state-hash.ts'
-import { endWait, letFinish, noteReplay } from './handovers.ts'
-import { runsOn } from './placement.ts'
-import { fenceOf } from './roles.ts'
+import { drop, put } from '../state-hash.ts'
+import { endWait, handOver, letFinish, noteReplay } from './handovers.ts'
+import { fenceOf, runsOn } from './placement.ts'
+import { consumerId, recordsSuccessions } from './predecessors.ts'
+import { type ChangeTerms, canHandOver, completeSuccession, recordMove, recordSuccessions } from './successions.ts'
 
 type Table = Pick<Control, 'consumers'>
 type Checkpointed = EntryBodies['consumer-checkpointed']
+type Succeeded = EntryBodies['consumer-succeeded']
 type Moved = EntryBodies['consumer-moved']
-
-const keyOf = (role: string, name: string, member: NodeId | '' = ''): string => `${role}/${name}/${member}`
 
 /** The record that a holder of the role follows. */
 export const consumerAt = (
@@ -29,12 +29,12 @@ export const consumerAt = (
   role: Pick<Role, 'id' | 'holders'>,
   name: string,
   holder: NodeId
-): Consumer | undefined => consumers.get(keyOf(role.id, name, role.holders === 0 ? holder : ''))
+): Consumer | undefined => consumers.get(consumerId(role.id, name, role.holders === 0 ? holder : ''))
 
 /** Whether a node got a consumer later than the first nodes of its role did. */
 export function isLatecomer({ consumers }: Table, { role, name, checkpoint }: Consumer): boolean {
   // The log has no checkpoints of single nodes, so these still name the entries that have started the two records.
-  return checkpoint.movedIndex > (consumers.get(keyOf(role, name))?.checkpoint.movedIndex ?? Infinity)
+  return checkpoint.movedIndex > (consumers.get(consumerId(role, name))?.checkpoint.movedIndex ?? Infinity)
 }
 
 /** The consumers of a role, followed by those of the version to which it is being updated. */
@@ -42,6 +42,16 @@ export const declaredConsumers = ({ consumes = [], update }: Role): readonly Con
   ...consumes,
   ...(update?.to.consumes ?? [])
 ]
+
+/** Store or remove a role, and record which consumers retire or begin to work with that change. */
+export function putRole(control: Control, id: string, role: Role | undefined, terms: ChangeTerms = {}): void {
+  const before = control.roles.get(id)
+  if (role === undefined) drop(control, 'roles', id)
+  else put(control, 'roles', id, role)
+  if (recordsSuccessions(control))
+    recordSuccessions(control, id, [before, role], terms, () => startConsumers(control, control.appliedIndex))
+  else handOver(control, id, before, role)
+}
 
 export const mayStartConsumers = ({ type }: Change): boolean => type === 'roles-changed' || type === 'member-joined'
 
@@ -51,7 +61,7 @@ export function startConsumers(control: Control, index: Index): void {
     for (const spec of declaredConsumers(role)) {
       const members = role.holders === 0 ? [...control.members.keys()].filter(id => runsOn(control, role, id)) : []
       for (const member of ['' as const, ...members]) startConsumer(control, role.id, spec, member, index)
-      if (spec.startsEmpty !== undefined) recordSdkStore(control, keyOf(role.id, spec.name))
+      if (spec.startsEmpty !== undefined) recordSdkStore(control, consumerId(role.id, spec.name))
     }
   }
 }
@@ -68,10 +78,10 @@ function startConsumer(
   member: NodeId | '',
   index: Index
 ): void {
-  const id = keyOf(role, name, member)
+  const id = consumerId(role, name, member)
   if (control.consumers.has(id)) return
   // A node that joins a restored cluster could reach the store of the original one, so it waits like the others.
-  const { recoveries = [], isUnconfirmed = false } = control.consumers.get(keyOf(role, name)) ?? {}
+  const { recoveries = [], isUnconfirmed = false } = control.consumers.get(consumerId(role, name)) ?? {}
   const start = from === 'oldest' ? null : index
   put(control, 'consumers', id, {
     id,
@@ -103,15 +113,17 @@ function checkReached({ appliedIndex }: Control, index: Index | null): ErrorDeta
 }
 
 /** It only moves the consumer forward, over entries that the former holder could have passed under its grant. */
-function isLastOfFormerHolder(record: Consumer | undefined, { member, fence, scanned }: Checkpointed): boolean {
+function isLastOfFormerHolder(record: Consumer | undefined, body: Checkpointed): boolean {
+  const { member, fence, scanned, stoppedAt } = body
   if (record?.formerHolder?.member !== member || record.formerHolder.fence !== fence || scanned === null) return false
-  return scanned > (record.checkpoint.scanned ?? 0) && scanned < record.formerHolder.endedIndex
+  const reached = record.checkpoint.scanned ?? 0
+  return (stoppedAt === undefined ? scanned > reached : scanned >= reached) && scanned < record.formerHolder.endedIndex
 }
 
 /** A checkpoint names its fence and the last move, so that a late one undoes neither a successor's work nor a move. */
 export function checkConsumerCheckpointed(control: Control, body: Checkpointed): ErrorDetails | null {
   const { role, consumer, member, fence, movedIndex, scanned } = body
-  const record = control.consumers.get(keyOf(role, consumer))
+  const record = control.consumers.get(consumerId(role, consumer))
   const holds = control.roles.get(role)?.holders === 1 && fenceOf(control, role, member) === fence
   if (!holds && !isLastOfFormerHolder(record, body))
     return errorOf('HIVE_ROLE_FENCED', `${member} is not the only holder of role ${role} with fence ${fence}`)
@@ -122,15 +134,51 @@ export function checkConsumerCheckpointed(control: Control, body: Checkpointed):
 }
 
 export function applyConsumerCheckpointed(control: Control, body: Checkpointed): readonly Change[] {
-  const { role, consumer, applied, scanned, movedIndex } = body
-  const record = control.consumers.get(keyOf(role, consumer))
+  const { role, consumer, applied, scanned, movedIndex, stoppedAt, isUnsure } = body
+  const record = control.consumers.get(consumerId(role, consumer))
   if (record === undefined) return []
-  put(control, 'consumers', record.id, { ...record, checkpoint: { applied, scanned, movedIndex } })
+  const stop = stoppedAt !== undefined && { stoppedAt, ...(isUnsure && { isUnsure }) }
+  put(control, 'consumers', record.id, { ...record, checkpoint: { applied, scanned, movedIndex, ...stop } })
+  return []
+}
+
+function heirIn(control: Control, { role, consumer, member }: Succeeded): Consumer | undefined {
+  const enabled = control.roles.get(role)
+  return enabled && consumerAt(control, enabled, consumer, member)
+}
+
+/** The holder names the succession that it has seen, because a later change may have brought a predecessor back. */
+export function checkConsumerSucceeded(control: Control, body: Succeeded): ErrorDetails | null {
+  const { role, consumer, member, fence, changedIndex, scanned } = body
+  if (fenceOf(control, role, member) !== fence)
+    return errorOf('HIVE_ROLE_FENCED', `${member} does not hold role ${role} with fence ${fence}`)
+  const heir = heirIn(control, body)
+  if (heir === undefined) return unknown(role, consumer)
+  const { succession, retirement } = heir
+  const predecessors = (succession?.from ?? []).flatMap(({ id }) => control.consumers.get(id) ?? [])
+  if (
+    succession?.index === changedIndex &&
+    retirement === undefined &&
+    predecessors.every(one => canHandOver(one, heir))
+  )
+    return checkReached(control, scanned)
+  return errorOf('HIVE_CONSUMER_POSITION', `consumer ${consumer} cannot take over as of entry ${changedIndex}`)
+}
+
+export function applyConsumerSucceeded(control: Control, body: Succeeded): readonly Change[] {
+  const heir = heirIn(control, body)
+  if (heir === undefined) return []
+  const { applied, scanned, takesRow } = body
+  completeSuccession(control, heir, scanned, takesRow)
+  const { skips: _skips, ...record } = heirIn(control, body) ?? heir
+  const movedIndex = control.appliedIndex
+  const place = { movedIndex, succeededIndex: movedIndex, target: null, checkpoint: { applied, scanned, movedIndex } }
+  put(control, 'consumers', record.id, { ...record, ...place })
   return []
 }
 
 export const checkConsumerMoved = (control: Control, { role, consumer, member, target }: Moved): ErrorDetails | null =>
-  control.consumers.has(keyOf(role, consumer, member)) ? checkReached(control, target) : unknown(role, consumer)
+  control.consumers.has(consumerId(role, consumer, member)) ? checkReached(control, target) : unknown(role, consumer)
 
 export function applyConsumerMoved(
   control: Control,
@@ -138,7 +186,8 @@ export function applyConsumerMoved(
   index: Index
 ): readonly Change[] {
   const move = { movedIndex: index, target, isUnconfirmed: false, ...(skips && { skips }) }
-  for (const { skips: _earlier, ...record } of [...control.consumers.values()]) {
+  for (const before of [...control.consumers.values()]) {
+    const { skips: _earlier, ...record } = before
     const isMeant = record.role === role && record.name === consumer && (member === '' || record.member === member)
     if (!isMeant) continue
     put(control, 'consumers', record.id, { ...record, ...move })
@@ -146,6 +195,7 @@ export function applyConsumerMoved(
     if (finishes) letFinish(control, { ...record, ...move })
     // To confirm a restore says nothing about the work of its successors.
     else if (target !== null || !record.isUnconfirmed) endWait(control, { ...record, ...move }, target)
+    if (recordsSuccessions(control)) recordMove(control, before)
   }
   return []
 }

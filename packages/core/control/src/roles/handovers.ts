@@ -5,18 +5,19 @@
  * events is its *successor*. The retired consumer reads nothing after its retirement, and a new successor nothing
  * before it, so no event reaches both. A consumer that returns after a successor waits for an admin.
  *
- * Pure. Members of 0.1.7 record none of this, so it begins only when they can no longer come back.
+ * Pure. These are the rules of 0.1.8. They apply to its logs, and until the upgrade to 0.1.9 is finished, from which on
+ * successions.ts decides. Members of 0.1.7 record nothing.
  */
-import type { Index, NodeId } from '@hivemind/base'
+import type { Index } from '@hivemind/base'
 import type { ConsumerSpec } from '../entries/consumers.ts'
 import { inheritFollowUps } from '../events/high-water-marks.ts'
 import type { Consumer, Control, Retirement, Role } from '../state.ts'
 import { put } from '../state-hash.ts'
 import { runsOn } from './placement.ts'
+import { type Owner, runningAt } from './predecessors.ts'
 
 export const HANDOVERS_SINCE = '0.1.8'
 
-type Owner = NodeId | ''
 type Subscriber = Pick<ConsumerSpec, 'name' | 'events'>
 
 /** The records of one role that one holder follows, by their name. */
@@ -31,13 +32,6 @@ export const recordsHandovers = ({ releases }: Pick<Control, 'releases'>): boole
 
 export const shareEvents = (one: Pick<Subscriber, 'events'>, other: Pick<Subscriber, 'events'>): boolean =>
   one.events.some(type => other.events.includes(type))
-
-/** Store a role, and record which consumers retire or begin to work with that change. */
-export function putRole(control: Control, role: Role): void {
-  const before = control.roles.get(role.id)
-  put(control, 'roles', role.id, role)
-  handOver(control, role.id, before, role)
-}
 
 /** @param after - undefined if the role was disabled */
 export function handOver(control: Control, role: string, before: Role | undefined, after: Role | undefined): void {
@@ -58,14 +52,6 @@ export function handOver(control: Control, role: string, before: Role | undefine
       else if (isPlaced) begin(site, spec)
     }
   }
-}
-
-/** The consumers that follow the records of a node, or the shared records of a role with one holder. */
-function runningAt(role: Role | undefined, member: Owner): readonly ConsumerSpec[] {
-  if (role === undefined || (role.holders === 0) === (member === '')) return []
-  const { update } = role
-  const isUpdated = member === '' ? update?.turn !== '' : update?.turn === member || update?.done.includes(member)
-  return (isUpdated && update !== undefined ? update.to : role).consumes ?? []
 }
 
 /** The records of a new consumer are created when its update begins, which may be long before a node has its turn. */

@@ -4,7 +4,7 @@
  *
  * Pure.
  */
-import { type NodeId, readSelector, type Selector, selects } from '@hivemind/base'
+import { type Index, type NodeId, readSelector, type Selector, selects } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import type { Draft } from '../entries/envelope.ts'
 import { check, either, exactly } from '../entries/shape.ts'
@@ -59,4 +59,17 @@ export function hasSelector({ type, body }: Pick<Draft, 'type' | 'body'>): boole
   const { selector: own, enables = [] } = body as Partial<Placement> & { readonly enables?: readonly Placement[] }
   if (type === 'role-enabled') return own !== undefined
   return type === 'processes-added' && Array.isArray(enables) && enables.some(one => one?.selector !== undefined)
+}
+
+export const grantKey = (role: string, member: NodeId): string => `${role}/${member}`
+
+/** The fencing token of a member for a role; null when it does not hold the role. */
+export function fenceOf(
+  control: Pick<Control, 'roles' | 'grants' | 'members'>,
+  name: string,
+  member: NodeId
+): Index | null {
+  const role = control.roles.get(name)
+  if (role === undefined || !control.members.has(member) || !runsOn(control, role, member)) return null
+  return role.holders === 0 ? role.changedIndex : (control.grants.get(grantKey(name, member))?.fence ?? null)
 }

@@ -20,16 +20,14 @@ import { checkRoleEvents, type EventTypeTables } from '../events/declarations.ts
 import { checkNumbering, retirementOfFollowUp } from '../events/high-water-marks.ts'
 import { type Control, type Grant, isUnreachable, type Role } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
+import { putRole } from './consumers.ts'
 import { endGrant } from './grants.ts'
-import { handOver, putRole } from './handovers.ts'
 import { checkRoleKinds, defineRoleKinds, type KindTables } from './kinds.ts'
-import { runsOn } from './placement.ts'
+import { fenceOf, grantKey, runsOn } from './placement.ts'
 import { copySource, previousVersion } from './source.ts'
-import { declareAndTakeOver } from './takeover.ts'
+import { declareAndTakeOver, rolesReplacedBy } from './takeover.ts'
 
 type HolderTables = Pick<Control, 'roles' | 'grants' | 'members' | 'failures'>
-
-const grantKey = (role: string, member: NodeId): string => `${role}/${member}`
 
 /** The grants of a role, the oldest first. */
 export const grantsOf = ({ grants }: Pick<Control, 'grants'>, role: string): readonly Grant[] =>
@@ -40,17 +38,6 @@ export function roleAt(role: Role, member: NodeId): Role {
   const { update, consumes: _consumes, events: _events, sdk: _sdk, ...rest } = role
   if (update === undefined || (update.turn !== member && !update.done.includes(member))) return role
   return { ...rest, ...update.to, revision: update.revision }
-}
-
-/** The fencing token of a member for a role; null when it does not hold the role. */
-export function fenceOf(
-  control: Pick<Control, 'roles' | 'grants' | 'members'>,
-  name: string,
-  member: NodeId
-): Index | null {
-  const role = control.roles.get(name)
-  if (role === undefined || !control.members.has(member) || !runsOn(control, role, member)) return null
-  return role.holders === 0 ? role.changedIndex : (control.grants.get(grantKey(name, member))?.fence ?? null)
 }
 
 /** The holders of a role that are reachable. */
@@ -150,7 +137,7 @@ export function applyRoleEnabled(
   { body, at }: EnvelopeOf<'role-enabled'>,
   index: Index
 ): readonly Change[] {
-  const { role: id, from, source, members, selector, user, ...rest } = body
+  const { role: id, from, source, members, selector, user, drops = [], ...rest } = body
   const role: Role = {
     ...copySpec(rest),
     id,
@@ -165,7 +152,7 @@ export function applyRoleEnabled(
     grantedIndex: control.roles.get(id)?.grantedIndex ?? index
   }
   drop(control, 'disabledRoles', id)
-  putRole(control, role)
+  putRole(control, id, role, { drops, replaces: rolesReplacedBy(control, id, role) })
   defineRoleKinds(control, id, role.kinds, index, at)
   declareAndTakeOver(control, id, role, index)
   const kept = role.holders
@@ -245,14 +232,24 @@ export const copySpec = ({
       })
 })
 
-const copyConsumer = ({ name, events, from, resumes, rechecks, startsEmpty, each }: ConsumerSpec): ConsumerSpec => ({
+const copyConsumer = ({
+  name,
+  events,
+  from,
+  resumes,
+  rechecks,
+  startsEmpty,
+  each,
+  formerly
+}: ConsumerSpec): ConsumerSpec => ({
   name,
   events: [...events],
   from,
   resumes,
   ...(rechecks && { rechecks }),
   ...(startsEmpty !== undefined && { startsEmpty }),
-  ...(each && { each })
+  ...(each && { each }),
+  ...(formerly !== undefined && { formerly })
 })
 
 const copyEvents = ({ declares, imports }: RoleEvents): RoleEvents => ({
@@ -306,8 +303,7 @@ export function checkRoleDisabled(control: Control, { role, from }: EntryBodies[
 export function applyRoleDisabled(control: Control, { body }: EnvelopeOf<'role-disabled'>): readonly Change[] {
   for (const grant of grantsOf(control, body.role)) endGrant(control, grant)
   const role = control.roles.get(body.role)
-  handOver(control, body.role, role, undefined)
-  drop(control, 'roles', body.role)
+  putRole(control, body.role, undefined)
   if (role !== undefined && body.keeps === true) keepDisabledRole(control, role)
   return [{ type: 'roles-changed' }]
 }

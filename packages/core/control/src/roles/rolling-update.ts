@@ -14,9 +14,10 @@ import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import { declareRoleEvents } from '../events/declarations.ts'
 import type { Control, Role, RoleUpdate } from '../state.ts'
-import { putRole } from './handovers.ts'
+import { putRole } from './consumers.ts'
 import { defineRoleKinds } from './kinds.ts'
-import { checkManifest, copySpec, fenceOf, holdersOf } from './roles.ts'
+import { fenceOf } from './placement.ts'
+import { checkManifest, copySpec, holdersOf } from './roles.ts'
 import { copySource, previousVersion } from './source.ts'
 import { declareAndTakeOver } from './takeover.ts'
 
@@ -55,27 +56,33 @@ export function applyRoleUpdateBegun(
 ): readonly Change[] {
   const role = control.roles.get(body.role)
   if (role === undefined) return []
-  const { role: _role, from: _from, source, ...rest } = body
+  const { role: _role, from: _from, source, drops, ...rest } = body
   const to = { ...copySpec(rest), source: copySource(source) }
   defineRoleKinds(control, role.id, to.kinds, index, at) // The first holder with the new version needs them.
   declareAndTakeOver(control, role.id, to, index)
-  return nextTurn(control, role, { to, revision: role.revision + 1, done: [], turn: '', failed: null }, index, at)
+  const update: RoleUpdate = { to, revision: role.revision + 1, done: [], turn: '', failed: null }
+  return nextTurn(control, role, { ...update, ...(drops && { drops: [...drops] }) }, index, at)
 }
 
 /** Give the next holder its turn; when none is left, finish the update. */
 function nextTurn(control: Control, role: Role, update: RoleUpdate, index: Index, at: WallMs): readonly Change[] {
   const [turn = ''] = holdersLeft(control, role, update)
-  if (turn !== '') putRole(control, { ...role, update: { ...update, turn, failed: null } })
+  if (turn !== '') putRole(control, role.id, { ...role, update: { ...update, turn, failed: null } })
   else {
     const { update: _over, previous: _previous, consumes: _consumes, events: _events, sdk: _sdk, ...rest } = role
-    putRole(control, {
-      ...rest,
-      ...update.to,
-      ...previousVersion(role, update.to.source),
-      revision: update.revision,
-      changedIndex: index,
-      changedAt: at
-    })
+    putRole(
+      control,
+      role.id,
+      {
+        ...rest,
+        ...update.to,
+        ...previousVersion(role, update.to.source),
+        revision: update.revision,
+        changedIndex: index,
+        changedAt: at
+      },
+      { drops: update.drops }
+    )
   }
   return [{ type: 'roles-changed' }]
 }
@@ -103,7 +110,7 @@ export function applyRoleUpdateReported(
   const { update } = role
   const { member, problem } = body
   if (problem === '') return nextTurn(control, role, { ...update, done: [...update.done, member], turn: '' }, index, at)
-  putRole(control, { ...role, update: { ...update, turn: '', failed: { member, problem } } })
+  putRole(control, role.id, { ...role, update: { ...update, turn: '', failed: { member, problem } } })
   return [{ type: 'roles-changed' }]
 }
 
@@ -131,7 +138,7 @@ export function applyRoleUpdateDecided(
   if (role === null) return []
   if (body.go) return nextTurn(control, role, { ...role.update, turn: '' }, index, at)
   const { update: _over, ...rest } = role
-  putRole(control, rest)
+  putRole(control, role.id, rest)
   defineRoleKinds(control, role.id, rest.kinds, index, at) // Except where newer resources do not match them.
   declareRoleEvents(control, role.id, rest, index)
   return [{ type: 'roles-changed' }]

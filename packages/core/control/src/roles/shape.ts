@@ -72,6 +72,12 @@ const optionalFields = either(exactly(undefined), items(named(NAMES.kindField)))
 
 const consumedTypes = listOf(either(event, events.nodeType), LIMITS.roleWordsMax, 1)
 
+const consumerPath = check('ROLE/CONSUMER', value => {
+  const parts = typeof value === 'string' ? value.split('/') : []
+  return parts.length === 2 && parts.every(name.holds)
+})
+const drops = either(exactly(undefined), listOf(name, 2 * LIMITS.roleConsumersMax, 1))
+
 const consumer = shaped(
   {
     name,
@@ -80,7 +86,8 @@ const consumer = shaped(
     resumes: shape.flag,
     rechecks: shape.marked,
     startsEmpty: either(exactly(undefined), shape.flag),
-    each: shape.marked
+    each: shape.marked,
+    formerly: either(exactly(undefined), consumerPath)
   },
   'a consumer'
 )
@@ -138,7 +145,7 @@ const manifest: Shape = {
   sdk: either(exactly(undefined), shape.oneOf('0.1.7', '0.1.8'))
 }
 
-export const enabled: Shape = { role: name, ...manifest, source, members, selector, user, from: whole(0) }
+export const enabled: Shape = { role: name, ...manifest, source, members, selector, user, from: whole(0), drops }
 export const disabled: Shape = { role: name, from: whole(1), keeps: shape.marked }
 export const granted: Shape = {
   role: name,
@@ -164,12 +171,13 @@ export const wrote: Shape = {
 }
 
 const problem = shape.bounded(LIMITS.taskProblemBytesMax)
-export const updateBegun: Shape = { role: name, ...manifest, source, from: whole(1) }
+export const updateBegun: Shape = { role: name, ...manifest, source, from: whole(1), drops }
 export const updateReported: Shape = { role: name, member: shape.id, revision: whole(1), problem }
 export const updateDecided: Shape = { role: name, revision: whole(1), go: shape.flag }
 const update = shaped(
   {
     to: { ...manifest, source },
+    drops,
     revision: whole(2),
     done: listOf(shape.id, LIMITS.membersMax),
     turn: either(exactly(''), shape.id),
@@ -214,10 +222,13 @@ export const storedGrant = shaped(
 
 const place = either(exactly(null), whole(0))
 const memberOrAll = either(exactly(''), shape.id)
+const position = either(exactly(null), shape.bounded(LIMITS.positionBytesMax))
 const checkpoint: Shape = {
-  applied: either(exactly(null), shape.bounded(LIMITS.positionBytesMax)),
+  applied: position,
   scanned: place,
-  movedIndex: whole(1)
+  movedIndex: whole(1),
+  stoppedAt: either(exactly(undefined), whole(1)),
+  isUnsure: shape.marked
 }
 export const isCheckpoint = shaped(checkpoint, 'a checkpoint').holds
 export const consumerCheckpointed: Shape = {
@@ -226,6 +237,16 @@ export const consumerCheckpointed: Shape = {
   member: shape.id,
   fence: whole(1),
   ...checkpoint
+}
+export const consumerSucceeded: Shape = {
+  role: name,
+  consumer: name,
+  member: shape.id,
+  fence: whole(1),
+  changedIndex: whole(1),
+  applied: position,
+  scanned: place,
+  takesRow: shape.marked
 }
 export const consumerMoved: Shape = {
   role: name,
@@ -236,18 +257,27 @@ export const consumerMoved: Shape = {
   finishes: shape.marked,
   replaysAfter: either(exactly(undefined), whole(0))
 }
+const anyTypes = listOf(either(event, events.nodeType))
 const retirement = shaped(
   {
     index: whole(0),
-    events: consumedTypes,
+    events: anyTypes,
     successors: listOf(shape.bounded(256)),
     takenOverAfter: either(exactly(undefined), whole(0)),
     isWaiting: shape.marked,
-    isFinishing: shape.marked
+    isFinishing: shape.marked,
+    openTo: either(exactly(undefined), shape.bounded(256)),
+    isDetached: shape.marked
   },
   'a retirement'
 )
 const formerHolder = shaped({ member: shape.id, fence: whole(1), endedIndex: whole(1) }, 'a former holder')
+const doubt = shaped({ sibling: name, through: whole(1) }, 'a doubt')
+const predecessor = shaped(
+  { id: shape.bounded(256), events: anyTypes, doubt: either(exactly(undefined), doubt) },
+  'a predecessor'
+)
+const succession = shaped({ index: whole(1), from: listOf(predecessor) }, 'a succession')
 export const storedConsumer = shaped(
   {
     id: shape.bounded(256),
@@ -264,7 +294,13 @@ export const storedConsumer = shaped(
     hadSdkStore: shape.marked,
     retirement: either(exactly(undefined), retirement),
     switchedIndex: either(exactly(undefined), whole(1)),
-    formerHolder: either(exactly(undefined), formerHolder)
+    formerHolder: either(exactly(undefined), formerHolder),
+    succession: either(exactly(undefined), succession),
+    succeededIndex: either(exactly(undefined), whole(1)),
+    former: either(exactly(undefined), listOf(shape.bounded(256))),
+    owed: either(exactly(undefined), anyTypes),
+    skipped: either(exactly(undefined), listOf(whole(0))),
+    barrier: either(exactly(undefined), whole(0))
   },
   'a consumer'
 )

@@ -1,6 +1,6 @@
 /**
  * A role that takes over an event type of a disabled role, as after a rename, also takes the kinds that both define,
- * and its consumers become the successors of that role's (handovers.ts). Pure.
+ * and its consumers become the successors of that role's (successions.ts). Pure.
  */
 import type { Index } from '@hivemind/base'
 import type { ConsumerSpec } from '../entries/consumers.ts'
@@ -9,8 +9,15 @@ import { declareRoleEvents, typesTakenOver } from '../events/declarations.ts'
 import type { Consumer, Control } from '../state.ts'
 import { put } from '../state-hash.ts'
 import { shareEvents } from './handovers.ts'
+import { recordsSuccessions } from './predecessors.ts'
+import { offerConsumers } from './successions.ts'
 
 type Subscriber = Pick<ConsumerSpec, 'name' | 'events'>
+
+/** The roles whose event types a version would take over. */
+export const rolesReplacedBy = (control: Pick<Control, 'eventTypes'>, role: string, spec: RoleSpec): string[] => [
+  ...new Set(typesTakenOver(control, role, spec).map(type => type.role))
+]
 
 /** Store the event types of a role's version, and pass on what goes with those that change their owner. */
 export function declareAndTakeOver(control: Control, role: string, spec: RoleSpec, index: Index): void {
@@ -18,7 +25,8 @@ export function declareAndTakeOver(control: Control, role: string, spec: RoleSpe
   declareRoleEvents(control, role, spec, index)
   const taken = wanted.filter(({ id }) => control.eventTypes.get(id)?.role === role)
   for (const former of new Set(taken.map(type => type.role))) {
-    succeedRole(control, former, role, spec.consumes ?? [])
+    const passOn = recordsSuccessions(control) ? offerConsumers : succeedRole
+    passOn(control, former, role, spec.consumes ?? [])
     for (const { kind } of spec.kinds ?? []) {
       const before = control.kinds.get(kind)
       if (before?.role === former) put(control, 'kinds', kind, { ...before, role })
@@ -27,7 +35,7 @@ export function declareAndTakeOver(control: Control, role: string, spec: RoleSpe
 }
 
 /** Of the consumers of another role, those that continue the work of one: its namesake, or else all of its types. */
-export function heirsAmong<Spec extends Subscriber>(specs: readonly Spec[], former: Subscriber): Spec[] {
+function heirsAmong<Spec extends Subscriber>(specs: readonly Spec[], former: Subscriber): Spec[] {
   const sharing = specs.filter(spec => shareEvents(spec, former))
   const namesake = sharing.find(({ name }) => name === former.name)
   return namesake === undefined ? sharing : [namesake]
@@ -37,7 +45,7 @@ export function heirsAmong<Spec extends Subscriber>(specs: readonly Spec[], form
  * The types that a consumer of a disabled role has read. If it stopped before handovers were recorded, we assume those
  * of its namesake in the other role.
  */
-export const formerEvents = ({ name, retirement }: Consumer, specs: readonly Subscriber[]): readonly string[] =>
+const formerEvents = ({ name, retirement }: Consumer, specs: readonly Subscriber[]): readonly string[] =>
   retirement?.events ?? specs.find(spec => spec.name === name)?.events ?? []
 
 /** The records with the positions of a role's consumers, which for a role on every node are those of the nodes. */
@@ -47,7 +55,7 @@ export function positionsOf({ consumers }: Pick<Control, 'consumers'>, role: str
   return records.filter(({ name, member }) => member !== '' || !onEveryNode.has(name))
 }
 
-/** The consumers of the former role then wait if it is enabled again, instead of repeating their successors' work. */
+/** Under the rules of 0.1.8, the consumers of the former role wait for an admin if it is enabled again. */
 function succeedRole(control: Control, former: string, role: string, specs: readonly Subscriber[]): void {
   for (const record of positionsOf(control, former)) {
     const events = [...formerEvents(record, specs)]

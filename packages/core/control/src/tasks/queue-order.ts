@@ -6,7 +6,8 @@
  */
 import type { NodeId } from '@hivemind/base'
 import { ANY_HOLDER, type Target } from '../entries/tasks.ts'
-import { fenceOf, holdersOf } from '../roles/roles.ts'
+import { fenceOf } from '../roles/placement.ts'
+import { holdersOf } from '../roles/roles.ts'
 import { type Control, isUnreachable, type LedgerRow, type Task } from '../state.ts'
 
 export type TaskTables = Pick<Control, 'tasks' | 'ledger' | 'pending' | 'roles' | 'grants' | 'members' | 'failures'>

@@ -114,6 +114,7 @@ const TYPES: Readonly<Record<EntryType, 'yes' | 'no' | 'own'>> = {
   'member-readmitted': 'no',
   'event-appended': 'yes',
   'consumer-checkpointed': 'yes',
+  'consumer-succeeded': 'yes',
   'consumer-moved': 'no',
   'upgrade-finished': 'no',
   'event-type-removed': 'no'

@@ -71,7 +71,13 @@ const REPEATABLE: ReadonlySet<string> = new Set([
 /** Its other writes are far smaller, unless a modified agent has padded them. */
 const REPORT_CHARACTERS_MAX = 8 * 1024
 /** What agents write by themselves for as long as the cluster runs. They try again when it is refused. */
-const ROUTINE: ReadonlySet<string> = new Set(['consumer-checkpointed', 'task-begun', 'task-reported', 'cron-ticked'])
+const ROUTINE: ReadonlySet<string> = new Set([
+  'consumer-checkpointed',
+  'consumer-succeeded',
+  'task-begun',
+  'task-reported',
+  'cron-ticked'
+])
 
 /** Removals are limited by what exists. */
 export const isRemoval = (type: string): boolean => /-(removed|released|revoked|cancelled|disabled|left)$/.test(type)

@@ -9,6 +9,7 @@ const OWN_MEMBER_TYPES: ReadonlySet<string> = new Set([
   'role-wrote',
   'role-update-reported',
   'consumer-checkpointed',
+  'consumer-succeeded',
   'task-begun',
   'task-reported'
 ])

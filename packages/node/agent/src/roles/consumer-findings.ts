@@ -85,7 +85,7 @@ export class ConsumerWatch {
 const faultOf = (
   role: string,
   node: string,
-  { name, entry, error, skipTo, offer, unreadFrom }: ConsumerStatus
+  { name, entry, error, skipTo, offer, unreadFrom, mayRepeat }: ConsumerStatus
 ): ConsumerFault => ({
   role,
   consumer: name,
@@ -94,6 +94,7 @@ const faultOf = (
   canSkip: skipTo !== null,
   ...(offer !== undefined && { offer }),
   ...(unreadFrom !== undefined && { unreadFrom }),
+  ...(mayRepeat && { mayRepeat }),
   why: oneLine(error, ERROR_MAX)
 })
 
@@ -112,6 +113,11 @@ export function obstacleFinding(role: string, node: string, status: ConsumerStat
       return finding('consumer-unconfirmed', object, fault)
     case 'replaced':
       return finding('consumer-replaced', object, fault)
+    case 'pending':
+      return finding('consumer-pending', object, fault)
+    case 'unread':
+    case 'missing':
+    case 'rewound':
     case 'invalid':
     case 'compacted':
     case 'lost':
@@ -129,7 +135,10 @@ const STOPS: ReadonlySet<ConsumerStatus['state']> = new Set([
   'invalid',
   'compacted',
   'lost',
-  'misplaced'
+  'misplaced',
+  'unread',
+  'missing',
+  'rewound'
 ])
 
 /** Failures can come and go, but a stop cannot. So a change from or to a stop ends the earlier problem for certain. */

@@ -4,7 +4,7 @@
  */
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleOf } from '@hivemind/catalogue'
-import { type Control, type Role, type RoleSpec, recordsHandovers } from '@hivemind/control'
+import { type Control, type Role, type RoleSpec, recordsSuccessions } from '@hivemind/control'
 import {
   LIST_METRICS,
   LIST_PROBLEMS,
@@ -213,7 +213,7 @@ export function upgradeFindings(
   if (role === undefined || role.update !== undefined || loaded === null) return []
   const isOld =
     shippedRoleOf(name, role.source) !== undefined && changedParts(loaded, role).some(part => part !== 'config')
-  const lacksHandovers = role.consumes !== undefined && !recordsHandovers({ releases })
-  if (!(isOld || lacksHandovers) || [...members.values()].some(({ version }) => version !== VERSION)) return []
+  const lacksSuccessions = role.consumes !== undefined && !recordsSuccessions({ releases })
+  if (!(isOld || lacksSuccessions) || [...members.values()].some(({ version }) => version !== VERSION)) return []
   return [finding('upgrade-unfinished', `role/${name}`, { roles: [name], version: VERSION })]
 }

@@ -60,6 +60,8 @@ const REPORT_MS = 10_000
 /** After a failed attempt, the old version may still be starting. It gets this long, so that it can be compared. */
 const RETURN_MS_MAX = 10_000
 const DRAIN_MS_MAX = 10_000
+/** The parts of a merge must meet at one entry, or the merged consumer waits for an admin. */
+const MERGE_MS_MAX = 40_000
 const PROBLEMS_MS = 3_000
 
 export class RollingUpdate {
@@ -95,17 +97,21 @@ export class RollingUpdate {
       const { state, consumers = [] } = supervised.localStatus()
       if (state === 'ready') turn.consumers = new ConsumerCheck(consumers)
     }
-    turn.hasDrained ||= this.#time.ms - turn.beganMs >= DRAIN_MS_MAX || !this.#isDraining(role, supervised)
+    turn.hasDrained ||= !this.#isDraining(role, supervised, this.#time.ms - turn.beganMs)
     return turn.regression?.needsOldVersion === true || !turn.hasDrained ? role : next
   }
 
-  /** A new consumer begins after this node's turn, so it would never get the events that the old ones have left. */
-  #isDraining(role: Role, supervised: SupervisedRole | undefined): boolean {
+  /** The old code reads on to the entry of this turn, where the parts of a split or a merge change together. */
+  #isDraining(role: Role, supervised: SupervisedRole | undefined, waitedMs: number): boolean {
     const { control, self } = this.#options
     if (role.consumes === undefined) return false
+    const recordOf = (name: string) => consumerAt(control(), role, name, self.id)
+    const merges = role.update?.to.consumes?.some(({ name }) => (recordOf(name)?.succession?.from.length ?? 0) > 1)
+    if (waitedMs >= (merges ? MERGE_MS_MAX : DRAIN_MS_MAX)) return false
     return (supervised?.localStatus().consumers ?? []).some(({ name, state, index }) => {
-      const { retirement, switchedIndex = 0 } = consumerAt(control(), role, name, self.id) ?? {}
-      return (state === 'running' || state === 'starting') && (index ?? 0) < (retirement?.index ?? switchedIndex)
+      const { retirement, switchedIndex = retirement?.index ?? 0 } = recordOf(name) ?? {}
+      const last = Math.min(retirement?.index ?? switchedIndex, switchedIndex)
+      return (state === 'running' || state === 'starting') && (index ?? 0) < last
     })
   }
 

@@ -1,7 +1,8 @@
 /** What a role loses with another version of its code. The lines are for `announce`. */
 import type { Client, Role } from '@hivemind/api'
-import { canonical, LIMITS } from '@hivemind/base'
+import { canonical, type Impact, LIMITS } from '@hivemind/base'
 import { isRow } from '@hivemind/command/roles'
+import { skipsOfOlderAgent } from '../compat.ts'
 import { jobsLosingAction } from './cron-forecast.ts'
 import { asEmpty } from './forecast.ts'
 
@@ -15,7 +16,13 @@ export interface NextVersion {
   /** What the agent has found about its events. */
   readonly warnings?: readonly string[] | undefined
   readonly actions?: readonly string[] | undefined
-  readonly consumers?: ReadonlyArray<{ readonly name: string; readonly events: readonly string[] }> | undefined
+  readonly consumers?:
+    | ReadonlyArray<{
+        readonly name: string
+        readonly events: readonly string[]
+        readonly continues?: readonly string[] | undefined
+      }>
+    | undefined
 }
 
 /** The cron jobs, open tasks and consumers for which the next version has no code. */
@@ -23,10 +30,10 @@ export const workLosingCode = async (
   client: Client,
   role: Role,
   { version, actions, consumers }: NextVersion
-): Promise<readonly string[]> => [
+): Promise<readonly Impact[]> => [
   ...(actions === undefined ? [] : await jobsLosingAction(client, role.name, actions)),
   ...(actions === undefined ? [] : await tasksLosingAction(client, role, version, actions)),
-  ...(consumers === undefined ? [] : consumersLosingCode(role, version, consumers))
+  ...(consumers === undefined ? [] : await skipsOfOlderAgent(client, role, consumers))
 ]
 
 async function tasksLosingAction(
@@ -45,25 +52,6 @@ async function tasksLosingAction(
   return [...lost].map(([action, tasks]) => {
     const which = tasks.length === 1 ? `the open task ${tasks[0]?.id}` : `${tasks.length} open tasks`
     return `breaks ${which}, because ${role.name} ${version} has no action ${action}`
-  })
-}
-
-function consumersLosingCode(
-  { name: role, consumes = [] }: Role,
-  version: string,
-  next: NonNullable<NextVersion['consumers']>
-): string[] {
-  const added = next.filter(({ name }) => !consumes.some(one => one.name === name))
-  return consumes.flatMap(({ name, events }) => {
-    const successor = next.find(one => one.name === name)
-    if (successor === undefined) {
-      const heirs = added.filter(one => one.events.some(type => events.includes(type))).map(one => one.name)
-      return heirs.length === 0
-        ? [`stops the consumer ${name}, which ${role} ${version} lacks; its position is kept for that name`]
-        : [`replaces the consumer ${name} of ${role} with ${heirs.join(', ')}, which does not inherit its position`]
-    }
-    const skipped = events.filter(type => !successor.events.includes(type))
-    return skipped.length === 0 ? [] : [`makes the consumer ${name} of ${role} skip the events ${skipped.join(', ')}`]
   })
 }
 

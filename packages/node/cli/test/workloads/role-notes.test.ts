@@ -36,6 +36,6 @@ t.test('the note about an event that came before its consumer has the command th
   const client = { call: async (route: string) => ({ items: items[route] ?? [] }) }
   const hints: string[] = []
   const context = { client: async () => client, progress: { hint: (line: string) => hints.push(line) } }
-  await reportEarlierEvents(context as unknown as Context, 'welcome', 32)
+  await reportEarlierEvents(context as unknown as Context, { name: 'welcome' }, 32)
   t.match(hints.join(), 'hivemind role seek welcome users --to 31')
 })

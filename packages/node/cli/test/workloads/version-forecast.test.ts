@@ -1,6 +1,6 @@
 /** `role update` and `role enable` say first what another version takes away, and scripts go on. */
 import t from 'tap'
-import { type Answers, PLACE, role } from '../answering.ts'
+import { type Answers, PLACE, role, status } from '../answering.ts'
 import { answers, task } from '../route-answers.ts'
 import { withAgent } from '../with-agent.ts'
 
@@ -13,8 +13,8 @@ const present = role('pages', {
   previous: { version: '0.9.0', source: { type: 'package', at: 'pages-0.9' }, config: { ...config, port: 80 } }
 })
 
-/** @param next - how the next version differs. @returns the warnings, which must come before the write */
-async function warnings(line: string, next: object, open: readonly string[] = []): Promise<readonly string[]> {
+/** @param next - how the next version differs */
+async function change(line: string, next: object, open: readonly string[] = [], release = '0.1.9') {
   const version = {
     name: 'pages',
     version: '2.0.0',
@@ -26,6 +26,7 @@ async function warnings(line: string, next: object, open: readonly string[] = []
   const written = () => ({ item: { ...PLACE, role: { ...version, ...next } } })
   const all: Answers = {
     ...answers,
+    status: () => ({ item: status({ agent: { ...status().agent, version: release } }) }),
     'role-show': () => ({ item: present }),
     'role-list': () => ({ items: [present] }),
     'role-update': written,
@@ -34,7 +35,12 @@ async function warnings(line: string, next: object, open: readonly string[] = []
     'log-search': () => ({ items: [], page: { next: null, ids: '' } }),
     'task-list': ({ query }) => ({ items: query['state'] === 'open' ? open.map(action => ({ ...task, action })) : [] })
   }
-  const { exit, err } = await withAgent(t, all, [...line.split(' '), '--detach'])
+  return await withAgent(t, all, [...line.split(' '), '--detach'])
+}
+
+/** @returns the warnings, which must come before the write */
+async function warnings(...given: Parameters<typeof change>): Promise<readonly string[]> {
+  const { exit, err } = await change(...given)
   t.equal(exit, 0, err)
   return [...err.matchAll(/^warning: this (.*)/gm)].map(([, loss = '']) => loss)
 }
@@ -59,17 +65,18 @@ t.test('a rollback of the code names the settings that it takes back', async t =
   ])
 })
 
-t.test('a consumer that loses its code, or some of its events, is named', async t => {
-  for (const line of ['role update pages', 'role enable pages']) {
-    t.same(await warnings(line, { consumers: [] }), [
-      'stops the consumer orders, which pages 2.0.0 lacks; its position is kept for that name'
-    ])
+t.test(
+  'against an agent of 0.1.8, the command itself refuses to stop a consumer or to take a type from it',
+  async t => {
+    for (const line of ['role update pages', 'role enable pages']) {
+      for (const consumers of [[], [{ ...orders, events: ['shop.ordered', 'shop.paid'] }]]) {
+        t.match(await change(line, { consumers }, [], '0.1.8'), { exit: 6, err: '--accept skips:pages/orders' })
+        t.strictSame(await warnings(line, { consumers }), [], 'a later agent decides itself')
+      }
+    }
+    t.same(await warnings('role update pages', { consumers: undefined }, [], '0.1.5'), [], 'it names no consumers')
   }
-  t.same(await warnings('role update pages', { consumers: [{ ...orders, events: ['shop.ordered', 'shop.paid'] }] }), [
-    'makes the consumer orders of pages skip the events shop.refunded'
-  ])
-  t.same(await warnings('role update pages', { consumers: undefined }), [], 'an earlier agent names no consumers')
-})
+)
 
 t.test('open tasks that lose their action are named', async t => {
   t.same(await warnings('role update pages', { actions: ['trim'] }, ['fill', 'trim']), [

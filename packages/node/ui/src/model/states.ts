@@ -74,7 +74,10 @@ const STATES: Readonly<Record<Exclude<Tone, 'idle'>, readonly string[]>> = {
     'unconfirmed',
     'compacted',
     'misplaced',
-    'replaced'
+    'replaced',
+    'unread',
+    'missing',
+    'rewound'
   ]
 }
 const TONES = new Map(Object.entries(STATES).flatMap(([tone, states]) => states.map(state => [state, tone as Tone])))

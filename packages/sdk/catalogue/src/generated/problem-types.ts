@@ -55,6 +55,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' consumer-stopped': {"about":["role"],"reporter":"own-node"},
   ' consumer-unconfirmed': {"about":["role"],"reporter":"own-node"},
   ' consumer-replaced': {"about":["role"],"reporter":"own-node"},
+  ' consumer-pending': {"about":["role"],"reporter":"own-node"},
   ' consumer-behind': {"about":["role"],"reporter":"own-node"},
   ' consumer-rewound': {"about":["role"],"reporter":"own-node"},
   ' checkpoint-failing': {"about":["role"],"reporter":"own-node"},

@@ -38,12 +38,13 @@ export const listTables = async (connection: PostgresConnection): Promise<readon
 /** @returns null if the used table has the consumer's row, or if no other table can have it */
 export async function findMisplaced(
   connection: PostgresConnection,
-  { consumer, cluster }: ConsumerContext,
+  { consumer, cluster, formerKeys = [] }: ConsumerContext,
   tables: readonly PositionTable[]
 ): Promise<MisplacedPosition | null> {
   const hasRow = async ({ schema, mayUseSchema, maySelect }: PositionTable): Promise<boolean> => {
-    const select = `SELECT 1 FROM ${tableIn(schema)} WHERE consumer = $1 AND cluster = $2`
-    return mayUseSchema && maySelect && (await connection.rows(select, [consumer, cluster.id])).length > 0
+    const select = `SELECT 1 FROM ${tableIn(schema)} WHERE consumer = ANY (string_to_array($1, ' ')) AND cluster = $2`
+    const keys = [consumer, ...formerKeys].join(' ')
+    return mayUseSchema && maySelect && (await connection.rows(select, [keys, cluster.id])).length > 0
   }
   const used = tables.find(({ isUsed }) => isUsed)
   const others = tables.filter(table => table !== used)

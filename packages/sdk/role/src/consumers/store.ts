@@ -4,12 +4,21 @@
  *
  * The lock makes `resume` wait for a commit that is still on its way. The fence stops a former holder. The comparison
  * with the previous position notices a database that was replaced by an older copy.
+ *
+ * A renamed consumer moves the row of its predecessor to its own key, so that a piece of work never has two positions.
  */
 import { HivemindError } from '@hivemind/base'
-import type { ApplyContext, ConsumedEvents, Consumer, ConsumerContext, EventOf } from '../definition/consumers.ts'
+import type {
+  ApplyContext,
+  ConsumedEvents,
+  Consumer,
+  ConsumerContext,
+  EventOf,
+  Stored
+} from '../definition/consumers.ts'
 import { manifestError } from '../manifest/manifest.ts'
 import type { StoreTable } from '../protocol/consumers.ts'
-import type { ResumeContext } from './resume-terms.ts'
+import { MissingPosition, type ResumeContext } from './resume-terms.ts'
 
 export const TABLE = 'hivemind_consumers'
 
@@ -69,7 +78,7 @@ export type EventHandler<Sql, Events extends ConsumedEvents, Config = unknown, V
   context: ApplyContext<Config, View>
 ) => unknown
 
-export interface StoreOptions<Sql> extends Pick<Consumer, 'from'> {
+export interface StoreOptions<Sql> extends Pick<Consumer, 'from' | 'formerly'> {
   /** SQL that creates the team's tables. It runs on each new connection, so keep it quick, with `IF NOT EXISTS`. */
   readonly setup?: string
   /** Read the position that an earlier, hand-written `resume` has stored. It is used while the store has none. */
@@ -87,29 +96,23 @@ export function storedConsumer<Sql, Events extends ConsumedEvents, Config, View>
   transact: Transact<Sql, Config, View>,
   events: Events,
   applyEvent: EventHandler<Sql, Events, Config, View>,
-  { from, initialPosition, setup: _setup, ...others }: StoreOptions<Sql>
+  { from, formerly, initialPosition, setup: _setup, ...others }: StoreOptions<Sql>
 ): StoredConsumer<Sql, Events, Config, View> {
   if (typeof applyEvent !== 'function' || Object.keys(others).length > 0)
     throw new HivemindError(
-      manifestError('consumes: a store takes a handler, and the options setup, from and initialPosition')
+      manifestError('consumes: a store takes a handler, and the options setup, from, formerly and initialPosition')
     )
   const parts: Consumer<Config, Events, View> = {
     events,
     ...(from && { from }),
+    ...(formerly !== undefined && { formerly }),
     recheck: true,
     startsEmpty: initialPosition === undefined,
 
     resume: async (context: ResumeContext<Config, View>) =>
       await transact(context, context.hasApplied === true, async transaction => {
-        const { consumer, lineage, fence } = context
-        context.reportTable?.(transaction.table)
-        const row = await lockRow(transaction, context)
-        if (row === undefined) return await insertRow(transaction, context, initialPosition)
-        if (row.lineage !== lineage || Number(row.fence) !== fence) {
-          const takeOver = `UPDATE ${transaction.tableName} SET lineage = $1, fence = $2 WHERE consumer = $3`
-          await writeRow(transaction, takeOver, [lineage, fence, consumer], row.position)
-        }
-        return { position: row.position, followUp: row.follow_up }
+        context.reportStore?.({ table: transaction.table })
+        return await resumeIn(transaction, context, initialPosition)
       }),
 
     apply: async (batch, context) =>
@@ -130,21 +133,81 @@ export function storedConsumer<Sql, Events extends ConsumedEvents, Config, View>
   return Object.assign(applyEvent.bind(null), parts)
 }
 
-/** @returns the position at which the consumer starts */
-async function insertRow<Sql>(
+const indexOf = (position: string | null | undefined): number => Number.parseInt(position ?? '0', 10)
+
+async function resumeIn<Sql>(
   transaction: Transaction<Sql>,
-  { consumer, cluster, lineage, fence, hasApplied }: ResumeContext,
+  context: ResumeContext,
+  initialPosition: StoreOptions<Sql>['initialPosition']
+): Promise<Stored> {
+  const { consumer, lineage, fence, formerKeys = [], position: given } = context
+  const { tableName } = transaction
+  const own = await lockRow(transaction, context)
+  const former = new Map<string, Row>()
+  for (const key of formerKeys) {
+    const row = await lockRowOf(transaction, context, key)
+    if (row !== undefined) former.set(key, row)
+  }
+  const initial = async (): Promise<string | null> => await readInitial(transaction, initialPosition)
+  if (context.onlyReads) {
+    context.reportStore?.({ rows: Object.fromEntries([...former].map(([key, row]) => [key, row.position])) })
+    return own === undefined ? await initial() : own.position
+  }
+  // Several rows exist only if one was left behind, by a merge or by a release before 0.1.9. That one is older.
+  const [latest] = [...(own === undefined ? [] : [own]), ...former.values()].sort(
+    (one, other) => indexOf(other.position) - indexOf(one.position)
+  )
+  const isGiven = given !== undefined && (latest === undefined || context.overwrites === true)
+  const { position, follow_up: followUp } = isGiven
+    ? { position: given, follow_up: null }
+    : (latest ?? { position: await firstPosition(transaction, context, initial), follow_up: null })
+  if (own === undefined) await insertRow(transaction, context, position)
+  if (own?.position !== position || own.lineage !== lineage || Number(own.fence) !== fence) {
+    const takeOver = `UPDATE ${tableName} SET lineage = $1, fence = $2, position = $3, follow_up = $4 WHERE consumer = $5`
+    await writeRow(transaction, takeOver, [lineage, fence, position, followUp, consumer], position)
+  }
+  for (const [key, row] of former)
+    await writeRow(transaction, `DELETE FROM ${tableName} WHERE consumer = $1`, [key], row.position)
+  return latest === undefined ? position : { position, followUp }
+}
+
+async function readInitial<Sql>(
+  transaction: Transaction<Sql>,
   initialPosition: StoreOptions<Sql>['initialPosition']
 ): Promise<string | null> {
-  if (hasApplied) await transaction.requireNoRowElsewhere?.()
   const position = initialPosition === undefined ? null : await initialPosition(transaction.sql)
   if (position === undefined) throw new TypeError('initialPosition must return a position or null')
   await transaction.requireOpen()
+  return position
+}
+
+/** Where a store without a row starts. @throws {MissingPosition} if that would apply events again */
+async function firstPosition(
+  transaction: Transaction<unknown>,
+  { consumer, hasApplied, applied }: ResumeContext,
+  initial: () => Promise<string | null>
+): Promise<string | null> {
+  if (hasApplied) await transaction.requireNoRowElsewhere?.()
+  const position = await initial()
+  if (hasApplied && (position === null || indexOf(position) < indexOf(applied)))
+    throw missingRow(consumer, transaction.table)
+  return position
+}
+
+function missingRow(consumer: string, table?: StoreTable): MissingPosition {
+  const otherwise = table?.dialect === 'postgres' ? ', or row-level security hides it' : ''
+  return new MissingPosition(`${TABLE} has no row for ${consumer}${otherwise}`)
+}
+
+async function insertRow(
+  transaction: Transaction<unknown>,
+  { consumer, cluster, lineage, fence }: ConsumerContext,
+  position: string | null
+): Promise<void> {
   // A conflict usually means that the row is hidden from this account, which `writeRow` explains.
   const insert = `INSERT INTO ${transaction.tableName} (consumer, cluster, lineage, fence, position)
     VALUES ($1, $2, $3, $4, $5) ON CONFLICT DO NOTHING`
   await writeRow(transaction, insert, [consumer, cluster.id, lineage, fence, position], position)
-  return position
 }
 
 /** Row-level security or a trigger can discard a write without an error. The work would then be applied again. */
@@ -164,9 +227,18 @@ async function writeRow(
 }
 
 /** @throws {Error} if the row belongs to another cluster or to a later holder */
-async function lockRow(
+async function lockRow(transaction: Transaction<unknown>, context: ConsumerContext): Promise<Row | undefined> {
+  const { consumer, lineage, fence } = context
+  const row = await lockRowOf(transaction, context, consumer)
+  if (row?.lineage === lineage && Number(row.fence) > fence) throw new Error('a newer holder has taken over the store')
+  return row
+}
+
+/** The fences of different roles cannot be compared, so this leaves them out. */
+async function lockRowOf(
   { lock, tableName }: Transaction<unknown>,
-  { consumer, cluster, lineage, fence }: ConsumerContext
+  { cluster }: ConsumerContext,
+  consumer: string
 ): Promise<Row | undefined> {
   const select = `SELECT cluster, lineage, fence, position, follow_up FROM ${tableName} WHERE consumer = $1`
   const row = (await lock(select, consumer)) as Row | undefined
@@ -176,12 +248,12 @@ async function lockRow(
         `Use a separate database, or delete that row from ${TABLE} if the other cluster is gone`
     )
   }
-  if (row?.lineage === lineage && Number(row.fence) > fence) throw new Error('a newer holder has taken over the store')
   return row
 }
 
-function requirePrevious(row: Row | undefined, { previous, lineage }: ApplyContext): void {
-  if (row === undefined || row.position !== previous)
-    throw new Error(`the store is at position ${row?.position ?? 'none'}, expected ${previous ?? 'none'}`)
+function requirePrevious(row: Row | undefined, { consumer, previous, lineage }: ApplyContext): void {
+  if (row === undefined) throw missingRow(consumer)
+  if (row.position !== previous)
+    throw new Error(`the store is at position ${row.position ?? 'none'}, expected ${previous ?? 'none'}`)
   if (row.lineage !== lineage) throw new Error('a restored copy of this cluster has taken over the store')
 }

@@ -36,6 +36,8 @@ export interface ConsumerContext<Config = unknown, View = unknown> extends Conte
   readonly lineage: string
   /** The key for its position in a store: `ROLE/CONSUMER`, followed by `/NODE-ID` in a role for every node. */
   readonly consumer: string
+  /** In `resume`: the keys of its predecessors. A store moves a row that it has under one of them to `consumer`. */
+  readonly formerKeys?: readonly string[]
 }
 
 export type QueueFollowUp = <Of extends EventType>(
@@ -67,6 +69,8 @@ export interface Consumer<Config = unknown, Events = EventSchemas, View = unknow
   readonly events: Events & NoInfer<ConsumedEvents>
   /** Start with the oldest event that the log keeps. By default, a new consumer gets only later events. */
   readonly from?: 'oldest'
+  /** The consumer whose work this one continues, as `ROLE/CONSUMER`. A rename within a role does not need it. */
+  readonly formerly?: `${string}/${string}`
   /**
    * Store the fence and read the stored position, in one transaction. With it, each event is applied exactly once. It
    * is called at each start and after every failed `apply`, because the answer to a commit can be lost.
@@ -85,10 +89,10 @@ export interface Consumer<Config = unknown, Events = EventSchemas, View = unknow
 
 /** A consumer without a store, for effects that cannot be undone. */
 export interface EachConsumer<Config = unknown, Events = EventSchemas, View = unknown>
-  extends Pick<Consumer<Config, Events, View>, 'events' | 'from'> {
+  extends Pick<Consumer<Config, Events, View>, 'events' | 'from' | 'formerly'> {
   /**
-   * Handle one event. It is done when this has returned and its follow-ups are in the log. An error, an update or an
-   * orderly stop repeats only this event; a crash repeats those since the last checkpoint.
+   * Handle one event. It is done when this has returned and its follow-ups are in the log. An error, an update or a
+   * crash repeats only this event.
    */
   readonly each: (event: EventOf<Events>, context: ApplyContext<Config, View>) => unknown
   readonly apply?: never
@@ -140,12 +144,12 @@ function withApply(name: string, consumer: PreparedConsumer): PreparedConsumer {
  */
 export function manifestConsumers(
   consumers: Consumers,
-  { holders, degraded }: Pick<ManifestInput, 'holders' | 'degraded'>
+  { name: role, holders, degraded }: Pick<ManifestInput, 'name' | 'holders' | 'degraded'>
 ): Pick<ManifestInput, 'consumes'> {
   const consumes = Object.entries(consumers).map(([name, consumer]) => {
-    const problem = consumerProblem(Object(consumer))
+    const problem = consumerProblem(Object(consumer), `${role}/${name}`)
     if (problem !== null) throw new HivemindError(manifestError(`consumes.${name}.${problem}`))
-    const { events, from = 'now' as const, resume, recheck, startsEmpty, each } = consumer
+    const { events, from = 'now' as const, resume, recheck, startsEmpty, each, formerly } = consumer
     return {
       name,
       events: Object.keys(events),
@@ -153,7 +157,8 @@ export function manifestConsumers(
       resumes: resume !== undefined,
       ...(recheck && { rechecks: recheck }),
       ...(startsEmpty !== undefined && { startsEmpty }),
-      ...(each !== undefined && { each: true as const })
+      ...(each !== undefined && { each: true as const }),
+      ...(formerly !== undefined && { formerly })
     }
   })
   if (consumes.length === 0) return {}
@@ -165,10 +170,12 @@ export function manifestConsumers(
   return { consumes }
 }
 
-function consumerProblem(consumer: PreparedConsumer): string | null {
+/** @param path - `ROLE/CONSUMER` */
+function consumerProblem({ formerly, ...consumer }: PreparedConsumer, path: string): string | null {
   const { events, from: _from, startsEmpty: _startsEmpty, resume, recheck, apply, each: _each, ...others } = consumer
   const [unknown] = Object.keys(others)
-  if (unknown !== undefined) return `${unknown}: expected only events, from, resume, recheck, apply and each`
+  if (unknown !== undefined) return `${unknown}: expected only events, from, formerly, resume, recheck, apply and each`
+  if (formerly === path) return 'formerly: expected the name of another consumer'
   if (typeof apply !== 'function') return 'apply: expected a function, or "each" instead'
   if (resume !== undefined && typeof resume !== 'function') return 'resume: expected a function'
   if (recheck && resume === undefined) return 'recheck: can only be used together with resume'

@@ -8,6 +8,11 @@ import { errorOf } from '../errors.ts'
 import { named } from './named.ts'
 import { template } from './process-template.ts'
 
+function isConsumerPath(text: string): boolean {
+  const parts = text.split('/')
+  return parts.length === 2 && parts.every(part => named(NAMES.role).safeParse(part).success)
+}
+
 const capability = named(NAMES.capability)
 const capabilities = z.array(capability).max(LIMITS.roleWordsMax).default([])
 const patternList = (form: RegExp) =>
@@ -96,7 +101,8 @@ export const manifest = z.strictObject({
         resumes: z.boolean(),
         rechecks: z.literal(true).optional(),
         startsEmpty: z.boolean().optional(),
-        each: z.literal(true).optional()
+        each: z.literal(true).optional(),
+        formerly: z.string().refine(isConsumerPath, 'expected ROLE/CONSUMER').optional()
       })
     )
     .min(1)

@@ -7,7 +7,7 @@ import { invariant, isAsStrict } from '@hivemind/base'
 import * as z from 'zod'
 import { handleOnce } from '../consumers/each.ts'
 import { FollowUps } from '../consumers/follow-ups.ts'
-import { isMisplaced, type ResumeContext } from '../consumers/resume-terms.ts'
+import { positionFault, type ResumeContext, type StoreReport } from '../consumers/resume-terms.ts'
 import { type AppendOptions, eventFact, FOLLOW_UP_REQUEST } from '../context/appends.ts'
 import type { Context } from '../context/context.ts'
 import { untilAborted } from '../context/writes.ts'
@@ -21,7 +21,7 @@ import {
   CONSUMER_ERROR_MAX,
   type ConsumerCall,
   type ConsumerOutcome,
-  type StoreTable,
+  type ResumeTerms,
   storedPosition
 } from '../protocol/consumers.ts'
 import { locatedMessage } from '../source-location.ts'
@@ -57,12 +57,13 @@ export async function runConsumer(
   const setting = { role, host, consumer, context }
   try {
     await context.confirm() // The call may have waited in the pipe of a frozen process.
-    const outcome = await (call.type === 'resume' ? resume(setting, call.hasApplied === true) : apply(setting, call))
+    const outcome = await (call.type === 'resume' ? resume(setting, call) : apply(setting, call))
     // A function that obeys its signal may return before its work is done.
     return context.signal.aborted ? { type: 'interrupted' } : outcome
   } catch (error) {
     if (context.signal.aborted) return { type: 'interrupted' }
-    if (isMisplaced(error)) return { ...failed(error.message), type: 'misplaced' }
+    const fault = positionFault(error)
+    if (fault !== null) return { ...failed((error as Error).message), type: fault }
     return { ...failed(locatedMessage(error)), stack: errorReport(error) }
   }
 }
@@ -72,10 +73,12 @@ const failed = (error: string): ConsumerOutcome & { readonly type: 'failed' } =>
   error: error.slice(0, CONSUMER_ERROR_MAX)
 })
 
-async function resume({ consumer, context }: Setting, hasApplied: boolean): Promise<ConsumerOutcome> {
-  const reported: { table?: StoreTable } = {}
-  const terms: Pick<ResumeContext, 'hasApplied' | 'reportTable'> = {
-    hasApplied,
+async function resume({ consumer, context }: Setting, call: ResumeTerms): Promise<ConsumerOutcome> {
+  const { hasApplied = false, formerKeys = [], applied, onlyReads, position, overwrites } = call
+  const reported: StoreReport = {}
+  const terms: Partial<ResumeContext> = {
+    ...{ hasApplied, formerKeys, applied, onlyReads, position, overwrites },
+    reportStore: report => Object.assign(reported, report),
     reportTable: table => Object.assign(reported, { table })
   }
   const found = await consumer.resume?.(Object.assign(context, terms))

@@ -3,16 +3,26 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import t, { type Test } from 'tap'
 import { inSqlite } from '../../src/index.ts'
-import { checkProtocol, EVENTS, holder } from './store-calls.ts'
+import { checkProtocol, checkSuccession, EVENTS, holder } from './store-calls.ts'
 
-t.test('it books each event once', async t => {
-  const file = join(t.testdir(), 'usage.db')
-  const open = (): DatabaseSync => new DatabaseSync(file)
-  const store = inSqlite(open, EVENTS, ({ payload }, db) => db.prepare('INSERT INTO used VALUES (?)').run(payload.n), {
-    setup: 'CREATE TABLE IF NOT EXISTS used (n int CHECK (n > 0))'
+for (const [title, check] of [
+  ['it books each event once', checkProtocol],
+  ['a successor takes the row of its predecessor, and a missing row is not created again', checkSuccession]
+] as const) {
+  t.test(title, async t => {
+    const file = join(t.testdir(), 'usage.db')
+    const open = (): DatabaseSync => new DatabaseSync(file)
+    const store = inSqlite(
+      open,
+      EVENTS,
+      ({ payload }, db) => db.prepare('INSERT INTO used VALUES (?)').run(payload.n),
+      {
+        setup: 'CREATE TABLE IF NOT EXISTS used (n int CHECK (n > 0))'
+      }
+    )
+    await check(t, store, () => String(open().prepare('SELECT group_concat(n) AS n FROM used').get()?.['n']))
   })
-  await checkProtocol(t, store, () => String(open().prepare('SELECT group_concat(n) AS n FROM used').get()?.['n']))
-})
+}
 
 t.test('it takes over the position of a hand-written store once', async t => {
   const file = join(t.testdir(), 'usage.db')

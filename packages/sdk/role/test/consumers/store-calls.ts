@@ -63,3 +63,24 @@ export async function checkProtocol(t: Test, store: Store, booked: () => Promise
   await restored.apply('3', 5)
   t.equal(await booked(), '1,2,3,5')
 }
+
+/** @param store - it is empty, and books each number */
+export async function checkSuccession(t: Test, store: Store, booked: () => Promise<string> | string): Promise<void> {
+  const former = holder(t, store, 9, { hasApplied: true })
+  await t.rejects(former.resume(), { name: 'MissingPosition' })
+  await holder(t, store, 9).resume()
+  await former.apply(null, 1, 2)
+  const terms = { consumer: 'shop/charges', formerKeys: ['billing/older', 'billing/usage'], hasApplied: true }
+  const reports: unknown[] = []
+  await holder(t, store, 3, { ...terms, onlyReads: true, reportStore: ({ rows }) => reports.push(rows) }).resume()
+  t.strictSame(reports.at(-1), { 'billing/usage': '2' })
+  await former.apply('2', 3)
+  const successor = holder(t, store, 3, terms)
+  t.strictSame(await successor.resume(), { position: '3', followUp: 'follow-up' }, 'a lower fence of another role')
+  await t.rejects(former.apply('3', 4), { name: 'MissingPosition' })
+  await t.rejects(former.resume(), { name: 'MissingPosition' })
+  await successor.apply('3', 4)
+  t.hasStrict(await holder(t, store, 3, { ...terms, position: '1' }).resume(), { position: '4' })
+  t.hasStrict(await holder(t, store, 3, { ...terms, position: '7', overwrites: true }).resume(), { position: '7' })
+  t.equal(await booked(), '1,2,3,4')
+}

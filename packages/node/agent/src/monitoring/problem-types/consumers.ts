@@ -13,10 +13,14 @@ export interface ConsumerFault {
   readonly offer?: number
   /** The first event that it had left before it was replaced. */
   readonly unreadFrom?: number
+  /** The work before `offer` may or may not have been done. */
+  readonly mayRepeat?: true
   readonly why: string
 }
 
-type Stop = ConsumerFault & { readonly reason: 'invalid' | 'compacted' | 'lost' | 'misplaced' }
+type Stop = ConsumerFault & {
+  readonly reason: 'invalid' | 'compacted' | 'lost' | 'misplaced' | 'unread' | 'missing' | 'rewound'
+}
 
 const subject = ({ role, consumer }: ConsumerFault): string => `consumer ${consumer} of role ${role}`
 
@@ -25,8 +29,11 @@ const faultText = (fault: ConsumerFault, verb: string): string =>
   (fault.why === '' ? '' : `: ${fault.why}`)
 
 /** It names the node, because the other holders of a role for every node may be at other entries. */
-const seekStep = (text: string, { role, consumer, node }: ConsumerFault, target: 'next' | 'oldest' | number): Step =>
-  step(text, hivemind`role seek ${role} ${consumer} --to ${target} --node ${node}`)
+const seekStep = (
+  text: string,
+  { role, consumer, node }: ConsumerFault,
+  target: 'next' | 'oldest' | 'stored' | 'INDEX' | number
+): Step => step(text, hivemind`role seek ${role} ${consumer} --to ${target} --node ${node}`)
 
 const eventSteps = ({ entry }: ConsumerFault): readonly Step[] =>
   entry === null ? [] : [step('Look at the event (', hivemind`log show ${entry}`, ').')]
@@ -81,12 +88,37 @@ function stopSteps(stop: Stop): readonly Step[] {
         ),
         seekStep('Only if its tables are meant to start empty, apply its events again: ', stop, stop.offer ?? 'oldest')
       ]
+    case 'unread':
+      return [
+        step('Release a version that reads this type (', hivemind`role update ${stop.role} SOURCE`, ').'),
+        seekStep('Only if this event must never be applied, skip it: ', stop, 'next')
+      ]
+    case 'missing':
+      return [
+        stop.canSkip
+          ? seekStep('If its tables still have its work, restore the row: ', stop, 'next')
+          : seekStep('If its tables still have its work, name the first entry that they lack: ', stop, 'INDEX'),
+        seekStep('Only if its tables are meant to start empty, apply its events again: ', stop, stop.offer ?? 'oldest')
+      ]
+    case 'rewound':
+      return [
+        step('If the database is the wrong copy, correct that. The consumer then continues automatically.'),
+        seekStep('If its present code is to apply all events since then: ', stop, 'stored')
+      ]
   }
 }
 
 function returnSteps(fault: ConsumerFault): readonly Step[] {
-  const { offer, unreadFrom } = fault
-  if (offer === undefined) return [seekStep('Continue where it stopped: ', fault, 'next')]
+  const { offer, unreadFrom, mayRepeat } = fault
+  if (offer === undefined)
+    return [seekStep('Continue after the last recorded event, which may repeat work: ', fault, 'next')]
+  if (mayRepeat) {
+    return [
+      seekStep('If all of its work is done up to the later entry, continue there: ', fault, offer),
+      seekStep('If none of it is done, continue at the earlier one: ', fault, 'next'),
+      step('If a part of it is done, release a version in which the parts are separate, and let them catch up.')
+    ]
+  }
   const continuation = seekStep('Continue where its replacement stopped: ', fault, offer)
   if (unreadFrom === undefined) return [continuation]
   const text =
@@ -113,10 +145,10 @@ export const CONSUMER_TYPES = {
     severity: 'critical',
     afterMs: 0,
     meaning:
-      'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) cannot continue, because a payload fails its ' +
-      'schema, an event is older than the restriction of its type, its next events were compacted, its position is ' +
-      'from a lost history, or its database account no longer sees that position.',
-    advice: 'Correct the schema or the database, or move the consumer with `role seek`.',
+      'A [consumer](../how-to/events.md#a-consumer-that-is-stuck) cannot continue without skipping or repeating ' +
+      'events. For example, a payload fails its schema, a rollback has removed the code for a type, or the position ' +
+      'is missing from its database.',
+    advice: 'Correct the code or the database, or move the consumer with `role seek`.',
     cause: (stop: Stop) => faultText(stop, 'has stopped'),
     remedy: stopSteps
   }),
@@ -142,11 +174,27 @@ export const CONSUMER_TYPES = {
     severity: 'critical',
     afterMs: 0,
     meaning:
-      'A consumer [was added back](../how-to/events.md#rename-or-roll-back-a-consumer) after another consumer ' +
-      'applied its events, for example when a rename was rolled back. It is paused to avoid applying them twice.',
+      'A consumer cannot [continue the work of another one](../how-to/events.md#rename-move-split-or-merge-consumers), ' +
+      'because it is unknown which events that one has applied.',
     advice: 'Run the `role seek` command that the problem shows.',
     cause: (fault: ConsumerFault) => faultText(fault, 'waits for an admin'),
     remedy: returnSteps
+  }),
+
+  'consumer-pending': defineProblem({
+    about: ['role'],
+    reporter: 'own-node',
+    severity: 'warning',
+    afterMs: 60_000,
+    meaning:
+      'A consumer has waited a minute for [another one](../how-to/events.md#rename-move-split-or-merge-consumers) to ' +
+      'stop, or to take over a part of its work.',
+    advice: 'Release the other role without that consumer, or repair that consumer.',
+    cause: (fault: ConsumerFault) => faultText(fault, 'receives no events'),
+    remedy: () => [
+      step('If the other consumer belongs to another role, update that role without it, or disable that role.'),
+      step('Otherwise find out what holds it up: ', hivemind`problems`)
+    ]
   }),
 
   'consumer-behind': defineProblem({
@@ -178,7 +226,7 @@ export const CONSUMER_TYPES = {
         'This is harmless only if the rows that it had written for those entries were removed beforehand. Check ' +
           'for duplicates.'
       ),
-      step('The replay includes entries that an admin has skipped, and appends no follow-up events.'),
+      step('The replay appends no follow-up events.'),
       step(
         'Unless you have moved the position yourself, find out why the database was rolled back, and what else it ' +
           'lost.'

@@ -13,14 +13,10 @@ export const consumerOf = (version: RoleSpec | undefined, name: string): Consume
 
 const REPLAY_HINTS = {
   'gets an empty store':
-    'Give the store the option initialPosition: sql => THE OLD POSITION, or () => null to ' +
-    'replay on purpose. To start with new events only, rename the consumer.',
-  'returns to an outdated position in its store':
-    'Rename the consumer, and let initialPosition return its current position.',
-  'changes between one holder and every node': 'Rename the consumer, so that it starts from scratch.',
-  'replaces another one from the oldest event':
-    "Keep the old name, or leave out from: 'oldest'. To replay on " +
-    'purpose, remove the old consumer in one update, and add the new one in the next.'
+    'Rename the consumer in the same release, so that it continues where it stops. Or give the store the option ' +
+    'initialPosition: sql => THE OLD POSITION.',
+  'returns to an outdated position in its store': 'Rename the consumer, so that it continues where it stops.',
+  'changes between one holder and every node': 'Rename the consumer, so that it starts from scratch.'
 } as const
 
 /** Why a version is refused: one of its consumers would not find the position up to which it has worked. */
@@ -45,8 +41,7 @@ function replayCause(
   const enabled = roles.get(role)
   const present = consumerOf(enabled, name)
   const records = [...consumers.values()].filter(record => record.role === role && record.name === name)
-  if (present === undefined && records.length === 0)
-    return repeatsDropped(enabled, next, spec) ? 'replaces another one from the oldest event' : null
+  if (present === undefined && records.length === 0) return null
   const wasOnEveryNode = present === undefined ? records.some(({ member }) => member !== '') : enabled?.holders === 0
   if (wasOnEveryNode !== (holders === 0)) return 'changes between one holder and every node'
   if (startsEmpty === undefined || present?.startsEmpty !== undefined) return null
@@ -54,35 +49,19 @@ function replayCause(
   return present === undefined ? null : 'returns to an outdated position in its store'
 }
 
-/** A new name has no position and no high-water mark, so a mere rename would double all work and all follow-ups. */
-function repeatsDropped(enabled: RoleSpec | undefined, next: RoleSpec, spec: ConsumerSpec): boolean {
-  if (spec.from !== 'oldest' || spec.startsEmpty === false) return false
-  return (enabled?.consumes ?? []).some(
-    ({ name, events }) => consumerOf(next, name) === undefined && events.some(type => spec.events.includes(type))
-  )
-}
-
-export const consumerWarnings = (present: RoleSpec | undefined, next: NextRole): string[] =>
-  (next.consumes ?? []).flatMap(spec => consumerChanges(next.role, consumerOf(present, spec.name), spec))
-
-function consumerChanges(role: string, present: ConsumerSpec | undefined, next: ConsumerSpec): string[] {
-  if (present === undefined) return []
-  const warnings: string[] = []
-  const gained = next.events.filter(type => !present.events.includes(type))
-  if (gained.length > 0) {
-    const replay = next.resumes
-      ? ''
-      : `, or replay all its types with: hivemind role seek ${role} ${next.name} --to INDEX`
-    warnings.push(
-      `adds ${gained.join(', ')} to the consumer ${next.name} of ${role}, which has skipped such events so far; ` +
-        `to receive past events, add a consumer with from: 'oldest'${replay}`
-    )
-  }
-  if (present.startsEmpty !== undefined && next.startsEmpty === undefined) {
-    warnings.push(
-      `detaches the consumer ${next.name} of ${role} from its store, so it continues from ` +
-        `${next.resumes ? 'the position that its own resume returns' : 'its last checkpoint'}, and may apply events again`
-    )
-  }
-  return warnings
-}
+export const consumerWarnings = ({ roles, consumers }: Tables, next: NextRole): string[] =>
+  (next.consumes ?? []).flatMap(({ name, events, resumes }) => {
+    const present = consumerOf(roles.get(next.role), name)
+    if (present === undefined) return []
+    const own = [...consumers.values()].filter(({ role }) => role === next.role)
+    // The events of a type that the role has had a reader for are not skipped.
+    const known = [...(roles.get(next.role)?.consumes ?? []), ...own.flatMap(({ retirement }) => retirement ?? [])]
+      .flatMap(one => one.events)
+      .concat(own.flatMap(({ owed = [] }) => owed))
+    const gained = events.filter(type => !known.includes(type))
+    const replay = resumes ? '' : `, or replay all its types with: hivemind role seek ${next.role} ${name} --to INDEX`
+    return gained.length === 0
+      ? []
+      : `adds ${gained.join(', ')} to the consumer ${name} of ${next.role}, which has skipped such events so far; ` +
+          `to receive past events, add a consumer with from: 'oldest'${replay}`
+  })

@@ -42,7 +42,7 @@ export function eventWarnings(control: Tables, next: NextRole): string[] {
       ...exposure(control, next, spec.type),
       ...schemaRisks(control, next, spec)
     ]),
-    ...consumerWarnings(present, next),
+    ...consumerWarnings(control, next),
     ...shippedEventWarnings(control, next)
   ]
 }

@@ -5,7 +5,7 @@
 import { mkdir, readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
-import { type Checkpoint, type Consumer, type HighWaterMark, isCheckpoint } from '@hivemind/control'
+import { type Checkpoint, type Consumer, type EntryBodies, type HighWaterMark, isCheckpoint } from '@hivemind/control'
 import { replaceFile } from '@hivemind/system'
 import { draftOf, proposeDraft } from '../../calls/drafts.ts'
 import type { Events } from '../../events/event-reader.ts'
@@ -45,12 +45,26 @@ export const loggedCheckpoints = (
     return (control().consumers.get(record.id) ?? record).checkpoint
   },
   async write({ role, name: consumer }, checkpoint) {
-    const body = { role, consumer, member: self.id, fence, ...checkpoint }
-    const draft = draftOf('consumer-checkpointed', body, { actor: `role:${role}@${self.name}`, reason: '' })
-    const result = await proposeDraft(request, draft, PROPOSAL_MS)
-    if (result.type === 'refused') throw new HivemindError(result.error)
+    await proposeAsHolder({ self, request }, 'consumer-checkpointed', {
+      role,
+      consumer,
+      member: self.id,
+      fence,
+      ...checkpoint
+    })
   }
 })
+
+/** @throws {HivemindError} if the entry is refused, or if its outcome is unknown */
+export async function proposeAsHolder<Type extends 'consumer-checkpointed' | 'consumer-succeeded'>(
+  { self, request }: Pick<NodeServices, 'self' | 'request'>,
+  type: Type,
+  body: EntryBodies[Type]
+): Promise<void> {
+  const draft = draftOf(type, body, { actor: `role:${body.role}@${self.name}`, reason: '' })
+  const result = await proposeDraft(request, draft, PROPOSAL_MS)
+  if (result.type === 'refused') throw new HivemindError(result.error)
+}
 
 export const checkpointPath = (
   node: Pick<NodeServices, 'dataDirectory'>,
@@ -83,9 +97,12 @@ export const localCheckpoints = (
     const saved = await readCheckpointFile(path)
     if (saved?.id !== record.id) return record.checkpoint
     const { anchor, checkpoint } = saved
+    const { succeededIndex = 0 } = record
+    if (checkpoint.movedIndex < succeededIndex) return record.checkpoint
     if ((await positionStatusOf(events, anchor)).state !== 'lost') return checkpoint
     // The indexes are those of a lost history, but the last applied event may have survived.
     const movedIndex = toIndex(Math.min(checkpoint.movedIndex, record.recoveries.at(-1) ?? 0))
+    if (movedIndex < succeededIndex) return record.checkpoint
     const mark = followUps?.mark()
     const hasLostFollowUps = followUps?.mayRepeat() === true && (saved.followUp ?? 0) > (mark?.index ?? 0)
     if (!hasLostFollowUps) return { applied: checkpoint.applied, scanned: null, movedIndex }
@@ -93,12 +110,21 @@ export const localCheckpoints = (
   },
   async write({ id }, checkpoint) {
     const followUp = followUps?.mark()?.index
-    const newest = Math.max(checkpoint.scanned ?? 0, checkpoint.movedIndex, followUp ?? 0)
+    const newest = Math.max(checkpoint.scanned ?? 0, checkpoint.movedIndex, checkpoint.stoppedAt ?? 0, followUp ?? 0)
     const anchor = await events.positionAt(toIndex(newest))
     await mkdir(dirname(path), { recursive: true, mode: 0o700 })
     await replaceFile(path, JSON.stringify({ id, anchor, checkpoint, followUp }))
   }
 })
+
+/** The last checkpoint of any record that this node can know: a shared one, or one of its own. */
+export const readCheckpoint = async (
+  node: Pick<NodeServices, 'dataDirectory' | 'events'>,
+  record: Consumer
+): Promise<Checkpoint> =>
+  record.member === ''
+    ? record.checkpoint
+    : await localCheckpoints(checkpointPath(node, record), node.events).read(record)
 
 /** @returns undefined if the file is missing or damaged, so that the consumer begins again at its start */
 async function readCheckpointFile(path: string): Promise<CheckpointFile | undefined> {
@@ -130,6 +156,11 @@ export class CheckpointWriter {
 
   async load(record: Consumer): Promise<Checkpoint> {
     this.#written = await this.#store.read(record)
+    return this.#written
+  }
+
+  /** The checkpoint that the next holder would get; null until it is loaded. */
+  get written(): Checkpoint | null {
     return this.#written
   }
 

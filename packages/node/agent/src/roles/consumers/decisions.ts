@@ -17,12 +17,15 @@ const CHECKPOINT_MS = 3_000
 const IGNORED_ENTRIES_MAX = 1_000
 
 /** What holds a consumer up. */
-export interface Obstacle extends Pick<ConsumerStatus, 'entry' | 'error' | 'skipTo' | 'offer' | 'unreadFrom'> {
-  readonly state: 'failing' | 'invalid' | 'compacted' | 'lost' | 'misplaced' | 'replaced'
+export interface Obstacle
+  extends Pick<ConsumerStatus, 'entry' | 'error' | 'skipTo' | 'offer' | 'unreadFrom' | 'mayRepeat'> {
+  readonly state: Exclude<ConsumerStatus['state'], 'starting' | 'running' | 'stalled' | 'unconfirmed'>
 }
 
-/** A repair of the database can end these. The others last until a move, or the role's next start. */
-export const isRetried = ({ state }: Obstacle): boolean => state === 'failing' || state === 'misplaced'
+/** These last until a move, or the role's next start. A repair of the database or a late checkpoint ends the others. */
+const FINAL_STATES: ReadonlySet<Obstacle['state']> = new Set(['invalid', 'compacted', 'lost', 'unread'])
+
+export const isRetried = ({ state }: Obstacle): boolean => !FINAL_STATES.has(state)
 
 /** The grant and the code with which a node runs a consumer. */
 export interface Tenure {
@@ -42,6 +45,13 @@ export const lastAllowed = (
     formerHolder?.fence === fence ? formerHolder.endedIndex - 1 : Infinity
   )
 
+/**
+ * Whether a checkpoint says where a retired consumer has ended. A node's own file notes every clean stop, because the
+ * node may miss the update that retires the consumer.
+ */
+export const isFinal = ({ retirement, member }: Consumer, { stoppedAt }: Checkpoint): boolean =>
+  retirement !== undefined && stoppedAt !== undefined && (member !== '' || stoppedAt >= retirement.index)
+
 /** What the log says about a position. */
 export type PositionStatus =
   | { readonly state: 'kept'; readonly index: Index }
@@ -49,14 +59,18 @@ export type PositionStatus =
 
 /** How far a consumer has got, according to the log, its checkpoint and its store. */
 export interface ConsumerPositions {
-  readonly record: Pick<Consumer, 'start' | 'movedIndex' | 'target' | 'skips' | 'recoveries'>
+  readonly record: Pick<Consumer, 'start' | 'movedIndex' | 'target' | 'skips' | 'skipped' | 'barrier' | 'recoveries'>
   readonly checkpoint: Checkpoint
   readonly resumes: boolean
   /** The last applied event: what `resume` has returned, or without `resume` what the checkpoint says. */
   readonly applied: string | null
 }
 
-const pendingTarget = ({ record, checkpoint }: Pick<ConsumerPositions, 'record' | 'checkpoint'>): Index | null =>
+/** The entry to which an admin has moved a consumer, unless its checkpoint has followed that move. */
+export const pendingTarget = ({
+  record,
+  checkpoint
+}: Pick<ConsumerPositions, 'record' | 'checkpoint'>): Index | null =>
   record.movedIndex > checkpoint.movedIndex && !record.skips ? record.target : null
 
 /** Whether its store should have a position. An admin who moves it to an entry accepts an empty one. */
@@ -71,6 +85,19 @@ export const misplacement = ({ start }: ConsumerPositions['record'], error: stri
   skipTo: null,
   ...(start !== null && { offer: start + 1 })
 })
+
+/** @param confirmed - the entry that the consumer had reached with its last commit; null if that is unknown */
+export function missingRow(
+  { record, checkpoint }: Pick<ConsumerPositions, 'record' | 'checkpoint'>,
+  confirmed: Index | null,
+  found: string
+): Obstacle {
+  const reached =
+    confirmed === null
+      ? `its last checkpoint is at entry ${checkpoint.scanned}, and it may have applied later events too`
+      : `it has applied the events up to entry ${confirmed}`
+  return { ...misplacement(record, `${found}, but ${reached}`), state: 'missing', skipTo: confirmed }
+}
 
 /** What a checkpoint has scanned or skipped counts only for a store that has the same last event. */
 const trustedScan = ({ checkpoint, applied }: ConsumerPositions): Index | null =>
@@ -127,6 +154,21 @@ export function rewindOf(positions: ConsumerPositions, after: number): string | 
 }
 
 /**
+ * A store that has gone back replays by itself, except across its barrier. There the consumer would do work that was
+ * another's at the time, or apply events that an admin has skipped. `role seek --to stored` allows it.
+ *
+ * @param after - the entry after which the consumer would go on
+ */
+export function barredRewind(positions: ConsumerPositions, after: number): Obstacle | null {
+  const { record, checkpoint } = positions
+  const { barrier = 0 } = record
+  const isAllowed = record.movedIndex > checkpoint.movedIndex && record.target === null
+  if (!reliesOnStore(positions) || after >= barrier || (checkpoint.scanned ?? 0) < barrier || isAllowed) return null
+  const error = `its store has gone back to entry ${after}, which is before a split, a merge or a forgotten skip at entry ${barrier}`
+  return { state: 'rewound', entry: null, skipTo: null, error }
+}
+
+/**
  * A consumer that starts with the oldest event accepts what was compacted before it existed, and nothing since. The log
  * does not record when it was compacted, so a second start counts every compacted entry as missing.
  *
@@ -144,12 +186,32 @@ export function startAtOldest({ checkpoint }: ConsumerPositions, first: Index, i
 /** The entry that an admin has told the consumer to leave out; null for none. */
 export const skippedEntry = ({ skips, target }: ConsumerPositions['record']): Index | null => (skips ? target : null)
 
-/** End a batch at the skipped entry, without its events. Passing that entry then depends on no later event. */
+export const isSkipped = (record: ConsumerPositions['record'], index: number): boolean =>
+  index === skippedEntry(record) || record.skipped?.includes(toIndex(index)) === true
+
+/** End a batch at its first skipped entry, without those events. Passing that entry then depends on no later event. */
 export function withoutSkipped(batch: EventBatch, record: ConsumerPositions['record']): EventBatch {
-  const index = skippedEntry(record)
-  const skipped = batch.events.find(event => event.index === index)
-  if (index === null || skipped === undefined) return batch
-  return { events: batch.events.filter(event => event.index < index), scanned: { index, position: skipped.position } }
+  if (record.skips === undefined && record.skipped === undefined) return batch
+  const skipped = batch.events.find(event => isSkipped(record, event.index))
+  if (skipped === undefined) return batch
+  const { index, position } = skipped
+  return { events: batch.events.filter(event => event.index < index), scanned: { index: toIndex(index), position } }
+}
+
+/** End a batch before the first event that the consumer owes and its code does not read, or else stop at that event. */
+export function untilUnread(batch: EventBatch, types: readonly string[]): EventBatch | Obstacle {
+  const unread = batch.events.find(({ type }) => !types.includes(type))
+  if (unread === undefined) return batch
+  const { index: entry, type } = unread
+  const events = batch.events.filter(({ index }) => index < entry)
+  const last = events.at(-1)
+  if (last !== undefined) return { events, scanned: { index: toIndex(last.index), position: last.position } }
+  return {
+    state: 'unread',
+    entry,
+    skipTo: entry,
+    error: `this version does not read ${type}, and no other consumer has taken that over`
+  }
 }
 
 /** Where this history has parted from that of a lost position. The store has all events before it, and none after. */
@@ -213,6 +275,8 @@ export function checkpointDelayMs(written: Checkpoint, present: Checkpoint): num
   if (present.scanned === null) return null
   // Until these are written, the next holder would make the decision again, perhaps with another result.
   if (written.scanned === null || present.movedIndex !== written.movedIndex) return 0
+  // A successor relies on the note of a stop, so it must neither be late nor outlast the stop.
+  if (present.stoppedAt !== written.stoppedAt) return 0
   // Until this is written, the next holder takes the consumer for a new one, and accepts a store without its position.
   if (written.applied === null && present.applied !== null) return 0
   const hasProgressed = present.applied !== written.applied || present.scanned - written.scanned >= IGNORED_ENTRIES_MAX

@@ -6,33 +6,42 @@
  * checkpoints.
  */
 import { HivemindError, type Index, index as toIndex } from '@hivemind/base'
-import type { Checkpoint, Consumer, ConsumerSpec, Retirement } from '@hivemind/control'
+import {
+  type Checkpoint,
+  type Consumer,
+  type ConsumerSpec,
+  hasOwnPlace,
+  type Retirement,
+  type Succession
+} from '@hivemind/control'
+import type { ResumeTerms } from '@hivemind/role/protocol'
 import type { Events } from '../../events/event-reader.ts'
 import type { EventBatch, LoggedEvent } from '../../events/local-events.ts'
 import type { ConsumerStatus } from '../process/local-status.ts'
-import { type CheckpointStore, CheckpointWriter, positionStatusOf } from './checkpoints.ts'
+import { type CheckpointStore, CheckpointWriter } from './checkpoints.ts'
 import {
   BATCH,
+  barredRewind,
   type CallOutcome,
-  type ConsumerPositions,
   expectsPosition,
+  isFinal,
   lastAllowed,
-  lostFollowUps,
   misplacement,
+  missingRow,
   type Obstacle,
   onlyEntryOf,
-  positionToCheck,
-  reliesOnStore,
+  pendingTarget,
   rewindOf,
   setbackOf,
   skippedEntry,
-  startAtOldest,
-  startOf,
   type Tenure,
+  untilUnread,
   withoutSkipped
 } from './decisions.ts'
 import { Setbacks } from './setbacks.ts'
+import { findStart } from './starts.ts'
 import { StoreWatch } from './store-watch.ts'
+import { ENDED_MS, pending, storeKey, type TakeoverTerms } from './takeover.ts'
 
 /** The role, as one of its consumers sees it. Its calls never reject. */
 export interface ConsumingRole {
@@ -41,19 +50,25 @@ export interface ConsumingRole {
   /** Whether it sleeps, and nothing has woken it yet. */
   readonly isAsleep: () => boolean
   readonly wake: () => void
-  readonly resume: (hasApplied: boolean) => Promise<CallOutcome>
+  readonly resume: (terms: ResumeTerms) => Promise<CallOutcome>
   readonly apply: (events: readonly LoggedEvent[], previous: string | null) => Promise<CallOutcome>
 }
 
 export interface DeliveryOptions {
   readonly role: ConsumingRole
-  readonly events: Pick<Events, 'check' | 'first' | 'read'>
+  readonly events: Pick<Events, 'check' | 'first' | 'read' | 'positionAt'>
   readonly checkpoints: CheckpointStore
   readonly record: () => Consumer | undefined
   readonly isLatecomer: (record: Consumer) => boolean
   /** Whether a restore has put the role's work on hold. */
   readonly isOnHold: () => boolean
-  /** Where it can go on after its successors. */
+  /** A consumer of the same role that has yet to take over from this one, which may be this one itself. */
+  readonly heirOf: (record: Consumer) => Consumer | undefined
+  /** Write the entry with which it takes over. @returns why it cannot yet; null once it has */
+  readonly takeOver: (
+    terms: Pick<TakeoverTerms, 'heir' | 'succession' | 'spec' | 'isOverdue' | 'resume'>
+  ) => Promise<Obstacle | CallOutcome | null>
+  /** Where it can go on after its successors, if it returned under the rules of 0.1.8. */
   readonly waitOf: (record: Consumer, retirement: Retirement, reached: number) => Promise<Obstacle>
   readonly tenure: () => Tenure
   /** Why it may get no batch now, although nothing is wrong with it; empty if it may. */
@@ -67,10 +82,17 @@ export interface DeliveryOptions {
 /**
  * - `locating`: it must find out where to go on. It is here at first, and after each setback, because a call that has
  *   failed may still have had its effect.
+ * - `inheriting`: it waits for its predecessors, in the succession that has that index.
  * - `reading`: it delivers the events after an entry.
  * - `closed`: it delivers nothing more.
  */
-type Phase = { readonly name: 'locating' | 'closed' } | Reading
+type Phase = { readonly name: 'locating' | 'closed' } | Inheriting | Reading
+
+interface Inheriting {
+  readonly name: 'inheriting'
+  readonly index: Index
+  readonly sinceMs: number
+}
 
 interface Reading {
   readonly name: 'reading'
@@ -97,7 +119,8 @@ export class Delivery {
   #attempt: Attempt = { session: null, move: { index: 0, after: null } }
   /** How far it has come, which may not be written yet; null until the last checkpoint is read. */
   #progress: Checkpoint | null = null
-  #isWorking = false
+  /** Ends when it has taken its steps; null while it takes none. */
+  #working: Promise<void> | null = null
 
   constructor(options: DeliveryOptions, spec: ConsumerSpec) {
     this.#options = options
@@ -118,7 +141,10 @@ export class Delivery {
 
   /** Take steps until nothing is left to do. */
   work(): void {
-    if (!this.#isWorking) void this.#run()
+    if (this.#working !== null) return
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#working = promise
+    void this.#run().then(resolve)
   }
 
   /** Deliver nothing more. */
@@ -130,6 +156,16 @@ export class Delivery {
   async flush(): Promise<void> {
     const record = this.#options.record()
     if (record !== undefined && this.#progress !== null) await this.#writer.flush(record, this.#progress)
+  }
+
+  /** After `close`: write the last checkpoint, and tell a successor that it is the last. Never rejects. */
+  async finish(): Promise<void> {
+    await this.flush()
+    const before = this.#options.record()
+    if (before === undefined || (before.member === '' && before.retirement?.openTo === undefined)) return
+    await this.#working // The answer to the batch in hand may be on its way.
+    const record = this.#options.record() ?? before
+    if (hasOwnPlace(record)) await this.#markStop(record).catch((error: unknown) => this.#fail(error))
   }
 
   status(): ConsumerStatus {
@@ -148,6 +184,8 @@ export class Delivery {
     if (this.#awaitsAdmin(record)) return { ...known, ...NO_OBSTACLE, state: 'unconfirmed' }
     const { obstacle, pause } = this.#setbacks
     if (obstacle !== null) return { ...known, ...obstacle }
+    const heir = record && this.#heirOf(record)
+    if (heir !== undefined) return { ...known, ...pending(`it waits until ${heir.name} has taken over its part`) }
     const state = this.#phase.name === 'reading' && this.#hasRole() ? 'running' : 'starting'
     return { ...known, ...NO_OBSTACLE, error: pause, state }
   }
@@ -171,10 +209,9 @@ export class Delivery {
   }
 
   async #run(): Promise<void> {
-    this.#isWorking = true
     for (let step = this.#nextStep(); step !== null; step = this.#nextStep())
       await step.catch((error: unknown) => this.#fail(error))
-    this.#isWorking = false
+    this.#working = null
   }
 
   /** @returns the step that it has begun; null if there is nothing to do now */
@@ -184,11 +221,73 @@ export class Delivery {
     const { isDue, isStopped } = this.#setbacks
     if (record.retirement?.isWaiting && !this.#isFinishing(record))
       return isDue ? this.#wait(record, record.retirement) : null
+    if (!hasOwnPlace(record)) return this.#inheritIfDue(record)
     if (this.#mustLocateAgain(record)) return this.#locate(record)
+    const heldSince = this.#heirOf(record)?.succession?.index
+    if (heldSince !== undefined && this.#hasStoppedSince(heldSince)) return this.#inheritIfDue(record)
     if (!isDue || isStopped) return null
     if (this.#phase.name !== 'reading') return this.#locate(record)
+    if (heldSince !== undefined) return this.#standStill(record, heldSince)
+    if (this.#spec.each && this.#writer.written?.applied !== this.#progress?.applied) return this.#saveEvent()
     if (this.#spec.rechecks && this.#store.isRecheckDue) return this.#recheck()
     return this.#phase.after < this.#end() ? this.#deliver(this.#phase) : null
+  }
+
+  /** Whether its code is being replaced. It then only reads on to the entry of that change. */
+  #isLeaving(record: Consumer): boolean {
+    return record.retirement !== undefined || this.#options.tenure().isOutdated
+  }
+
+  /** The consumer for which this one must stand still, because its new code no longer does that one's work. */
+  #heirOf(record: Consumer): Consumer | undefined {
+    return this.#isLeaving(record) ? undefined : this.#options.heirOf(record)
+  }
+
+  #hasStoppedSince(index: Index): boolean {
+    return [this.#progress, this.#writer.written].every(checkpoint => (checkpoint?.stoppedAt ?? 0) >= index)
+  }
+
+  async #standStill(record: Consumer, heldSince: Index): Promise<void> {
+    await this.#markStop(record)
+    if (!this.#hasStoppedSince(heldSince)) this.#setbacks.backOff()
+  }
+
+  async #markStop(record: Consumer): Promise<void> {
+    const checkpoint = await this.#loadProgress(record)
+    if (isFinal(record, checkpoint)) return await this.flush()
+    const { applied, scanned, movedIndex } = checkpoint
+    const isUnsure = this.#spec.resumes && !this.#store.confirms(applied)
+    this.#progress = { applied, scanned, movedIndex, stoppedAt: this.#options.end(), ...(isUnsure && { isUnsure }) }
+    await this.flush()
+  }
+
+  /** An effect that cannot be undone is recorded before the next one, so that a crash repeats at most one. */
+  async #saveEvent(): Promise<void> {
+    await this.flush()
+    if (this.#writer.written?.applied !== this.#progress?.applied) this.#setbacks.backOff()
+  }
+
+  #inheritIfDue(record: Consumer): Promise<void> | null {
+    const { succession } = record
+    if (succession === undefined || this.#isLeaving(record)) return null
+    const isNews = this.#attempt.move.index !== record.movedIndex
+    return isNews || this.#setbacks.isDue ? this.#inherit(record, succession) : null
+  }
+
+  async #inherit(heir: Consumer, succession: Succession): Promise<void> {
+    const { nowMs, takeOver } = this.#options
+    const { index } = succession
+    const sinceMs = this.#phase.name === 'inheriting' && this.#phase.index === index ? this.#phase.sinceMs : nowMs()
+    this.#enter({ name: 'inheriting', index, sinceMs })
+    this.#attempt = { ...this.#attempt, move: { index: heir.movedIndex, after: null } }
+    const isOverdue = nowMs() - sinceMs >= ENDED_MS
+    const resume = async (terms: ResumeTerms): Promise<CallOutcome> => await this.#ask(terms)
+    const hindrance = await takeOver({ heir, succession, spec: this.#spec, isOverdue, resume })
+    if (hindrance !== null && 'type' in hindrance) this.#failResume(hindrance)
+    else {
+      this.#holdUp(hindrance ?? pending('it is taking over'))
+      this.#setbacks.backOff()
+    }
   }
 
   #end(): number {
@@ -235,15 +334,31 @@ export class Delivery {
     }
   }
 
+  /** A takeover replaces what the consumer had reached by itself. */
+  async #loadProgress(record: Consumer): Promise<Checkpoint> {
+    if (this.#progress === null || this.#progress.movedIndex < (record.succeededIndex ?? 0))
+      this.#progress = await this.#writer.load(record)
+    return this.#progress
+  }
+
   async #beginReading(record: Consumer): Promise<void> {
-    const checkpoint = this.#progress ?? (await this.#writer.load(record))
-    this.#progress = checkpoint
+    const { events, isLatecomer } = this.#options
+    const checkpoint = await this.#loadProgress(record)
+    if (record.retirement?.openTo !== undefined && isFinal(record, checkpoint)) {
+      this.#holdUp(pending('it has told its successor where it stopped'))
+      return this.#setbacks.backOff()
+    }
     const { resumes } = this.#spec
     const outcome: CallOutcome = resumes ? await this.#resume() : { type: 'resumed', position: checkpoint.applied }
     if (outcome.type !== 'resumed') return this.#failResume(outcome)
     const positions = { record, checkpoint, resumes, applied: outcome.position }
-    const scanned = await this.#startOf(positions, outcome.followUp ?? null)
+    const scanned = await findStart(positions, { events, isLatecomer: isLatecomer(record), followUp: outcome.followUp })
     if (typeof scanned === 'object') return this.#holdUp(scanned)
+    const barred = barredRewind(positions, scanned)
+    if (barred !== null) {
+      this.#holdUp(barred)
+      return this.#setbacks.backOff()
+    }
     this.#reportRewind(rewindOf(positions, scanned))
     const movedIndex = toIndex(Math.max(record.movedIndex, checkpoint.movedIndex))
     this.#progress = { applied: outcome.position, scanned, movedIndex }
@@ -251,18 +366,6 @@ export class Delivery {
     // That `resume` works says nothing about an event that fails, unless the store has it after all.
     const isPassed = scanned !== checkpoint.scanned || scanned >= this.#options.end()
     if (isPassed || this.#setbacks.obstacle?.state !== 'failing') this.#setbacks.clear()
-  }
-
-  async #startOf(
-    positions: ConsumerPositions & { readonly record: Consumer },
-    followUp: string | null
-  ): Promise<Index | Obstacle> {
-    const { events, isLatecomer } = this.#options
-    const position = positionToCheck(positions)
-    const start = startOf(positions, position === null ? null : await positionStatusOf(events, position))
-    if (start === 'oldest') return startAtOldest(positions, (await events.first()).index, isLatecomer(positions.record))
-    if (typeof start === 'object' || followUp === null || !reliesOnStore(positions)) return start
-    return (await positionStatusOf(events, followUp)).state === 'lost' ? lostFollowUps(start, followUp) : start
   }
 
   #reportRewind(text: string | null): void {
@@ -278,13 +381,29 @@ export class Delivery {
     else if (outcome.position !== this.#progress?.applied) this.#holdUp(null)
   }
 
-  /** Reading the checkpoint takes time, in which the right to take over the store may have ended. */
   async #resume(): Promise<CallOutcome> {
     const record = this.#options.record()
-    if (record === undefined || !this.#mayWork(record)) return { type: 'interrupted' }
-    const outcome = await this.#options.role.resume(expectsPosition(record, this.#progress ?? record.checkpoint))
-    this.#store.heard(outcome)
+    if (record === undefined) return { type: 'interrupted' }
+    const checkpoint = this.#progress ?? record.checkpoint
+    // A row that has gone is restored at the entry that an admin names.
+    const target = checkpoint.applied === null ? null : pendingTarget({ record, checkpoint })
+    const outcome = await this.#ask({
+      hasApplied: expectsPosition(record, checkpoint),
+      applied: checkpoint.applied,
+      formerKeys: (record.former ?? []).map(storeKey),
+      ...(target !== null && this.#spec.rechecks && { position: await this.#options.events.positionAt(target) })
+    })
+    this.#store.resumed(outcome)
     return outcome
+  }
+
+  /** Reading the checkpoint takes time, in which the right to take over the store may have ended. */
+  async #ask(terms: ResumeTerms): Promise<CallOutcome> {
+    const { record, role } = this.#options
+    const present = record()
+    if (present === undefined || !this.#mayWork(present)) return { type: 'interrupted' }
+    if (role.session() === null) role.wake()
+    return await role.resume(terms)
   }
 
   async #deliver({ after, ahead }: Reading): Promise<void> {
@@ -293,7 +412,10 @@ export class Delivery {
     const read = (await ahead) ?? (await this.#read(after))
     const record = this.#options.record()
     if (record === undefined || !this.#mayWork(record) || this.#mustLocateAgain(record)) return
-    const batch = withoutSkipped(read, record)
+    // A change may have come during the read, and may leave these events to another consumer.
+    if (read.scanned.index > this.#end() || this.#heirOf(record) !== undefined) return
+    const batch = untilUnread(withoutSkipped(read, record), this.#spec.events)
+    if ('state' in batch) return this.#holdUp(batch)
     const { events } = batch
     const scanned = batch.scanned.index
     if (scanned <= after) throw new Error(`entry ${after + 1} cannot be read at present`)
@@ -304,20 +426,24 @@ export class Delivery {
     const applying = role.apply(events, this.#progress?.applied ?? null)
     // An error of this read comes again in its turn.
     const next = scanned < this.#end() ? this.#read(scanned).catch(() => null) : undefined
-    const outcome = await applying
-    this.#store.heard(outcome)
+    const outcome = await this.#store.applies(events.at(-1)?.position, applying)
     if (outcome.type === 'applied') this.#advance(batch, next)
     else this.#failBatch(events, outcome)
   }
 
   async #read(after: Index): Promise<EventBatch> {
     const limit = this.#spec.each ? 1 : this.#setbacks.batchLimit(after)
-    const query = { after, types: this.#spec.events, limit, bytesMax: BATCH.bytesMax }
+    const types = [...this.#spec.events, ...(this.#options.record()?.owed ?? [])]
+    const query = { after, types, limit, bytesMax: BATCH.bytesMax }
     return await this.#options.events.read(query, { isForRole: true, through: this.#end() })
   }
 
   #advance({ events, scanned: { index: scanned } }: EventBatch, ahead?: Reading['ahead']): void {
-    this.#progress &&= { ...this.#progress, applied: events.at(-1)?.position ?? this.#progress.applied, scanned }
+    this.#progress &&= {
+      applied: events.at(-1)?.position ?? this.#progress.applied,
+      scanned,
+      movedIndex: this.#progress.movedIndex
+    }
     this.#enter({ name: 'reading', after: scanned, ahead })
     this.#setbacks.pass(scanned)
   }
@@ -325,7 +451,11 @@ export class Delivery {
   #failResume(outcome: CallOutcome): void {
     const record = this.#options.record()
     if (outcome.type === 'misplaced' && record !== undefined) this.#holdUp(misplacement(record, outcome.error))
-    else if ('error' in outcome)
+    else if (outcome.type === 'missing' && record !== undefined) {
+      const checkpoint = this.#progress ?? record.checkpoint
+      const confirmed = this.#store.confirms(checkpoint.applied) ? checkpoint.scanned : null
+      this.#holdUp(missingRow({ record, checkpoint }, confirmed, outcome.error))
+    } else if ('error' in outcome)
       this.#holdUp({ ...NO_OBSTACLE, state: 'failing', error: `resume: ${outcome.error}` }, outcome)
     else this.#holdUp(null)
     this.#setbacks.backOff()
@@ -334,7 +464,7 @@ export class Delivery {
   /** Narrowing ends after a few steps, so only a single event waits for its next try. */
   #failBatch(events: readonly LoggedEvent[], outcome: CallOutcome): void {
     const setback =
-      'error' in outcome && outcome.type !== 'misplaced'
+      'error' in outcome && outcome.type !== 'misplaced' && outcome.type !== 'missing'
         ? setbackOf(
             events.map(({ index }) => index),
             outcome
@@ -354,7 +484,7 @@ export class Delivery {
   }
 
   #holdUp(obstacle: Obstacle | null, outcome?: CallOutcome): void {
-    this.#enter({ name: 'locating' })
+    if (this.#phase.name === 'reading') this.#enter({ name: 'locating' })
     const stack = outcome !== undefined && 'stack' in outcome ? outcome.stack : undefined
     if (obstacle !== null) this.#setbacks.record(obstacle, { stack, session: this.#attempt.session })
   }

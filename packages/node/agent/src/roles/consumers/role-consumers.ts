@@ -5,6 +5,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { followUpSeries, type Index } from '@hivemind/base'
 import {
+  awaits,
+  type Checkpoint,
   type Consumer,
   type ConsumerSpec,
   consumerAt,
@@ -23,9 +25,10 @@ import { failureFields } from '../process/failure-fields.ts'
 import { type ConsumerStatus, STALLED_MS } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { BacklogReader } from './backlog.ts'
-import { checkpointPath, localCheckpoints, loggedCheckpoints } from './checkpoints.ts'
+import { checkpointPath, localCheckpoints, loggedCheckpoints, proposeAsHolder, readCheckpoint } from './checkpoints.ts'
 import { type CallOutcome, onlyEntryOf } from './decisions.ts'
-import { type ConsumingRole, Delivery } from './delivery.ts'
+import { type ConsumingRole, Delivery, type DeliveryOptions } from './delivery.ts'
+import { findInheritance } from './takeover.ts'
 
 /** What the consumers use of the role's supervisor. */
 export interface ConsumerHost extends Pick<ConsumingRole, 'session' | 'isAsleep' | 'wake'> {
@@ -101,7 +104,7 @@ export class RoleConsumers {
       if (isSameGrant && consumes.some(spec => spec.name === name)) continue
       this.#deliveries.delete(name)
       delivery.close()
-      if (isSameGrant) this.#removals = Promise.all([this.#removals, delivery.flush()]).then(() => null)
+      if (isSameGrant) this.#removals = Promise.all([this.#removals, delivery.finish()]).then(() => null)
     }
     for (const spec of consumes) (this.#deliveries.get(spec.name) ?? this.#addDelivery(spec)).update(spec)
     for (const [name, call] of this.#calls) this.#checkProgress(name, call)
@@ -140,21 +143,24 @@ export class RoleConsumers {
     this.#hasStopped = true
     this.#unsubscribe()
     for (const delivery of this.#deliveries.values()) delivery.close()
-    await Promise.race([this.#flush([...this.#deliveries.keys()]), delay(FLUSH_MS, null, { ref: false })])
+    await Promise.race([
+      Promise.all([this.#removals, ...this.#writable().map(([, delivery]) => delivery.finish())]),
+      delay(FLUSH_MS, null, { ref: false })
+    ])
   }
 
   /** The role was told to stop working. A slow `each` may outlast the lease, so its checkpoint does not wait for it. */
   interrupt(): void {
-    void this.#flush([...this.#deliveries.keys()].filter(name => this.#specOf(name)?.each))
+    for (const [name, delivery] of this.#writable()) if (this.#specOf(name)?.each) void delivery.flush()
   }
 
-  async #flush(names: readonly string[]): Promise<void> {
+  /** The deliveries whose checkpoints can be written now. */
+  #writable(): Array<[string, Delivery]> {
     const { self, control, degraded } = this.#node
     const { role, fence } = this.#terms
     const mayLog = (name: string): boolean =>
       fenceOf(control(), role.id, self.id) === fence || this.#recordOf(name)?.formerHolder?.fence === fence
-    const writable = names.filter(name => role.holders === 0 || (!degraded() && mayLog(name)))
-    await Promise.all(writable.map(async name => await this.#deliveries.get(name)?.flush()))
+    return [...this.#deliveries].filter(([name]) => role.holders === 0 || (!degraded() && mayLog(name)))
   }
 
   #addDelivery(spec: ConsumerSpec): Delivery {
@@ -177,6 +183,11 @@ export class RoleConsumers {
         record: () => consumerAt(control(), role, name, self.id),
         isLatecomer: record => isLatecomer(control(), record),
         isOnHold: () => isOnHold(control()) && !isShippedRole(role),
+        heirOf: ({ id }) =>
+          this.#terms.role.consumes
+            ?.map(one => this.#recordOf(one.name))
+            .find(one => one !== undefined && awaits(one, id)),
+        takeOver: async terms => await this.#takeOver(terms),
         waitOf: async (...question) => {
           await this.#removals
           return await new BacklogReader(this.#node, role).waitOf(...question)
@@ -187,7 +198,7 @@ export class RoleConsumers {
           log.warn({ role: role.id, ...failureFields({ stack }) }, `consumer ${name}: ${message}`),
         role: {
           ...this.#host,
-          resume: async hasApplied => await this.#call({ type: 'resume', ...about(), hasApplied }, null),
+          resume: async terms => await this.#call({ type: 'resume', ...about(), ...terms }, null),
           apply: async (batch, previous) =>
             await this.#call(
               { type: 'apply', ...about(), events: batch, previous, restrictions: this.#restrictionsOf(name) },
@@ -199,6 +210,18 @@ export class RoleConsumers {
     )
     this.#deliveries.set(name, delivery)
     return delivery
+  }
+
+  async #takeOver(terms: Parameters<DeliveryOptions['takeOver']>[0]): ReturnType<DeliveryOptions['takeOver']> {
+    const { control, events, self } = this.#node
+    const { fence } = this.#terms
+    const checkpointOf = async (record: Consumer): Promise<Checkpoint> => await readCheckpoint(this.#node, record)
+    const found = await findInheritance({ ...terms, control: control(), events, checkpointOf })
+    if ('state' in found || 'type' in found) return found
+    const { heir, succession } = terms
+    const about = { role: heir.role, consumer: heir.name, member: self.id, fence, changedIndex: succession.index }
+    await proposeAsHolder(this.#node, 'consumer-succeeded', { ...about, ...found })
+    return null
   }
 
   #isOutdated(): boolean {

@@ -2,6 +2,7 @@
 import { batchLimit, isRetried, type Narrowing, type Obstacle, retryDelayMs } from './decisions.ts'
 
 const PAUSE_MS = 1_000
+const POLL_MS = 100
 
 /** An error of the role's code, and the session in which it was thrown. */
 export interface Trace {
@@ -60,15 +61,16 @@ export class Setbacks {
   record(obstacle: Obstacle, trace?: Trace): void {
     // A new process may have other code, so its first error is logged too.
     const isUntraced = trace?.stack !== undefined && trace.session !== this.#tracedIn
-    if (obstacle.state !== this.#obstacle?.state || isUntraced)
+    if ((obstacle.state !== this.#obstacle?.state && obstacle.state !== 'pending') || isUntraced)
       this.#warn(`${obstacle.state}: ${obstacle.error}`, trace?.stack)
     if (isUntraced) this.#tracedIn = trace.session
     this.#obstacle = obstacle
   }
 
+  /** To wait for a predecessor is no failure, so the delay does not grow. */
   backOff(): void {
-    this.#failures++
-    this.#retryAtMs = this.#nowMs() + retryDelayMs(this.#failures)
+    const delayMs = this.#obstacle?.state === 'pending' ? POLL_MS : retryDelayMs(++this.#failures)
+    this.#retryAtMs = this.#nowMs() + delayMs
   }
 
   /** The consumer has got through that entry. */

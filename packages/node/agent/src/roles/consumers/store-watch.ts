@@ -11,6 +11,8 @@ export class StoreWatch {
   #recheckAtMs = 0
   #rewind: { readonly text: string; readonly untilMs: number } | null = null
   #table: ConsumerStatus['table']
+  /** The position that the store is known to have committed last; undefined while that is in doubt. */
+  #confirmed: string | null | undefined
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
@@ -20,10 +22,27 @@ export class StoreWatch {
     return this.#nowMs() >= this.#recheckAtMs
   }
 
-  /** A call of the role has ended. */
-  heard(outcome: CallOutcome): void {
-    if (outcome.type === 'resumed') this.#table = outcome.table
+  /** Whether the store has committed nothing after that position. */
+  confirms(position: string | null): boolean {
+    return this.#confirmed === position
+  }
+
+  resumed(outcome: CallOutcome): void {
     this.#recheckAtMs = this.#nowMs() + RECHECK_MS
+    if (outcome.type !== 'resumed') return
+    this.#table = outcome.table
+    this.#confirmed = outcome.position
+  }
+
+  /** Wait for the outcome of a batch that ends at that position. */
+  async applies(position: string | undefined, applying: Promise<CallOutcome>): Promise<CallOutcome> {
+    const before = this.#confirmed
+    this.#confirmed = undefined
+    const outcome = await applying
+    this.#recheckAtMs = this.#nowMs() + RECHECK_MS
+    if (outcome.type === 'applied') this.#confirmed = position
+    else if (outcome.type === 'invalid' || outcome.type === 'missing') this.#confirmed = before
+    return outcome
   }
 
   /** @param text - what the store has lost; null to forget an earlier loss */

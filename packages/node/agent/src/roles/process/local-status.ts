@@ -17,7 +17,10 @@ export interface ConsumerStatus {
    * - `invalid`, `compacted`, `lost`: it has stopped, because a payload fails its schema, because the log no longer has
    *   the next entry, or because its position is not in this history.
    * - `misplaced`: it has stopped, because its position may be in a schema that its store no longer uses.
-   * - `replaced`: it waits for an admin, because another consumer has worked in its place.
+   * - `pending`: it waits until its predecessor has ended, or until a successor has taken its share of the work.
+   * - `replaced`: it waits for an admin, because the place at which its predecessors stopped is unknown.
+   * - `unread`, `missing`, `rewound`: it has stopped, because its code no longer reads the next event, because its
+   *   store has no row, or because its store has gone back to before a split, a merge or a forgotten skip.
    */
   readonly state: RoleConsumer['state']
   /** The position of the last event that it has applied; null before the first. */
@@ -39,6 +42,8 @@ export interface ConsumerStatus {
   readonly offer?: number | undefined
   /** While it is `replaced`: the first of the events that it had left, and that no successor has read. */
   readonly unreadFrom?: number | undefined
+  /** While it is `replaced`: the work between `skipTo` and `offer` may or may not have been done. Since 0.1.9. */
+  readonly mayRepeat?: true | undefined
   /** Where one of the SDK's stores keeps its position. Since 0.1.8. */
   readonly table?: StoreTable | undefined
   /** The last move that it has tried to follow, and the entry after which it went on; null if it could not. */

@@ -83,8 +83,7 @@ const CASES: Readonly<Record<string, readonly [NextRole[], NextRole, ...RegExp[]
     consuming({ events: ['sold', 'paid'] }),
     /^uses paid/,
     /^adds paid .* role seek shop sales/
-  ],
-  'a dropped store': [[consuming(STORE)], consuming({ resumes: true }), /detaches .* from its store/]
+  ]
 }
 
 t.test('a change gives its warnings once', async t => {
@@ -103,7 +102,7 @@ t.test('an empty store cannot take over a consumer', async t => {
   t.ok(errorOf({ resumes: true, rechecks: true }, STORE))
   t.equal(errorOf({}, { ...STORE, startsEmpty: false }), null)
   t.equal(errorOf({}, { ...STORE, name: 'other' }), null)
-  t.match(errorOf(STORE, { ...STORE, name: 'other', from: 'oldest' }), { hint: /Keep the old name/ })
+  t.equal(errorOf(STORE, { ...STORE, name: 'other', from: 'oldest' }), null, 'it continues as a successor')
   t.equal(errorOf(STORE, STORE), null)
 })
 

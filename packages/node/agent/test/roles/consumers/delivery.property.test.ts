@@ -112,12 +112,15 @@ class Model {
         warn() {},
         isLatecomer: () => false,
         isOnHold: () => false,
+        heirOf: () => undefined,
+        takeOver: async () => null,
         waitOf: () => Promise.reject(new Error('it has no successor')),
         tenure: () => ({ fence: toIndex(1), isOutdated: false }),
         pause: () => '',
         events: {
           check: position => log.check(position),
           first: () => log.first(),
+          positionAt: at => log.positionAt(at),
           read: async query => {
             await this.#later()
             if (this.#happens(5)) throw new Error('no voter answers')

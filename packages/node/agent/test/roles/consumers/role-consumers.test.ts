@@ -312,3 +312,50 @@ t.test('a consumer that an update replaces gets the events before that update, a
   await answer()
   t.strictSame(got(), [[first], [second]])
 })
+
+t.test('a consumer with each gets its next event only when the last one is in its checkpoint', async t => {
+  const { world, pass, answer, sell, got } = await makeHolder(new MemoryLog(false, { each: true }))
+  const [first, second] = [await sell(), await sell()]
+  world.refusesWrites = true
+  await answer()
+  await pass(10_000)
+  t.strictSame(got(), [[first]])
+  world.refusesWrites = false
+  await pass(10_000)
+  await pass(0)
+  t.strictSame(got(), [[first], [second]])
+})
+
+t.test('a consumer whose row is gone offers its last commit only if no later one is in doubt', async t => {
+  const missing = { type: 'missing', error: 'there is no row' } as const
+  for (const outcome of [missing, { type: 'interrupted' } as const]) {
+    const { consumers, pass, answer, sell } = await makeHolder(new MemoryLog(true))
+    await answer({ type: 'resumed', position: null })
+    const booked = await sell()
+    await answer()
+    await sell()
+    await answer(outcome)
+    await pass(10_000)
+    await answer(missing)
+    t.hasStrict(consumers.status(), [{ state: 'missing', skipTo: outcome === missing ? booked : null }])
+  }
+})
+
+t.test('a store that goes back across a forgotten skip waits until an admin allows the replay', async t => {
+  const { log, world, consumers, pass, answer, sell, got } = await makeHolder(new MemoryLog(true))
+  await answer({ type: 'resumed', position: null })
+  const first = await sell()
+  await answer()
+  const [barrier, last] = [log.append('other'), await sell()]
+  await answer()
+  log.control.consumers.set(log.record.id, { ...log.record, barrier })
+  const older = { type: 'resumed', position: await log.positionAt(first) } as const
+  world.session = 2
+  await pass(0)
+  await answer(older)
+  t.equal(consumers.status()[0]?.state, 'rewound')
+  log.write('consumer-moved', { role: 'ledger', consumer: 'orders', member: '', target: null })
+  await settle()
+  await answer(older)
+  t.strictSame(got().slice(-3), ['resume', 'resume', [last]])
+})

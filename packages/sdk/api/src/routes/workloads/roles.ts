@@ -74,7 +74,11 @@ const roleConsumer = z
       'compacted',
       'lost',
       'misplaced',
-      'replaced'
+      'replaced',
+      'pending',
+      'unread',
+      'missing',
+      'rewound'
     ]),
     position: z
       .string()
@@ -259,7 +263,15 @@ const roleWritten = written
       config: settings.optional().meta({ description: 'Its settings including defaults, if the request wrote them.' }),
       actions: strings.optional().meta({ description: 'The actions of the new version. Since 0.1.5.' }),
       consumers: z
-        .array(z.object({ name: z.string(), events: strings }))
+        .array(
+          z.object({
+            name: z.string(),
+            events: strings,
+            continues: strings
+              .optional()
+              .meta({ description: 'The consumers whose work it takes over, as ROLE/CONSUMER. Since 0.1.9.' })
+          })
+        )
         .optional()
         .meta({ description: 'The consumers of the new version. Since 0.1.6.' }),
       warnings: strings

@@ -8,16 +8,17 @@ import {
   fenceOf,
   highWaterMark,
   isUnreachable,
-  type Role
+  type Role,
+  recordsSuccessions
 } from '@hivemind/control'
 import { storeTable } from '@hivemind/role/protocol'
 import { readPosition } from '../../../history/position.ts'
 import { obstacleFinding } from '../../../roles/consumer-findings.ts'
 import { rewindSql } from '../../../roles/consumers/replay-sql.ts'
-import type { ConsumerStatus, LocalRoleStatus } from '../../../roles/process/local-status.ts'
+import type { ConsumerStatus } from '../../../roles/process/local-status.ts'
 import { type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { catchUp, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
-import { backlogsOf } from './consumer-backlogs.ts'
+import { backlogsOf, consumersOn } from './consumer-backlogs.ts'
 import { chooseHolder } from './role-holders.ts'
 import { requireRole } from './roles.ts'
 import { isFinishing, reachesPredecessor, repeatsPredecessor, staysWaiting } from './seek-checks.ts'
@@ -42,7 +43,6 @@ interface Holder {
 }
 
 const POLL_MS = 100
-const STATUS_MS = 2_000
 /** The part of the call's time for which it waits for the holders. The rest is for the answer. */
 const WAITING_SHARE = 0.7
 
@@ -182,22 +182,16 @@ async function pastObstacle(call: Seek, role: Role, { rechecks }: ConsumerSpec):
   const holder = await chooseHolder(call, role, named, '--node')
   const { state = 'starting', skipTo = null } = (await statusOn(call, holder.id)) ?? {}
   if (state === 'compacted') return { target: (await call.node.events.oldest()).index, isSkip: true }
-  const isSkip = state !== 'lost' && state !== 'replaced'
+  const isSkip = state !== 'lost' && state !== 'replaced' && state !== 'missing'
+  const isRemembered = isSkip && (rechecks || recordsSuccessions(call.node.control()))
   if (skipTo !== null && Number.isSafeInteger(skipTo) && skipTo >= 0)
-    return { target: toIndex(skipTo), isSkip, ...(rechecks && isSkip && { skips: true }) }
+    return { target: toIndex(skipTo), isSkip, ...(isRemembered && { skips: true }) }
   throw impossible(role, `consumer ${consumer} is ${state} on ${holder.name}, and is not blocked by a specific entry`)
 }
 
 /** @throws {HivemindError} if the holder does not answer */
-async function statusOn({ node, params, body, stopping }: Seek, holder: NodeId): Promise<ConsumerStatus | undefined> {
-  const reach = await node.roleReach()
-  const input = { role: params.name, withPrograms: true } // The caller is an admin, who may read the errors.
-  const parts = reach.askNode(holder, 'role-status', input, STATUS_MS, stopping)
-  let status: ConsumerStatus | undefined
-  for await (const { part } of parts)
-    status = (part as LocalRoleStatus | null)?.consumers?.find(({ name }) => name === body.consumer)
-  return status
-}
+const statusOn = async (call: Seek, holder: NodeId): Promise<ConsumerStatus | undefined> =>
+  (await consumersOn(call, call.params.name, holder)).find(({ name }) => name === call.body.consumer)
 
 async function whenFollowed(call: Seek, { id, name }: Holder, movedIndex: number, untilMs: number): Promise<Followed> {
   while (performance.now() < untilMs && !call.stopping.aborted && !isUnreachable(call.node.control(), id)) {

@@ -24,9 +24,8 @@ import {
 } from '@hivemind/control'
 import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
-import { type NextRole, replayError } from '../../../roles/code/consumer-changes.ts'
+import type { NextRole } from '../../../roles/code/consumer-changes.ts'
 import { entryTypeWarnings, eventWarnings } from '../../../roles/code/event-changes.ts'
-import { waitingError } from '../../../roles/code/handover-warnings.ts'
 import { changedParts } from '../../../roles/code/manifest-changes.ts'
 import { requireOwnEvents, withoutEarlyEvents } from '../../../roles/code/shipped-events.ts'
 import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
@@ -35,11 +34,12 @@ import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed, unknownRole } from '../../call/lookups.ts'
 import { isUpgradeFinished } from '../../call/upgrade-gate.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
-import { beginHandovers, warnOfBacklogs } from './consumer-backlogs.ts'
 import { adoptKinds, asEnabled, kindsToAdopt, withKeptFields, withoutKinds } from './kind-adoption.ts'
+import { beginSuccessions, type ConsumerReview, reviewConsumers } from './role-changes/consumers.ts'
 import { describeMerged, type EnableRequest, formerAccount, type MergedRole } from './role-changes/kept-setup.ts'
 import { accountLosses, checkRoleLosses } from './role-changes/losses.ts'
 import { describeRollback, requestedPrevious } from './role-changes/rollback.ts'
+import { isSameValue } from './role-changes/settings.ts'
 import { requireCopies } from './role-code.ts'
 import { mayReadOutput, replyOfVoter, withUpdateError } from './role-errors.ts'
 import { hereOf } from './role-nodes.ts'
@@ -110,9 +110,13 @@ export const handlers: HandlersOf<'roles'> = {
     const wanted = withKeptFields(call.node.control(), { role: name, source: copySource(where), from, ...manifest })
     const fact = withoutEarlyEvents(call.node.control(), wanted, config === undefined)
     const { members, selector } = role
-    const warned = await reviewEvents(call, { ...fact, members, ...(selector !== undefined && { selector }) }, warnings)
-    if (!isRollback) await checkRoleLosses(call, name, { config: fact.config }, call.body.accept)
-    const { written } = await writeVersion(call, 'role-update-begun', fact)
+    const next = { ...fact, members, ...(selector !== undefined && { selector }) }
+    const warned = reviewEvents(call, next, warnings)
+    const { accept } = call.body
+    const settlesDebts = where.at !== role.source.at || isSameValue(fact.config, role.config)
+    const consumers = await reviewConsumers(call, next, { isRollback, settlesDebts, accept })
+    if (!isRollback) await checkRoleLosses(call, name, { config: fact.config, losses: consumers.losses }, accept)
+    const { written } = await writeVersion(call, 'role-update-begun', { ...fact, ...consumers.fields })
     const updated = {
       name,
       version: manifest.version,
@@ -120,7 +124,12 @@ export const handlers: HandlersOf<'roles'> = {
       config: manifest.config as Settings,
       ...warned
     }
-    return one(call, 'RoleUpdating', { ...written, role: { ...updated, ...workOf(manifest) } }, 'linearizable')
+    return one(
+      call,
+      'RoleUpdating',
+      { ...written, role: { ...updated, ...workOf(manifest, consumers) } },
+      'linearizable'
+    )
   },
 
   async 'role-update-decide'(call) {
@@ -172,22 +181,18 @@ const keepsDisabledRoles = async ({ node }: AnyCall): Promise<boolean> =>
 const withoutDetails = (role: ApiRole): ApiRole => ({ ...role, config: {}, previous: null, update: null, here: null })
 
 /** What a version has code for, so that a command can say first what would lose its code. */
-const workOf = ({ actions = [], consumes = [] }: RoleSpec) => ({
+const workOf = ({ actions = [], consumes = [] }: RoleSpec, { predecessors }: ConsumerReview) => ({
   actions: actions.map(({ name }) => name),
-  consumers: consumes.map(({ name, events }) => ({ name, events: [...events] }))
+  consumers: consumes.map(({ name, events }) => {
+    const continues = predecessors.get(name)
+    return { name, events: [...events], ...(continues && { continues: [...continues] }) }
+  })
 })
 
 /** Compare a change with the state before it is written. @throws {HivemindError} if it is refused */
-async function reviewEvents(
-  call: AnyCall,
-  next: NextRole,
-  ofSchemas: readonly string[] = []
-): Promise<Pick<ApiRole, 'warnings'>> {
-  const { node } = call
+function reviewEvents({ node }: AnyCall, next: NextRole, ofSchemas: readonly string[] = []): Pick<ApiRole, 'warnings'> {
   requireOwnEvents(next)
-  const error = replayError(node.control(), next) ?? waitingError(node.control(), next)
-  if (error !== null) throw new HivemindError(error)
-  return warningsField([...eventWarnings(node.control(), next), ...ofSchemas, ...(await warnOfBacklogs(call, next))])
+  return warningsField([...eventWarnings(node.control(), next), ...ofSchemas])
 }
 
 const warningsField = (warnings: string[]): Pick<ApiRole, 'warnings'> => (warnings.length === 0 ? {} : { warnings })
@@ -222,22 +227,24 @@ async function writeVersion<Type extends 'role-enabled' | 'role-update-begun'>(
   const { dryRun, reason } = call.body
   if (dryRun !== true) await requireCopies(call, fact.source)
   const adopted = kindsToAdopt(call, fact)
-  const bringsFirstConsumer = dryRun !== true && fact.consumes !== undefined && call.node.control().consumers.size === 0
+  if (dryRun !== true) await beginSuccessions(call, fact)
   const written =
     dryRun === true
       ? await checkOne(call, draft(call, type, withoutKinds(fact, adopted), { reason }))
       : await adoptKinds(call, adopted, async () => await proposeOne(call, draft(call, type, fact, { reason })))
   await waitForApplied(call, written.index)
-  if (bringsFirstConsumer) await beginHandovers(call)
   return { written, adopted }
 }
 
 async function enable(call: Call<'role-enable'>, { fact, warnings, before }: Described) {
-  const warned = await reviewEvents(call, fact, warnings)
+  const { accept } = call.body
+  const warned = reviewEvents(call, fact, warnings)
+  const settlesDebts = fact.source.at !== call.node.control().roles.get(fact.role)?.source.at
+  const consumers = await reviewConsumers(call, fact, { isRollback: false, settlesDebts, accept })
   const account = before === undefined ? formerAccount(call.node.control(), fact.role, fact) : before.user
-  const losses = accountLosses(fact.role, account, fact.user)
-  await checkRoleLosses(call, fact.role, { config: fact.config, placement: fact, losses }, call.body.accept)
-  const { written, adopted } = await writeVersion(call, 'role-enabled', fact)
+  const losses = [...accountLosses(fact.role, account, fact.user), ...consumers.losses]
+  await checkRoleLosses(call, fact.role, { config: fact.config, placement: fact, losses }, accept)
+  const { written, adopted } = await writeVersion(call, 'role-enabled', { ...fact, ...consumers.fields })
   const { role: name, version, from, selector, config } = fact
   return {
     ...written,
@@ -249,7 +256,7 @@ async function enable(call: Call<'role-enable'>, { fact, warnings, before }: Des
       ...(selector === undefined ? {} : { selector }),
       ...(before?.revision === 0 && { kept: true }),
       ...(adopted.length === 0 ? {} : { adopts: adopted.map(({ id }) => id) }),
-      ...workOf(fact),
+      ...workOf(fact, consumers),
       ...warned
     }
   }
@@ -268,7 +275,7 @@ async function moveRole(call: Call<'role-update'>, placement: Placement) {
       errorFromCode('HIVE_ROLE_UPDATING', `role ${name} is being updated to ${update.to.version}`)
     )
   const entry = draft(call, 'role-enabled', withPlacement(call, role, placement), { reason })
-  const warned = await reviewEvents(call, entry.body)
+  const warned = reviewEvents(call, entry.body)
   await checkRoleLosses(call, name, { placement }, call.body.accept)
   const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
   await waitForApplied(call, written.index)

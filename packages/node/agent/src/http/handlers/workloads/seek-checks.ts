@@ -16,6 +16,10 @@ export interface SeekTerms {
 const recordOn = ({ call, role, spec }: SeekTerms, holder: NodeId): Consumer | undefined =>
   consumerAt(call.node.control(), role, spec.name, holder)
 
+/** Since 0.1.9, the row of a successor also covers the work of its predecessors. */
+const hasInherited = (terms: SeekTerms): boolean =>
+  terms.holders.every(({ id }) => recordOn(terms, id)?.succeededIndex !== undefined)
+
 /** Whether it is applying the events from before its replacement on some holder. */
 export const isFinishing = (terms: SeekTerms): boolean =>
   terms.holders.some(({ id }) => recordOn(terms, id)?.retirement?.isFinishing)
@@ -81,13 +85,16 @@ export async function repeatsPredecessor(terms: SeekTerms, after: Index): Promis
   if (spec.startsEmpty === undefined) return false
   const predecessors = [...call.node.control().consumers.values()].filter(
     ({ role: owner, retirement }) =>
-      owner === role.id && retirement?.successors.includes(spec.name) && after < retirement.index
+      owner === role.id &&
+      retirement?.successors.includes(spec.name) &&
+      after < retirement.index &&
+      !hasInherited(terms)
   )
   const found = holders.map(async ({ id }) => {
     if (!predecessors.some(({ member }) => member === '' || member === id)) return false
     const { state, index = null } = (await statusOn(id)) ?? {}
-    // The remedies of the last two are such moves, for a store that lacks that work.
-    return index !== null && index > after && state !== 'replaced' && state !== 'misplaced' && state !== 'lost'
+    // The remedies of these states are such moves, for a store that lacks that work.
+    return index !== null && index > after && !['replaced', 'misplaced', 'missing', 'lost'].includes(state ?? '')
   })
   return (await Promise.all(found)).includes(true)
 }

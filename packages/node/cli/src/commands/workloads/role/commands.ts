@@ -1,6 +1,6 @@
 /** `hivemind role`: updates, inspects and asks roles, and helps to write a new one. */
 import { resolve } from 'node:path'
-import type { Client, ConsumerBacklog, Role, RoleNode } from '@hivemind/api'
+import type { Client, Role, RoleNode } from '@hivemind/api'
 import { consumerRows } from '@hivemind/api/consumer-rows'
 import { EXIT, HivemindError, shellWord } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
@@ -22,7 +22,7 @@ import { codeNote, followUpdate, onOption, showAnswer } from '@hivemind/command/
 import { knowsProblems } from '../../../compat.ts'
 import { sendUpdate } from '../../../roles/enabling.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
-import { backlogsOf, handoverNotes, reportHandovers } from '../../../roles/handovers.ts'
+import { reportSuccessors } from '../../../roles/handovers.ts'
 import { reportOutdatedProcesses } from '../../../roles/role-processes.ts'
 import { ignorePermissionsOption, inPlaceOption } from '../../../roles/source.ts'
 import { settingsLosingValue, workLosingCode } from '../../../roles/version-forecast.ts'
@@ -90,24 +90,18 @@ export const roleShow = defineCommand({
       const shown = resultOf(reply, style =>
         [roleText(style, role), ...nodesText(style, showsNodes ? nodes : [])].join('\n')
       )
-      return withConsumers(shown, role, nodes, role.consumes === undefined ? [] : await backlogsOf(client, name))
+      return withConsumers(shown, role, nodes)
     })
   }
 })
 
-function withConsumers(
-  shown: Result,
-  role: Role,
-  nodes: readonly RoleNode[],
-  backlogs: readonly ConsumerBacklog[] = []
-): Result {
+function withConsumers(shown: Result, role: Role, nodes: readonly RoleNode[]): Result {
   const consumers = consumerRows(role, nodes)
   if (consumers.length === 0) return shown
-  const notes = handoverNotes(role.name, backlogs).map(line => `\nnote: ${line}`)
   return {
     ...shown,
     item: { ...role, consumers },
-    text: style => `${shown.text(style)}\n\n${consumersTable(consumers, style)}${notes.join('')}`
+    text: style => `${shown.text(style)}\n\n${consumersTable(consumers, style)}`
   }
 }
 
@@ -217,21 +211,23 @@ export const roleUpdate = defineCommand({
         write,
         async tried => {
           const version = tried ?? (await tryQuietly(role, write))
-          const impacts = await forecastRole(context, role, { config: version.config ?? next.config ?? role.config })
+          const impacts = [
+            ...(await forecastRole(context, role, { config: version.config ?? next.config ?? role.config })),
+            ...(await workLosingCode(client, role, version))
+          ]
           return [
             ...settingsLosingValue(role, asked, version),
             ...(rollback ? impacts.map(impact => (typeof impact === 'string' ? impact : impact.text)) : impacts),
-            ...(await workLosingCode(client, role, version)),
             ...(version.warnings ?? [])
           ]
         }
       )
       const { version, revision } = reply.item.role
       showWritten(context, reply, `updating ${name} to ${version}, revision ${revision}`)
+      reportSuccessors(context, reply.item.role)
     }
     if (detach || dryRun) return EXIT.ok
     const code = abort ? EXIT.ok : await followUpdate(context, name, wait)
-    await reportHandovers(context, name, role.changedIndex)
     await reportOutdatedProcesses(context, name)
     return code
   }

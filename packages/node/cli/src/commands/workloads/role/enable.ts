@@ -10,7 +10,7 @@ import { jobsLosingRole } from '../../../roles/cron-forecast.ts'
 import { isChosen, mayRunOn, type Node } from '../../../roles/departures.ts'
 import { completeForOlderAgents, mergeSettings, RESET_ALL, sendEnable } from '../../../roles/enabling.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
-import { reportEarlierEvents, reportHandovers, unreadByDisabling } from '../../../roles/handovers.ts'
+import { reportEarlierEvents, reportSuccessors } from '../../../roles/handovers.ts'
 import { cancelledUpdate, lostByDisabling } from '../../../roles/losses.ts'
 import { processesLeftRunning, reportOutdatedProcesses } from '../../../roles/role-processes.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption, isSameOrigin } from '../../../roles/source.ts'
@@ -131,9 +131,9 @@ export const roleEnable = defineCommand({
     if (before(role.name) !== undefined) await reportOutdatedProcesses(context, role.name)
     if (options.detach) return EXIT.ok
     const code = await awaitReady(context, role, options.wait)
-    if (role.consumers?.length) await reportHandovers(context, role.name, reply.item.index - 1)
+    reportSuccessors(context, role)
     if (role.consumers?.length && before(role.name) === undefined)
-      await reportEarlierEvents(context, role.name, reply.item.index)
+      await reportEarlierEvents(context, role, reply.item.index)
     if (code !== EXIT.ok || role.companion === undefined) return code
     return await awaitReady(context, { name: role.companion, revision: 1 }, options.wait)
   }
@@ -177,8 +177,7 @@ export const roleDisable = defineCommand({
       const isEligible = (node: Node): boolean =>
         on !== undefined && node.id !== on && node.name !== on.toLowerCase() && mayRunOn(role, node)
       await announce(context, await forecastRole(context, role, { isEligible, namesNodes: true }), { yes: true })
-      const stopped = on === undefined ? [jobsLosingRole(client, name), unreadByDisabling(client, role)] : []
-      await announce(context, (await Promise.all(stopped)).flat(), { yes: true })
+      if (on === undefined) await announce(context, await jobsLosingRole(client, name), { yes: true })
       await announce(context, await processesLeftRunning(client, name, on), { yes: true })
     }
     await confirm(context, yes, name, [action, ...losses].join(', and '))

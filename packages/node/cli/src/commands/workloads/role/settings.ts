@@ -166,8 +166,8 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   await confirm(context, resets.length === 0, role?.name ?? '', resets.join('; and '))
   const reply = dryRun && tried !== undefined ? tried : await write({})
   // A script enables a new role without a trial, which would load its code a second time.
-  const said = announcementsIn(foreseen).map(withoutNumbers)
-  const unsaid = reply.item.role.warnings?.filter(one => !said.includes(withoutNumbers(one)))
+  const said = announcementsIn(foreseen)
+  const unsaid = reply.item.role.warnings?.filter(one => !said.includes(one))
   await announce(context, unsaid ?? [], { yes: true })
   for (const [key, value] of lostBy(reply.item.role))
     context.progress.hint(
@@ -175,10 +175,6 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
     )
   return reply
 }
-
-/** The backlog of a consumer changes between the trial and the write. */
-const withoutNumbers = (warning: string): string =>
-  warning.replace(/at least \d+ events? \(.*?\)|any events in entr[\w ]+\d/, 'events')
 
 const resetText = (role: string, keys: readonly string[]): readonly string[] =>
   keys.length === 0 ? [] : [`reset these settings of ${role}: ${keys.join(', ')}`]
