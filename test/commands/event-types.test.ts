@@ -104,7 +104,10 @@ t.test('a change of a role warns once, and so do its plan and role show', async 
   t.equal(await warnings('role update audit --dry-run'), 0)
   t.match((await site.a.try('role show audit')).stdout, /warning +this role .*use NODE_FAILED/)
   roleWith('audit', 'consumes: { all: { events: [SOLD], apply () {} } }')
-  t.match(expectOk(await site.a.try('role update audit')).stderr, /warning: this adds shop\/sold to the consumer all/)
+  t.match(
+    expectOk(await site.a.try('role update audit --accept skips:audit/all')).stderr,
+    /warning: this adds shop\/sold to the consumer all/
+  )
   t.equal(await warnings('role update audit --rollback --dry-run'), 1)
   t.match((await site.a.try('role update shop --on a,b --dry-run')).stderr, /warning: this lets root on b append/)
 })

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { type Fault, mails, type Part, ReleaseModel, typeOf, type Work } from './release-model.ts'
 
-const SEEDS = Number(process.env['SEEDS'] ?? 25)
+const SEEDS = 25
 const CHANGES = 10
 
 const FIRST: readonly Part[] = [

@@ -115,6 +115,7 @@ export const handlers: HandlersOf<'roles'> = {
     const { accept } = call.body
     const settlesDebts = where.at !== role.source.at || isSameValue(fact.config, role.config)
     const consumers = await reviewConsumers(call, next, { isRollback, settlesDebts, accept })
+    if (consumers.losses.length > 0) await tryVersion(call, 'role-update-begun', fact)
     if (!isRollback) await checkRoleLosses(call, name, { config: fact.config, losses: consumers.losses }, accept)
     const { written } = await writeVersion(call, 'role-update-begun', { ...fact, ...consumers.fields })
     const updated = {
@@ -218,6 +219,13 @@ async function describe({ node }: Call<'role-enable'>, request: EnableRequest): 
   return { fact: withoutEarlyEvents(node.control(), fact, false), warnings, before }
 }
 
+/** Losses are refused after everything else, because nobody should accept one for a version that cannot be written. */
+const tryVersion = async <Type extends 'role-enabled' | 'role-update-begun'>(
+  call: Call<'role-enable' | 'role-update'>,
+  type: Type,
+  fact: EntryBodies[Type]
+) => await checkOne(call, draft(call, type, withoutKinds(fact, kindsToAdopt(call, fact)), { reason: call.body.reason }))
+
 /** Write the entry with a version of a role, or only try it. */
 async function writeVersion<Type extends 'role-enabled' | 'role-update-begun'>(
   call: Call<'role-enable' | 'role-update'>,
@@ -230,7 +238,7 @@ async function writeVersion<Type extends 'role-enabled' | 'role-update-begun'>(
   if (dryRun !== true) await beginSuccessions(call, fact)
   const written =
     dryRun === true
-      ? await checkOne(call, draft(call, type, withoutKinds(fact, adopted), { reason }))
+      ? await tryVersion(call, type, fact)
       : await adoptKinds(call, adopted, async () => await proposeOne(call, draft(call, type, fact, { reason })))
   await waitForApplied(call, written.index)
   return { written, adopted }
@@ -241,6 +249,7 @@ async function enable(call: Call<'role-enable'>, { fact, warnings, before }: Des
   const warned = reviewEvents(call, fact, warnings)
   const settlesDebts = fact.source.at !== call.node.control().roles.get(fact.role)?.source.at
   const consumers = await reviewConsumers(call, fact, { isRollback: false, settlesDebts, accept })
+  if (consumers.losses.length > 0) await tryVersion(call, 'role-enabled', fact)
   const account = before === undefined ? formerAccount(call.node.control(), fact.role, fact) : before.user
   const losses = [...accountLosses(fact.role, account, fact.user), ...consumers.losses]
   await checkRoleLosses(call, fact.role, { config: fact.config, placement: fact, losses }, accept)
