@@ -16,8 +16,8 @@ export const CONSUMER_BUGS: readonly Trial[] = [
     id: 'agent-checkpoint-before-apply',
     bug: 'a checkpoint includes a batch that is still being applied',
     file: 'roles/consumers/delivery.ts',
-    text: 'const outcome = await applying',
-    becomes: 'this.#advance(batch)\n    const outcome = await applying',
+    text: 'const outcome = await this.#store.applies(',
+    becomes: 'this.#advance(batch)\n    const outcome = await this.#store.applies(',
     prepare: runWith('apply-killed'),
     finding: /^VIOLATION .* missed event /
   },
@@ -53,8 +53,8 @@ export const CONSUMER_BUGS: readonly Trial[] = [
     id: 'role-previous-position-unchecked',
     bug: 'a store commits without checking its previous position',
     file: 'consumers/store.ts',
-    text: 'if (row === undefined || row.position !== previous)',
-    becomes: "if (row === undefined || row.position === '')",
+    text: 'if (row.position !== previous)',
+    becomes: "if (row.position === '')",
     prepare: runWith('database-rewound'),
     finding: /^VIOLATION .* missing charge /
   },
@@ -68,20 +68,39 @@ export const CONSUMER_BUGS: readonly Trial[] = [
     finding: /^VIOLATION .* repeated charge /
   },
   {
-    id: 'control-replaced-consumer-continues',
-    bug: 'a consumer that a rollback brings back does not wait for an admin',
-    file: 'roles/handovers.ts',
-    text: 'if (successors.length > 0)',
-    becomes: 'if (successors.length < 0)',
-    prepare: runWith('rename-rolled-back'),
-    finding: /^VIOLATION .* repeated (charge|invoice) /
+    id: 'agent-unread-type-passed',
+    bug: 'after a rollback, a consumer passes the events of a type that it no longer reads',
+    file: 'roles/consumers/decisions.ts',
+    text: 'if (unread === undefined) return batch',
+    becomes:
+      'if (types.length > 0 || !unread) return { ...batch, events: batch.events.filter(one => types.includes(one.type)) }',
+    prepare: runWith('type-rolled-back'),
+    finding: /^VIOLATION .* missing (charge|invoice) /
   },
   {
-    id: 'agent-skipped-entries-unnamed',
-    bug: 'a rename does not name the entries that it skips',
-    file: 'roles/consumers/backlog.ts',
-    text: 'retirement?.takenOverAfter ?? 0',
-    becomes: '0',
+    id: 'role-missing-row-replays',
+    bug: 'a store that has lost its row starts again',
+    file: 'consumers/store.ts',
+    text: 'if (hasApplied && (position === null ||',
+    becomes: 'if (consumer.length < 0 && (position === null ||',
+    prepare: runWith('positions-dropped'),
+    finding: /^VIOLATION .* repeated charge /
+  },
+  {
+    id: 'control-renamed-role-starts-anew',
+    bug: 'the consumers of a renamed role succeed nobody',
+    file: 'roles/successions.ts',
+    text: 'const isPending = from.some(one => one.id !== id',
+    becomes: 'const isPending = from.some(one => (one.id !== id && one.id.startsWith(record.role))',
+    prepare: runWith('role-renamed'),
+    finding: /^VIOLATION .* missing (charge|invoice) /
+  },
+  {
+    id: 'control-renamed-consumer-starts-anew',
+    bug: 'a renamed consumer does not continue where its predecessor was stuck',
+    file: 'roles/successions.ts',
+    text: 'succession: isPending ? { index, from } : undefined',
+    becomes: 'succession: isPending && from.length < 0 ? { index, from } : undefined',
     prepare: runWith('stuck-renamed'),
     finding: /^VIOLATION .* missing (charge|invoice) /
   },

@@ -17,6 +17,7 @@ import { Deployment, EXAMPLES } from './examples/deployment.ts'
 import { type ConsumerFault, FAULT_BY_NAME } from './faults.ts'
 import { CONSUMERS, CONSUMING_ROLES, consumerSite, DatabaseServer, enableRoles, NODES, roleOn } from './site.ts'
 import type { Stage } from './stage.ts'
+import { OTHER_ROLES } from './team/release.ts'
 import { Team } from './team/team.ts'
 import { Workload } from './workload.ts'
 
@@ -70,7 +71,7 @@ class ConsumerRun {
 
   /** @throws {Error} if something is missing in the end */
   async finish(): Promise<void> {
-    const { site, examples, workload } = this.#stage
+    const { site, workload } = this.#stage
     await until('every log to be compacted', async () => {
       await pause(POLL_MS)
       await this.#noteCompactions()
@@ -96,7 +97,6 @@ class ConsumerRun {
     if (ran === 0 || ran < workload.acceptedTasks) throw new Error(`${ran} of ${workload.acceptedTasks} tasks ran`)
     if (workload.answers.acknowledged.size === 0) throw new Error('no event was acknowledged')
     throwFirst(workload.expected.answerErrors(workload.answers))
-    this.#say(`excused: ${workload.laws.excusedText(await examples.books())}`)
   }
 
   report(): void {
@@ -173,7 +173,8 @@ function throwFirst([violation]: readonly string[]): void {
 /** @returns a folder with the log of each agent, the state of its roles, and what the team has typed and read */
 async function keepEvidence(site: Site, team: Team): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'hivemind-consumers-'))
-  const names = [...CONSUMING_ROLES, ...EXAMPLES.flatMap(({ elected, onEveryNode }) => [elected, onEveryNode])]
+  const ofExamples = EXAMPLES.flatMap(({ elected, onEveryNode }) => [elected, onEveryNode])
+  const names = [...CONSUMING_ROLES, ...ofExamples, ...Object.values(OTHER_ROLES)]
   for (const { name, dataDir } of site.nodes.values()) {
     copyFileSync(join(dataDir, 'agent.log'), join(folder, `${name}.log`))
     const roles = await Promise.all(names.map(role => roleOn(site, role, name).catch(String)))
@@ -191,7 +192,7 @@ export async function tortureConsumers(say: Say, plan: ConsumerPlan): Promise<re
   const server = new DatabaseServer()
   const workload = new Workload(site, server)
   const examples = new Deployment(site, server)
-  const team = new Team(site, examples, workload.laws)
+  const team = new Team(site, examples)
   const run = new ConsumerRun(say, { site, server, examples, workload, team, chance: { prng: prng(plan.seed) } })
   try {
     await Promise.all([server.start(site), site.voters(NODES.length)])

@@ -58,10 +58,11 @@ export const restartDatabase: Fault = async ({ server, chance }) => {
   return `after ${downMs} ms`
 }
 
-/** Wait until a role works on another node. */
-export const successorOf = (site: Site, role: string, node: string): Promise<string> =>
-  until(`a successor of ${node} for ${role}`, async () => {
+/** Wait until a role works on another node. @param name - a function if the role may be renamed meanwhile */
+export const successorOf = (site: Site, name: string | (() => string), node: string): Promise<string> =>
+  until(`a successor of ${node}`, async () => {
     await pause(200)
+    const role = typeof name === 'string' ? name : name()
     for (const other of othersThan(node)) if ((await roleOn(site, role, other)).here?.state === 'ready') return other
     return null
   })

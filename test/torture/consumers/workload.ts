@@ -9,7 +9,7 @@ import { appendNumbers, newLedger } from '../../rig/clients/writers.ts'
 import type { Site } from '../../rig/index.ts'
 import { until } from '../../rig/until.ts'
 import { ExpectedEvents } from './checker.ts'
-import { type Deployment, EXAMPLES } from './examples/deployment.ts'
+import type { Deployment } from './examples/deployment.ts'
 import { ExampleLaws } from './examples/laws.ts'
 import { CONSUMERS, type DatabaseServer, NODES, RETAINED_ENTRIES } from './site.ts'
 
@@ -20,7 +20,6 @@ const EVENTS_AT_ONCE = 3
 /** Only whole segments are compacted. At this size, about one is filled between two snapshots. */
 const FILLERS = Array.from({ length: 250 }, () => ({ type: 'test.filler', payload: 'x'.repeat(1_000) }))
 const USERS = 7
-const CHECKPOINTED_ROLES = ['mailer', ...EXAMPLES.map(({ elected }) => elected)]
 
 /** The clients that a fault or a check can pause. */
 type Activity = 'fillers' | 'users'
@@ -39,8 +38,6 @@ export class Workload {
   readonly #site: Site
   readonly #server: DatabaseServer
   readonly #paused = new Set<Activity>()
-  /** How far the consumer of each role has scanned the log. */
-  readonly #checkpoints = new Map<string, number>()
   readonly #loops: Array<Promise<void>> = []
   #nextNumber = 1
   #userChanges = 0
@@ -90,9 +87,6 @@ export class Workload {
         this.expected.add(row)
         this.laws.add(row)
         this.readIndex = row.index
-        if (row.type !== 'consumer-checkpointed' || row.outcome !== undefined) continue
-        const { role, scanned } = row.payload as { role: string; scanned: number }
-        this.#checkpoints.set(role, scanned)
       }
     }
   }
@@ -102,11 +96,6 @@ export class Workload {
       await this.readLog((await this.#site.leader()).client)
       return true
     })
-  }
-
-  /** The entry of a role's last checkpoint, in the part of the log that was read. */
-  checkpointOf(role: string): number {
-    return this.#checkpoints.get(role) ?? 0
   }
 
   /** The index through which all consumers have applied their events. */
@@ -152,12 +141,13 @@ export class Workload {
     await client.call('log-append', { body: { events: [event] } }, DEADLINE)
   }
 
-  /** Consumers do not hold back compaction, so this waits for them. A compacted position is then always a fault. */
+  /**
+   * A node keeps its log only for its own `cache`, so this waits for a node that is away. It does not wait for the
+   * examples, whose events compaction must keep.
+   */
   async #fill(client: Client): Promise<void> {
     await this.readLog(client)
-    const checkpoints = CHECKPOINTED_ROLES.map(role => this.checkpointOf(role))
-    const neededIndex = Math.min(await this.slowestIndex(), ...checkpoints)
-    if (this.#paused.has('fillers') || this.readIndex - neededIndex > RETAINED_ENTRIES / 2) return
+    if (this.#paused.has('fillers') || this.readIndex - (await this.slowestIndex()) > RETAINED_ENTRIES / 2) return
     await client.call('log-append', { body: { events: FILLERS } }, DEADLINE)
   }
 }

@@ -26,18 +26,22 @@ export async function auditBooks({ examples, workload }: Stage): Promise<void> {
     const books = await examples.books()
     await workload.readLeadersLog()
     const errors = laws.errors(books)
-    if (errors.length > 0 || (laws.hasCharged(books, charges) && books.history.length >= changes)) return errors
+    if (errors.length > 0 || (books.charges.length >= charges && books.history.length >= changes)) return errors
     await pause(POLL_MS)
     throw new Error(`there are ${books.charges.length} and ${books.history.length}`)
   })
   if (violation !== undefined) throw new Error(violation)
 }
 
-export async function billAnotherReport(stage: Stage): Promise<void> {
+export async function awaitAnotherReport(stage: Stage): Promise<void> {
   const { charges } = stage.workload.laws
   await stage.workload.readLeadersLog()
   const before = charges.length
   await untilLogged(stage, 'another report', () => charges.length > before)
+}
+
+export async function billAnotherReport(stage: Stage): Promise<void> {
+  await awaitAnotherReport(stage)
   await auditBooks(stage)
 }
 

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { runSystem, type Site } from '../../../rig/index.ts'
 import { copyExample } from '../../../rig/repository.ts'
 import { type DatabaseServer, NODES, SPARE_HOST } from '../site.ts'
+import { OTHER_ROLES } from '../team/release.ts'
 import { Database } from './database.ts'
 import type { Books, Charge, NodeChange } from './laws.ts'
 
@@ -42,7 +43,8 @@ export class Deployment {
       const database = [this.billing, this.inventory].find(one => one.name === elected)
       if (database !== undefined) {
         await database.create()
-        await site.a.run(`secret set ${elected}-password --roles ${elected}`, { input: database.password })
+        const readers = database === this.billing ? [elected, ...Object.values(OTHER_ROLES)] : [elected]
+        await site.a.run(`secret set ${elected}-password --roles ${readers.join()}`, { input: database.password })
       }
       const settings = database === undefined ? [] : ['--set', `host=${network.ip('db')}`]
       await site.a.run('role enable', this.folderOf(name, elected), '--on', NODES.join(), ...settings)

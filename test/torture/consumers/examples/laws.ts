@@ -1,7 +1,6 @@
 /** Works out from the log what the three examples must have done, and compares that with what they did. Pure. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Entry } from '../checker.ts'
-import { Excuses, type NamedEntries } from './excuses.ts'
 
 export interface Charge {
   readonly usage: number
@@ -33,6 +32,9 @@ interface AboutNode {
   readonly claim: { readonly id: string }
 }
 
+/** The bad events that the run plants name this node. The team skips them, so they must never be billed. */
+export const PLANTED = 'planted'
+
 const CENTS_PER_CONNECTION = 2
 const EVENT_BY_ENTRY: Readonly<Record<string, string>> = {
   'join-approved': 'node:joined',
@@ -51,7 +53,6 @@ export class ExampleLaws implements Books {
   readonly #users = new Map<string, User>()
   readonly #nodeByRequest = new Map<string, string>()
   readonly #meterErrors: string[] = []
-  readonly #excuses = { charge: new Excuses(), invoice: new Excuses() }
   #hasInventory = false
 
   get users(): User[] {
@@ -61,6 +62,7 @@ export class ExampleLaws implements Books {
   add({ index, type, payload, outcome }: Entry): void {
     if (outcome !== undefined) return
     if (type === 'usage.recorded') this.#addUsage(index, payload as Usage)
+    else if (type.startsWith('extra.')) this.#addCharge(index, payload as Usage)
     else if (type === 'invoice.created') this.invoices.push(payload as Charge)
     else if (type === 'account.set') this.#users.set((payload as User).name, payload as User)
     else if (type === 'account.removed') this.#users.delete((payload as User).name)
@@ -68,57 +70,16 @@ export class ExampleLaws implements Books {
     else if (this.#hasInventory) this.#addNodeChange(type, payload as AboutNode)
   }
 
-  excuse(named: NamedEntries): void {
-    for (const excuses of Object.values(this.#excuses)) excuses.add(named)
-  }
-
-  /** A replay appends no follow-ups, so the invoices stay as they are. */
-  noteReplay(entry: number): void {
-    this.#excuses.charge.endAt(entry)
-  }
-
-  /** Whether the books have come as far as so many reports. */
-  hasCharged({ charges }: Books, reports: number): boolean {
-    const { charge: excuses } = this.#excuses
-    const due = excuses.withoutSkipped(this.charges.slice(0, reports), charges)
-    return excuses.withoutRepeated(charges).length >= due.length
-  }
-
   /** A role may be behind, but it must have made no mistake so far. Read the log after the books. */
   errors({ charges, history }: Books): string[] {
-    const [charged = 0, invoiced = 0] = [charges, this.invoices].map(
-      rows => new Set(rows.filter(row => !this.#excuses.invoice.covers('skipped', row)).map(({ usage }) => usage)).size
-    )
+    const { length: invoiced } = this.invoices
     return [
       ...this.#meterErrors,
-      ...this.#billingErrors('charge', charges),
-      ...this.#billingErrors('invoice', this.invoices),
+      ...prefixErrors('charge', charges, this.charges),
+      ...prefixErrors('invoice', this.invoices, this.charges),
       ...prefixErrors('inventory row', history, this.history),
-      ...(charged > invoiced ? [`${charged} charges have ${invoiced} invoices`] : [])
+      ...(charges.length > invoiced ? [`${charges.length} charges have ${invoiced} invoices`] : [])
     ]
-  }
-
-  /** How many reports were named, and how many rows have needed that excuse. */
-  excusedText({ charges }: Books): string {
-    const named = (as: NamedEntries['as']): number =>
-      this.charges.filter(row => this.#excuses.invoice.covers(as, row)).length
-    const used = (noun: 'charge' | 'invoice', rows: readonly Charge[]): string => {
-      const absent = this.charges.length - this.#excuses[noun].withoutSkipped(this.charges, rows).length
-      return `${absent} ${noun}s are missing and ${rows.length - this.#excuses[noun].withoutRepeated(rows).length} doubled`
-    }
-    return (
-      `of ${this.charges.length} usage events, ${named('skipped')} were named as skipped and ${named('repeated')} as ` +
-      `repeated; ${used('charge', charges)}, ${used('invoice', this.invoices)}`
-    )
-  }
-
-  #billingErrors(noun: 'charge' | 'invoice', found: readonly Charge[]): string[] {
-    const excuses = this.#excuses[noun]
-    return prefixErrors(
-      noun,
-      excuses.withLateInPlace(excuses.withoutRepeated(found)),
-      excuses.withoutSkipped(this.charges, found)
-    )
   }
 
   /** A report that is lost or repeated breaks the chain of readings. */
@@ -127,7 +88,11 @@ export class ExampleLaws implements Books {
     const last = this.totals.get(node) ?? from
     if (from !== last) this.#meterErrors.push(`report ${index} of ${node} counts from ${from}, expected ${last}`)
     this.totals.set(node, total)
-    this.charges.push({ usage: index, node, cents: connections * CENTS_PER_CONNECTION })
+    this.#addCharge(index, { node, connections })
+  }
+
+  #addCharge(index: number, { node, connections }: Omit<Usage, 'total'>): void {
+    if (node !== PLANTED) this.charges.push({ usage: index, node, cents: connections * CENTS_PER_CONNECTION })
   }
 
   /** This ignores the events that the leader has written into the entry, because those are under test. */

@@ -1,31 +1,23 @@
-/** Reads warnings, errors and problems as a user does: only from their words. Pure. */
+/** Reads errors and problems as a user does: only from their words. Pure. */
 import { commandsOf } from '../../../rig/clients/remedies.ts'
-import type { NamedEntries } from '../examples/excuses.ts'
 
-const SPAN = String.raw`entr(?:y|ies) (\d+)(?: to (\d+))?\)?`
-/** A forecast excuses nothing, because it also names the events that the change then takes care of. */
-const NAMINGS = [
-  ['skipped', new RegExp(`stopped before [^,]*?${SPAN}`, 'g')],
-  ['repeated', new RegExp(`${SPAN} may be repeated`, 'g')]
-] as const
+/** The words with which a remedy offers a seek that neither skips nor repeats an event. */
+const EXACT_WAYS = [
+  'If its tables still have its work',
+  'If its present code is to apply all events since then',
+  'Continue where its replacement stopped'
+]
 
-export const namedEntriesIn = (text: string): NamedEntries[] =>
-  NAMINGS.flatMap(([as, words]) =>
-    [...text.matchAll(words)].map(([, first, last = first]) => ({ as, first: Number(first), last: Number(last) }))
-  )
-
-/** Each `role seek` that the text spells out. */
-export const seeksIn = (text: string): string[] =>
-  text
-    .split('\n')
-    .flatMap(line => commandsOf(line))
-    .filter(command => /^role seek .* --to /.test(command))
-
-/** The entries that the first seek of the advice would apply, unless the team has made up for them. */
-export function leftEntriesIn(text: string): readonly [number, number] | undefined {
-  const [, first, last = first] = new RegExp(`had itself left [^,]*?${SPAN}`).exec(text) ?? []
-  return first !== undefined && text.includes('apply them first') ? [Number(first), Number(last)] : undefined
+/** The `role seek` that follows these words in a remedy. */
+export function seekAfter(words: string, remedy: string): string | undefined {
+  if (!remedy.includes(words)) return undefined
+  return commandsOf(remedy.slice(remedy.indexOf(words))).find(command => command.startsWith('role seek '))
 }
+
+export const exactSeekIn = (remedy: string): string | undefined =>
+  EXACT_WAYS.map(words => seekAfter(words, remedy)).find(Boolean)
+
+export const asksForRelease = (remedy: string): boolean => remedy.includes('Release a version that reads this type')
 
 export interface ReplayAdvice {
   /** It begins a transaction, and leaves it open. */

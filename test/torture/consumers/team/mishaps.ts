@@ -19,18 +19,18 @@ async function interrupt({ chance }: Stage, work: () => Promise<void>, fault: ()
 
 const killHolder: Mishap = async (stage, work) => {
   const { site, team, chance } = stage
-  const node = await workingHolder(site, 'billing')
+  const node = await workingHolder(site, team.role)
   team.terminal = pick(chance, othersThan(node))
-  await interrupt(stage, work, () => killed(site, node, () => successorOf(site, 'billing', node)))
+  await interrupt(stage, work, () => killed(site, node, () => successorOf(site, () => team.role, node)))
   return `${node} was killed`
 }
 
 /** The holder keeps its locks, and has appended invoices for charges that it never commits. */
 const loseLink: Mishap = async ({ site, server, team, chance }, work) => {
-  const statement = await server.proxy.hold(team.running.sql === 'failing' ? 'INSERT INTO charges' : ADVANCE, 'billing')
+  const statement = await server.proxy.hold(team.isBroken ? 'INSERT INTO charges' : ADVANCE, 'billing')
   const node = senderOf(site, statement)
   team.terminal = pick(chance, othersThan(node))
-  await unplugged(site, node, () => work().then(() => successorOf(site, 'billing', node))).finally(statement.drop)
+  await unplugged(site, node, () => work().then(() => successorOf(site, () => team.role, node))).finally(statement.drop)
   return `${node} lost its link`
 }
 

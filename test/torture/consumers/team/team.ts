@@ -1,8 +1,8 @@
 /**
- * The people who own `billing`. They have the command line and an admin's access to their database. They do what the
- * product prints, and know nothing else about it.
+ * The people who own `billing`. They run the command line from a script, and have an admin's access to their database.
+ * They ignore all warnings and accept no loss, but they follow the remedies of their problems.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ClusterProblem, Role } from '@hivemind/api'
@@ -10,16 +10,16 @@ import { EXIT } from '@hivemind/base'
 import pg from 'pg'
 import { type Site, until } from '../../../rig/index.ts'
 import type { Deployment } from '../examples/deployment.ts'
-import type { NamedEntries } from '../examples/excuses.ts'
-import type { ExampleLaws } from '../examples/laws.ts'
 import { NODES } from '../site.ts'
-import { leftEntriesIn, namedEntriesIn, replayAdviceIn, schemaToOpenIn, seeksIn } from './advice.ts'
-import { FIRST_RELEASE, type Release, sourceOf } from './release.ts'
+import { asksForRelease, exactSeekIn, replayAdviceIn, schemaToOpenIn, seekAfter } from './advice.ts'
+import { FIRST_RELEASE, OTHER_ROLES, type Release, sourceOf } from './release.ts'
 
 interface Answer {
   readonly code: number | null
   readonly text: string
 }
+
+type Edits = Partial<Omit<Release, 'version'>>
 
 const EXAMPLE = join(import.meta.dirname, '../../../../examples/metering/billing/index.ts')
 /** A fault can make a command fail, and the team then tries again. */
@@ -29,50 +29,110 @@ const RAISED_BY_SQL = 'P0001'
 /** The class of PostgreSQL's errors for a server that is stopping or starting. */
 const SERVER_AWAY = '57P'
 
+/** The problems of a consumer that waits for an admin. */
+export const STOPS = ['consumer-stopped', 'consumer-replaced']
+
 export class Team {
   /** The node on which it types. */
   terminal: string = NODES[0]
+  /** The role in which its consumer works. */
+  role = FIRST_RELEASE.role
   /** Where its tables are. */
   schema = 'public'
   /** What it has typed and read, for the evidence of a violation. */
   readonly transcript: string[] = []
-  /** All that the product has named so far, without repetitions. */
-  readonly named: NamedEntries[] = []
   readonly #site: Site
   readonly #examples: Deployment
-  readonly #laws: ExampleLaws
+  /** The versions that have run, the oldest first. */
   readonly #releases: Release[] = [FIRST_RELEASE]
+  #versions = 0
   /** The advice that it has followed since its last change. A problem stays listed for some time after its end. */
   readonly #followed = new Set<string>()
 
-  constructor(site: Site, examples: Deployment, laws: ExampleLaws) {
+  constructor(site: Site, examples: Deployment) {
     this.#site = site
     this.#examples = examples
-    this.#laws = laws
   }
 
   get running(): Release {
     return this.#releases.at(-1) ?? FIRST_RELEASE
   }
 
-  /** The names that its consumer has had, the oldest first. */
+  /** The names that its consumer has had, in the order of their last use. */
   get consumerNames(): string[] {
-    return [...new Set(this.#releases.map(({ consumer }) => consumer))]
+    const names = this.#releases.flatMap(({ consumer }) => consumer ?? [])
+    return names.filter((name, at) => names.lastIndexOf(name) === at)
   }
 
-  async release(edits: Partial<Omit<Release, 'version'>>): Promise<void> {
-    const next = { ...this.running, ...edits, version: `1.0.${this.#releases.length}` }
-    const folder = this.#examples.folderOf('metering', 'billing')
-    writeFileSync(join(folder, 'index.ts'), sourceOf(readFileSync(EXAMPLE, 'utf8'), next))
+  get consumer(): string {
+    return this.consumerNames.at(-1) ?? ''
+  }
+
+  /** Whether the SQL of the running release fails. */
+  get isBroken(): boolean {
+    return this.running.sql === 'failing' || (this.running.sql === 'fragile' && existsSync(this.#trigger))
+  }
+
+  get #trigger(): string {
+    return this.#site.path('bug-trigger')
+  }
+
+  /** Release a bug that shows only after the update. */
+  async releaseLateBug(): Promise<void> {
+    rmSync(this.#trigger, { force: true })
+    await this.release({ sql: 'fragile' })
+    writeFileSync(this.#trigger, '')
+  }
+
+  /** If the update stops at `failing` SQL, the team aborts it, and `running` stays as it was. */
+  async release(edits: Edits): Promise<void> {
+    const [folder, next] = this.#write(edits)
     await this.#update(folder, next)
+  }
+
+  /** Try a release that would leave events without a reader. @throws {Error} unless it is refused */
+  async releaseInVain(edits: Edits): Promise<void> {
+    const [folder, { role }] = this.#write(edits)
+    await this.#persist(async () => {
+      const { code, text } = await this.#type(['role', 'update', role, folder])
+      if (code === EXIT.ok) throw new Error(`a release that skips events was not refused: ${text}`)
+      return text.includes('--accept skips:')
+    })
   }
 
   async rollBack(): Promise<void> {
     await this.#update('--rollback', this.#releases.at(-2) ?? FIRST_RELEASE)
   }
 
+  /** @param meanwhile - runs while neither role is enabled */
+  async renameRole(role: string, meanwhile: () => Promise<void>): Promise<void> {
+    await this.#disable(this.role)
+    await meanwhile()
+    this.#releases.push(await this.#enable({ role }))
+    this.role = role
+  }
+
+  async moveConsumerOut(): Promise<void> {
+    const { role } = await this.#enable({ role: OTHER_ROLES.second, formerly: `${this.role}/${this.consumer}` })
+    await this.release({ consumer: null })
+    this.role = role
+  }
+
+  async moveConsumerBack(): Promise<void> {
+    await this.rollBack()
+    await this.#disable(this.role)
+    this.role = this.running.role
+  }
+
+  /** Skip the event in this entry, if a problem says that it blocks the consumer. @returns whether it has */
+  async skip(entry: number): Promise<boolean> {
+    const problem = (await this.#problems()).find(({ cause }) => cause.includes(`fails at entry ${entry}:`))
+    const command = seekAfter('Only if this event must never be applied', problem?.remedy ?? '')
+    return command !== undefined && (await this.#type([...command.split(' '), '--yes'])).code === EXIT.ok
+  }
+
   async replayFrom(entry: number): Promise<void> {
-    const words = ['role', 'seek', 'billing', this.running.consumer, '--to', String(entry), '--yes']
+    const words = ['role', 'seek', this.role, this.consumer, '--to', String(entry), '--yes']
     const text = await this.#persist(async () => {
       const answer = await this.#type(words)
       if (answer.code === EXIT.ok) throw new Error(`role seek went back over billed entries: ${answer.text}`)
@@ -80,13 +140,12 @@ export class Team {
     })
     const { sql, undoFrom } = replayAdviceIn(text)
     await this.administer(`${sql}\nDELETE FROM ${this.schema}.charges WHERE usage >= ${undoFrom};\nCOMMIT`)
-    this.#laws.noteReplay(entry)
   }
 
   /** Run SQL in one transaction, and again if the connection breaks. So it must be safe to repeat. */
   async administer(sql: string): Promise<void> {
     let mayBeDone = false
-    this.#followed.delete('access')
+    this.#followed.clear()
     await this.#persist(async () => {
       this.#note(`psql: ${sql}`)
       try {
@@ -103,61 +162,94 @@ export class Team {
     })
   }
 
-  /** Read the problems of `billing`, and follow the advice that leaves nothing to decide. @returns their types */
+  /** Read the problems of its consumer, and follow the advice that keeps every event. @returns their types */
   async attend(): Promise<string[]> {
-    const { stdout } = await this.#site.node(this.terminal).try('problems -o json')
-    const { items = [] } = JSON.parse(stdout || '{}') as { items?: ClusterProblem[] }
-    const problems = items.filter(({ object }) => object === `role/billing/${this.running.consumer}`)
+    const problems = await this.#problems()
     for (const { type, cause, remedy } of problems) {
-      this.#read(`${type}: ${cause}\n${remedy}`)
+      if (!STOPS.includes(type)) continue
       const schema = schemaToOpenIn(cause, remedy)
-      if (type === 'consumer-replaced') await this.#seekAsTold(`${cause}\n${remedy}`)
-      else if (schema !== undefined) await this.#open(schema)
-      else if (type === 'consumer-stopped') throw new Error(`billing has stopped for good: ${cause}`)
+      const seek = exactSeekIn(remedy)
+      if (schema !== undefined) await this.#open(schema)
+      else if (asksForRelease(remedy)) await this.#releaseAllTypes()
+      else if (seek !== undefined) await this.#seekAsTold(seek)
+      else throw new Error(`billing has stopped without a way that keeps its events: ${cause}\n${remedy}`)
     }
     return problems.map(({ type }) => type)
   }
 
+  async #problems(): Promise<ClusterProblem[]> {
+    const { stdout } = await this.#site.node(this.terminal).try('problems -o json')
+    const { items = [] } = JSON.parse(stdout || '{}') as { items?: ClusterProblem[] }
+    const problems = items.filter(({ object }) => object === `role/${this.role}/${this.consumer}`)
+    for (const { type, cause, remedy } of problems) this.#read(`${type}: ${cause}\n${remedy}`)
+    return problems
+  }
+
+  /** @returns the folder with the code */
+  #write(edits: Edits): readonly [string, Release] {
+    const next = { ...this.running, ...edits, version: `1.0.${++this.#versions}` }
+    const folder = this.#examples.folderOf('metering', 'billing')
+    writeFileSync(join(folder, 'index.ts'), sourceOf(readFileSync(EXAMPLE, 'utf8'), next, this.#trigger))
+    return [folder, next]
+  }
+
+  async #enable(edits: Edits): Promise<Release> {
+    const [folder, next] = this.#write(edits)
+    const words = ['role', 'enable', folder, '--on', NODES.join(), '--set', `host=${this.#site.network.ip('db')}`]
+    this.#followed.clear()
+    await this.#persist(async () => (await this.#type(words)).code === EXIT.ok)
+    return next
+  }
+
+  async #disable(role: string): Promise<void> {
+    await this.#persist(async () => {
+      const { code } = await this.#type(['role', 'disable', role, '--yes'])
+      return code === EXIT.ok || code === EXIT.notFound
+    })
+  }
+
   async #update(argument: string, next: Release): Promise<void> {
-    for (const advice of this.#followed) if (advice.startsWith('role seek')) this.#followed.delete(advice)
-    const text = await this.#persist(async () => {
-      const answer = await this.#type(['role', 'update', 'billing', argument])
-      if (answer.code === EXIT.ok) return answer.text
+    this.#followed.clear()
+    await this.#persist(async () => {
+      const { code } = await this.#type(['role', 'update', next.role, argument])
       // The update may have begun nevertheless, and a second rollback would undo the first.
-      if ((await this.#settledRole()).version !== next.version) return false
-      return (await this.#type(['role', 'show', 'billing'])).text
+      const outcome = code === EXIT.ok ? 'done' : await this.#settle(next)
+      if (outcome === 'done') this.#releases.push(next)
+      return outcome !== 'not begun'
     })
-    this.#releases.push(next)
-    await this.#seekAsTold(text)
   }
 
-  async #settledRole(): Promise<Role> {
-    return await until('the update of billing to end', async () => {
+  /** A fault can stop a sound release too, and the team then resumes it. */
+  async #settle({ role, version, sql }: Release): Promise<'done' | 'aborted' | 'not begun'> {
+    let isAborted = false
+    return await until(`the update of ${role} to end`, async () => {
       await pause(RETRY_MS)
-      const { item } = await this.#site.node(this.terminal).json<{ item: Role }>('role show billing')
-      if (item.update !== null) throw new Error(JSON.stringify(item.update))
-      return item
+      const { item } = await this.#site.node(this.terminal).json<{ item: Role }>(`role show ${role}`)
+      if (item.update === null) return item.version === version ? 'done' : isAborted ? 'aborted' : 'not begun'
+      if (item.update.failed !== null) {
+        isAborted = sql === 'failing'
+        await this.#type(['role', 'update', role, isAborted ? '--abort' : '--resume'])
+      }
+      throw new Error(JSON.stringify(item.update))
     })
   }
 
-  /** If the command fails without better advice, the problem stays, and the team gets to read it again. */
-  async #seekAsTold(advice: string): Promise<void> {
-    const seeks = seeksIn(advice).slice((await this.#hasMadeUp(advice)) ? 1 : 0)
-    // The problem and the command differ in whether they name the node.
-    const keyOf = (command: string): string => command.replace(/ --node .*/, '')
-    const command = seeks.find(one => !this.#followed.has(keyOf(one)))
-    if (command === undefined) return
-    const { code, text } = await this.#type([...command.split(' '), '--yes'])
-    if (code === EXIT.ok || code === EXIT.partial) this.#followed.add(keyOf(command))
-    else if (!seeksIn(text).includes(command)) await this.#seekAsTold(text)
+  async #releaseAllTypes(): Promise<void> {
+    const extras = Math.max(...this.#releases.map(release => release.extras))
+    if (this.running.extras < extras) await this.release({ extras })
   }
 
-  /** A replay may have billed the events that a consumer had left. */
-  async #hasMadeUp(advice: string): Promise<boolean> {
-    const [first, last] = leftEntriesIn(advice) ?? []
-    if (first === undefined || last === undefined) return false
+  /** If the command fails, the problem stays, and the team gets to read it again. */
+  async #seekAsTold(command: string): Promise<void> {
+    if (this.#followed.has(command)) return
+    const words = command.includes('INDEX') ? command.replace('INDEX', String(await this.#firstUnbilled())) : command
+    const { code } = await this.#type([...words.split(' '), '--yes'])
+    if (code === EXIT.ok) this.#followed.add(command)
+  }
+
+  async #firstUnbilled(): Promise<number> {
     const { charges } = await until('the charges', () => this.#examples.books())
-    return charges.some(({ usage }) => first <= usage && usage <= last)
+    return (charges.at(-1)?.usage ?? 0) + 1
   }
 
   async #open(schema: string): Promise<void> {
@@ -176,13 +268,6 @@ export class Team {
 
   #read(text: string): void {
     if (!this.transcript.at(-1)?.endsWith(text)) this.#note(text)
-    for (const named of namedEntriesIn(text)) {
-      // A replay shortens a range that was named before.
-      if (this.named.some(({ as, first, last }) => as === named.as && first === named.first && last >= named.last))
-        continue
-      this.named.push(named)
-      this.#laws.excuse(named)
-    }
   }
 
   #note(text: string): void {
