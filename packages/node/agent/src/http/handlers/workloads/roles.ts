@@ -37,6 +37,7 @@ import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call
 import { adoptKinds, asEnabled, kindsToAdopt, withKeptFields, withoutKinds } from './kind-adoption.ts'
 import { beginSuccessions, type ConsumerReview, reviewConsumers } from './role-changes/consumers.ts'
 import { describeMerged, type EnableRequest, formerAccount, type MergedRole } from './role-changes/kept-setup.ts'
+import { inheritLastRuns } from './role-changes/last-runs.ts'
 import { accountLosses, checkRoleLosses } from './role-changes/losses.ts'
 import { describeRollback, requestedPrevious } from './role-changes/rollback.ts'
 import { isSameValue } from './role-changes/settings.ts'
@@ -253,6 +254,7 @@ async function enable(call: Call<'role-enable'>, { fact, warnings, before }: Des
   const account = before === undefined ? formerAccount(call.node.control(), fact.role, fact) : before.user
   const losses = [...accountLosses(fact.role, account, fact.user), ...consumers.losses]
   await checkRoleLosses(call, fact.role, { config: fact.config, placement: fact, losses }, accept)
+  await inheritLastRuns(call, fact)
   const { written, adopted } = await writeVersion(call, 'role-enabled', { ...fact, ...consumers.fields })
   const { role: name, version, from, selector, config } = fact
   return {
