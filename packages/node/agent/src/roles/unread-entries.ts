@@ -3,13 +3,14 @@
  * node can read from a voter. Each node keeps them for its own consumers of a role that runs on every node.
  */
 import type { Index } from '@hivemind/base'
-import { type Consumer, type Control, declaredConsumers, runsOn } from '@hivemind/control'
+import { type Consumer, type Control, declaredConsumers, heirsOf, type Retirement, runsOn } from '@hivemind/control'
 import type { Kernel } from '@hivemind/kernel'
 import type { Wal } from '@hivemind/wal'
 import { readEnvelope } from '@hivemind/wire'
 import type { Events } from '../events/event-reader.ts'
 import type { UnreadEntries } from '../storage/log-retention.ts'
 import { checkpointPath, localCheckpoints } from './consumers/checkpoints.ts'
+import { pendingTarget } from './consumers/decisions.ts'
 
 export interface UnreadSources {
   readonly kernel: Pick<Kernel, 'self' | 'control'>
@@ -27,8 +28,8 @@ export async function findUnreadEntries(sources: UnreadSources): Promise<UnreadE
   )
   const found = own.map(async (record): Promise<UnreadEntries[]> => {
     const { role, name: consumer, retirement } = record
-    if (isEnabled(control, record)) return [{ role, consumer, after: await placeOf(sources, record), keptUntil: null }]
-    if (retirement === undefined || retirement.successors.length > 0) return []
+    if (isEnabled(control, record)) return [{ role, consumer, after: await startOf(sources, record), keptUntil: null }]
+    if (retirement === undefined || !mayReturn(control, record, retirement)) return []
     const disabledAt = await timeOf(sources, retirement.index)
     if (disabledAt === null) return []
     const after = await placeOf(sources, record)
@@ -45,14 +46,24 @@ function isEnabled(control: Control, { role: id, name, member }: Consumer): bool
   return member === '' ? role.holders > 0 : role.holders === 0 && runsOn(control, role, member)
 }
 
+/** Whether the work of a disabled consumer was neither given up nor passed on to a successor. */
+const mayReturn = (control: Control, { id }: Consumer, { successors, openTo }: Retirement): boolean =>
+  successors.length === 0 && openTo !== '' && heirsOf(control, id).length === 0
+
+/** A successor that has not taken over yet will begin where its predecessors are. */
+async function startOf(sources: UnreadSources, record: Consumer): Promise<number> {
+  const { consumers } = sources.kernel.control
+  const records = record.succession?.from.flatMap(({ id }) => consumers.get(id) ?? []) ?? [record]
+  return Math.min(...(await Promise.all(records.map(async one => await placeOf(sources, one)))))
+}
+
 /** A move counts at once, because a nearly full disk may refuse the checkpoint that follows it. */
 async function placeOf(sources: UnreadSources, record: Consumer): Promise<number> {
   const checkpoint =
     record.member === ''
       ? record.checkpoint
       : await localCheckpoints(checkpointPath(sources, record), sources.events).read(record)
-  const isMoved = record.movedIndex > checkpoint.movedIndex && !record.skips
-  return (isMoved ? record.target : null) ?? checkpoint.scanned ?? 0
+  return pendingTarget({ record, checkpoint }) ?? checkpoint.scanned ?? 0
 }
 
 /** @returns null if the log no longer has that entry */

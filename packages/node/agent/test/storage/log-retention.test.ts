@@ -18,6 +18,8 @@ interface World {
   /** Null if the role is disabled. */
   readonly holders?: number | null
   readonly record?: object
+  /** The record of a consumer that it waits to succeed. */
+  readonly predecessor?: object
   /** The checkpoint that the node has for itself. */
   readonly local?: number
   readonly isVoter?: boolean
@@ -26,10 +28,8 @@ interface World {
 }
 
 const at = (scanned: number | null) => ({ applied: null, scanned, movedIndex: 1 })
-const disabled = (successors: string[] = []): World => ({
-  holders: null,
-  record: { retirement: { index: 600, events: ['paid'], successors } }
-})
+const retired = (how: object = {}) => ({ retirement: { index: 600, events: ['paid'], successors: [], ...how } })
+const disabled = (how?: object): World => ({ holders: null, record: retired(how) })
 
 /** The log has 20,000 entries and should keep 4,000. The consumer is at entry 500, unless the world says otherwise. */
 async function compacted(t: Test, world: World): Promise<readonly string[]> {
@@ -37,6 +37,8 @@ async function compacted(t: Test, world: World): Promise<readonly string[]> {
   const dataDirectory = t.testdir()
   const shared = { id: 'mail/send/', role: 'mail', name: 'send', member: '', movedIndex: 1, target: null }
   const records = [{ ...shared, checkpoint: at(500), ...world.record }]
+  if (world.predecessor)
+    records.push({ ...shared, id: 'post/send/', role: 'post', checkpoint: at(300), ...world.predecessor })
   if (local !== undefined) {
     records.push({ ...shared, id: 'mail/send/A', member: 'A', checkpoint: at(500) })
     const path = checkpointPath({ dataDirectory }, shared)
@@ -95,7 +97,18 @@ const CASES: ReadonlyArray<readonly [title: string, world: World, ...expected: s
   ['the entries of a disabled consumer stay for 30 days', { ...disabled(), days: 29.9 }, 'from 500', EXPIRES],
   ['they go after 30 days', { ...disabled(), days: 30 }, 'from 16000'],
   ['they go when space is short', { ...disabled(), isSpaceShort: true }, 'from 16000'],
-  ['a consumer with a successor holds nothing back', disabled(['post/send']), 'from 16000']
+  ['a consumer with a successor holds nothing back', disabled({ successors: ['post/send'] }), 'from 16000'],
+  ['a consumer whose events were given up holds nothing back', disabled({ openTo: '' }), 'from 16000'],
+  [
+    'a successor that has not taken over needs the entries of its predecessor',
+    {
+      predecessor: retired(),
+      record: { checkpoint: at(19_990), succession: { from: [{ id: 'post/send/' }] } },
+      days: 40
+    },
+    'from 300',
+    HOLDS
+  ]
 ]
 
 for (const [title, world, ...expected] of CASES)

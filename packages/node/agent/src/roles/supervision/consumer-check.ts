@@ -12,7 +12,7 @@ const QUIET_MS = 2_000
 /** The states that new code or settings can cause. The others wait for an admin, whatever version runs. */
 const FAULTS: ReadonlySet<Observed['state']> = new Set(['failing', 'invalid', 'misplaced'])
 
-const works = ({ state }: Observed): boolean => state === 'running' || state === 'starting'
+const works = ({ state }: Observed): boolean => state === 'running' || state === 'starting' || state === 'pending'
 
 export class ConsumerCheck {
   readonly #before: readonly Observed[]

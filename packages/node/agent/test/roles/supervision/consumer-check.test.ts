@@ -18,6 +18,7 @@ const CASES: ReadonlyArray<readonly [title: string, before: Observed[], after: O
   ['a consumer that fails only in the new version stops the update', [idle], [[starting], [failing]], FAILS],
   ['a schema that rejects an event stops the update', [idle], [[{ ...failing, state: 'invalid' }]], FAILS],
   ['a new consumer that fails stops the update', [], [[failing]], FAILS],
+  ['a successor is judged once it has taken over', [], [[{ ...idle, state: 'pending' }], [failing]], FAILS],
   ['an event that arrives just after the start counts', [idle], [[idle], [idle], [failing]], FAILS],
   ['all waiting events count, not only the first', [idle], [[behind], [halfway], [failing]], FAILS],
   ['another stuck consumer is no excuse', [idle, renamed], [[failing, renamed]], FAILS],
