@@ -73,10 +73,6 @@ export const pendingTarget = ({
 }: Pick<ConsumerPositions, 'record' | 'checkpoint'>): Index | null =>
   record.movedIndex > checkpoint.movedIndex && !record.skips ? record.target : null
 
-/** Whether its store should have a position. An admin who moves it to an entry accepts an empty one. */
-export const expectsPosition = (record: ConsumerPositions['record'], checkpoint: Checkpoint): boolean =>
-  checkpoint.applied !== null && pendingTarget({ record, checkpoint }) === null
-
 /** To confirm an empty store, an admin moves the consumer to where it once started. */
 export const misplacement = ({ start }: ConsumerPositions['record'], error: string): Obstacle => ({
   state: 'misplaced',

@@ -23,7 +23,6 @@ import {
   BATCH,
   barredRewind,
   type CallOutcome,
-  expectsPosition,
   isFinal,
   lastAllowed,
   misplacement,
@@ -386,9 +385,11 @@ export class Delivery {
     if (record === undefined) return { type: 'interrupted' }
     const checkpoint = this.#progress ?? record.checkpoint
     // A row that has gone is restored at the entry that an admin names.
-    const target = checkpoint.applied === null ? null : pendingTarget({ record, checkpoint })
+    const moved = pendingTarget({ record, checkpoint })
+    const hasWorked = checkpoint.applied !== null || this.#store.mayHaveCommitted
+    const target = hasWorked ? moved : null
     const outcome = await this.#ask({
-      hasApplied: expectsPosition(record, checkpoint),
+      hasApplied: hasWorked && moved === null,
       applied: checkpoint.applied,
       formerKeys: (record.former ?? []).map(storeKey),
       ...(target !== null && this.#spec.rechecks && { position: await this.#options.events.positionAt(target) })

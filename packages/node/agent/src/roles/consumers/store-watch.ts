@@ -13,6 +13,7 @@ export class StoreWatch {
   #table: ConsumerStatus['table']
   /** The position that the store is known to have committed last; undefined while that is in doubt. */
   #confirmed: string | null | undefined
+  #hasGotBatch = false
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
@@ -27,6 +28,11 @@ export class StoreWatch {
     return this.#confirmed === position
   }
 
+  /** Whether it has got a batch, and has not said since what it has committed. */
+  get mayHaveCommitted(): boolean {
+    return this.#hasGotBatch && this.#confirmed === undefined
+  }
+
   resumed(outcome: CallOutcome): void {
     this.#recheckAtMs = this.#nowMs() + RECHECK_MS
     if (outcome.type !== 'resumed') return
@@ -38,6 +44,7 @@ export class StoreWatch {
   async applies(position: string | undefined, applying: Promise<CallOutcome>): Promise<CallOutcome> {
     const before = this.#confirmed
     this.#confirmed = undefined
+    this.#hasGotBatch = true
     const outcome = await applying
     this.#recheckAtMs = this.#nowMs() + RECHECK_MS
     if (outcome.type === 'applied') this.#confirmed = position

@@ -21,7 +21,7 @@ import {
 import type { ResumeTerms } from '@hivemind/role/protocol'
 import type { Events } from '../../events/event-reader.ts'
 import { readPosition } from '../../history/position.ts'
-import { BATCH, type CallOutcome, isFinal, isSkipped, type Obstacle, pendingTarget } from './decisions.ts'
+import { BATCH, barredRewind, type CallOutcome, isFinal, isSkipped, type Obstacle, pendingTarget } from './decisions.ts'
 import { findStart } from './starts.ts'
 
 /** A holder that has lost its role has stopped by then, even if it could not say so. */
@@ -82,7 +82,7 @@ export async function findInheritance(terms: TakeoverTerms): Promise<Inheritance
 
   const places: Place[] = []
   for (const part of parts) {
-    const place = await placeOf(terms, part, rowOf(terms, part, found))
+    const place = await placeOf(terms, part, found)
     if ('state' in place) return place
     places.push(place)
   }
@@ -143,12 +143,18 @@ function rowOf(terms: TakeoverTerms, { record, checkpoint }: Part, found: Found 
     : undefined
 }
 
-async function placeOf(terms: TakeoverTerms, part: Part, row: string | null | undefined): Promise<Place | Obstacle> {
+async function placeOf(terms: TakeoverTerms, part: Part, found: Found | null): Promise<Place | Obstacle> {
+  const row = rowOf(terms, part, found)
   const { record, checkpoint, hasStopped, doubt } = part
   const resumes = row !== undefined
   const applied = resumes ? row : checkpoint.applied
   const after = await findStart({ record, checkpoint, resumes, applied }, { events: terms.events, isLatecomer: false })
   if (typeof after === 'object') return after
+  // The database may be an older copy, which lacks work that the checkpoint takes for done.
+  if (!resumes && found?.rows !== undefined && hasRow(terms, record) && applied !== null)
+    return replaced(`its database has no row for ${pathOf(record)}, which was last seen at entry ${after}`, after)
+  const barred = barredRewind({ record, checkpoint, resumes, applied }, after)
+  if (barred !== null) return replaced(`it continues ${pathOf(record)}, but ${barred.error}`, after)
   const isExact = resumes || (hasStopped && checkpoint.isUnsure !== true)
   const lastRead = record.retirement?.index ?? terms.succession.index
   if (!isExact && (await hasEvents(terms, part, after, lastRead)))

@@ -7,6 +7,8 @@ import t from 'tap'
 import { type Fault, mails, type Part, ReleaseModel, typeOf, type Work } from './release-model.ts'
 
 const SEEDS = 25
+/** Later seeds that have found faults. */
+const KNOWN_SEEDS = [103, 220, 347, 379, 396, 505, 695]
 const CHANGES = 10
 
 const FIRST: readonly Part[] = [
@@ -184,7 +186,7 @@ for (const faults of FAULTS) {
   t.test(
     `with any changes and faults of the ${faults.join(', ')}, an event is applied once or its consumer waits`,
     async t => {
-      for (let seed = 1; seed <= SEEDS; seed++) {
+      for (const seed of [...Array.from({ length: SEEDS }, (_, at) => at + 1), ...KNOWN_SEEDS]) {
         const { violations, history } = await play(seed, ALL, faults)
         if (!t.strictSame(violations, [], `seed ${seed}`, { history })) break
       }
