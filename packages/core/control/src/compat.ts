@@ -127,7 +127,6 @@ const keepsDisabledRole = ({ type, body }: Content): boolean =>
 /** Whether an entry concerns the successors of consumers, which members of 0.1.8 do not record. */
 const concernsSuccessions = (entry: Content): boolean =>
   entry.type === 'consumer-succeeded' ||
-  (entry.type === 'consumer-checkpointed' && Object(entry.body).stoppedAt !== undefined) ||
   manifestsIn(entry).some(
     manifest =>
       'drops' in manifest ||

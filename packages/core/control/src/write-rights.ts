@@ -156,9 +156,16 @@ function mayKeep(control: Control, entry: Pick<Draft, 'type' | 'body'>): boolean
 
 /** What a role declares, it may write; whether the member holds the role is checked with every entry. */
 function mayRoleWrite(control: Control, writer: NodeId, { role: id, fact }: Body<'role-wrote'>): boolean {
-  if (touchesAdminKind(control, fact)) return false
+  if (touchesAdminKind(control, fact) || touchesForeignSchedule(control, id, fact)) return false
   const role = control.roles.get(id)
   return role === undefined || !isPrivileged(control, kindIn(control, fact)) || mayHold(control, role, writer)
+}
+
+/** All roles with schedules declare the same kind. The name of each record begins with that of its role. */
+function touchesForeignSchedule(control: Control, role: string, fact: Body<'role-wrote'>['fact']): boolean {
+  if (kindIn(control, fact) !== LAST_RUN_KIND) return false
+  const { id = '', name } = fact.body as Partial<Body<'resource-created'>>
+  return [name, control.resources.get(id)?.name].some(one => one !== undefined && !one.startsWith(`${role}.`))
 }
 
 /**

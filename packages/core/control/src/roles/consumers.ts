@@ -112,6 +112,10 @@ function checkReached({ appliedIndex }: Control, index: Index | null): ErrorDeta
   return errorOf('HIVE_CONSUMER_POSITION', `entry ${index} is beyond the end of the log, which is ${appliedIndex}`)
 }
 
+/** Any holder can write a checkpoint, so one with a stop must neither finish an upgrade nor count before that. */
+const stopIn = (control: Control, { stoppedAt }: Checkpointed): Index | undefined =>
+  recordsSuccessions(control) ? stoppedAt : undefined
+
 /** It only moves the consumer forward, over entries that the former holder could have passed under its grant. */
 function isLastOfFormerHolder(record: Consumer | undefined, body: Checkpointed): boolean {
   const { member, fence, scanned, stoppedAt } = body
@@ -125,7 +129,7 @@ export function checkConsumerCheckpointed(control: Control, body: Checkpointed):
   const { role, consumer, member, fence, movedIndex, scanned } = body
   const record = control.consumers.get(consumerId(role, consumer))
   const holds = control.roles.get(role)?.holders === 1 && fenceOf(control, role, member) === fence
-  if (!holds && !isLastOfFormerHolder(record, body))
+  if (!holds && !isLastOfFormerHolder(record, { ...body, stoppedAt: stopIn(control, body) }))
     return errorOf('HIVE_ROLE_FENCED', `${member} is not the only holder of role ${role} with fence ${fence}`)
   if (record === undefined) return unknown(role, consumer)
   if (record.movedIndex === movedIndex) return checkReached(control, scanned)
@@ -134,7 +138,8 @@ export function checkConsumerCheckpointed(control: Control, body: Checkpointed):
 }
 
 export function applyConsumerCheckpointed(control: Control, body: Checkpointed): readonly Change[] {
-  const { role, consumer, applied, scanned, movedIndex, stoppedAt, isUnsure } = body
+  const { role, consumer, applied, scanned, movedIndex, isUnsure } = body
+  const stoppedAt = stopIn(control, body)
   const record = control.consumers.get(consumerId(role, consumer))
   if (record === undefined) return []
   const stop = stoppedAt !== undefined && { stoppedAt, ...(isUnsure && { isUnsure }) }

@@ -189,6 +189,28 @@ t.test('no member takes the name of a token, and a token is found by its kind', 
   t.equal(authorityOf(control, 'evil', definition.hash, 0), 'there is no such token')
 })
 
+t.test("a holder writes only the records of its own role's schedules", async t => {
+  const control = cluster()
+  const record = {
+    id: 'R1',
+    kind: 'role-schedule',
+    name: 'bill.monthly',
+    definition: {},
+    tags: {},
+    parent: '',
+    keys: []
+  }
+  apply(control, 'resource-created', record)
+  const refusedFor = (role: string, type: string, body: object): boolean =>
+    refused(control, 'role-wrote', { role, member: b, fence: 1, fact: { type, body } })
+  const writes = (role: string): boolean[] => [
+    refusedFor(role, 'resource-created', { ...record, id: 'R2', name: 'bill.daily' }),
+    refusedFor(role, 'resource-changed', { id: 'R1', name: `${role}.monthly` }),
+    refusedFor(role, 'resource-removed', { id: 'R1' })
+  ]
+  t.same([writes('bill'), writes('cache')], [Array(3).fill(false), Array(3).fill(true)])
+})
+
 t.test('a role that manages machines works on voters, and where somebody put it', async t => {
   const control = cluster()
   const proposes = { events: [], resources: ['machine'], keys: [] }

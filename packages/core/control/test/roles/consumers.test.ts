@@ -125,3 +125,10 @@ t.test('each entry that brings a consumer waits for members of earlier releases'
   for (const [type, body] of Object.entries(entries))
     t.match(checkUnderstood(founded(), { type, body }), { message: 'consumes events needs release 0.1.6' }, type)
 })
+
+t.test('a checkpoint cannot finish an upgrade, or note a stop before that', async t => {
+  const control = held()
+  const checkpoint = { ...checkpointOf(control), stoppedAt: control.appliedIndex }
+  t.equal(apply(control, 'consumer-checkpointed', checkpoint).error, null)
+  t.same([control.releases.has('0.1.9'), orders(control)?.checkpoint.stoppedAt], [false, undefined])
+})
