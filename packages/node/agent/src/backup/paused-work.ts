@@ -15,6 +15,7 @@ import {
   importState,
   isOnHold,
   mayRunOn,
+  precheck,
   type Role,
   step
 } from '@hivemind/control'
@@ -51,12 +52,15 @@ export const restoredWork = ({ roles, jobs, members, consumers }: Control, node:
   rolesOnHold: heldWork({ roles, jobs, consumers }).roles
 })
 
-interface Pause {
-  /** Whether to pause all roles and jobs, in addition to the hold. */
-  readonly paused: boolean
+interface Author {
   readonly reason: string
   readonly actor: string
   readonly at: WallMs
+}
+
+interface Pause extends Author {
+  /** Whether to pause all roles and jobs, in addition to the hold. */
+  readonly paused: boolean
 }
 
 /**
@@ -66,7 +70,8 @@ interface Pause {
  * @returns the state after the new entries
  */
 export async function pauseWork(wal: Wal, control: Control, work: RestoredWork, pause: Pause): Promise<Control> {
-  const envelopes = [...holdEntries(control, work, pause), ...(pause.paused ? pauseEntries(control, work, pause) : [])]
+  const hold = fitsHold(control, work, pause) ? holdEntries(control, work, pause) : []
+  const envelopes = [...hold, ...(pause.paused ? pauseEntries(control, work, pause) : [])]
   if (envelopes.length === 0) return control
   const after = importState(exportState(control))
   if ('code' in after) throw new HivemindError(after)
@@ -81,11 +86,15 @@ export async function pauseWork(wal: Wal, control: Control, work: RestoredWork, 
   return after
 }
 
-function holdEntries(control: Control, { rolesOnHold, jobs }: RestoredWork, pause: Pause): Envelope[] {
+/** A state with the most resources or keys has no room for the hold. It must still be restored, and so is paused. */
+export const fitsHold = (control: Control, work: RestoredWork, author: Author): boolean =>
+  holdEntries(control, work, author).every(entry => precheck(control, entry) === null)
+
+function holdEntries(control: Control, { rolesOnHold, jobs }: RestoredWork, author: Author): Envelope[] {
   if (rolesOnHold.length + jobs.length === 0 || isOnHold(control)) return []
   const id = `R${randomBytes(8).toString('hex')}`
   const hold = { id, kind: HOLD_KIND, name: 'restore', definition: {}, tags: {}, parent: '', keys: [] }
-  return [envelopeOf('resource-created', hold, pause)]
+  return [envelopeOf('resource-created', hold, author)]
 }
 
 /**
@@ -121,7 +130,7 @@ function limitedTo(role: Role, members: Role['members']): EntryBodies['role-enab
 function envelopeOf<Type extends 'resource-created' | 'role-enabled' | 'cron-paused'>(
   type: Type,
   body: EntryBodies[Type],
-  { reason, actor, at }: Pause
+  { reason, actor, at }: Author
 ): Envelope {
   const txid = randomBytes(8).toString('hex')
   return { version: 1, txid, actor, cause: '', reason, trace: '', at, session: '', sequence: 0, type, body }

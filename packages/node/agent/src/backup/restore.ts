@@ -41,7 +41,7 @@ import { type RestoredSecrets, restoreSecrets } from '../secrets/keyring.ts'
 import { DataDirectory } from '../storage/data-directory.ts'
 import { VERSION } from '../version.ts'
 import { type BackupMeta, damaged } from './format.ts'
-import { pauseWork, type RestoredWork, restoredWork } from './paused-work.ts'
+import { fitsHold, pauseWork, type RestoredWork, restoredWork } from './paused-work.ts'
 import { checkBackup } from './verification.ts'
 
 export interface RestoreChoices {
@@ -175,7 +175,8 @@ async function buildIn(
     const mark = fingerprint([chain, id]).low
     const at = wallMs(Date.now())
     const work = restoredWork(control, id)
-    const now = await pauseWork(wal, control, work, { paused, reason, actor, at })
+    const isPaused = paused || !fitsHold(control, work, { reason, actor, at })
+    const now = await pauseWork(wal, control, work, { paused: isPaused, reason, actor, at })
     const addresses = await chooseAddresses({ listen: listen ?? null, advertise: advertise ?? null }, [])
     const written = await forceConfiguration(wal, now, {
       how: 'restore',
@@ -203,7 +204,7 @@ async function buildIn(
       entries,
       lost: lost.length,
       work,
-      paused,
+      paused: isPaused,
       secrets,
       written
     }

@@ -78,8 +78,9 @@ export async function consumersOn(
 ): Promise<readonly ConsumerStatus[]> {
   const reach = await node.roleReach()
   const input = { role, withPrograms: true } // The caller is an admin, who may read the errors.
-  let consumers: readonly ConsumerStatus[] = []
+  let consumers: unknown
   for await (const { part } of reach.askNode(holder, 'role-status', input, STATUS_MS, stopping))
-    consumers = (part as LocalRoleStatus | null)?.consumers ?? []
-  return consumers
+    consumers = (part as LocalRoleStatus | null)?.consumers
+  // A holder that sends nonsense must not be able to block the update that replaces its code.
+  return Array.isArray(consumers) ? consumers.filter(one => typeof one?.name === 'string') : []
 }
