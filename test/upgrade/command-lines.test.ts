@@ -39,6 +39,7 @@ writeFileSync(FILE, PUBLIC_KEY)
 const decline = () => ({ problem: problem({ code: 'HIVE_ROLE_DECLINED', status: 409, exit: 6, retry: 'no' }) })
 const agent = await answering({
   'command-list': () => ({ items: [...old.roles].map(([role, { commands = [] }]) => ({ role, commands })) }),
+  'resource-show': () => ({ problem: problem({ code: 'HIVE_NOT_FOUND', status: 404, exit: 5, retry: 'no' }) }),
   'role-ask': decline,
   'role-look': decline
 })
