@@ -83,7 +83,8 @@ ${wrapped(CONSUMER_FAULTS)},
                 or team for all changes of the team.
                 Its --planted takes all, 1 for an early checkpoint, 2 and 3 for ignored fences,
                 4 for a missing high-water mark, 5 for a store that does not check its previous position,
-                6 for a replay from the start, 7 and 8 for silent handovers, or 9 for a store that overlooks its table
+                6 for a replay from the start, 7 for a type that a rollback skips, 8 for a lost row, 9 and 10 for
+                renames without a successor, or 11 for a store that overlooks its table
   --short       only the first weeks of the calendar, or each fault of --consumers once
   --entries N   instead: fill three voters with N entries of 256 bytes, compact, and add a voter
   --tasks N     instead: run a queue of N tasks while the leader and targets are killed about 100 times
