@@ -132,7 +132,8 @@ export const roleEnable = defineCommand({
     if (options.detach) return EXIT.ok
     const code = await awaitReady(context, role, options.wait)
     reportSuccessors(context, role)
-    if (role.consumers?.length && before(role.name) === undefined)
+    // The consumers of a role that was only disabled go on where they stopped.
+    if (role.consumers?.length && before(role.name) === undefined && role.kept !== true)
       await reportEarlierEvents(context, role, reply.item.index)
     if (code !== EXIT.ok || role.companion === undefined) return code
     return await awaitReady(context, { name: role.companion, revision: 1 }, options.wait)
