@@ -94,7 +94,7 @@ async function createTable(connection: PostgresConnection, { name, schema }: Acc
     const access = schema === null ? "grant USAGE on a schema in the account's search path, and " : ''
     throw new Error(
       `the store cannot create ${TABLE}: ${messageOf(cause)}. A database admin can ${access}run: ` +
-        `CREATE TABLE ${table} ${COLUMNS}; GRANT SELECT, INSERT, UPDATE ON ${table} TO ${quoteName(name)}`,
+        `CREATE TABLE ${table} ${COLUMNS}; GRANT SELECT, INSERT, UPDATE, DELETE ON ${table} TO ${quoteName(name)}`,
       { cause }
     )
   }

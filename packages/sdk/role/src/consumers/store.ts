@@ -161,13 +161,17 @@ async function resumeIn<Sql>(
   const { position, follow_up: followUp } = isGiven
     ? { position: given, follow_up: null }
     : (latest ?? { position: await firstPosition(transaction, context, initial), follow_up: null })
-  if (own === undefined) await insertRow(transaction, context, position)
+  // A rename changes the key of a row, so that it also works for an account that may not delete.
+  const [key = consumer] = own === undefined ? ([...former].find(([, row]) => row === latest) ?? []) : []
+  if (latest === undefined) await insertRow(transaction, context, position)
   if (own?.position !== position || own.lineage !== lineage || Number(own.fence) !== fence) {
-    const takeOver = `UPDATE ${tableName} SET lineage = $1, fence = $2, position = $3, follow_up = $4 WHERE consumer = $5`
-    await writeRow(transaction, takeOver, [lineage, fence, position, followUp, consumer], position)
+    const takeOver = `UPDATE ${tableName} SET consumer = $1, lineage = $2, fence = $3, position = $4, follow_up = $5
+      WHERE consumer = $6`
+    await writeRow(transaction, takeOver, [consumer, lineage, fence, position, followUp, key], position)
   }
-  for (const [key, row] of former)
-    await writeRow(transaction, `DELETE FROM ${tableName} WHERE consumer = $1`, [key], row.position)
+  former.delete(key)
+  for (const [leftOver, row] of former)
+    await writeRow(transaction, `DELETE FROM ${tableName} WHERE consumer = $1`, [leftOver], row.position)
   return latest === undefined ? position : { position, followUp }
 }
 
