@@ -166,6 +166,7 @@ export class Team {
   async attend(): Promise<string[]> {
     const problems = await this.#problems()
     for (const { type, cause, remedy } of problems) {
+      if (type === 'consumer-failing') await this.#createTableAsTold()
       if (!STOPS.includes(type)) continue
       const schema = schemaToOpenIn(cause, remedy)
       const seek = exactSeekIn(remedy)
@@ -175,6 +176,15 @@ export class Team {
       else throw new Error(`billing has stopped without a way that keeps its events: ${cause}\n${remedy}`)
     }
     return problems.map(({ type }) => type)
+  }
+
+  /** After its table was dropped, an account that may not create tables needs the database's admin. */
+  async #createTableAsTold(): Promise<void> {
+    const { stdout } = await this.#site.node(this.terminal).try(`role show ${this.role} -o json`)
+    const [, quoted] = /"[^"]*A database admin can run: ((?:[^"\\]|\\.)*)"/.exec(stdout) ?? []
+    if (quoted === undefined) return
+    const statements = JSON.parse(`"${quoted}"`) as string
+    await this.administer(statements.replace('CREATE TABLE', 'CREATE TABLE IF NOT EXISTS'))
   }
 
   async #problems(): Promise<ClusterProblem[]> {
