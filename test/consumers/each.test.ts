@@ -17,6 +17,7 @@ writeFileSync(
   `
 import { once } from 'node:events'
 import { appendFileSync, readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { defineEvent, defineRole } from '@hivemind/role'
 import { z } from 'zod'
 const SIGNED_UP = defineEvent('signed-up', { to: z.string() })
@@ -33,7 +34,8 @@ export const role = defineRole({
         appendFileSync(${JSON.stringify(outbox)}, to + '\\n')
         const isFirstTry = readFileSync(${JSON.stringify(outbox)}, 'utf8').split(to).length === 2
         if (to.startsWith('slow') && isFirstTry) await once(context.signal, 'abort')
-        context.append(WELCOMED, { to }, { after: event })
+        if (to.startsWith('usual')) await sleep(300)
+        if (!to.startsWith('usual')) context.append(WELCOMED, { to }, { after: event })
       }
     }
   }
@@ -87,3 +89,18 @@ for (const [change, ...commands] of [
     t.strictSame(sent().slice(before), withSlowTwice(recipients))
   })
 }
+
+t.test('a restart, an update and a pause let a mail of usual length finish, and repeat none', async t => {
+  const before = sent().length
+  const recipients = Array.from({ length: 150 }, (_, at) => `usual-${at}`)
+  for (const to of recipients) await site.a.client.log.append({ type: 'signed-up', payload: { to } })
+  for (const command of ['role restart mailer', 'role update mailer --set sender=post', 'role disable mailer --yes']) {
+    const count = sent().length
+    await until('another mail', () => sent().length > count || sent().at(-1) === 'usual-149')
+    await site.a.run(command)
+  }
+  const { stderr } = await site.a.try(`role enable ${source} --on b`)
+  t.notMatch(stderr, 'role seek', 'a consumer that has kept its position needs no advice')
+  await until('the last mail', () => sent().at(-1) === 'usual-149')
+  t.strictSame(sent().slice(before), recipients)
+})

@@ -49,6 +49,7 @@ export { bootMs } from './protocol/boot-clock.ts'
 export {
   type ConsumerCall,
   type ConsumerOutcome,
+  EACH_GRACE_MS,
   type Restriction,
   type ResumeTerms,
   type StoreTable,

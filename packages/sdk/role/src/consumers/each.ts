@@ -2,6 +2,8 @@
  * `each`: a consumer for effects that cannot be undone, such as mail. The agent delivers one entry at a time, so a
  * failure repeats no earlier event.
  */
+import { addAbortListener } from 'node:events'
+import { EACH_GRACE_MS } from '../protocol/consumers.ts'
 import type { FollowUps } from './follow-ups.ts'
 
 interface Attempt {
@@ -35,4 +37,24 @@ export async function handleOnce(process: object, { consumer, position, runHandl
   byConsumer.set(consumer, { position, followUps })
   await send(followUps)
   byConsumer.delete(consumer)
+}
+
+/**
+ * The signal for a call of `each`, which follows that of the role a little later. The handler can then finish the event
+ * in hand when its role is updated or disabled, because an interrupted event is delivered again.
+ */
+export function withGrace(roleSignal: AbortSignal): Disposable & { readonly signal: AbortSignal } {
+  const late = new AbortController()
+  let timer: NodeJS.Timeout | undefined
+  const listener = addAbortListener(roleSignal, () => {
+    timer = setTimeout(() => late.abort(roleSignal.reason), EACH_GRACE_MS)
+  })
+  return {
+    signal: late.signal,
+    [Symbol.dispose](): void {
+      listener[Symbol.dispose]()
+      clearTimeout(timer)
+      if (roleSignal.aborted) late.abort(roleSignal.reason)
+    }
+  }
 }

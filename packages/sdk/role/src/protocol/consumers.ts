@@ -5,6 +5,8 @@ import type { LoggedEvent } from '../definition/consumers.ts'
 import { REPORT_MAX } from '../failures/error-report.ts'
 
 export const CONSUMER_ERROR_MAX = 1_000
+/** How long a call of `each` may go on after its role was told to stop. */
+export const EACH_GRACE_MS = 3_000
 
 const about = { consumer: z.string(), lineage: z.string() }
 const error = z.string().max(CONSUMER_ERROR_MAX)

@@ -6,6 +6,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { backoffMs, type Impact, type Loss } from '@hivemind/base'
+import { withGrace } from '../consumers/each.ts'
 import type { Context } from '../context/context.ts'
 import type { Ask } from '../definition/asks.ts'
 import type { Role } from '../definition/definition.ts'
@@ -353,8 +354,11 @@ export class Runner {
    */
   async consume(call: ConsumerCall, progress: () => void = () => {}): Promise<ConsumerOutcome> {
     if (this.#input === null) return { type: 'interrupted' }
-    const context = this.#context(this.#input, this.signal, { progress })
-    return await this.#track(runConsumer(this.#role, this.#host, call, context))
+    const { signal } = this
+    using grace = this.#role.consumers?.[call.consumer]?.each === undefined ? null : withGrace(signal)
+    const context = this.#context(this.#input, grace?.signal ?? signal, { progress })
+    const outcome = await this.#track(runConsumer(this.#role, this.#host, call, context))
+    return signal.aborted && outcome.type !== 'applied' ? { type: 'interrupted' } : outcome
   }
 
   async #track<Result>(work: Promise<Result>): Promise<Result> {

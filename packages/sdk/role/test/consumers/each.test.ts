@@ -49,6 +49,24 @@ t.test('while the log refuses a follow-up, the retries do not call the handler a
   t.strictSame(welcomed(), ['a', 'b'])
 })
 
+t.test('the event in hand may finish after the role was told to stop', async t => {
+  const [begun, mayEnd] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  const wasAborted: boolean[] = []
+  const each = async (_event: unknown, { signal }: { signal: AbortSignal }): Promise<void> => {
+    begun.resolve()
+    await mayEnd.promise
+    wasAborted.push(signal.aborted)
+  }
+  const cluster = harness(defineRole({ ...BASE, consumes: { welcome: { events: [SIGNED_UP], each } } })).grant()
+  cluster.append(SIGNED_UP, { to: 'a' })
+  const delivered = cluster.deliver()
+  await begun.promise
+  const revoked = cluster.revoke()
+  mayEnd.resolve()
+  await Promise.all([delivered, revoked])
+  t.strictSame(wasAborted, [false])
+})
+
 t.test('each is refused beside apply or resume', async t => {
   for (const over of [{ apply() {} }, { resume: () => null }, { each: 'yes' }]) {
     const definition = { ...BASE, consumes: { welcome: { events: [SIGNED_UP], each() {}, ...(over as object) } } }

@@ -17,6 +17,7 @@ import {
   type Activity,
   clockOffsetOf,
   DEFAULT_LIMITS,
+  EACH_GRACE_MS,
   type FromAgent,
   type FromRole,
   NdjsonStream,
@@ -242,7 +243,7 @@ export class RoleProcess {
       ...(after !== undefined && { after }),
       ...(isNodeRemoved && { isNodeRemoved })
     })
-    const timeoutMs = ROLE_TIMES.revokeMs + this.#releaseMs
+    const timeoutMs = ROLE_TIMES.revokeMs + this.#releaseMs + (this.#options.hasConsumers ? EACH_GRACE_MS : 0)
     this.#revokeTimer = setTimeout(() => this.kill('it did not stop when it was revoked'), timeoutMs).unref()
   }
 
