@@ -135,3 +135,19 @@ t.test('work is not stored if a trigger discards its position', async t => {
   await t.rejects(apply(null, 1), /changed 0 rows instead of one/)
   t.strictSame(outcome(), { ...NOTHING, flushes: 1 })
 })
+
+t.test('a rename needs no right to delete', async t => {
+  const file = join(t.testdir(), 'usage.db')
+  const store = inSqlite(
+    () => new DatabaseSync(file),
+    EVENTS,
+    () => {}
+  )
+  const former = holder(t, store, 1)
+  await former.resume()
+  await former.apply(null, 1)
+  using admin = new DatabaseSync(file)
+  admin.exec("CREATE TRIGGER denied BEFORE DELETE ON hivemind_consumers BEGIN SELECT raise(ABORT, 'denied'); END")
+  const successor = holder(t, store, 2, { consumer: 'billing/renamed', formerKeys: ['billing/usage'] })
+  t.hasStrict(await successor.resume(), { position: '1' })
+})
