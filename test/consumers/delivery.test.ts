@@ -144,5 +144,6 @@ t.test('a node that was stopped during a rename continues under the new name', a
   writeFileSync(file, readFileSync(file, 'utf8').replace('copies: {', 'renamed: {').replace('1.0.0', '1.1.0'))
   await site.a.run(`role update local ${local.source}`)
   await site.b.start()
-  t.same(await local.through(12, 'copies'), [9, 10, 11, 12])
+  const numbers = await local.through(12, 'copies').catch(async () => await site.a.run('role show local'))
+  t.same(numbers, [9, 10, 11, 12])
 })

@@ -299,6 +299,8 @@ export class RoleProcess {
     if (message.type === 'hello' && message.endsChildren === true) this.#startWatchdog()
     if (message.type === 'revoked') this.#handleRevoked()
     if (message.type === 'hello' || message.type === 'pong') this.missingPackages = message.missingPackages ?? []
+    // The manifest of the previous version may still be in the pipe, and would be taken for that of the next one.
+    if (message.type === 'hello' && this.#isDismissed) return
     if (message.type !== 'pong') return this.#options.received(message)
     this.#answeredPing = message.id
     this.#reconcilingMs = message.reconcilingMs ?? 0
