@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import t from 'tap'
+import { stopAgent } from '../rig/fixtures/roles/ledger.ts'
 import { problemOf } from '../rig/fixtures/roles/recorder.ts'
 import { startSite, until } from '../rig/index.ts'
 
@@ -90,10 +91,13 @@ for (const [change, ...commands] of [
   })
 }
 
-t.test('a restart, an update and a pause let a mail of usual length finish, and repeat none', async t => {
+t.test('restarts, an update and a pause let a mail of usual length finish, and repeat none', async t => {
   const before = sent().length
   const recipients = Array.from({ length: 150 }, (_, at) => `usual-${at}`)
   for (const to of recipients) await site.a.client.log.append({ type: 'signed-up', payload: { to } })
+  await until('the first mail', () => sent().length > before)
+  await stopAgent(site, 'b')
+  await site.b.start()
   for (const command of ['role restart mailer', 'role update mailer --set sender=post', 'role disable mailer --yes']) {
     const count = sent().length
     await until('another mail', () => sent().length > count || sent().at(-1) === 'usual-149')

@@ -161,10 +161,13 @@ export class Delivery {
   async finish(): Promise<void> {
     await this.flush()
     const before = this.#options.record()
-    if (before === undefined || (before.member === '' && before.retirement?.openTo === undefined)) return
+    if (before === undefined) return
+    const mayGetSuccessor = before.member !== '' || before.retirement?.openTo !== undefined
+    if (!mayGetSuccessor && !this.#spec.each) return
     await this.#working // The answer to the batch in hand may be on its way.
     const record = this.#options.record() ?? before
-    if (hasOwnPlace(record)) await this.#markStop(record).catch((error: unknown) => this.#fail(error))
+    if (!mayGetSuccessor) await this.flush()
+    else if (hasOwnPlace(record)) await this.#markStop(record).catch((error: unknown) => this.#fail(error))
   }
 
   status(): ConsumerStatus {

@@ -19,7 +19,13 @@ import {
   roleAt
 } from '@hivemind/control'
 import { shortageText } from '@hivemind/kernel'
-import type { ConsumerCall, FromAgent, FromRole, Restriction } from '@hivemind/role/protocol'
+import {
+  type ConsumerCall,
+  EACH_GRACE_MS,
+  type FromAgent,
+  type FromRole,
+  type Restriction
+} from '@hivemind/role/protocol'
 import { votersAwaitedBy } from '../../admission/reserves.ts'
 import { failureFields } from '../process/failure-fields.ts'
 import { type ConsumerStatus, STALLED_MS } from '../process/local-status.ts'
@@ -57,8 +63,8 @@ interface RunningCall {
   progressedAtMs: number
 }
 
-/** An agent that stops waits no longer for the last checkpoints, because its disk or its leader may hang. */
-const FLUSH_MS = 2_000
+/** An agent that stops waits no longer for the last events and checkpoints, because its disk or its leader may hang. */
+const FLUSH_MS = EACH_GRACE_MS + 2_000
 
 const stallText = ({ type }: RunningCall, ms: number): string =>
   `${type} has made no progress for over ${Math.round(ms / 1_000)} s`
