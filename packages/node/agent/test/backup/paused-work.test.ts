@@ -5,7 +5,7 @@ import { fitsHold, restoredWork } from '../../src/backup/paused-work.ts'
 import { LoggedCluster } from '../why/logged-cluster.ts'
 
 t.test('a state with the most resources has no room for the hold', async t => {
-  const { control } = new LoggedCluster()
+  const { control } = await LoggedCluster.found(t)
   const work = { ...restoredWork(control, nodeId('n')), rolesOnHold: ['mailer'] }
   const fits = (): boolean => fitsHold(control, work, { reason: '', actor: 'root', at: wallMs(1) })
   t.ok(fits())
