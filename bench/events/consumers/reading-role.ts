@@ -14,7 +14,7 @@ export function readingRole(reading: Reading): Role {
     select: () => 0,
     reconcile() {},
     consumes: {
-      orders: {
+      [name]: {
         events: { [`bench.${topic}`]: order },
         ...(topic === 'backlog' ? { from: 'oldest' } : {}),
         apply: events => meter.take(events)
