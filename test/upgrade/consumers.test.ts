@@ -143,3 +143,47 @@ t.test('a consumer that waits since 0.1.8 goes on with the command of its proble
   await type(`${/hivemind (role seek ledger copies --to \d+)/.exec(remedy)?.[1]} --yes`, HIVEMIND)
   t.strictSame(await ledger.through(3, 'copies'), [1, 2, 3])
 })
+
+t.test('consumers of a cluster that 0.1.8 has restored go on, with the table of their store', { skip }, async t => {
+  const { hivemind = '' } = oldRelease(RELEASES['0.1.8']) ?? {}
+  const site = await startSite({ t, each: name => (name === 'a' ? { hivemind } : {}) })
+  const type = async (node: string, line: string, cli = hivemind) =>
+    expectOk(await run([...line.split(' '), '--data-dir', site.node(node).dataDir], cli))
+  const ledger = new Ledger(site.directory, 'ledger')
+  const release = (version: string, name: string): string => {
+    const open = `() => new (process.getBuiltinModule('node:sqlite').DatabaseSync)(${JSON.stringify(site.path('db'))})`
+    const events = "{ 'shop.ordered': z.int() }"
+    ledger.write(
+      version,
+      `consumes: {
+        ${name}: (await import('@hivemind/role')).inSqlite(${open}, ${events}, event => book('orders', [event])),
+        copies: { events: ${events}, apply: all => book('copies', all) }
+      }`
+    )
+    return ledger.source
+  }
+  const orderAndBook = async (node: string, number: number): Promise<ReadonlyArray<readonly number[]>> => {
+    await order(site, node, number)
+    return [await ledger.through(number), await ledger.through(number, 'copies')]
+  }
+  await type('a', `role enable ${release('1.0.0', 'orders')}`)
+  await orderAndBook('a', 1)
+  await stopAgent(site, 'a') // This writes the last checkpoints, so that the backup has them.
+  await site.a.start({ hivemind })
+  await type('a', `backup save ${site.path('backup')}`)
+  await stopAgent(site, 'a')
+
+  const restored = await site.add('n')
+  await type('n', `backup restore ${site.path('backup')} --name n --listen ${restored.address}`)
+  await restored.start({ hivemind })
+  await problemOf(site, 'n', 'consumer-unconfirmed', 'ledger')
+  await type('n', 'role seek ledger orders --to stored --yes')
+  await orderAndBook('n', 2)
+
+  await stopAgent(site, 'n')
+  await restored.start()
+  await orderAndBook('n', 3)
+  await type('n', 'upgrade finish', HIVEMIND)
+  await type('n', `role update ledger ${release('1.1.0', 'renamed')}`, HIVEMIND)
+  t.strictSame(await orderAndBook('n', 4), Array(2).fill([1, 2, 3, 4]))
+})
