@@ -145,7 +145,8 @@ t.test('a consumer that waits since 0.1.8 goes on with the command of its proble
 })
 
 t.test('consumers of a cluster that 0.1.8 has restored go on, with the table of their store', { skip }, async t => {
-  const { hivemind = '' } = oldRelease(RELEASES['0.1.8']) ?? {}
+  const { hivemind = '', root = '' } = oldRelease(RELEASES['0.1.8']) ?? {}
+  const program = join(root, 'packages/node/agent/bundle/main.js')
   const site = await startSite({ t, each: name => (name === 'a' ? { hivemind } : {}) })
   const type = async (node: string, line: string, cli = hivemind) =>
     expectOk(await run([...line.split(' '), '--data-dir', site.node(node).dataDir], cli))
@@ -169,13 +170,14 @@ t.test('consumers of a cluster that 0.1.8 has restored go on, with the table of 
   await type('a', `role enable ${release('1.0.0', 'orders')}`)
   await orderAndBook('a', 1)
   await stopAgent(site, 'a') // This writes the last checkpoints, so that the backup has them.
-  await site.a.start({ hivemind })
+  await site.a.start({ program })
   await type('a', `backup save ${site.path('backup')}`)
   await stopAgent(site, 'a')
 
   const restored = await site.add('n')
   await type('n', `backup restore ${site.path('backup')} --name n --listen ${restored.address}`)
-  await restored.start({ hivemind })
+  await restored.start({ program })
+  t.equal((await restored.client.members())[0]?.version, '0.1.8')
   await problemOf(site, 'n', 'consumer-unconfirmed', 'ledger')
   await type('n', 'role seek ledger orders --to stored --yes')
   await orderAndBook('n', 2)
