@@ -5,7 +5,7 @@
 import { errorOf } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
-import { type DisabledRole, type Placement, type Role, type RoleSpec, runsOn, typesTakenOver } from '@hivemind/control'
+import { type DisabledRole, type Placement, type Role, type RoleSpec, rolesReplacedBy, runsOn } from '@hivemind/control'
 import type { ProposedRole } from '../../../../roles/inspection/role-inspection.ts'
 import type { Applied, LocalNode } from '../../../../status/local-node.ts'
 import type { Call } from '../../../call/call.ts'
@@ -81,15 +81,21 @@ async function describeWith(node: LocalNode, request: EnableRequest, before: Set
   }
 }
 
-/** The account of the role that a new name replaces: that came from the same place, or declared one of its types. */
+/** The disabled roles that a role continues, because it takes over their event types or names their consumers. */
+export function formerRoles(control: Applied, name: string, spec: RoleSpec): string[] {
+  const named = (spec.consumes ?? []).flatMap(({ formerly }) => formerly?.split('/', 1) ?? [])
+  return [...rolesReplacedBy(control, name, spec), ...named].filter(role => !control.roles.has(role))
+}
+
+/** The account of the role that a new name replaces: one that it continues, or that came from the same place. */
 export function formerAccount(
   control: Applied,
   name: string,
   spec: RoleSpec & Pick<Role, 'source'>
 ): string | undefined {
-  const owners = typesTakenOver(control, name, spec).map(({ role }) => role)
+  const former = formerRoles(control, name, spec)
   return [...control.roles.values(), ...control.disabledRoles.values()].find(
-    ({ id, source, user }) => user !== undefined && (owners.includes(id) || originOf(source) === originOf(spec.source))
+    ({ id, source, user }) => user !== undefined && (former.includes(id) || originOf(source) === originOf(spec.source))
   )?.user
 }
 

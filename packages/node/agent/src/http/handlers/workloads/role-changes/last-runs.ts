@@ -1,17 +1,17 @@
 /** A renamed role takes over the last runs of its schedules, so that it makes up for a run that was due in between. */
-import { type EntryBodies, resourcesOfKind, rolesReplacedBy } from '@hivemind/control'
+import { type EntryBodies, resourcesOfKind } from '@hivemind/control'
 import { LAST_RUN_KIND } from '@hivemind/role/protocol'
 import type { Call } from '../../../call/call.ts'
 import { resourceNamed } from '../../../call/lookups.ts'
 import { draft, newResourceId, proposeOne } from '../../../call/write-commands.ts'
+import { formerRoles } from './kept-setup.ts'
 
 /** Call it before the role is enabled, because its schedules read their records as soon as it starts. */
 export async function inheritLastRuns(call: Call<'role-enable'>, next: EntryBodies['role-enabled']): Promise<void> {
   const control = call.node.control()
   if (call.body.dryRun === true || control.roles.has(next.role)) return
   if (next.holders === 0 || !next.proposes.resources.includes(LAST_RUN_KIND)) return
-  const named = (next.consumes ?? []).flatMap(({ formerly }) => formerly?.split('/', 1) ?? [])
-  const former = [...rolesReplacedBy(control, next.role, next), ...named].filter(role => !control.roles.has(role))
+  const former = formerRoles(control, next.role, next)
   const lastRuns = resourcesOfKind(control, LAST_RUN_KIND).flatMap(({ name, definition: { lastRun } }) => {
     const [role = '', schedule] = name.split('.')
     return former.includes(role) && typeof lastRun === 'string' ? { name: `${next.role}.${schedule}`, lastRun } : []
