@@ -63,7 +63,12 @@ const NEW_CAPABILITIES = [
   { name: 'recording the space that a backup needs', since: '0.1.7', capabilities: ['backup.needed-space/1'] },
   { name: 'long arguments of containers', since: '0.1.8', capabilities: ['hypervisor.long-arguments/1'] },
   { name: 'runs that share memory', since: '0.1.8', capabilities: ['hypervisor.transient-memory/1'] },
-  { name: 'removing the node of a machine before its deletion', since: '0.1.8', capabilities: ['fleet.retire-nodes/1'] }
+  {
+    name: 'removing the node of a machine before its deletion',
+    since: '0.1.8',
+    capabilities: ['fleet.retire-nodes/1']
+  },
+  { name: 'keeping what services write outside volumes', since: '0.1.9', capabilities: ['hypervisor.kept-writes/1'] }
 ]
 
 const performsAny =

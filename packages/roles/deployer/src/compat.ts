@@ -11,9 +11,11 @@ import {
   HYPERVISOR_OFFERS,
   isPrivateList,
   JOBS,
+  KEPT_WRITES,
   LONG_ARGUMENTS,
   longArgumentProblem,
   MEASURED_MEMORY,
+  mountOptionsProblem,
   newResourceOptions,
   type Plan,
   PRESENT_MEMORY,
@@ -166,6 +168,13 @@ export const withKnownUpdateOrder = <Wanted extends NamedSpec>(service: Wanted, 
 /** Release 0.1.7 can read neither the revision nor the replicas of a service with a long argument. */
 export const argumentsProblem = ({ container }: ServiceSpec, view: View): string | null =>
   capability(LONG_ARGUMENTS)(view) ? null : longArgumentProblem(container)
+
+/** Release 0.1.8 keeps only what a service writes to its volumes. */
+export const supportsKeptWrites = capability(KEPT_WRITES)
+
+/** Nor can it read a revision whose mounts have `x-hivemind` keys. */
+export const mountKeysProblem = (spec: ServiceSpec, view: View): string | null =>
+  supportsKeptWrites(view) ? null : mountOptionsProblem(spec)
 
 /** Release 0.1.4 has no records of access rules, and cannot read a revision whose routes have `auth`. */
 export const supportsRouteAccess = capability(ROUTE_ACCESS)

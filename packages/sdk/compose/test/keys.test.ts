@@ -140,6 +140,18 @@ const SPECS: ReadonlyArray<readonly [string, object]> = [
     'tmpfs: /a:exec,size=1m,uid=7,dev\nvolumes: [{ type: tmpfs, target: /b, tmpfs: { mode: 0750 } }]',
     { runtime: { tmpfsOptions: { '/a': ['exec', 'uid=7'], '/b': ['mode=750'] } } }
   ],
+  [
+    'volumes: [{ type: bind, source: /srv/a, target: /a, x-hivemind: { shared: true, concurrent: true } }]',
+    { runtime: { mountOptions: { '/a': { shared: true, concurrent: true } } } }
+  ],
+  [
+    'volumes: [{ type: volume, target: /a, x-hivemind: { scratch: true } }]',
+    { volumes: [], runtime: { mountOptions: { '/a': { scratch: true } } } }
+  ],
+  [
+    'volumes: [{ type: volume, target: /a, x-hivemind: { concurrent: true } }]',
+    { volumes: [{ name: 'web.a', path: '/a', readOnly: false, concurrent: true }] }
+  ],
   ['network_mode: none\nscale: 0', { networks: [], replicas: 0 }],
   ['x-hivemind: { job: true }', { job: true }]
 ]
@@ -219,6 +231,9 @@ const REFUSALS: ReadonlyArray<readonly [string, RegExp, string?]> = [
   ['volumes: [./nginx.conf:/etc/nginx.conf]', /there is no .\/nginx.conf/],
   ['volumes: [./site:/srv:ro]', /there is no .\/site/],
   ['volumes: [.:/var/lib/mysql]', /use a named volume/],
+  ['volumes: [{ type: volume, target: /a, x-hivemind: { shared: true } }]', /only a host path can be shared/],
+  ['volumes: [{ type: bind, source: ., target: /a, x-hivemind: { concurrent: true } }]', /has its own files/],
+  ['volumes: [{ type: volume, target: /a, x-hivemind: { scrach: true } }]', /unknown key; expected .*scratch/],
   ['volumes: [~/shop:/keys]', /home folder/],
   ['volumes: [/data]\ntmpfs: /data', /two things are mounted at \/data/],
   ['secrets: [key]', /only its own secrets/, 'secrets: { key: { external: true } }'],

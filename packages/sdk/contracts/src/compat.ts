@@ -26,6 +26,7 @@ export function formerlyRefused(given: RuntimeOptions = {}): RuntimeOptions {
     global: given.global,
     groupAdd,
     hostNetwork,
+    mountOptions: given.mountOptions,
     networkOf,
     unconfined,
     ...(hasNewSysctl && { sysctls })
@@ -67,3 +68,9 @@ export function longArgumentProblem({ command = [], entrypoint = [], healthCheck
         'point or health check; upgrade all nodes, and run: hivemind upgrade finish'
     : null
 }
+
+/** Why release 0.1.8 could not read a service; null if it could. */
+export const mountOptionsProblem = ({ runtime }: Pick<ServiceDraft, 'runtime'>): string | null =>
+  runtime?.mountOptions === undefined
+    ? null
+    : 'release 0.1.8 does not support x-hivemind on a mount; upgrade all nodes, and run: hivemind upgrade finish'

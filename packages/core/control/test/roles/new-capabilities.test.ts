@@ -11,7 +11,8 @@ for (const [capability, before, since] of [
   ['backup.needed-space/1', '0.1.6', '0.1.7'],
   ['fleet.retire-nodes/1', '0.1.7', '0.1.8'],
   ['hypervisor.long-arguments/1', '0.1.7', '0.1.8'],
-  ['hypervisor.transient-memory/1', '0.1.7', '0.1.8']
+  ['hypervisor.transient-memory/1', '0.1.7', '0.1.8'],
+  ['hypervisor.kept-writes/1', '0.1.8', '0.1.9']
 ] as const) {
   const role = enabling('web', { performs: ['web.pages/1', capability] })
 

@@ -4,7 +4,7 @@
  */
 import { GUEST_KINDS, isStream, matchText, POOL, ROUTE, routeClaimProblem, routeEntryOf } from '@hivemind/contracts'
 import { type ResourceRow, shellLine } from '@hivemind/role'
-import { argumentsProblem, routeKeysProblem, runtimeProblem, upgradeProblems } from '../compat.ts'
+import { argumentsProblem, mountKeysProblem, routeKeysProblem, runtimeProblem, upgradeProblems } from '../compat.ts'
 import { settingsClash } from '../rollout/resources/route-settings.ts'
 import { ROUTED_REPLICAS_MAX } from '../rollout/services/replica-set.ts'
 import type { NamedSpec } from '../state/applications.ts'
@@ -33,6 +33,7 @@ export function clashesOf(
       routeKeysProblem(service.spec, view),
       runtimeProblem(service.spec, view),
       argumentsProblem(service.spec, view),
+      mountKeysProblem(service.spec, view),
       sizeProblem(service, app),
       poolProblem(service, app, snapshot),
       service.spec.pool !== undefined && pools.get(service.spec.pool)?.[0] !== service

@@ -1,5 +1,5 @@
 /** Goal: the behaviour of Docker comes with a service's next revision, and its dangerous options need an admin. */
-import { JOBS, LONG_ARGUMENTS, RUNTIME_OPTIONS } from '@hivemind/contracts'
+import { JOBS, KEPT_WRITES, LONG_ARGUMENTS, RUNTIME_OPTIONS } from '@hivemind/contracts'
 import t from 'tap'
 import { ADMIN, changesIn, Deployer } from '../deployer.ts'
 
@@ -16,6 +16,14 @@ t.test('an argument that release 0.1.7 cannot read is refused until the upgrade 
     deployer.role.apply({ capabilities: [LONG_ARGUMENTS] })
     t.strictSame((await deployer.plan({ web: { container } })).refusals, [])
   }
+})
+
+t.test('the keys of a mount are refused until the upgrade from 0.1.8 is finished', async t => {
+  const deployer = new Deployer().finishUpgrade()
+  const web = { runtime: { mountOptions: { '/cache': { scratch: true } } } } as const
+  t.match((await deployer.plan({ web })).refusals, [/release 0\.1\.8 .* hivemind upgrade finish$/])
+  deployer.role.apply({ capabilities: [RUNTIME_OPTIONS, KEPT_WRITES] })
+  t.strictSame((await deployer.plan({ web })).refusals, [])
 })
 
 t.test('a run is refused if its command does not fit beside a long entry point', async t => {

@@ -10,6 +10,7 @@ import {
   EXACT_COPIES,
   GUEST_NETWORKS,
   IMAGE_ARCHITECTURES,
+  KEPT_WRITES,
   LONG_ARGUMENTS,
   MEASURED_MEMORY,
   PRESENT_MEMORY,
@@ -78,7 +79,8 @@ export const role = defineRole({
     LONG_ARGUMENTS,
     MEASURED_MEMORY,
     PRESENT_MEMORY,
-    TRANSIENT_MEMORY
+    TRANSIENT_MEMORY,
+    KEPT_WRITES
   ],
   watches: {
     members: true,

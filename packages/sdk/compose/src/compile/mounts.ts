@@ -7,7 +7,9 @@ import {
   containerSpec,
   labelOf,
   parseStandby,
+  type RuntimeOptions,
   type ServiceDraft,
+  type ServiceRights,
   STANDBY_EXPECTED,
   serviceDraft,
   serviceRights,
@@ -25,10 +27,13 @@ export interface Mounts {
   readonly volumes: ServiceDraft['volumes']
   readonly files: ServiceDraft['files']
   readonly pack: PackedPath[]
-  readonly hostPaths: object[]
+  readonly hostPaths: NonNullable<ServiceRights['hostPaths']>
   readonly tmpfs: Map<string, NonNullable<ContainerSpec['tmpfs']>[number]>
   readonly tmpfsOptions: Map<string, readonly string[]>
+  readonly mountOptions: Map<string, MountOptions>
 }
+
+type MountOptions = NonNullable<RuntimeOptions['mountOptions']>[string]
 
 interface Target {
   readonly item: Value
@@ -85,7 +90,8 @@ export class MountCompiler {
       pack: [],
       hostPaths: [],
       tmpfs: new Map(),
-      tmpfsOptions: new Map()
+      tmpfsOptions: new Map(),
+      mountOptions: new Map()
     }
     const image = service.get('image').text() ?? ''
     for (const target of targetsOf(service.get('volumes'))) {
@@ -99,6 +105,7 @@ export class MountCompiler {
       else if (type === 'volume') this.#addVolume(mounts, target, source, name, image)
       else if (type === 'bind' && source !== '') this.#addBind(mounts, target, source, mayCreate, image)
       else item.reject('expected the type volume, tmpfs, or bind with a source')
+      if (type !== 'tmpfs') addOptions(mounts, target)
     }
     for (const item of service.get('tmpfs').items()) addShortTmpfs(mounts, item)
     for (const { file, path } of configs) {
@@ -111,6 +118,8 @@ export class MountCompiler {
 
   #addVolume(mounts: Mounts, target: Target, source: string, service: string, image: string): void {
     if (source === '') {
+      // Such files stay on the replica's own disk, so that the service can move, and need not stop for an update.
+      if (isScratch(target)) return
       const name = volumeNameOf(service, target.path)
       target.item.note(`this is the volume ${name}, so the replicas stay on one node and are stopped during updates`)
       addVolume(mounts, target, name)
@@ -169,10 +178,10 @@ export class MountCompiler {
       item.note(`${shown} is ${found}, so it is the volume ${name}, as long as you put no files there`)
       addVolume(mounts, target, name)
     } else if (found === 'missing') item.reject(`there is no ${shown}`)
-    else if (found === 'folder' && !readOnly && DATABASE_FOLDER.test(path))
+    else if (found === 'folder' && !readOnly && !isScratch(target) && DATABASE_FOLDER.test(path))
       item.reject(`${shown} contains files, so each release would reset the database to them; use a named volume`)
     else {
-      if (!readOnly)
+      if (!readOnly && !isScratch(target))
         item.note(
           `each replica gets a copy of ${shown}, and what it writes there is lost when the replica is replaced; ` +
             'add :ro, or use a named volume for data'
@@ -180,6 +189,27 @@ export class MountCompiler {
       addPacked(mounts, target, from)
     }
   }
+}
+
+const isScratch = ({ item }: Target): boolean => item.get('x-hivemind').get('scratch').flag() === true
+
+/** Read the `x-hivemind` keys of a mount that has been added. */
+function addOptions({ volumes, hostPaths, mountOptions }: Mounts, target: Target): void {
+  const { item, path, readOnly } = target
+  const [shared, concurrent] = [item.get('x-hivemind').get('shared'), item.get('x-hivemind').get('concurrent')]
+  const volume = volumes.find(one => one.path === path)
+  const isHostPath = hostPaths.some(one => one.path === path)
+  const options: MountOptions = isScratch(target) ? { scratch: true } : {}
+  if (shared.flag()) {
+    if (isHostPath) options.shared = true
+    else shared.reject('only a host path can be shared between nodes')
+  }
+  if (concurrent.flag() && !readOnly) {
+    if (isHostPath) options.concurrent = true
+    else if (volume !== undefined) volume.concurrent = true
+    else concurrent.reject('each replica has its own files at this path; remove this key')
+  }
+  if (Object.keys(options).length > 0) mountOptions.set(path, options)
 }
 
 /** Docker passes these options to mount(2), and with `o: bind` the type does not matter. */

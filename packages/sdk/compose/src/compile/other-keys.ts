@@ -117,7 +117,8 @@ export function remarkOnUnread(root: Value): void {
     const refusal = refusals.get(name)
     const suggest = (): string =>
       suggestions++ < SUGGESTIONS_MAX ? didYouMean(name, [...known, ...notes.keys(), ...refusals.keys()]) : ''
-    if (name === 'x-hivemind') value.reject('this key belongs in a service or a volume')
+    if (name === 'x-hivemind')
+      value.reject('this key belongs in a service, a volume, or a mount of the type volume or bind')
     else if (path.includes('x-hivemind')) value.reject(`unknown key; expected ${known.join(', ')}`)
     else if (name.startsWith('x-')) value.note(`an extension field, usable only through YAML anchors${suggest()}`)
     else if (note !== undefined) value.note(note)

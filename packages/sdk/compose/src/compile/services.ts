@@ -100,13 +100,18 @@ function compileService(name: string, service: Value, parts: Parts): ProjectServ
   const { job, ...timing } = compileJob(service, isJob)
   const secretFiles = compileSecrets(service, project)
   const { secrets, contents, templates: ofSecrets, plainFiles } = secretFiles
-  const { volumes, files, pack, hostPaths, tmpfs, tmpfsOptions } = mounts.compile(label, service, plainFiles)
+  const { volumes, files, pack, hostPaths, tmpfs, tmpfsOptions, mountOptions } = mounts.compile(
+    label,
+    service,
+    plainFiles
+  )
   const rights = { ...compileRights(service), ...present({ hostPaths }) }
   const aliases = relations.aliasesOf(name, service)
   const runtime = {
     ...compileRuntime(service, relations.optionsOf(name, service)),
     ...(isGlobal && { global: true }),
-    ...(tmpfsOptions.size > 0 && { tmpfsOptions: Object.fromEntries(tmpfsOptions) })
+    ...(tmpfsOptions.size > 0 && { tmpfsOptions: Object.fromEntries(tmpfsOptions) }),
+    ...(mountOptions.size > 0 && { mountOptions: Object.fromEntries(mountOptions) })
   }
   const draft = {
     container: { ...compileContainer(service, job), ...present({ aliases, tmpfs: [...tmpfs.values()] }) },

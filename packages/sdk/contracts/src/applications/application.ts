@@ -303,7 +303,12 @@ export type ServiceSpec = z.output<typeof serviceSpec>
 
 export const withoutUpdateOrder = <Spec extends ServiceDraft>({ stopsFirst: _order, ...spec }: Spec) => spec
 
-export const mountPathsOf = ({ volumes, files, secrets, container, rights }: ServiceDraft): readonly string[] =>
+interface MountLists extends Pick<ServiceDraft, 'files' | 'secrets' | 'rights'> {
+  readonly volumes: ReadonlyArray<{ readonly path: string }>
+  readonly container: Pick<ContainerSpec, 'tmpfs'>
+}
+
+export const mountPathsOf = ({ volumes, files, secrets, container, rights }: MountLists): readonly string[] =>
   [...volumes, ...files, ...secrets, ...(container.tmpfs ?? []), ...(rights?.hostPaths ?? [])].map(({ path }) => path)
 
 export const privatePart = z

@@ -113,6 +113,10 @@ export const runtimeOptions = z
       .optional(),
     /** By the path of a tmpfs, its mount options besides the size. */
     tmpfsOptions: z.record(z.string().max(255), z.array(z.string().regex(TMPFS_OPTION)).max(16)).optional(),
+    /** By the path of a mount, its `x-hivemind` keys. Only `guests/mounts.ts` interprets them. */
+    mountOptions: z
+      .record(z.string().max(255).startsWith('/'), z.strictObject({ scratch: flag, shared: flag, concurrent: flag }))
+      .optional(),
     /** Names in the image's /etc/group, or numbers. */
     groupAdd: z
       .array(z.string().regex(/^[\w.$@-]{1,64}$/, 'expected the name or number of a group'))

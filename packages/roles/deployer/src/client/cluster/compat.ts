@@ -8,9 +8,11 @@ import {
   APPARMOR,
   type ApplyRequest,
   formerlyRefused,
+  KEPT_WRITES,
   LONG_ARGUMENTS,
   type LogLine,
   longArgumentProblem,
+  mountOptionsProblem,
   newResourceOptions,
   type PlacedReplica,
   type Plan,
@@ -40,12 +42,14 @@ async function fitUpdateOrders(context: Context, project: Project): Promise<Proj
   return { ...project, services: project.services.map(one => ({ ...one, spec: withoutUpdateOrder(one.spec) })) }
 }
 
-/** A deployer of release 0.1.7 would only say that a text is too long. */
-async function refuseLongArguments(client: Client, { services }: Project): Promise<void> {
+/** An earlier deployer would only say that a text is too long, or that a field is unknown. */
+async function refuseNewFields(client: Client, { services }: Project): Promise<void> {
   for (const { name, spec } of services) {
-    const problem = longArgumentProblem(spec.container)
-    if (problem !== null && !(await isUpgraded(client, LONG_ARGUMENTS)))
-      throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${name}: ${problem}`))
+    const problems = { [LONG_ARGUMENTS]: longArgumentProblem(spec.container), [KEPT_WRITES]: mountOptionsProblem(spec) }
+    for (const [capability, problem] of Object.entries(problems)) {
+      if (problem !== null && !(await isUpgraded(client, capability)))
+        throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `service ${name}: ${problem}`))
+    }
   }
 }
 
@@ -58,7 +62,7 @@ async function refuseLongArguments(client: Client, { services }: Project): Promi
 export async function fitToCluster(context: Context, given: Project): Promise<Project> {
   const project = await fitUpdateOrders(context, given)
   const client = await context.client()
-  await refuseLongArguments(client, project)
+  await refuseNewFields(client, project)
   const knowsAppArmor = await isUpgraded(client, APPARMOR)
   const known = ({ spec }: ProjectService) => (knowsAppArmor ? spec : withoutAppArmor(spec))
   if (await isUpgraded(client))
