@@ -6,6 +6,7 @@
 
 import { flushCompileCache } from 'node:module'
 import { Socket, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { ADDRESS_ATTEMPT_MS, type ErrorDetails } from '@hivemind/base'
 import type { RequestInput, RequestName, RequestOutput } from './context/requests.ts'
 import { receivedTopics } from './definition/asks.ts'
@@ -257,6 +258,7 @@ class RoleMain {
 
   async #revoke({ reason, after, isNodeRemoved }: FromAgent & { type: 'revoke' }): Promise<void> {
     await this.#runner?.revoke(reason, after, isNodeRemoved)
+    await nextTurn() // The agent may kill this process at `revoked`, so the outcomes of its last calls go first.
     this.#send({ type: 'revoked' })
   }
 }
