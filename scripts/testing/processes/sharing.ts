@@ -19,6 +19,8 @@ const NEEDS_OWN_PROCESS: readonly RegExp[] = [
   /'node:(test|module|v8)'|\bglobalThis\b|\.prototype\b|\bconfigureGlobal\b|\bset(Priority|Default[A-Z])/,
   // It measures the memory of its process, or starts itself again.
   /\b(memoryUsage|poolSize)\b|\bimport\.meta\.(filename|main)\b|\benterOwn[A-Z]/,
+  // Node 26 has crashed with SIGSEGV in such files, rarely, and only after other files. The cause is unknown.
+  /\bMemoryDisk\b/,
   // It says so, for a reason that its text does not show.
   /^ \* Own process: /m
 ]
