@@ -39,6 +39,7 @@ const CLOSED_KINDS = [
   'hivemind-backup-repository',
   'hivemind-load',
   'hivemind-notice',
+  'hivemind-host-paths',
   'hivemind-release',
   'hivemind-release-snapshot',
   'hivemind-revision',

@@ -33,6 +33,7 @@ import {
   withoutAppArmor,
   withoutUpdateOrder
 } from '@hivemind/contracts'
+import { HOST_PATH_HOMES } from './kinds.ts'
 import type { NamedSpec } from './state/applications.ts'
 import type { View } from './view.ts'
 
@@ -171,6 +172,9 @@ export const argumentsProblem = ({ container }: ServiceSpec, view: View): string
 
 /** Release 0.1.8 keeps only what a service writes to its volumes. */
 export const supportsKeptWrites = capability(KEPT_WRITES)
+
+/** Nor does it record the nodes of host paths. Until then, the replicas themselves tell where the data is. */
+export const recordsHomes = capability(HOST_PATH_HOMES)
 
 /** Nor can it read a revision whose mounts have `x-hivemind` keys. */
 export const mountKeysProblem = (spec: ServiceSpec, view: View): string | null =>

@@ -20,7 +20,7 @@ import { orderAsks } from './commands/orders.ts'
 import { logsAsk, programAsks, programCommands } from './commands/programs.ts'
 import { queryAsks, queryCommands } from './commands/queries.ts'
 import { config, initialConfig } from './config.ts'
-import { KINDS, logOutline } from './kinds.ts'
+import { HOST_PATH_HOMES, KINDS, logOutline } from './kinds.ts'
 import { OrderQueue } from './orders/queue.ts'
 import { UserSecrets } from './orders/user-secrets.ts'
 import { TOKEN_KIND } from './releases/scope/tokens.ts'
@@ -42,7 +42,7 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler(), u
     holders: 'one',
     degraded: 'stop',
     stallMs: 300_000,
-    performs: [JOBS, ROUTE_ACCESS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES, RULE_OWNERS],
+    performs: [JOBS, ROUTE_ACCESS, RELEASE_SNAPSHOT_SUPPORT.orders, STORED_VARIABLES, RULE_OWNERS, HOST_PATH_HOMES],
     watches: {
       members: true,
       feeds: READ_TOPICS,

@@ -166,6 +166,14 @@ export const RELEASE = defineKind(RELEASE_KINDS.release, {
   stopFirst: z.array(z.string()).optional().describe('The services whose `update_config.order` is `stop-first`.'),
   backups: z.record(z.string(), z.string()).optional().describe('Backup schedule of each volume.'),
   standbys: z.record(z.string(), z.int()).optional().describe('Seconds between standby transfers for each volume.'),
+  unsaved: z
+    .array(z.string())
+    .optional()
+    .describe('The volumes and host paths for which the file says `backup: none`.'),
+  leaves: z
+    .record(z.string(), z.array(z.string()))
+    .optional()
+    .describe('By service, the IDs of the nodes whose data in host paths it gives up.'),
   takes: z
     .object({ from: z.string(), routes: z.array(z.string()), isByAdmin: z.boolean() })
     .optional()
@@ -285,7 +293,21 @@ export const ACCESS_RECORD = defineKind('hivemind-route-access', {
     .describe('Whether its application was a preview, in which case both are removed together.')
 })
 
-export const KINDS = [APP, RELEASE, REVISION, RUN, RELEASE_SNAPSHOT, VARIABLE_SET, ACCESS_RECORD] as const
+/** The capability of a deployer that may write `HOME`. */
+export const HOST_PATH_HOMES = 'deployer.host-path-homes/1'
+
+/** Where a service has data in host paths. It has the name `APP.SERVICE`, and outlives its application. */
+export const HOME = defineKind('hivemind-host-paths', {
+  app,
+  service: z.string().describe('Name of its service.'),
+  paths: z.array(z.string()).describe('The host paths that the service writes to.'),
+  nodes: z
+    .array(z.object({ id: z.string(), name: z.string() }))
+    .describe('The nodes that have its data. Those that ran a replica last come first.')
+})
+export type Home = DefinitionOf<typeof HOME>
+
+export const KINDS = [APP, RELEASE, REVISION, RUN, RELEASE_SNAPSHOT, VARIABLE_SET, ACCESS_RECORD, HOME] as const
 
 export const releaseName = ({ app, number }: Pick<Release, 'app' | 'number'>): string => `${app}.${number}`
 export const revisionName = ({ app, service, number }: Pick<Revision, 'app' | 'service' | 'number'>): string =>

@@ -26,6 +26,15 @@ export type ReplicaObstacle =
   | { readonly type: 'absent-node'; readonly node: string; readonly recovery: Recovery }
   | { readonly type: 'lost-volumes'; readonly recovery: readonly Step[] }
   | UnfitNode
+  | AbsentHome
+
+/** A replica waits for the node on which it writes to host paths. */
+interface AbsentHome {
+  readonly type: 'home'
+  readonly node: string
+  readonly paths: readonly string[]
+  readonly state: 'silent' | 'left' | 'drained' | 'unfit'
+}
 
 /** The node with its volumes cannot run a replica. Another node is of use only if a standby brings the data there. */
 interface UnfitNode {
@@ -318,6 +327,27 @@ function replicaSteps({ app, service, obstacle }: MissingReplicas): readonly Ste
       return obstacle.recovery
     case 'unfit-node':
       return unfitNodeSteps(obstacle, show)
+    case 'home':
+      return [
+        step(`It writes to ${obstacle.paths.join(', ')} on ${obstacle.node}.`),
+        ...homeSteps(app, service, obstacle)
+      ]
+  }
+}
+
+function homeSteps(app: string, service: string, { node, state }: AbsentHome): readonly Step[] {
+  switch (state) {
+    case 'silent':
+      return removalSteps(app, node)
+    case 'left':
+      return [
+        step('That node has left the cluster. Put a copy of the files on another node, and apply a constraint for it.'),
+        step('To start without the files, accept that loss in: ', hivemind`app restart ${app} ${service}`)
+      ]
+    case 'drained':
+      return [step('Cancel the drain of that node: ', hivemind`node drain ${node} --undo`)]
+    case 'unfit':
+      return [step('Give that node the capacity and the tags that it needs: ', hivemind`app show ${app}`)]
   }
 }
 

@@ -140,6 +140,7 @@ const NEED_NO_ROLE = [
   'hivemind-backup-record',
   'hivemind-load',
   'hivemind-notice',
+  'hivemind-host-paths',
   'hivemind-release',
   'hivemind-release-snapshot',
   'hivemind-revision',

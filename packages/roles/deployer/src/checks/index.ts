@@ -19,6 +19,8 @@
  * So `app start` is checked by the lines without any such word, and a first start also by those that name it. A comment
  * behind a line says when its subject arises, if not with every service that starts.
  */
+
+import * as hostPaths from '../host-paths/checks.ts'
 import * as access from './access.ts'
 import {
   type Check,
@@ -100,6 +102,9 @@ export const CHECKS: readonly Check[] = [
   { run: ofRun(dataLoss.deletionInUse), shownTo: 'anybody' },
   { run: onlyFor(['first start'], dataLoss.unfilledVolumes), shownTo: 'anybody' },
   { run: dataLoss.severalWriters, shownTo: 'anybody' },
+  { run: hostPaths.crowdedHostPaths, shownTo: 'anybody' },
+  { run: ofNewRelease(hostPaths.abandonedHostPaths), shownTo: 'anybody' },
+  { run: onlyFor(['apply'], hostPaths.hostPathsOfPools), shownTo: 'anybody' },
   { run: onlyFor(['remove'], dataLoss.volumesOfRemovedApplication), shownTo: 'anybody' },
   { run: dataLoss.filesOutsideVolumes, shownTo: 'anybody' }, // If replicas end or are replaced.
   { run: dataLoss.endedBackups, shownTo: 'anybody' }, // If a release drops a backup or a standby.

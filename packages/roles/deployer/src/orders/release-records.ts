@@ -5,6 +5,7 @@ import { RELEASE_REASONS, withoutUpdateOrder } from '@hivemind/contracts'
 import type { Caller, RoleFact } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
 import type { Change, ChangeWith, ProposedRelease } from '../checks/change.ts'
+import { type LeftHome, leftHomes } from '../host-paths/left-homes.ts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
 import { fittedRelease, nextNumber } from '../releases/checks.ts'
 import { withStops } from '../releases/consequences/stopped-services.ts'
@@ -26,7 +27,7 @@ const SOURCE_HOSTS_MAX = 4
 type Records = Pick<ProposedRelease, 'record' | 'revisions' | 'secrets' | 'sourceHosts'>
 type Drafted = Omit<ProposedRelease, keyof Records>
 
-export function recordsOf(drafted: Drafted, { app, application, inventory, caller }: Change): Records {
+export function recordsOf(drafted: Drafted, { app, application, inventory, snapshot, caller }: Change): Records {
   const { draft, parts } = drafted
   const number = draft.changed || application === undefined ? nextNumber(app, inventory) : application.app.wanted
   const names = new SecretNames(parts)
@@ -41,7 +42,8 @@ export function recordsOf(drafted: Drafted, { app, application, inventory, calle
       ...names.of(one.private)
     }))
   const sourceHosts = application === undefined ? [] : sourceHostsOf(application, draft, inventory)
-  return { record: releaseRecord(drafted, number, caller), revisions, secrets: names.added, sourceHosts }
+  const record = releaseRecord(drafted, number, caller, leftHomes(app, draft.services, snapshot))
+  return { record, revisions, secrets: names.added, sourceHosts }
 }
 
 /** The earlier revisions count too, because a rollback brings their hosts back. */
@@ -50,7 +52,8 @@ function sourceHostsOf(copy: Application, draft: Draft, inventory: Inventory): s
   return hostsFromSource(hosts, copy, inventory).slice(0, SOURCE_HOSTS_MAX)
 }
 
-function releaseRecord({ request, draft, variables, takeover }: Drafted, number: number, caller: Caller): Release {
+function releaseRecord(drafted: Drafted, number: number, caller: Caller, left: readonly LeftHome[]): Release {
+  const { request, draft, variables, takeover } = drafted
   const { app, origin, at, restores, commit, places } = request
   const { backups, standbys } = draft.schedules
   const services = Object.fromEntries(
@@ -63,6 +66,7 @@ function releaseRecord({ request, draft, variables, takeover }: Drafted, number:
   if (caller.reason) record.message = caller.reason.slice(0, MESSAGE_MAX).toWellFormed()
   if (Object.keys(backups).length > 0) record.backups = backups
   if (Object.keys(standbys).length > 0) record.standbys = standbys
+  if (left.length > 0) record.leaves = Object.fromEntries(left.map(one => [one.name, one.nodes.map(({ id }) => id)]))
   const stopFirst = draft.services.filter(({ spec }) => spec.stopsFirst).map(({ name }) => name)
   if (stopFirst.length > 0) record.stopFirst = stopFirst
   return fittedRelease({ ...record, ...variables.fields, ...takeover.fields })

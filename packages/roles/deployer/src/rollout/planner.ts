@@ -7,6 +7,7 @@
  */
 
 import { POOL, ROUTE } from '@hivemind/contracts'
+import { planHomes } from '../host-paths/plan.ts'
 import { APP } from '../kinds.ts'
 import type { Application } from '../state/applications.ts'
 import { disposableVolumes } from '../state/preview-volumes.ts'
@@ -92,6 +93,7 @@ export function planApplication(
   const snapshots = planSnapshots(services, rollout)
   const variables = planVariables(rollout)
   const operations = operationsOf([
+    planHomes(replicas, rollout),
     networks,
     marks,
     volumes,

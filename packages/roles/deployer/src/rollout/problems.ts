@@ -10,6 +10,7 @@ import {
   recoveryAdvice
 } from '@hivemind/contracts'
 import type { Problem, Step } from '@hivemind/role'
+import { requiredNodes } from '../host-paths/plan.ts'
 import { problem, type ReplicaObstacle } from '../problem-types.ts'
 import { type ServiceVersion, servicesOf } from '../state/applications.ts'
 import { colocatedGroups } from '../state/colocation.ts'
@@ -181,7 +182,7 @@ function replicasMissing(plan: ServicePlan, rollout: RolloutState): readonly Pro
         replica: replica?.row.name ?? name,
         note: noteOf(plan),
         replaced: next.leaving.find(({ health }) => health === 'unhealthy')?.row.name,
-        obstacle: obstacleOf(target, replica, rollout),
+        obstacle: absentHome(target, replica, rollout) ?? obstacleOf(target, replica, rollout),
         followsRefresh: hasUnprovenRefresh(rollout)
       },
       { dependsOn: dependenciesOf(target, replica, rollout) }
@@ -229,6 +230,22 @@ function hasFormerCopy(volume: string, snapshot: RolloutState['snapshot']): bool
       .flatMap(({ facts }) => Object.values(facts) as ReadonlyArray<{ kept?: { id?: unknown; name?: unknown } } | null>)
       .some(fact => fact?.kept?.name === volume && fact.kept.id !== present)
   )
+}
+
+function absentHome(
+  version: ServiceVersion,
+  replica: Replica | undefined,
+  rollout: RolloutState
+): ReplicaObstacle | undefined {
+  if (replica === undefined || replica.hostData.length === 0) return undefined
+  const { phase, node, row, hostData } = replica
+  const paths = hostData.map(({ source }) => source)
+  if (phase === 'unknown' && node !== undefined) return { type: 'home', node: node.name, paths, state: 'silent' }
+  const home = requiredNodes(version, rollout).find(({ id }) => id === row.definition['hint'])
+  if (phase !== 'placing' || home === undefined) return undefined
+  const member = rollout.snapshot.view.members.find(({ id }) => id === home.id)
+  const state = member === undefined ? 'left' : !member.reachable ? 'silent' : member.isDraining ? 'drained' : 'unfit'
+  return { type: 'home', node: member?.name ?? home.name, paths, state }
 }
 
 function obstacleOf(

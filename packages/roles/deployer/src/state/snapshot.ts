@@ -9,6 +9,7 @@ import {
   GUEST_TOPICS,
   HYPERVISOR_OFFERS,
   holdsMemory,
+  isHostData,
   isLeaving,
   MACHINE,
   type ObservedReplica,
@@ -26,16 +27,19 @@ import {
   readFacts,
   readRows,
   replacementSets,
+  replicaMounts,
   replicaStatus,
   reservationsIn,
   routeStatusOf,
   rulesDuring,
+  type ServiceMount,
   type ServiceSpec,
   SHADOW,
-  SHADOW_TALLIES
+  SHADOW_TALLIES,
+  tiesToNode
 } from '@hivemind/contracts'
 import { type MemberRow, parseSelector, type ResourceRow, selects } from '@hivemind/role'
-import { RUN, type Run } from '../kinds.ts'
+import { HOME, type Home, RUN, type Run } from '../kinds.ts'
 import type { View } from '../view.ts'
 import { type Application, readApplications, readRow } from './applications.ts'
 import { originalOf, TAGS } from './names.ts'
@@ -64,8 +68,10 @@ export interface Replica extends ObservedReplica {
   readonly isJob: boolean
   /** Whether the guest belongs to a run, and so takes no part in rollouts. */
   readonly isRun: boolean
-  /** Whether it has volumes or shares a service's network, so that it cannot be replaced on another node. */
+  /** Whether its volumes, its host paths or a shared network keep it from being replaced on another node. */
   readonly isPinned: boolean
+  /** The paths of its node in which it has data. */
+  readonly hostData: readonly ServiceMount[]
   /** Whether the log wants the replica to run, and whether it ever did. */
   readonly isStarted: boolean
   readonly hasRun: boolean
@@ -90,6 +96,11 @@ export interface RecordedRun extends Run {
   readonly row: ResourceRow
 }
 
+export interface RecordedHome {
+  readonly row: ResourceRow
+  readonly definition: Home
+}
+
 /** A machine of a pool, and the node that it has become. */
 export interface Machine {
   readonly row: ResourceRow
@@ -104,6 +115,7 @@ class Resources {
   readonly clones: ReadonlyMap<string, readonly string[]>
   readonly runs: ReadonlyMap<string, readonly RecordedRun[]>
   readonly releaseSnapshots: ReadonlyMap<string, readonly RecordedSnapshot[]>
+  readonly homes: ReadonlyMap<string, readonly RecordedHome[]>
   /** By subject. */
   readonly backupRecords: ReadonlyMap<unknown, readonly ResourceRow[]>
   readonly byName: ReadonlyMap<string, ResourceRow>
@@ -133,6 +145,7 @@ class Resources {
     )
     this.runs = Map.groupBy(readRuns(rows), ({ app }) => app)
     this.releaseSnapshots = Map.groupBy(readReleaseSnapshots(rows), ({ app }) => app)
+    this.homes = Map.groupBy(readRows(HOME, rows), ({ definition }) => definition.app)
     this.backupRecords = Map.groupBy(
       rows.filter(({ kind }) => kind === BACKUP_RECORD.name),
       ({ definition }) => definition['subject']
@@ -346,6 +359,10 @@ export class Snapshot {
     return this.#resources.releaseSnapshots.get(app) ?? []
   }
 
+  recordedHomesOf(app: string): readonly RecordedHome[] {
+    return this.#resources.homes.get(app) ?? []
+  }
+
   backupRecordsOf(app: string): readonly ResourceRow[] {
     return this.#resources.backupRecords.get(`app/${app}`) ?? []
   }
@@ -359,6 +376,10 @@ export class Snapshot {
     const { tags, definition, parent } = row
     const node = this.#members.get(parent)
     const fields = definition['replica'] as Partial<ReplicaFields> | null
+    const hostData = fields?.rights?.hostPaths
+      ? replicaMounts({ replica: fields as ReplicaFields }).filter(isHostData)
+      : []
+    const isTied = fields?.job !== true && hostData.some(tiesToNode)
     // A hypervisor without guests publishes no facts about guests, so its offer tells whether it reports.
     const isReporting = node?.reachable === true && this.#offers.has(parent)
     return {
@@ -370,7 +391,8 @@ export class Snapshot {
       release: Number(tags[TAGS.release]),
       isJob: fields?.job === true,
       isRun: tags[TAGS.run] !== undefined,
-      isPinned: listOf(definition['volumes']).length > 0 || fields?.runtime?.networkOf !== undefined,
+      isPinned: listOf(definition['volumes']).length > 0 || fields?.runtime?.networkOf !== undefined || isTied,
+      hostData,
       isStarted: definition['wanted'] === 'running',
       hasRun: Number(definition['run']) > 0,
       isLive: definition['ready'] === true

@@ -15,6 +15,7 @@ interface Terms {
   readonly canaryPercent?: number | undefined
   readonly shadow?: z.input<typeof shadowOrder> | undefined
   readonly takes?: Release['takes']
+  readonly leaves?: Release['leaves']
   /** Whether the order is interrupted before its last write. */
   readonly isKilled?: boolean
 }
@@ -50,7 +51,7 @@ export class ModelClient {
     this.#log.create(kind, name, definition)
   }
 
-  apply(drafts: Drafts, { canaryPercent, isKilled = false, shadow: terms, takes }: Terms = {}): void {
+  apply(drafts: Drafts, { canaryPercent, isKilled = false, shadow: terms, takes, leaves }: Terms = {}): void {
     const {
       name: app,
       app: { wanted, serving }
@@ -75,7 +76,7 @@ export class ModelClient {
     )
     const stopFirst = Object.keys(drafts).filter(name => drafts[name]?.stopsFirst)
     this.#release(
-      { origin: 'apply', services, stopFirst, ...(takes && { takes }) },
+      { origin: 'apply', services, stopFirst, ...(takes && { takes }), ...(leaves && { leaves }) },
       isKilled ? null : { canaryPercent, shadow }
     )
   }

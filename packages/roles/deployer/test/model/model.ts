@@ -3,17 +3,21 @@
  * part follows the others with a delay. The holder reconciles only when its view has changed or a timer is due.
  */
 import {
+  isHostData,
   RELEASE_SNAPSHOTS,
   type ReplicaFields,
   ROUTE_ACCESS,
   ROUTE_GROUPS,
   RULE_OWNERS,
   RUNTIME_OPTIONS,
+  replicaMounts,
   SHADOW,
   SHADOW_TALLIES,
+  tiesToNode,
   vmKeys
 } from '@hivemind/contracts'
 import type { Problem, ResourceRow, RoleFact, WriteResult } from '@hivemind/role'
+import { HOST_PATH_HOMES } from '../../src/kinds.ts'
 import { Reconciler } from '../../src/rollout/reconciler.ts'
 import { copyIn } from '../../src/rollout/shadows/copies.ts'
 import { TAGS } from '../../src/state/names.ts'
@@ -55,6 +59,11 @@ const BALANCER = {
 const STUCK = { ...BALANCER, id: 'stuck', name: 'stuck' }
 const OFFER = { node: { drivers: ['container'], features: ['replicas', 'wireguard'], memoryMiB: 4_096 } }
 
+const writesAloneToHost = ({ row }: Container): boolean =>
+  replicaMounts({ replica: row.definition['replica'] as ReplicaFields }).some(
+    one => isHostData(one) && !one.isConcurrent
+  )
+
 export class Model {
   now = 0
   readonly random: () => number
@@ -67,6 +76,8 @@ export class Model {
   /** Requests a second, for each route. */
   load = 0
   isUpgraded = true
+  /** What an upgraded cluster has besides the capabilities of routes, runtime options and snapshots. */
+  capabilities: readonly string[] = [HOST_PATH_HOMES]
   /** Whether there is a second balancer, which never reports. */
   hasStuckBalancer = false
   /** Whether the agent of that second balancer is away. */
@@ -130,7 +141,9 @@ export class Model {
       self: { id: 'a', name: 'a' },
       degraded: false,
       resources: this.log.rows,
-      capabilities: this.isUpgraded ? [...this.snapshots.capabilities, ROUTE_ACCESS, RULE_OWNERS, RUNTIME_OPTIONS] : [],
+      capabilities: this.isUpgraded
+        ? [...this.capabilities, ...this.snapshots.capabilities, ROUTE_ACCESS, RULE_OWNERS, RUNTIME_OPTIONS]
+        : [],
       members: [
         BALANCER,
         ...(this.hasStuckBalancer ? [{ ...STUCK, reachable: !this.isStuckBalancerAway }] : []),
@@ -172,6 +185,8 @@ export class Model {
     if (neighbours.some(other => other.revision !== one.revision && other.volumes.some(sharesIt)))
       this.violations.push(`${name} shares a volume with another revision`)
     const others = this.containers.filter(other => other !== one && other.startedAt !== null)
+    const rivals = others.filter(other => other.revision !== one.revision || other.row.parent !== one.row.parent)
+    if (writesAloneToHost(one) && rivals.some(writesAloneToHost)) this.violations.push(`${name} shares a host path`)
     if (others.some(({ identity }) => identity.cards.some(key => one.identity.cards.includes(key))))
       this.violations.push(`${name} shares an address`)
     if (one.isClone && !this.#isApart(one)) this.violations.push(`${name} reaches the real application`)
@@ -233,8 +248,9 @@ export class Model {
       const volumes = listOf<{ name: string }>(row.definition['volumes']).flatMap(
         ({ name }) => this.log.find('vm', `volume.${name}`) ?? []
       )
-      const isGlobal = (row.definition['replica'] as ReplicaFields).runtime?.global === true
-      const home = isGlobal ? row.definition['hint'] : volumes.find(({ parent }) => parent !== '')?.parent
+      const replica = row.definition['replica'] as ReplicaFields
+      const isBound = replica.runtime?.global === true || replicaMounts({ replica }).some(tiesToNode)
+      const home = isBound ? row.definition['hint'] : volumes.find(({ parent }) => parent !== '')?.parent
       const crowd = ({ name }: ModelNode): number =>
         name === row.definition['hint']
           ? -1

@@ -20,6 +20,7 @@ export type Behaviour =
   | 'lags'
   | 'endless'
   | 'stops-slowly'
+  | 'listens'
 
 const TIMES_MS = { prepare: 500, young: 1_000, crash: 300, job: 2_000, stop: 500, pause: 1_000, notice: 5_000 } as const
 
@@ -100,6 +101,7 @@ export class Container {
       ...fact,
       state: this.signalledAt === null ? 'running' : 'stopping',
       young,
+      listeners: this.behaviour === 'listens' ? [{ host: '0.0.0.0', port: 9000 }] : undefined,
       health,
       lastCheck: health && this.lastTest,
       wasHealthy: this.wasHealthy

@@ -83,6 +83,8 @@ export interface DrainForecast {
   readonly stranded: ReadonlyArray<{ readonly name: string; readonly reason: string }>
   /** The guests that fit elsewhere, but cannot leave now. Absent up to release 0.1.4, like `losses`. */
   readonly delayed?: DrainForecast['stranded']
+  /** The services that never leave, because they have data in these paths of the node. Absent if there are none. */
+  readonly tied?: ReadonlyArray<{ readonly title: string; readonly paths: readonly string[] }>
   /** The guests that stop while they move. */
   readonly interrupted: readonly string[]
   /** Their services, and how many guests each has. Absent if there are none. */

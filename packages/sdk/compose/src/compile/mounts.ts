@@ -239,11 +239,7 @@ function addHostPath({ hostPaths }: Mounts, { item, path, readOnly }: Target, so
     return
   }
   hostPaths.push(...(item.checked(serviceRights.shape.hostPaths, [{ source, path, readOnly }]) ?? []))
-  const caution = isDocker
-    ? "; it works only on a node that has Docker, which cannot see hivemind's containers"
-    : readOnly
-      ? ''
-      : '; data written there does not follow when a replica starts on another node'
+  const caution = isDocker ? "; it works only on a node that has Docker, which cannot see hivemind's containers" : ''
   item.note(`${source} is a path on the node of each replica, so only an admin may apply this${caution}`)
 }
 

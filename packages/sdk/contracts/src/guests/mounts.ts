@@ -130,3 +130,7 @@ export const needsSoleWriter = (mount: ServiceMount): boolean =>
 /** Whether the data of a mount is on the replica's own disk, and so would end with the replica. */
 export const isReplicaData = ({ kind, hasData }: ServiceMount): boolean =>
   (kind === 'copy' || kind === 'image-volume') && hasData
+
+/** Whether two lists of host paths have any files in common. */
+export const pathsOverlap = (one: readonly string[], other: readonly string[]): boolean =>
+  one.some(path => isWithin(path, other)) || other.some(path => isWithin(path, one))

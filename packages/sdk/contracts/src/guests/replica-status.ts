@@ -57,6 +57,8 @@ const ordered = z.object({
   exit: programExit.optional(),
   networks: z.array(z.object({ address: z.string().default('') })).default([])
 })
+export const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1'
+
 /** The fields of a node's fact that say what the guest really does. */
 const reported = z.object({
   state: z.string(),

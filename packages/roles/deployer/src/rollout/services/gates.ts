@@ -2,7 +2,7 @@
  * The readiness gates that a replica passes before it gets requests, in this order: a node has prepared it, its program
  * runs and is healthy, and the balancers have tested it. A gate also says when waiting has become a failure. Pure.
  */
-import { type InstanceReport, isRedirect, isUdp, type ProgramExit } from '@hivemind/contracts'
+import { type InstanceReport, isLoopback, isRedirect, isUdp, type ProgramExit } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { Failure } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
@@ -172,8 +172,6 @@ function routeGate(replica: Replica, { version, members }: Siblings, ingress: In
   const key = `answer ${replica.row.id} ${route.id}`
   return waiting(`it fails the test of its route: ${problem}`, rollout.clock.hasLasted(key, LIMITS_MS.wrongAnswer))
 }
-
-const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1'
 
 /** Why no balancer can connect, judging by where the replica listens; empty if that does not explain it. */
 export function wrongListener(

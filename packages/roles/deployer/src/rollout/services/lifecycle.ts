@@ -2,7 +2,14 @@
  * The life of a replica after its creation. It is started, and admitted once it has passed its gates. When it is no
  * longer needed it is *retired*: withdrawn, drained of its requests, stopped and removed, one step in each pass. Pure.
  */
-import { MACHINE, type RouteGroup, readyReplica, startedReplica, stoppedReplica } from '@hivemind/contracts'
+import {
+  MACHINE,
+  needsSoleWriter,
+  type RouteGroup,
+  readyReplica,
+  startedReplica,
+  stoppedReplica
+} from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { ingressesOf, TAGS } from '../../state/names.ts'
@@ -22,6 +29,16 @@ export const isDown = ({ isStarted, hasRun, phase }: Replica): boolean =>
 /** Whether the node of a replica has not reported for a while. The replica may still be running there. */
 export const isSilent = ({ phase, row }: Replica, { clock }: RolloutState, ms: number = LIMITS_MS.silent): boolean =>
   phase === 'unknown' && clock.hasLasted(`silent ${row.id}`, ms)
+
+/**
+ * Whether a silent replica can be replaced. One that writes alone to a shared host path may still be writing, so its
+ * node must be known to be off.
+ */
+export function isPresumedGone(replica: Replica, rollout: RolloutState): boolean {
+  const { isPinned, isJob, hasRun, hostData, node } = replica
+  if (isPinned || !isSilent(replica, rollout)) return false
+  return isJob || !hasRun || !hostData.some(needsSoleWriter) || (node !== undefined && rollout.snapshot.isFenced(node))
+}
 
 export const start = ({ row }: Replica, rollout: RolloutState): Operation =>
   change(row, { definition: startedReplica(row.definition) }, 'it starts', rollout.lastChangeOf([row]))
@@ -57,7 +74,7 @@ export function endStateOf(replica: Replica, fallback: ServiceVersion | undefine
 /** @returns the next step towards the end state; none while the replica has to wait, or when it is there */
 export function retire(replica: Replica, endState: EndState, rollout: RolloutState): readonly Operation[] {
   const { row, isLive, isStarted, isPinned, hasRun, phase } = replica
-  const isUnreachable = isSilent(replica, rollout)
+  const isGone = isPresumedGone(replica, rollout)
   const cause = rollout.isRemoving || (isPinned && phase !== 'lost') ? undefined : nodeLossCause(replica, rollout)
   const hasNoOtherCause = cause === undefined && !rollout.isRemoving
   // If no entry of the log explains the loss of the node, the reason has to say what was observed.
@@ -72,7 +89,7 @@ export function retire(replica: Replica, endState: EndState, rollout: RolloutSta
     const mayStop = isDrained(replica, rollout) && endState !== 'running'
     return mayStop ? [change(row, { definition: stoppedReplica(row.definition) }, `it stops${observed}`, cause)] : []
   }
-  const mayRemove = endState === 'removed' && (isDown(replica) || (isUnreachable && !isPinned))
+  const mayRemove = endState === 'removed' && (isDown(replica) || isGone)
   // The removal follows from the stop. The last change of the application may be a later, unrelated order.
   const origin = hasNoOtherCause && hasRun ? row.changedIndex : cause
   return mayRemove ? [remove(row, `it is not needed any more${observed}`, origin)] : []

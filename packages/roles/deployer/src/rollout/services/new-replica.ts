@@ -7,6 +7,7 @@ import {
   supportsSharedDisks,
   supportsTransientMemory
 } from '../../compat.ts'
+import { requiredNodes } from '../../host-paths/plan.ts'
 import type { Run } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { diskGroupOf } from '../../state/disk-groups.ts'
@@ -26,7 +27,7 @@ export interface NewReplica {
   readonly isStarted: boolean
   readonly reason: string
   readonly machine?: Machine | undefined
-  /** ID of the node that the replica should get if it fits there. */
+  /** ID of the node that the replica should get if it fits there. With data in host paths, it gets no other. */
   readonly hint?: string | undefined
   readonly hostname?: string | undefined
   readonly cause?: Cause
@@ -58,7 +59,8 @@ const isReturning = (version: ServiceVersion, { isTrial, fallback, starting }: R
   (!isTrial || fallback.has(version.name)) && (stopsFirst(version) || starting.has(version.name))
 
 export function createReplica(version: ServiceVersion, replica: NewReplica, rollout: RolloutState): Operation {
-  const { name, isStarted, reason, machine, hint, hostname, cause, isFailover, run } = replica
+  const { name, isStarted, reason, machine, hostname, cause, isFailover, run } = replica
+  const hint = replica.hint ?? requiredNodes(version, rollout)[0]?.id
   const after = isLegacySpec(version.spec) ? [] : awaitedBy(version, rollout)
   const { revision, secret, images } = version
   const spec = withAliasResources(rollout.name, version)

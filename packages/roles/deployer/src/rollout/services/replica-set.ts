@@ -2,6 +2,8 @@
  * Keeps a revision at its number of replicas, as a ReplicaSet of Kubernetes does: it chooses the replicas that stay,
  * and creates the missing ones. `update.ts` retires the replicas that no set keeps. Pure.
  */
+
+import { awaitsFormerHome, freeHomeNodes } from '../../host-paths/plan.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { ingressesOf, TAGS } from '../../state/names.ts'
 import type { Machine, Replica } from '../../state/snapshot.ts'
@@ -9,7 +11,7 @@ import type { Planned } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { candidateNodes, isIncurable } from './healing.ts'
 import { freeHostNames } from './host-names.ts'
-import { isSilent, nodeLossCause } from './lifecycle.ts'
+import { isPresumedGone, nodeLossCause } from './lifecycle.ts'
 import { createReplica, missingPrerequisite, type NewReplica } from './new-replica.ts'
 
 /** A route lists the replicas of two revisions, and its definition has at most 16 KiB. */
@@ -62,9 +64,10 @@ export function planReplicaSet(
   const names = freeNames(version, own)
   const replaced = [...unfit]
   const hostNames = freeHostNames(version, all, members, rollout)
+  const homeNodes = freeHomeNodes(version, members, rollout)
   const incurable = [...unfit.keys()].filter(replica => isIncurable(replica, version, rollout))
   const operations = (blockedBy === '' ? vacancies : []).map((machine, index) => {
-    const hint = hintFor(replaced[index]?.[0], incurable, version, fit, rollout)
+    const hint = homeNodes.next().value ?? hintFor(replaced[index]?.[0], incurable, version, fit, rollout)
     const grounds = creationReason(rollout, machine, replaced[index])
     const name = names.next().value
     const hostname = hostNames.next().value
@@ -120,9 +123,10 @@ function replacementReason(replica: Replica, version: ServiceVersion, rollout: R
   if (!isLive && release !== rollout.release && rollout.isChanged(version)) return 'it is left from an earlier release'
   // The successor of a service that only sets something up would do that a second time.
   if (phase === 'ended' && exit?.outcome === 'finished') return ''
-  // A replica with volumes moves together with them, or waits for its node.
+  if (awaitsFormerHome(replica, rollout)) return 'its service has given up its node'
+  // A replica moves together with its volumes, stays with its host paths, or waits for its node.
   if (isPinned) return ''
-  if (isSilent(replica, rollout)) return `${node?.name ?? 'its node'} does not report`
+  if (isPresumedGone(replica, rollout)) return `${node?.name ?? 'its node'} does not report`
   if (node !== undefined && rollout.snapshot.isLeaving(node)) return `${node.name} is drained`
   if (isIncurable(replica, version, rollout)) return 'it fails its health check, and restarts have not helped'
   return replica.row.tags[TAGS.movesTo] === undefined ? '' : `${node?.name} has too many replicas of its service`

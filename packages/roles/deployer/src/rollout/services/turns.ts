@@ -5,6 +5,7 @@
  * Only the stop of a replica that works ever waits. Members often become healthy only together, so those that are new
  * or down start at once. The turns follow from the replicas alone, and so hold for a rollback too.
  */
+import { isHostData, needsSoleWriter, serviceMounts } from '@hivemind/contracts'
 import type { Failure } from '../../kinds.ts'
 import { someOf } from '../../lists.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
@@ -66,6 +67,8 @@ function groupsOf(candidates: readonly Member[], rollout: RolloutState): Readonl
         .filter(({ readOnly, concurrent }) => !readOnly && !concurrent)
         .map(volume => volumeResource(rollout.name, volume))
     )
+    // Members on different nodes may have the same host path, so it counts as each one's own.
+    if (serviceMounts(spec).filter(isHostData).some(needsSoleWriter)) volumes.add(`host paths of ${name}`)
     return [...images].map(image => ({ image, member, volumes: [...volumes] }))
   })
   return [...Map.groupBy(uses, ({ image }) => image).values()].map(alike => {

@@ -21,6 +21,7 @@ import {
   type EndState,
   endStateOf,
   isDown,
+  isPresumedGone,
   isSilent,
   needsStart,
   type Retirement,
@@ -205,7 +206,7 @@ function failureOf(
   }
   const silent =
     members.some(needsStart) &&
-    service.replicas.find(one => one.isPinned && one.hasRun && isSilent(one, rollout, LIMITS_MS.gate))
+    service.replicas.find(one => one.hasRun && isSilent(one, rollout, LIMITS_MS.gate) && !isPresumedGone(one, rollout))
   if (silent) return { service: service.name, replica: '', reason: `the node of ${silent.row.name} does not report` }
   if (members.length === wanted || !rollout.clock.hasLasted(`lacking ${version.revision}`, LIMITS_MS.placing))
     return undefined

@@ -1,17 +1,22 @@
 /**
- * Decides which replicas may write to a volume, and hands a volume over from one revision to the next. Pure.
+ * Decides which replicas may write to a volume, and hands a volume over from one revision to the next. A host path with
+ * data counts as a volume here. Pure.
  *
  * Two revisions of a service never write to a volume at the same time, unless both call it `concurrent`. Two services
  * do so only if one release has both on that volume. A database whose service is renamed counts as another service,
  * and would destroy its files if it ran beside the old one.
  */
 import {
+  isHostData,
+  needsSoleWriter,
   type ReplicaFields,
   type RouteGroup,
   type ServiceSpec,
+  serviceMounts,
   stoppedReplica,
   volumeResourceName
 } from '@hivemind/contracts'
+import { supportsKeptWrites } from '../../compat.ts'
 import { needsConversion, type ServiceVersion, sharesNetwork } from '../../state/applications.ts'
 import { ingressesOf, TAGS, volumeResource } from '../../state/names.ts'
 import { listOf, type Replica } from '../../state/snapshot.ts'
@@ -19,17 +24,20 @@ import { LIMITS_MS } from '../model/clock.ts'
 import { change, type Operation, type Planned, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { areLoaded, instanceName, routeOf } from './gates.ts'
-import { isDown, isSilent, needsStart, retire, start } from './lifecycle.ts'
+import { isDown, isPresumedGone, isSilent, needsStart, retire, start } from './lifecycle.ts'
 import type { ReplicaSet } from './replica-set.ts'
 
-/** By the resource of a volume, the replicas of an application that write to it, without jobs. */
+/** By the resource of a volume or by a host path, the replicas of an application that write to it, without jobs. */
 export type Writers = ReadonlyMap<string, readonly Replica[]>
 
-const writtenBy = (version: ServiceVersion | undefined, rollout: RolloutState): readonly string[] =>
-  version?.spec.volumes.filter(({ readOnly }) => !readOnly).map(volume => volumeResource(rollout.name, volume)) ?? []
+function writtenBy(version: ServiceVersion | undefined, rollout: RolloutState): readonly string[] {
+  if (version === undefined) return []
+  const volumes = version.spec.volumes.filter(({ readOnly }) => !readOnly)
+  const hostData = serviceMounts(version.spec).filter(isHostData)
+  return [...volumes.map(volume => volumeResource(rollout.name, volume)), ...hostData.map(({ source }) => source)]
+}
 
-const writesAlone = ({ volumes }: ServiceSpec): boolean =>
-  volumes.some(({ readOnly, concurrent }) => !readOnly && !concurrent)
+const writesAlone = (spec: ServiceSpec): boolean => serviceMounts(spec).some(needsSoleWriter)
 
 /** Whether the replicas of a revision cannot run beside those of another revision. */
 export const stopsFirst = (version: ServiceVersion | undefined): boolean =>
@@ -62,9 +70,27 @@ function holdsBorrowedMemory(replica: Replica, { application }: RolloutState): b
   return stopsFirst === true && replica.release > (application?.app.serving ?? 0) && !isDown(replica)
 }
 
+/**
+ * Whether the release on trial replaces a single worker that listens on no port. It serves no client that an overlap
+ * would help, and as a scheduler it would do its work twice.
+ */
+function replacesLoneWorker(name: string, own: readonly Replica[], rollout: RolloutState): boolean {
+  const [target, fallback] = [rollout.target.get(name), rollout.fallback.get(name)]
+  const isLone = (version: ServiceVersion | undefined): boolean =>
+    version?.replicas === 1 &&
+    !version.spec.job &&
+    version.spec.runtime?.global !== true &&
+    ingressesOf(rollout.name, version).length === 0
+  return (
+    [target, fallback].every(isLone) &&
+    supportsKeptWrites(rollout.snapshot.view) &&
+    own.some(({ isLive, revision, listeners }) => isLive && revision !== target?.revision && listeners === undefined)
+  )
+}
+
 export function writersOf(replicas: readonly Replica[], rollout: RolloutState): Writers {
   const uses = replicas
-    .filter(({ isPinned, isJob }) => isPinned && !isJob)
+    .filter(({ isPinned, hostData, isJob }) => (isPinned || hostData.length > 0) && !isJob)
     .flatMap(replica => writtenBy(rollout.versionOf(replica.revision), rollout).map(volume => ({ volume, replica })))
   return new Map(
     [...Map.groupBy(uses, ({ volume }) => volume)].map(([volume, users]) => [
@@ -105,6 +131,7 @@ export function isExclusive(
   if ([target, fallback].some(stopsFirst) || own.some(one => one.isLive && runsAlone(one))) return true
   if (target !== undefined && fallback !== undefined && stopsForVolumes(fallback.spec, target.spec)) return true
   if (isStopFirstUpdate(name, rollout) || own.some(one => holdsBorrowedMemory(one, rollout))) return true
+  if (replacesLoneWorker(name, own, rollout)) return true
   // A release that has failed or was replaced may have stopped the replicas that served, or have left a sole writer.
   if (own.some(one => hasYielded(one) && [target?.revision, fallback?.revision].includes(one.revision))) return true
   const mayWrite = (one: Replica): boolean => !isDown(one) || !hasYielded(one)
@@ -139,15 +166,19 @@ export function planHandover(
   const isTarget = rollout.target.get(version.name)?.revision === version.revision
   if (rivals.length > 0 && !(isTarget && isPrepared(owner))) return { yielding: new Set(), operations: [] }
 
+  // A replica that leaves its node would write to a shared host path beside its successor.
+  const leaving = stopped.length === 0 ? [] : owner.leaving.filter(({ hostData }) => hostData.some(needsSoleWriter))
+  if (leaving.length > 0 && !isPrepared(owner)) return { yielding: new Set(), operations: [] }
+
   // A replica that has never run can wait for its turn as it is, unless the owner has to start.
-  const others = [...all, ...rivals].filter(
-    ({ revision, hasRun }) => revision !== version.revision && (hasRun || stopped.length > 0)
-  )
+  const others = [...all, ...rivals]
+    .filter(({ revision, hasRun }) => revision !== version.revision && (hasRun || stopped.length > 0))
+    .concat(leaving)
   const yielding = new Set(others.filter(one => !hasYielded(one) || one.isStarted))
   const stops = [...yielding].filter(one => hasFinishedRequests(one, rollout)).map(yieldVolumes)
 
   const staying = new Set([...members, ...owner.leaving])
-  const isGone = (one: Replica): boolean => isDown(one) || (!one.isPinned && isSilent(one, rollout))
+  const isGone = (one: Replica): boolean => isDown(one) || isPresumedGone(one, rollout)
   const isFree =
     yielding.size === 0 && others.every(isGone) && all.every(one => staying.has(one) || one.isLive || isGone(one))
   const starts = stopped.flatMap(replica => {

@@ -2,7 +2,7 @@
 import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { isMoving, LISTENERS_MAX, lifeOf, nodesOf } from '@hivemind/contracts'
+import { isLoopback, isMoving, LISTENERS_MAX, lifeOf, nodesOf } from '@hivemind/contracts'
 import { factName, type GuestFact, type MoveFact } from '../../shared/facts.ts'
 import { declared, type Vm } from '../../shared/vm.ts'
 import type { Usage } from '../driver.ts'
@@ -110,11 +110,19 @@ export class Guests {
       this.#node.changed()
   }
 
-  /** They explain why a new replica refuses connections. A part of them would mislead, so too many are left out. */
+  /**
+   * For a replica with a route or a published port, they explain why it refuses connections while it is new. A part of
+   * them would mislead, so too many are left out. For any other replica, one is enough to show that it is no worker.
+   */
   #listenersOf(id: string): GuestFact['listeners'] {
     const vm = this.#node.find(id)
-    if (vm?.replica === undefined || vm.ready === true || !vm.services?.length) return undefined
-    const found = this.#node.driver(vm.driver).listeners?.({ directory: this.directoryOf(id) }) ?? []
+    if (vm?.replica === undefined || vm.replica.job) return undefined
+    const find = () => this.#node.driver(vm.driver).listeners?.({ directory: this.directoryOf(id) }) ?? []
+    if (!vm.services?.length) {
+      const [first] = this.#listeners.get(id) ?? find().filter(({ host }) => !isLoopback(host))
+      return first && [first]
+    }
+    const found = vm.ready === true ? [] : find()
     return found.length === 0 || found.length > LISTENERS_MAX ? undefined : [...found]
   }
 

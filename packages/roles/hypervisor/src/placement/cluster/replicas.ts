@@ -2,16 +2,31 @@
  * The kinds of replicas that `placement` tells apart, and the guards that protect replicas from `vm` commands. The
  * deployer creates, starts and removes replicas; `placement` gives them their nodes. Pure.
  */
+import { isHostData, replicaMounts, type ServiceMount, tiesToNode } from '@hivemind/contracts'
 import { isGuest, isJob, isQemuMachine, isReplica, type Vm } from '../../shared/vm.ts'
 import type { PlacementView } from '../view.ts'
 import { groupOf } from './groups.ts'
 
+/** The paths of its node in which a replica has data. */
+export const hostDataOf = (vm: Vm): readonly ServiceMount[] =>
+  isReplica(vm) && vm.replica.rights?.hostPaths !== undefined ? replicaMounts(vm).filter(isHostData) : []
+
+/** The host paths that keep a replica on its node. */
+export const tiedPathsOf = (vm: Vm): readonly string[] =>
+  hostDataOf(vm)
+    .filter(tiesToNode)
+    .map(({ source }) => source)
+
+/** Whether a replica is part of a group, because it has volumes or shares a network namespace. */
+export const isInGroup = ({ volumes = [], replica }: Vm): boolean =>
+  volumes.length > 0 || replica?.runtime?.networkOf !== undefined
+
 /**
- * Whether the deployer replaces a replica instead of having it moved. A replica moves only as part of a group, that is,
- * if it has volumes or shares a network namespace.
+ * Whether the deployer replaces a replica when its node is drained. A replica in a group moves instead, and one with
+ * data in a host path stays.
  */
 export const isReplaceable = (vm: Vm): boolean =>
-  isReplica(vm) && (vm.volumes ?? []).length === 0 && vm.replica.runtime?.networkOf === undefined
+  isReplica(vm) && !isInGroup(vm) && (isJob(vm) || tiedPathsOf(vm).length === 0)
 
 /** Whether a replica belongs to a global service, which has one replica on every node. */
 export const isGlobal = (vm: Vm): boolean => isReplica(vm) && vm.replica.runtime?.global === true

@@ -39,7 +39,7 @@ import {
   withChange
 } from '../../shared/vm.ts'
 import { isOff } from '../cluster/nodes.ts'
-import { expectNoReplica, isReplaceable } from '../cluster/replicas.ts'
+import { expectNoReplica, isReplaceable, tiedPathsOf } from '../cluster/replicas.ts'
 import { machineRefusals } from '../scheduler/feasibility.ts'
 import type { ClusterCapacity } from '../scheduler/rank.ts'
 import type { PlacementView } from '../view.ts'
@@ -189,7 +189,7 @@ export function checkOrder(vm: Vm, change: VmChange): void {
   expectPermitted(vm, beginsMove(change) ? 'move' : 'order')
   if (isJob(vm) && change.wanted === 'stopped') return // Nothing else ends a job that hangs.
   const { problem: _problem, task: _task, ...effect } = change
-  if (isReplaceable(vm) || !onlyMoves(effect)) expectNoReplica(vm)
+  if (isReplaceable(vm) || tiedPathsOf(vm).length > 0 || !onlyMoves(effect)) expectNoReplica(vm)
 }
 
 /** The reason that the log records for an order; undefined if the changed fields say enough. */

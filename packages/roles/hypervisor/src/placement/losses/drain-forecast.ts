@@ -7,7 +7,7 @@ import { groupOf, leads } from '../cluster/groups.ts'
 import { allKept } from '../cluster/kept-disks.ts'
 import { currentFact, isReachable } from '../cluster/nodes.ts'
 import { uploadDelay } from '../cluster/release-snapshots.ts'
-import { isGlobal, isPendingJob, isReplaceable, stopsToMove } from '../cluster/replicas.ts'
+import { isGlobal, isPendingJob, isReplaceable, stopsToMove, tiedPathsOf } from '../cluster/replicas.ts'
 import { isReadyToLeave } from '../guests/revisions.ts'
 import { hasStarted } from '../guests/state.ts'
 import { ClusterCapacity } from '../scheduler/rank.ts'
@@ -54,6 +54,7 @@ export function forecastDrain(node: string, present: PlacementView, score: Score
     }
   }
   const leaving = isReachable(node, view) ? here.filter(vm => !staying.has(vm)) : []
+  const tied = tiedServices(here)
   const stopping = new Set(leaving.filter(stopsToMove).map(serviceTitle))
   const awaited = [...servicesIn(view)]
     .filter(([title]) => stopping.has(title))
@@ -64,6 +65,7 @@ export function forecastDrain(node: string, present: PlacementView, score: Score
       undrained.size > 0 && {
         undrained: [...undrained].slice(0, LINES_MAX).map(([title, to]) => ({ title, node: to }))
       }),
+    ...(tied.length > 0 && { tied: tied.slice(0, LINES_MAX) }),
     stranded: stranded.slice(0, LINES_MAX),
     delayed: delayed.slice(0, LINES_MAX),
     interrupted: leaving
@@ -73,6 +75,14 @@ export function forecastDrain(node: string, present: PlacementView, score: Score
       .slice(0, LINES_MAX),
     losses: interruptions(leaving, view).slice(0, LINES_MAX)
   }
+}
+
+function tiedServices(vms: readonly Vm[]) {
+  const tied = vms.filter(vm => !isJob(vm) && tiedPathsOf(vm).length > 0)
+  return [...Map.groupBy(tied, serviceTitle)].map(([title, own]) => ({
+    title,
+    paths: [...new Set(own.flatMap(tiedPathsOf))]
+  }))
 }
 
 const servicesIn = ({ vms }: PlacementView): ReadonlyMap<string, readonly Vm[]> =>

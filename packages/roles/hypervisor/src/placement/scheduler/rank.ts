@@ -14,6 +14,7 @@ import {
   type Memory,
   matchesInstallation,
   NO_MEMORY,
+  needsSoleWriter,
   subtractMemory
 } from '@hivemind/contracts'
 import { factName } from '../../shared/facts.ts'
@@ -21,7 +22,7 @@ import type { Image } from '../../shared/image.ts'
 import { type Declared, declared, hasNode, isJob, isReplica, type PublishedVm, type Vm } from '../../shared/vm.ts'
 import { SHARED_DISK_REPLICAS_MAX } from '../../shared/volume.ts'
 import { withRealSize } from '../cluster/nodes.ts'
-import { isReplaceable, isService } from '../cluster/replicas.ts'
+import { hostDataOf, isInGroup, isService } from '../cluster/replicas.ts'
 import type { Host, PlacementView } from '../view.ts'
 import { Connectivity } from './connectivity.ts'
 import {
@@ -33,6 +34,7 @@ import {
   withMissingSpace
 } from './feasibility.ts'
 import { withFloor } from './floor.ts'
+import { HostPaths } from './host-paths.ts'
 import { withMaintenance } from './maintenance.ts'
 import { memoryToPlace, neededMemory, withMeasuredUse } from './memory.ts'
 import { cpusOf, diskMiB, type NodeCapacity, type Scorer, scoreNode } from './scoring.ts'
@@ -105,7 +107,8 @@ function spreadTags(vm: Vm): readonly string[] {
 }
 
 /** Whether a replica stops before its successor starts, so that the node needs memory for only one of them. */
-const stopsFirst = (vm: Vm): boolean => isReplica(vm) && !isJob(vm) && !vm.replica.concurrent && !isReplaceable(vm)
+const stopsFirst = (vm: Vm): boolean =>
+  isReplica(vm) && !isJob(vm) && ((isInGroup(vm) && !vm.replica.concurrent) || hostDataOf(vm).some(needsSoleWriter))
 
 /** The memory that the predecessors of a new replica give up before it starts. */
 function freedFor(vm: Vm, { handedOver, running }: Allocation): Memory {
@@ -159,11 +162,13 @@ export class ClusterCapacity {
   readonly #vms: PlacementView['vms']
   readonly #networks: PlacementView['networks']
   readonly #connectivity: Connectivity
+  readonly #hostPaths: HostPaths
   readonly #score: Scorer
 
   constructor(view: View, score: Scorer = scoreNode) {
     const { hosts, vms, images = [], networks = [] } = view
     this.#connectivity = new Connectivity(view)
+    this.#hostPaths = new HostPaths(hosts)
     this.#hosts = hosts
     this.#vms = vms
     this.#networks = networks
@@ -212,6 +217,7 @@ export class ClusterCapacity {
     used.guests++
     if (vm.ready === true) this.#serving.add(serviceOf(vm))
     this.#connectivity.add(node, vm)
+    this.#hostPaths.add(node, vm)
     if (vm.ports !== undefined) used.publishing.push(vm)
     for (const tag of spreadTags(vm)) {
       used.tags.set(tag, (used.tags.get(tag) ?? 0) + 1)
@@ -305,6 +311,7 @@ export class ClusterCapacity {
     const { id, name } = host
     const capacity = this.#capacityOf(host, vm)
     const byResources = (one: Declared): readonly string[] => [
+      ...this.#hostPaths.refusals(one, host),
       ...architectureRefusals(one, this.#images.get(one.image), host),
       ...moveRefusals(one, host, { hosts: this.#hosts }),
       ...networkRefusals(one, host, this.#of(id).publishing, this.#networks),

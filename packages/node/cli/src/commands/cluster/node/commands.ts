@@ -35,7 +35,7 @@ import { ROLE_CLIENTS } from '../../../generated/role-clients.ts'
 import { forecastNode, forecastRenaming } from '../../../roles/forecast.ts'
 import { cancelledUpdate } from '../../../roles/losses.ts'
 import { rolesText } from '../../../terminal/roles-text.ts'
-import { announceDrain, drainLines, waitForDataToMove, waitForHandover, waitForStarts } from './drain.ts'
+import { announceDrain, drainLines, tiedLines, waitForDataToMove, waitForHandover, waitForStarts } from './drain.ts'
 import { checkUnmanaged, checkVoter, removalPlan, removeProcesses } from './removal.ts'
 import { factRows, nodeState, nodeTable, seenRows, tagsText, treeText, withParents } from './text.ts'
 
@@ -358,7 +358,9 @@ export const nodeDrain = defineCommand({
     const stay = await waitForHandover(context, client, member.id, roles, wait)
     if (stay.length > 0)
       context.progress.failed(`no other node can hold ${stay.join(', ')}, so it stays on ${member.name}`)
-    const left = options.detach ? [] : await waitForDataToMove(context, client, member.id, options['wait-guests'])
+    const tied = tiedLines(member.name, forecast)
+    const waits = !options.detach && tied.length === 0
+    const left = waits ? await waitForDataToMove(context, client, member.id, options['wait-guests']) : tied
     for (const one of left) context.progress.failed(one)
     if (!options.detach && left.length === 0) await waitForStarts(context, member.id, forecast?.awaited)
     return stay.length + left.length === 0 ? EXIT.ok : EXIT.partial

@@ -49,6 +49,15 @@ export function drainLines({ member, roles, staying = [], stranded = [], delayed
   ].map(printable)
 }
 
+/** No wait would move these services. */
+export const tiedLines = (node: string, { tied = [] }: Partial<DrainForecast> = {}): readonly string[] =>
+  tied.map(({ title, paths }) =>
+    printable(
+      `${title} stays on ${node}, because it has data in ${paths.join(', ')} there. To move it, stop it, copy that ` +
+        'data to another node, and apply it with a constraint for that node'
+    )
+  )
+
 const ROLE_POLL_MS = 100
 
 /** Wait until other nodes hold the roles. @returns the roles that stay */

@@ -1,0 +1,28 @@
+/** Finds the nodes whose data in host paths a release gives up. Pure. */
+import type { ServiceSpec } from '@hivemind/contracts'
+import type { DraftedService } from '../releases/draft.ts'
+import type { Snapshot } from '../state/snapshot.ts'
+import { type HomeNode, homesOf, isMember, mayRunOn, relatedHomes, tiedPathsOf } from './homes.ts'
+
+export interface LeftHome {
+  readonly name: string
+  readonly spec: ServiceSpec
+  readonly nodes: readonly HomeNode[]
+}
+
+/**
+ * A service gives up the nodes that have left the cluster, and with a new revision those that its constraints exclude.
+ * A service without a home may be a renamed one, so it counts those of removed services with the same paths.
+ */
+export function leftHomes(app: string, services: readonly DraftedService[], snapshot: Snapshot): LeftHome[] {
+  const tied = services.filter(({ spec }) => tiedPathsOf(spec).length > 0)
+  const homes = tied.length === 0 ? [] : homesOf(app, snapshot)
+  return tied.flatMap(({ name, spec, keeps }) => {
+    const own = homes.find(({ service }) => service === name)
+    const former = relatedHomes({ name, spec }, homes).filter(home => services.every(one => one.name !== home.service))
+    const nodes = (own?.nodes ?? former.flatMap(home => home.nodes)).filter(node =>
+      keeps === undefined ? !mayRunOn(spec, node, snapshot) : !isMember(node, snapshot)
+    )
+    return nodes.length === 0 ? [] : { name, spec, nodes }
+  })
+}
