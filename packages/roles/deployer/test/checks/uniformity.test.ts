@@ -13,6 +13,7 @@ import type { Deployer } from '../deployer.ts'
 import { ACCESS } from './cases/access.ts'
 import type { Cases } from './cases/case.ts'
 import { DATA_LOSS } from './cases/data-loss.ts'
+import { HOST_PATHS } from './cases/host-paths.ts'
 import { NOTICES } from './cases/notices.ts'
 import { RIGHTS } from './cases/rights.ts'
 import { SERVICES } from './cases/services.ts'
@@ -20,7 +21,7 @@ import { TIMING } from './cases/timing.ts'
 import { type Order, prepareOrder, type Scene } from './orders.ts'
 import { addReplica, MOUNT, placeGuests } from './states.ts'
 
-const CASES: Cases = { ...RIGHTS, ...TIMING, ...DATA_LOSS, ...SERVICES, ...ACCESS, ...NOTICES }
+const CASES: Cases = { ...RIGHTS, ...TIMING, ...DATA_LOSS, ...HOST_PATHS, ...SERVICES, ...ACCESS, ...NOTICES }
 
 t.test('every line of the list has a case of its own', async t => {
   t.strictSame(CHECKS.map(({ run }) => run.name).sort(), Object.keys(CASES).sort())

@@ -431,3 +431,44 @@ t.test('the forecast of a drain names the replicas that stop while their volumes
     awaited: [{ title: 'the service web of shop', guests: 1 }]
   })
 })
+
+const writing = (source: string, more = {}) => ({
+  rights: { hostPaths: [{ source, path: '/files', readOnly: false }] },
+  ...more
+})
+
+t.test('replicas that write to the same host path get one node, unless that path is shared', async t => {
+  const nodesOf = async (more = {}): Promise<string> => {
+    const cluster = new Replicas()
+    for (const [index, path] of ['/srv/files', '/srv/files', '/srv/files/cache'].entries())
+      await cluster.add(`web-${index}`, startedReplica(replicaOf(writing(path, more))))
+    return cluster.rows.map(({ parent }) => parent).join('')
+  }
+  t.equal(await nodesOf(), 'aaa')
+  t.equal(await nodesOf({ runtime: { mountOptions: { '/files': { shared: true } } } }), 'abc')
+})
+
+t.test('a replica with data in a host path waits for the node of its hint', async t => {
+  const cluster = new Replicas()
+  await cluster.drain('b')
+  await cluster.add('web', { ...startedReplica(replicaOf(writing('/srv/files'))), hint: 'b' })
+  t.equal(cluster.vm('web').problem, 'no node can run it: a, c: the data in /srv/files is on b; b: it is drained')
+  await cluster.drain('')
+  t.equal(cluster.vm('web').parent, 'b')
+})
+
+t.test('a drain moves neither a replica with data in a host path nor its volume, and names its service', async t => {
+  const cluster = new Replicas()
+  await cluster.add('volume.data', volumeDefinition(16))
+  await cluster.add('web', { ...startedReplica(replicaOf(writing('/srv/files', STATEFUL))), hint: 'b' })
+  const { tied } = (await cluster.role.ask('drain-forecast', { node: 'b' })) as { tied: unknown }
+  t.strictSame(tied, [{ title: 'the service web of shop', paths: ['/srv/files'] }])
+  await cluster.drain('b')
+  t.strictSame(
+    cluster.rows.map(({ parent, definition }) => [parent, definition['moveTo'] || '']),
+    [
+      ['b', ''],
+      ['b', '']
+    ]
+  )
+})
