@@ -20,7 +20,6 @@
  * behind a line says when its subject arises, if not with every service that starts.
  */
 
-import * as hostPaths from '../host-paths/checks.ts'
 import * as access from './access.ts'
 import {
   type Check,
@@ -43,6 +42,7 @@ import * as restores from './restores.ts'
 import * as rights from './rights.ts'
 import * as services from './services.ts'
 import * as space from './space.ts'
+import * as hostPaths from './storage/host-paths.ts'
 import * as timing from './timing.ts'
 
 /** The orders that only take away. */

@@ -1,12 +1,14 @@
 /** Finds the nodes whose data in host paths a release gives up. Pure. */
-import type { ServiceSpec } from '@hivemind/contracts'
-import type { DraftedService } from '../releases/draft.ts'
+import type { NamedSpec } from '../state/applications.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import { type HomeNode, homesOf, isMember, mayRunOn, relatedHomes, tiedPathsOf } from './homes.ts'
 
-export interface LeftHome {
-  readonly name: string
-  readonly spec: ServiceSpec
+interface DraftedService extends NamedSpec {
+  /** Undefined if it gets a new revision. */
+  readonly keeps: number | undefined
+}
+
+export interface LeftHome extends NamedSpec {
   readonly nodes: readonly HomeNode[]
 }
 

@@ -7,13 +7,13 @@
  */
 
 import { POOL, ROUTE } from '@hivemind/contracts'
-import { planHomes } from '../host-paths/plan.ts'
 import { APP } from '../kinds.ts'
 import type { Application } from '../state/applications.ts'
 import { disposableVolumes } from '../state/preview-volumes.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import { type DependentsPlan, planDependents } from './dependents/dependents-plan.ts'
 import type { Clock } from './model/clock.ts'
+import { planHomes } from './model/homes.ts'
 import { type Operation, operationsOf, type Planned, remove } from './model/operations.ts'
 import { RolloutState } from './model/rollout-state.ts'
 import { planTransition } from './phases.ts'

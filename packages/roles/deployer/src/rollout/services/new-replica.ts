@@ -7,7 +7,6 @@ import {
   supportsSharedDisks,
   supportsTransientMemory
 } from '../../compat.ts'
-import { requiredNodes } from '../../host-paths/plan.ts'
 import type { Run } from '../../kinds.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { diskGroupOf } from '../../state/disk-groups.ts'
@@ -16,6 +15,7 @@ import { networkName, TAGS, volumeName } from '../../state/names.ts'
 import { isAdminOnly, isTrusted, labelOf, partsOf } from '../../state/ownership.ts'
 import type { Machine } from '../../state/snapshot.ts'
 import { firstDiskMiB } from '../model/first-sizes.ts'
+import { requiredNodes } from '../model/homes.ts'
 import { type Cause, create, type Operation } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { offersOf } from './offers.ts'

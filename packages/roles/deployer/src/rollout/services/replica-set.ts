@@ -3,10 +3,10 @@
  * and creates the missing ones. `update.ts` retires the replicas that no set keeps. Pure.
  */
 
-import { awaitsFormerHome, freeHomeNodes } from '../../host-paths/plan.ts'
 import type { ServiceVersion } from '../../state/applications.ts'
 import { ingressesOf, TAGS } from '../../state/names.ts'
 import type { Machine, Replica } from '../../state/snapshot.ts'
+import { awaitsFormerHome, freeHomeNodes } from '../model/homes.ts'
 import type { Planned } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import { candidateNodes, isIncurable } from './healing.ts'

@@ -1,13 +1,13 @@
 /** Records the nodes on which services have data in host paths, and sends their new replicas there. Pure. */
 import { isDeepStrictEqual } from 'node:util'
 import { pathsOverlap } from '@hivemind/contracts'
-import { recordsHomes } from '../compat.ts'
-import { HOME, type Home } from '../kinds.ts'
-import { change, create, type Planned, remove } from '../rollout/model/operations.ts'
-import type { RolloutState } from '../rollout/model/rollout-state.ts'
-import type { ServiceVersion } from '../state/applications.ts'
-import type { Replica } from '../state/snapshot.ts'
-import { type HomeNode, homeNodesOf, homesOf, nodesLeftIn, tiedPathsOf } from './homes.ts'
+import { recordsHomes } from '../../compat.ts'
+import { type HomeNode, homeNodesOf, homesOf, nodesLeftIn, tiedPathsOf } from '../../host-paths/homes.ts'
+import { HOME, type Home } from '../../kinds.ts'
+import type { ServiceVersion } from '../../state/applications.ts'
+import type { Replica } from '../../state/snapshot.ts'
+import { change, create, type Planned, remove } from './operations.ts'
+import type { RolloutState } from './rollout-state.ts'
 
 export function planHomes(replicas: readonly Replica[], rollout: RolloutState): Planned {
   const { name: app, snapshot, application, target, fallback, isClone, isRemoving } = rollout

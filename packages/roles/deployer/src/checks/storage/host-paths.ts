@@ -1,13 +1,13 @@
 /** Checks whether a change parts a service from its data in host paths, or gives that data a second writer. Pure. */
 
 import { type Consequence, isHostData, needsSoleWriter, serviceMounts, tiesToNode } from '@hivemind/contracts'
-import { type Change, type ChangeWith, isOnlyShadow, writesRelease } from '../checks/change.ts'
-import { refuse, requireConsent } from '../checks/check.ts'
-import { someOf } from '../lists.ts'
-import { type NamedSpec, ownValue } from '../state/applications.ts'
-import { currentRelease } from '../state/history.ts'
-import { homeNodesOf, homesOf, isMember, relatedHomes, tiedPathsOf } from './homes.ts'
-import { type LeftHome, leftHomes } from './left-homes.ts'
+import { homeNodesOf, homesOf, isMember, relatedHomes, tiedPathsOf } from '../../host-paths/homes.ts'
+import { type LeftHome, leftHomes } from '../../host-paths/left-homes.ts'
+import { someOf } from '../../lists.ts'
+import { type NamedSpec, ownValue } from '../../state/applications.ts'
+import { currentRelease } from '../../state/history.ts'
+import { type Change, type ChangeWith, isOnlyShadow, writesRelease } from '../change.ts'
+import { refuse, requireConsent } from '../check.ts'
 
 const mountKeyAdvice = (key: string): string => `give the mount "x-hivemind: { ${key}: true }"`
 
