@@ -51,7 +51,7 @@ end
 
 --- While the next attempt begins: whether the instance before has sent the head of an answer.
 function M.had_answer()
-  return (var.upstream_header_time or ''):find('%d, [^,]*$') ~= nil
+  return (var.upstream_header_time or ''):find('%d : $') ~= nil
 end
 
 --- On a route with a cache, the buffer for the head begins with the header of the cache file, and its key.

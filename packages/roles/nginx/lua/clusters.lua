@@ -14,6 +14,7 @@ local instances = require 'instances'
 local marks = require 'marks'
 local overload = require 'overload'
 local proxy = require 'proxy'
+local repeats = require 'repeats'
 local statistics = require 'statistics'
 local visitors = require 'visitors'
 local waits = require 'waits'
@@ -33,8 +34,6 @@ local FAILED_SECONDS, MEASURED_SECONDS, SENDING_SECONDS = 2, 5, 15
 local LAST_RESORT_MS = 1e9
 local MISDIRECTED, LOOP_DETECTED = 421, 508
 --- As nginx has it.
-local NOT_REPEATED = { POST = true, PATCH = true, LOCK = true }
-local WITHOUT_BODY = { GET = true, HEAD = true }
 
 --- What this balancer has seen of the peers of each route, and the peers themselves with their text.
 local routes = cells.kept(function(route)
@@ -107,19 +106,15 @@ end
 --- balancer_by_lua. nginx calls it again when the peer has closed an idle connection.
 function M.balance()
   local request = proxy.request()
+  if not repeats.is_harmless() then return ngx.exit(proxy.NO_INSTANCE) end
   assert(connections.direct(request.journey.peer))
   if request.is_websocket and request.plan.idle then ngx_balancer.set_timeouts(nil, nil, request.plan.idle) end
-end
-
---- Whether the last location has sent no byte to anybody. nginx separates locations by colons.
-local function has_sent_nothing()
-  return not (var.upstream_bytes_sent or ''):match('[^:]*$'):find('[1-9]')
 end
 
 --- A body that is passed on as it comes is gone.
 local function has_whole_body(plan)
   return not plan.unbuffered or
-    (WITHOUT_BODY[ngx.req.get_method()] and not var.http_content_length and not var.http_transfer_encoding)
+    (repeats.is_safe() and not var.http_content_length and not var.http_transfer_encoding)
 end
 
 --- Judges the error of a request. @return whether it may be sent again
@@ -127,10 +122,10 @@ local function may_repeat(request, peer)
   local _, answered_ms = answers.final()
   local status = request.status or ngx.status
   local is_lost = not answered_ms and status == ngx.HTTP_BAD_GATEWAY
-  local is_unsent = has_sent_nothing()
+  local is_unsent = repeats.has_sent_nothing()
   if peer and (is_lost or is_unsent) then cells.set(routes[request.route].failed[peer.id], 1, request.now) end
   return has_whole_body(request.plan.clusters) and
-    (is_unsent or (peer and status == MISDIRECTED) or (is_lost and not NOT_REPEATED[ngx.req.get_method()]))
+    (is_unsent or (peer and status == MISDIRECTED) or (is_lost and repeats.is_safe()))
 end
 
 --- The request gets another peer, or comes back. This returns only if neither is possible.
@@ -156,7 +151,7 @@ function M.recover()
   if visit == 'again' or journey.is_back or request.status == LOOP_DETECTED then return end
   request.now = clock()
   if visit ~= '' then
-    if not has_sent_nothing() then return end
+    if not repeats.has_sent_nothing() then return end
     proxy.end_attempt(request)
     return visitors.refuse('outage')
   end

@@ -19,6 +19,7 @@ local overload = require 'overload'
 local path_names = require 'path_names'
 local redirect_loop = require 'redirect_loop'
 local reload = require 'reload'
+local repeats = require 'repeats'
 local request_id = require 'request_id'
 local retry_budget = require 'retry_budget'
 local slow_paths = require 'slow_paths'
@@ -34,7 +35,6 @@ local var, clock = ngx.var, time.monotonic_time
 
 --- Instances that a request is tried on, if nginx may repeat it.
 local ATTEMPTS_MAX = 3
-local SAFE_METHODS = { GET = true, HEAD = true }
 local NOTHING_TRIED = {}
 
 --- An instance that cannot be reached gets no new requests of any route for so long, if there are others.
@@ -47,6 +47,7 @@ local ABANDONED_MS, ABANDONED_FACTOR = 1000, 10
 
 --- What nginx knows as "no live upstreams" (NGX_BUSY). Then it may answer with what is in its cache.
 local NO_INSTANCE = -3
+M.NO_INSTANCE = NO_INSTANCE
 local MISDIRECTED, LOOP_DETECTED = 421, 508
 
 --- How routes are balanced, by the text that `nginx/upstreams.ts` writes.
@@ -164,7 +165,7 @@ local function choose(request, available)
 end
 
 local function probed_instance(request, available, now)
-  local is_safe = SAFE_METHODS[ngx.req.get_method()] and not request.is_websocket
+  local is_safe = repeats.is_safe() and not request.is_websocket
   return health.probe(request.route, available, is_safe, now, sticky.instance(request, available))
 end
 
@@ -179,7 +180,7 @@ local function first_instance(request, available, now)
   return probed
 end
 
---- An attempt has failed. @return the instance for the next one, of any group; nil when the budget has none
+--- An attempt has failed. @return the instance for the next one, of any group; nil if there is to be none
 local function next_instance(request, available, status, now)
   local previous, route = request.instance, request.route
   if request.plan.grouped then groups.of(route, available) end -- The pool may be new.
@@ -190,6 +191,7 @@ local function next_instance(request, available, status, now)
     cells.set(any_failed, 1, now)
   end
   finish_attempt(request, status)
+  if not request.plan.repeats and not repeats.is_harmless() then return nil end
   -- nginx does not count an attempt that has failed on a reused connection.
   if request.attempts >= ATTEMPTS_MAX or not retry_budget.has_retry(route, now) then return nil end
   -- An instance that ends takes all its open requests with it. Their retries cost only if they fail as well.

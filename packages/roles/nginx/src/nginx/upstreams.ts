@@ -84,12 +84,14 @@ export const detectsSlowPaths = ({ slowPaths, targets }: Route): boolean =>
  * `idle` is the idle timeout of websockets, unless the route has its own. `grouped` is the pool from which groups are
  * taken; the groups themselves are left out, so that they change without a reload. `learns` is the timeout of a route
  * whose slow paths are learned. A `direct` route cannot use the relay of `lua/interim.lua`, which speaks no TLS and
- * needs a header. `head` is the limit of response headers in bytes.
+ * needs a header. `head` is the limit of response headers in bytes. With `repeats`, the route's own directive asks
+ * for retries of requests that write.
  */
 export function balancingJsonOf(route: Route): string {
   const { name, groups, slots, sticky, spread, protocol, timeoutSeconds, directives } = route
   const hasTimeout = timeoutSeconds > STREAMING_SECONDS || directives.some(([name]) => name === 'proxy_read_timeout')
   const isDirect = encryptionOf(route) !== null || directives.some(([name]) => name === 'proxy_pass_request_headers')
+  const repeats = directives.some(([name, ...cases]) => name === 'proxy_next_upstream' && cases.includes('non_idempotent'))
   return JSON.stringify({
     route: name,
     pool: balancedPool(route),
@@ -101,6 +103,7 @@ export function balancingJsonOf(route: Route): string {
     ...(detectsSlowPaths(route) && { learns: timeoutSeconds }),
     ...(protocol === 'grpc' && { grpc: true }),
     ...(isDirect && { direct: true }),
+    ...(repeats && { repeats }),
     ...(!hasTimeout && { idle: STREAMING_SECONDS }),
     ...(takesClusterRequests(route) && { clusters: clustersPlan(route) }),
     ...headersOfRoute(directives, headerLines(route))

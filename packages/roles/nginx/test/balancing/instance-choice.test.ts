@@ -1,4 +1,5 @@
 /** Which instance the real nginx sends a request to, and what it does when that fails. */
+import type { RequestListener } from 'node:http'
 import t from 'tap'
 import { Nginx, route, skip } from '../nginx.ts'
 
@@ -11,6 +12,8 @@ t.test('requests reach an instance that answers', { skip }, async t => {
       route('busy.test', '/', 'service:busy'),
       route('closed.test', '/', 'service:closed'),
       route('posts.test', '/', 'service:busy'),
+      route('writes.test', '/', 'service:writes', { timeoutSeconds: 1 }),
+      route('repeated.test', '/', 'service:writes', { directives: ['proxy_next_upstream http_504 non_idempotent'] }),
       route('idle.test', '/', 'service:idle'),
       route('sticky.test', '/', 'service:sticky', { sticky: 'address' }),
       route('page.test', '/', 'service:broken', { directives: ['error_page 502 /page', 'error_page 404 /none'] }),
@@ -30,6 +33,32 @@ t.test('requests reach an instance that answers', { skip }, async t => {
     const posts = new Set<number>()
     for (let at = 0; at < 30; at++) posts.add(await status('posts.test', 'POST'))
     t.same([...posts].sort(), [200, 503])
+  })
+
+  await t.test('once a request has been sent, only GET and HEAD are repeated', async t => {
+    const seen: string[] = []
+    const fail: RequestListener = ({ method, url, socket }, answer) => {
+      seen.push(`${method} ${url}`)
+      if (url === '/closed') socket.destroy()
+      else if (url !== '/slow') answer.writeHead(504).end()
+    }
+    await nginx.putInstances({ 'service:writes': [await nginx.serve('one', fail), await nginx.serve('two', fail)] })
+    const ask = async (method: string, path: string, host = 'writes.test') => {
+      const { status } = await nginx.ask(host, path, { method })
+      return [status, seen.splice(0).length]
+    }
+    t.same(await ask('DELETE', '/answered'), [504, 1])
+    t.same(await ask('PUT', '/slow'), [504, 1])
+    t.same(await ask('MOVE', '/closed'), [502, 1])
+    t.same(await ask('GET', '/answered'), [504, 2])
+    t.same(await ask('PUT', '/answered', 'repeated.test'), [504, 2], 'unless the route asks for it')
+  })
+
+  await t.test('a request of any method avoids an instance that takes no connection', async t => {
+    const gone = await nginx.serve('gone')
+    nginx.lastServer.close()
+    await nginx.putInstances({ 'service:writes': [gone, good] })
+    for (let at = 0; at < 20; at++) t.equal(await status('writes.test', 'PUT'), 200)
   })
 
   await t.test('an instance that closes connections is tried once a second', async t => {

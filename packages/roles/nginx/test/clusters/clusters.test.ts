@@ -193,6 +193,7 @@ t.test('a request that reached no instance goes to another cluster, whatever its
 t.test('a request that an instance has lost goes to another cluster only if it is repeatable', { skip }, async t => {
   await onlyUs('lost')
   await eu.serve('lost', asked => asked.socket.destroy())
+  t.equal(await eu.answerer('lost.test', { method: 'PUT' }), '502')
   t.same([await eu.answerer('lost.test', POST), await eu.answerer('lost.test')], ['502', 'us'])
 })
 
