@@ -66,9 +66,10 @@ t.test('a database that was copied while it ran has all its orders after a secon
   database.close()
 
   t.match(await copy(`${home}/db/.`, 'web:/db'), {
-    code: 0,
-    stderr: /warning: .*--delete.*: shop.db-shm, shop.db-wal\n/
+    code: 6,
+    stderr: /shop.db-wal is left from the old one.*--delete/
   })
+  t.match(await site.try('app start shop'), { code: 6 })
   t.equal(await countOrders('stale'), 10)
   t.match(await copy('--delete', `${home}/db/.`, 'web:/db'), {
     code: 0,
@@ -85,7 +86,7 @@ const FILL = `cd "$0"; mkdir -m 2750 photos; mkdir -m 555 closed
   echo c > payroll; chmod 600 payroll; setfacl -m u:33:rw payroll; setfacl -d -m u:33:rx photos
   echo d > tagged; setfattr -n user.origin -v scanner tagged
   chown -hR 5:6 .; find . -exec touch -h -d 2020-02-02 {} +`
-const DROPPED = /warning: .*: payroll \(ACL\), photos \(default ACL\), tagged \(attribute user.origin\)\n/
+const DROPPED = /not copied: payroll \(ACL\), photos \(default ACL\), tagged \(attribute user.origin\)\n/
 const OUTWARD = /^warning: these links point outside the copy, .*: away -> \/etc\/hosts\n$/
 
 t.test('a tree differs after its way in and out only by the ACLs and attributes that were named', async t => {
@@ -96,7 +97,7 @@ t.test('a tree differs after its way in and out only by the ACLs and attributes 
     code: 0,
     stderr: /warning: .* the copy is in \/files\/payroll\/payroll\. /
   })
-  t.match(await copy('--delete', `${home}/tree/.`, 'web:/files'), { code: 0, stderr: DROPPED })
+  t.match(await copy('--delete', `${home}/tree/.`, 'web:/files'), { code: 10, stdout: DROPPED })
   t.match(await copy('web:/files', `${home}/back`), { code: 0, stderr: OUTWARD })
   const differences = (options: string): string[] =>
     runSystem('rsync', options, '--delete', `${home}/tree/`, `${home}/back/`).split('\n').filter(Boolean)

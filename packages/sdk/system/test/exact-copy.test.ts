@@ -195,13 +195,35 @@ t.test('a folder that lands in a folder of its own name is reported', async t =>
 })
 
 t.test('a copy names what it leaves behind only if it overwrites something', async t => {
-  const home = t.testdir({ from: { db: 'new', sub: {} }, to: { 'db-wal': 'W', sub: { old: { file: 'O' } } } })
+  const home = t.testdir({ from: { db: 'new', sub: {} }, to: { notes: 'N', sub: { old: { file: 'O' } } } })
   t.equal((await receive(send(`${home}/from`), `${home}/to`)).leftBehind, undefined)
   t.strictSame((await receive(send(`${home}/from`), `${home}/to`)).leftBehind, {
     count: 2,
-    first: ['db-wal', 'sub/old']
+    first: ['notes', 'sub/old']
   })
-  t.equal(contentOf(`${home}/to`), 'db-wal=W db=new sub/old/file=O sub/old/ sub/')
+  t.equal(contentOf(`${home}/to`), 'db=new notes=N sub/old/file=O sub/old/ sub/')
+})
+
+for (const [title, from, to, stale] of [
+  ['an old write-ahead log', { db: 'new' }, { db: 'old', 'db-wal': 'W' }, 'db-wal'],
+  ['an old journal', { db: 'new' }, { db: 'old', 'db-journal': 'J' }, 'db-journal'],
+  ['old segments', { PG_VERSION: '18', wal: {} }, { PG_VERSION: '18', wal: { 7: 'W' } }, 'wal/7'],
+  ['a log that the copy replaces', { db: 'new', 'db-wal': 'new' }, { db: 'old', 'db-wal': 'W' }, null],
+  ['an empty log', { db: 'new' }, { db: 'old', 'db-wal': '' }, null],
+  ['a file beside its folder', { pg: { PG_VERSION: '18' } }, { pg: { PG_VERSION: '18' }, notes: 'N' }, null],
+  ['a name that has no room for a log', { ['n'.repeat(255)]: 'new' }, { ['n'.repeat(255)]: 'old' }, null]
+] as const) {
+  t.test(`a copy over a database with ${title} ${stale === null ? 'succeeds' : 'fails'}`, async t => {
+    const home = t.testdir({ from, to })
+    const copying = receive(send(`${home}/from`), `${home}/to`)
+    if (stale === null) await t.resolves(copying)
+    else await t.rejects(copying, { message: `${home}/to/${stale} is left from the old one` })
+  })
+}
+
+t.test('a single file fails too if it replaces a database that has a log', async t => {
+  const home = t.testdir({ db: 'new', to: { db: 'old', 'db-wal': 'W' } })
+  await t.rejects(receive(send(`${home}/db`), `${home}/to`, { name: 'db' }), /db-wal is left from the old one/)
 })
 
 /** Each name has another type on the two sides, or is on only one. */

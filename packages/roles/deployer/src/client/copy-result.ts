@@ -10,8 +10,7 @@ interface FinishedCopy extends Copied, Readonly<Record<'app' | 'replica' | 'sour
   readonly direction: 'in' | 'out'
 }
 
-const LEFT_BEHIND =
-  'files were overwritten, but files that are not in the source remain, and a database may mistake them for its own'
+const LEFT_BEHIND = 'files were overwritten, but files that are not in the source remain'
 const UNNEST = 'To fill the destination itself, delete that folder, and end the source with "/."'
 const REMEDIES = {
   in: 'To delete them, stop the service, and copy FOLDER/. with --archive --delete',
@@ -26,10 +25,9 @@ function listed(text: string, sample: Sample | undefined): string[] {
 }
 
 export function showCopied({ output, progress }: Context, item: FinishedCopy): ExitCode {
-  const { files, bytes, direction, replica, source, leftOut, leftOutCount, deleted, nestedAt } = item
+  const { files, bytes, direction, replica, source, leftOut, leftOutCount, dropped, deleted, nestedAt } = item
   const warnings = [
     ...(nestedAt === undefined ? [] : [printable(`the destination exists, so the copy is in ${nestedAt}. ${UNNEST}`)]),
-    ...listed('the items in parentheses were not copied', item.dropped),
     ...listed('these links point outside the copy, so writing to them changes files outside it', item.outwardLinks),
     ...listed(`${LEFT_BEHIND}. ${REMEDIES[direction]}`, item.leftBehind)
   ]
@@ -44,9 +42,10 @@ export function showCopied({ output, progress }: Context, item: FinishedCopy): E
       [
         `${paint(style, 'green', sign(style, 'done'))} ${printable(sentence)}`,
         ...listed(`deleted ${deleted?.count} not in the source`, deleted),
+        ...listed('the items in parentheses were not copied', dropped),
         ...leftOut.map(({ path, why }) => printable(`left out ${posix.join(source, path)}: ${why}`)),
         ...(leftOutCount > leftOut.length ? [`left out ${leftOutCount - leftOut.length} more`] : [])
       ].join('\n')
   })
-  return leftOutCount === 0 ? EXIT.ok : EXIT.partial
+  return leftOutCount === 0 && dropped === undefined ? EXIT.ok : EXIT.partial
 }

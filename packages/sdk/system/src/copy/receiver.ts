@@ -34,6 +34,7 @@ import {
   readArchive,
   staysInside
 } from './archive-reader.ts'
+import { ReplacedDatabases } from './databases.ts'
 import { atEntry, atPath, atTwoEntries, type FileTree, naming, statusOf } from './file-tree.ts'
 import { Leftovers } from './leftovers.ts'
 import { onDisk, unescapePath } from './names.ts'
@@ -103,6 +104,7 @@ class Receiver {
   readonly #tree: FileTree
   readonly #partial: PartialFile
   readonly #leftovers: Leftovers
+  readonly #databases: ReplacedDatabases
   readonly #result: Copied = { files: 0, bytes: 0, leftOutCount: 0, leftOut: [] }
   /** They are finished last: each entry changes the time of its folder, and an owner could swap entries for links. */
   readonly #folders: Folder[] = []
@@ -115,6 +117,7 @@ class Receiver {
     this.#tree = options.tree
     this.#partial = new PartialFile(options.tree, options.onPartial)
     this.#leftovers = new Leftovers(options.tree, options.deletes === true)
+    this.#databases = new ReplacedDatabases(options.tree)
   }
 
   async read(archive: Archive): Promise<Copied> {
@@ -191,6 +194,7 @@ class Receiver {
       if (isFolder) return void this.#writeFolder(path, place, entry, found)
       this.#hasWritten = true
       this.#hasOverwritten ||= found !== undefined
+      this.#databases.notice(place, found !== undefined)
       if (entry.type === 'SymbolicLink') this.#writeSymbolicLink(place, item)
       else if (entry.type === 'Link') this.#writeHardLink(place, item, found)
       else return this.#writeFile(place, item, found)
@@ -282,7 +286,10 @@ class Receiver {
       if (!this.#hasWritten) throw new Error('the source has no files, so nothing was deleted')
       checkTarget?.(target)
       this.#leftovers.delete(path => noteIn(this.#result, 'deleted', relative(target, path)))
-    } else if (this.#hasOverwritten)
-      for (const path of this.#leftovers.paths()) noteIn(this.#result, 'leftBehind', relative(target, path))
+    } else if (this.#hasOverwritten) {
+      const paths = [...this.#leftovers.paths()]
+      this.#databases.expectUnmixed(paths)
+      for (const path of paths) noteIn(this.#result, 'leftBehind', relative(target, path))
+    }
   }
 }

@@ -55,8 +55,8 @@ export const appCopy = defineCommand({
   details:
     'As with "docker cp", if the destination is a folder the source is copied into it; otherwise the copy takes the ' +
     'destination\'s name. If the source ends with "/.", only its content is copied. Paths in the container are ' +
-    'relative to its root. For a stopped service, you can copy only into its volumes. If special files or unsafe ' +
-    'links were left out, it exits with 10. --delete needs a volume that is not in use, and a source that ends with ' +
+    'relative to its root. For a stopped service, you can copy only into its volumes. If special files, unsafe ' +
+    'links or attributes were left out, it exits with 10. --delete needs a volume that is not in use, and a source that ends with ' +
     '"/." and has at least one file.',
   examples: [
     'hivemind app cp shop web:/app/report.csv .',
