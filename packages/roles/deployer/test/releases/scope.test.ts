@@ -155,7 +155,11 @@ t.test('what runs without a limit gets no default, and the token is refused unti
   await deployer.deploy(file)
   deployer.put('vm', 'volume.shop_data', { ...volume(2_048), grows: true }, { 'hivemind-app': 'shop' })
   await t.rejects(deployer.apply(file, {}, CI), /no limit yet: memory of web, volume data/)
-  await t.rejects(deployer.order('scale', { replicas: { web: 2 } }, CI), /no limit yet: memory of web/)
+  await t.rejects(
+    deployer.order('scale', { replicas: { web: 2 } }, CI),
+    /"mem_limit" and "storage_opt.size".*no limit yet: memory of web/
+  )
+  for (const count of [0, 1]) await t.resolves(deployer.order('scale', { replicas: { web: count } }, CI))
   await deployer.deploy(web({ container: { memoryMiB: 64 }, volumes: [{ ...MOUNT, sizeMiB: 2_048 }] }), CI)
 })
 

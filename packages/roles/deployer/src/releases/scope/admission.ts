@@ -99,9 +99,16 @@ export function scopedScaleRefusals(
   scale: Draft['scale'],
   snapshot: Snapshot
 ): string[] {
+  const declared = runningReleases(app, snapshot, {}).flat()
+  // A token may undo its own scaling down, also for a service that has had no limit since before the token.
+  const isDeclared = (name: string, count: number): boolean =>
+    declared.some(one => one.name === name && one.replicas >= count)
   const growing = runningReleases(app, snapshot)
     .flat()
-    .filter(one => (ownValue(scale, one.name) ?? 0) > one.replicas)
+    .filter(({ name, replicas }) => {
+      const count = ownValue(scale, name) ?? 0
+      return count > replicas && !isDeclared(name, count)
+    })
   return [...unlimitedRefusals(growing), ...quotaRefusals(scope, app, runningReleases(app, snapshot, scale), snapshot)]
 }
 

@@ -165,10 +165,10 @@ const withoutLimit = (services: readonly NamedSpec[]): string[] =>
 export const unlimitedParts = (app: string, present: readonly NamedSpec[], snapshot: Snapshot): string[] =>
   withoutLimit(withDefaultLimits(app, present, present, snapshot))
 
+const LIMIT_KEYS = { memory: '"mem_limit"', disk: '"storage_opt.size"', volume: '"x-hivemind.size"' } as const
+
 export function unlimitedRefusals(services: readonly NamedSpec[]): string[] {
-  return listed(
-    'a quota needs limits, so apply the file with "mem_limit" for services and "x-hivemind.size" for volumes. ' +
-      'These have no limit yet',
-    withoutLimit(services)
-  )
+  const parts = withoutLimit(services)
+  const keys = Object.entries(LIMIT_KEYS).flatMap(([what, key]) => (parts.some(one => one.startsWith(what)) ? key : []))
+  return listed(`a quota needs limits, so apply the file with ${keys.join(' and ')}. These have no limit yet`, parts)
 }
