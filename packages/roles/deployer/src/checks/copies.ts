@@ -30,7 +30,7 @@ import { isRestricted } from '../state/rights.ts'
 import { listOf } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
 import { type Change, type ChangeWith, choosesAccess, isOnlyShadow } from './change.ts'
-import { announce, announceDeletion, note, refuse, requireConsent, warn } from './check.ts'
+import { announceDeletion, note, refuse, requireConsent, warn } from './check.ts'
 
 export function isolation({ app, origin }: Change): Consequence[] {
   return origin === 'copy'
@@ -43,8 +43,15 @@ export function routesToOldData({ app, application, after, release, inventory }:
   if (application === undefined || ownMountsOf(after.services).length === 0) return []
   const served = hostsOf(withoutRoutes(servicesOf(application, application.app.serving), application.app.ceded))
   const gained = hostsOf(release.takeover.routed).filter(host => !served.includes(host))
-  const text = `serves these hosts from the copy ${app}, which is missing data written to its source since the backup`
-  return announce('unprotects', listed(text, hostsFromSource(gained, application, inventory)))
+  return requireConsent(
+    hostsFromSource(gained, application, inventory).map(host => ({
+      kind: 'skips',
+      name: host,
+      group: app,
+      text: `serves ${host} from the copy ${app}, which is missing data written to its source since the backup`,
+      remedy: 'To bring that data along, first stop the source, back it up, and refresh the copy with --replace.'
+    }))
+  )
 }
 
 /** A copy that has taken the place of its source has the only data that is up to date. */

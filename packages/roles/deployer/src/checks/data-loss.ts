@@ -121,20 +121,31 @@ function startingServices(change: Change): readonly Service[] {
 }
 
 /**
- * `apply --no-start` is for filling volumes, and a service on a forgotten one looks healthy. This only warns, because
- * a cache, or a database that waits for its dump, is meant to begin empty.
+ * `apply --no-start` is for filling volumes, and a service on a forgotten one looks healthy. Once one volume is filled,
+ * the others need consent. A start of only some services needs none, because that is how a database gets its dump.
  */
 export function unfilledVolumes(change: Change): Consequence[] {
-  const { app, application, before, snapshot } = change
+  const { app, application, before, after, snapshot } = change
   const early = before.services.filter(({ name }) => application?.app.startedEarly?.includes(name))
   const filled = new Set([...writtenVolumesOf(early), ...copiedVolumes(change)])
+  const served = application === undefined ? [] : writtenVolumesOf(servicesOf(application, application.app.serving))
   const unfilled = ownMountsOf(growingServices(change)).filter(({ name }) => {
     const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, { name }))
     const isRestored = row !== undefined && replacedIn(row) !== undefined
-    return !filled.has(name) && !isRestored
+    return !filled.has(name) && !served.includes(name) && !isRestored
   })
   const names = [...new Set(unfilled.map(({ name }) => name))]
-  return warn('unprotects', listed('app cp has not filled these volumes, so any new ones are empty', names))
+  if (filled.size === 0 || after.awaitsFirstStart)
+    return warn('unprotects', listed('app cp has not filled these volumes, so any new ones are empty', names))
+  return requireConsent(
+    names.map(name => ({
+      kind: 'skips',
+      name: `${app}/${name}`,
+      group: app,
+      text: `starts ${app} on the volume ${name}, which has not been filled like the others`,
+      remedy: 'If it has data elsewhere, first copy that with hivemind app cp.'
+    }))
+  )
 }
 
 /** A copy fills the innermost volume at its path. The incomplete ones count too, since they have their own check. */
@@ -248,5 +259,5 @@ export function otherProject(change: ChangeWith<'release'>): Consequence[] {
 }
 
 export function routesWithoutData({ release }: ChangeWith<'release'>): Consequence[] {
-  return announce('unprotects', release.takeover.losses)
+  return requireConsent(release.takeover.losses)
 }

@@ -13,7 +13,7 @@ import {
   routeTableOf,
   servingRoute
 } from '@hivemind/contracts'
-import { type Caller, coversApp, type ResourceRow } from '@hivemind/role'
+import { type Caller, coversApp, type Loss, type ResourceRow } from '@hivemind/role'
 import { supportsRouteAccess } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed } from '../lists.ts'
@@ -153,8 +153,8 @@ export class Takeover {
     return settingsClash(ingress, takenOver(row, ingress))
   }
 
-  /** Somebody who renames an application in this way expects its data to come along. The lines complete "this ...". */
-  get losses(): string[] {
+  /** Somebody who renames an application in this way expects its data to come along. */
+  get losses(): Loss[] {
     const { app, takeFrom: from = app } = this.#request
     const owner = this.#snapshot.applications.get(from)
     if (owner === undefined || this.#taken.length === 0) return []
@@ -164,9 +164,13 @@ export class Takeover {
     const empty = this.routed
       .flatMap(({ spec }) => spec.volumes)
       .filter(one => former.has(one.name) && !this.#snapshot.find(GUEST_KINDS.guest, volumeResource(app, one)))
-    return listed(`moves the routes of ${from} without its data, so these volumes start empty`, [
-      ...new Set(empty.map(({ name }) => name))
-    ])
+    return empty.map(({ name }) => ({
+      kind: 'skips',
+      name: `${from}/${name}`,
+      group: from,
+      text: `moves the routes of ${from} without its data, so the volume ${name} starts empty`,
+      remedy: `To bring the data along, first make ${app} a copy: hivemind app restore ${from} --as ${app}`
+    }))
   }
 
   get notes(): string[] {

@@ -3,7 +3,7 @@ import { accessIn, audienceOf, parseMatch, ROUTE_ACCESS, RUNTIME_OPTIONS, routeK
 import t from 'tap'
 import { APP, RELEASE } from '../../src/kinds.ts'
 import { sha256, TAGS, usersSecretName } from '../../src/state/names.ts'
-import { ADMIN, changesIn, Deployer, OPERATOR } from '../deployer.ts'
+import { ADMIN, changesIn, Deployer, lossesOf, OPERATOR } from '../deployer.ts'
 import { type Draft, ModelClient } from '../model/client.ts'
 import { Model } from '../model/model.ts'
 import { rollOut, routeOf, version } from '../model/shop.ts'
@@ -198,14 +198,14 @@ t.test('an application cannot stop while routes move to it', async t => {
   t.equal((await deployer.order('stop')).changed, true)
 })
 
-t.test('a takeover says first that the data does not come along', async t => {
+t.test('a takeover without the data needs consent', async t => {
   const mounting = (name: string) => ({ ...SITE.web, replicas: 1, volumes: [{ name, path: '/data' }] })
   for (const [name, isTold] of [
     ['files', true],
     ['cache', false]
   ] as const) {
     const deployer = await withOld(mounting('files'))
-    const { announcements } = await deployer.apply({ web: mounting(name) }, TAKE)
-    t.equal(/routes of old without its data.*files/.test(String(announcements)), isTold, name)
+    const losses = await lossesOf(async terms => await deployer.apply({ web: mounting(name) }, TAKE, terms))
+    t.strictSame(losses, isTold ? ['skips:old/files'] : [], name)
   }
 })

@@ -2,9 +2,10 @@
 import { ROUTE, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { REVISION } from '../../src/kinds.ts'
-import { ADMIN, type Deployer, type Services } from '../deployer.ts'
+import { ADMIN, type Deployer, lossesOf, type Services } from '../deployer.ts'
 import { addBackedUpVolume, patchApp, placeGuests, upgraded } from './states.ts'
 
+const WITH_OLD_DATA = { ...ADMIN, accept: ['skips:shop.test'] }
 const REFRESH = { as: 'store', replace: true }
 const DRY = { ...ADMIN, dryRun: true }
 const LIVE = /store serves shop.test, previously served by shop, so --replace would overwrite live data/
@@ -26,18 +27,18 @@ async function copied(): Promise<Deployer> {
   return deployer
 }
 
-t.test('a copy is told once that it serves old data on a host of its source', async t => {
+t.test('a copy needs consent once to serve old data on a host of its source', async t => {
   const deployer = await copied()
   const isTold = async (file: Services): Promise<boolean> =>
-    /from the copy store, which is missing/.test(String((await deployer.plan(file, ADMIN, 'store')).announcements))
+    (await lossesOf(async terms => await deployer.plan(file, terms, 'store'), ADMIN)).includes('skips:shop.test')
   t.strictSame([await isTold(site('shop.test')), await isTold(site('staging.test'))], [true, false])
-  await deployer.deploy(site('shop.test'), ADMIN, 'store')
+  await deployer.deploy(site('shop.test'), WITH_OLD_DATA, 'store')
   t.equal(await isTold({ ...site('shop.test'), worker: {} }), false)
 })
 
 t.test('a refresh is refused while the copy has such a host, even if the source has forgotten it', async t => {
   const deployer = await copied()
-  await deployer.deploy(site('shop.test'), ADMIN, 'store')
+  await deployer.deploy(site('shop.test'), WITH_OLD_DATA, 'store')
   await deployer.deploy(site('old.test'))
   deployer.put(REVISION.name, 'shop.web.1', null)
   await t.rejects(deployer.order('restore', REFRESH), LIVE)

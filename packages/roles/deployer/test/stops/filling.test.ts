@@ -9,7 +9,7 @@ import {
 } from '@hivemind/contracts'
 import t from 'tap'
 import { RUN } from '../../src/kinds.ts'
-import { ADMIN, Deployer } from '../deployer.ts'
+import { ADMIN, Deployer, lossesOf } from '../deployer.ts'
 
 const mounting = (name: string) => ({ volumes: [{ name, path: '/data' }] })
 const COPY = { service: 'db', path: '/data', arrivesAs: '.', source: 'first', isFolder: true }
@@ -51,7 +51,8 @@ for (const [title, second, isRepeated] of [
       for (const { name, definition } of deployer.rows(RUN.name))
         if (definition['state'] === 'waiting') deployer.put(RUN.name, name, { ...definition, state, startedAt: 1 })
     }
-    await (isRepeated ? t.resolves(deployer.order('start')) : t.rejects(deployer.order('start'), /has broken off/))
+    const start = deployer.order('start', {}, { ...ADMIN, accept: ['skips:shop/other'] })
+    await (isRepeated ? t.resolves(start) : t.rejects(start, /has broken off/))
   })
 }
 
@@ -119,5 +120,18 @@ for (const [title, copy, result, unfilled] of [
       `app cp has not filled these volumes, so any new ones are empty: ${unfilled}`
     ])
     t.strictSame((await deployer.order('start')).warnings, [])
+  })
+}
+
+for (const [title, fill] of [
+  ['a copy', (deployer: Deployer) => deployer.order('copy', COPY, ADMIN)],
+  ['an early start', (deployer: Deployer) => deployer.order('start', { services: ['db'] })]
+] as const) {
+  t.test(`once ${title} has filled one volume, the start on another one needs consent`, async t => {
+    const deployer = await created()
+    await fill(deployer)
+    for (const { name, definition } of deployer.rows(RUN.name))
+      deployer.put(RUN.name, name, { ...definition, state: 'succeeded', startedAt: 1 })
+    t.strictSame(await lossesOf(async terms => await deployer.order('start', {}, terms)), ['skips:shop/other'])
   })
 }

@@ -91,7 +91,9 @@ export function balancingJsonOf(route: Route): string {
   const { name, groups, slots, sticky, spread, protocol, timeoutSeconds, directives } = route
   const hasTimeout = timeoutSeconds > STREAMING_SECONDS || directives.some(([name]) => name === 'proxy_read_timeout')
   const isDirect = encryptionOf(route) !== null || directives.some(([name]) => name === 'proxy_pass_request_headers')
-  const repeats = directives.some(([name, ...cases]) => name === 'proxy_next_upstream' && cases.includes('non_idempotent'))
+  const repeats = directives.some(
+    ([name, ...cases]) => name === 'proxy_next_upstream' && cases.includes('non_idempotent')
+  )
   return JSON.stringify({
     route: name,
     pool: balancedPool(route),

@@ -131,14 +131,14 @@ export const DATA_LOSS: Cases = {
     next: { ...SITE, volumes: [{ name: 'posts', path: '/posts' }] },
     options: TAKEOVER,
     disturb: async deployer => await serveBlog(deployer, { volumes: [{ name: 'posts', path: '/posts' }] }),
-    line: /^unprotects: moves the routes of blog without its data/,
-    orders: APPLIES
+    line: /^loss skips:blog\/posts: moves the routes of blog without its data/,
+    orders: ['apply']
   },
   routesToOldData: {
     web: MOUNT,
     next: { routes: [{ host: 'origin.test', port: 80 }] },
     disturb: addSource,
-    line: /^unprotects: serves these hosts from the copy shop, which is missing/,
+    line: /^loss skips:origin.test: serves origin.test from the copy shop, which is missing/,
     orders: [...APPLIES, 'rollback']
   },
   liveCopy: {
