@@ -66,7 +66,7 @@ t.test('a database that was copied while it ran has all its orders after a secon
   database.close()
 
   t.match(await copy(`${home}/db/.`, 'web:/db'), {
-    code: 6,
+    code: 1,
     stderr: /shop.db-wal is left from the old one.*--delete/
   })
   t.match(await site.try('app start shop'), { code: 6 })

@@ -1,7 +1,8 @@
 /**
  * Goal: once the traffic has stopped, the last usage event of each user says what `user usage --month` says, whatever
- * has happened before. Method: three voters, two of them proxies with OpenSSH, on the last day of a past month. After
- * each step, every observer of the events is compared with the command.
+ * has happened before, and each complete month has one invoice for each user. Method: three voters, two of them proxies
+ * with OpenSSH, on the last day of a past month. After each step, every observer of the events is compared with the
+ * command.
  *
  * Roles: ssh-proxy.
  */
@@ -10,7 +11,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { SSH_USAGE } from '@hivemind/contracts'
+import { SSH_SUSPENSION, SSH_USAGE } from '@hivemind/contracts'
 import { addMonths, monthOf } from '@hivemind/system'
 import t, { type Test } from 'tap'
 import { Client, serveSink } from '../rig/clients/ssh-clients.ts'
@@ -174,6 +175,13 @@ async function switchOff(node: string): Promise<void> {
   site.node(node).pid = 0
 }
 
+/** A running agent would doubt a step of its clock. */
+async function restartAt(offset: string, nodes: readonly string[]): Promise<void> {
+  for (const node of nodes) await switchOff(node)
+  for (const node of nodes) site.node(node).setClock(offset)
+  await Promise.all(nodes.map(async node => await site.node(node).start()))
+}
+
 await site.voters(3)
 await postgres.start(['127.0.0.1'])
 const input = 'postgres://postgres@127.0.0.1/postgres'
@@ -257,15 +265,38 @@ await t.test('no total has decreased so far, and the idle user has none', async 
   }
 })
 
+await t.test('the role in the manual sends one mail for a suspension', async t => {
+  const [, code = ''] =
+    /```ts\n(.*?)```/s.exec(readFileSync(new URL('../../docs/how-to/ssh-proxy.md', import.meta.url), 'utf8')) ?? []
+  t.ok(code.trimEnd().split('\n').length <= 10)
+  const [mail, outbox, source] = ['mail', 'outbox', 'notices.ts'].map(name => join(room, name)) as [
+    string,
+    string,
+    string
+  ]
+  writeFileSync(mail, `#!/bin/sh\necho "$3: $(cat)" >> ${outbox}`, { mode: 0o755 })
+  writeFileSync(source, code.replace("'mail'", `'${mail}'`))
+  await site.run('role enable', source)
+  const changes = async (count: number) =>
+    await until(`${count} events`, async () => {
+      const { items } = await site.json('log tail --type', SSH_SUSPENSION.type)
+      return items.length >= count && items.map(({ payload }: { payload: object }) => payload)
+    })
+  await site.run('user quota ada 1MB/month')
+  await changes(1)
+  await site.run('role restart accounts')
+  await site.run('user quota ada 1GB/month')
+  t.match(await changes(2), { length: 2, 0: { suspended: true, cause: 'quota' }, 1: { user: 'ada', suspended: false } })
+  await until('the mail', () => existsSync(outbox))
+  t.match(readFileSync(outbox, 'utf8'), /^ada@example.com: quota of 1MB\/month used up[^\n]*\n$/)
+  await proxiesReady()
+})
+
 await t.test('a month ends, and gets its last counts in the next one', async t => {
   await site.run('role update accounts --set usageEvents=1h')
   await send('ada', 'c', 2)
   await until('the last counts', completeTotals)
-  // A running agent would doubt a step of its clock.
-  for (const node of NODES) await switchOff(node)
-  const offset = offsetOf(1)
-  for (const node of NODES) site.node(node).setClock(offset)
-  await Promise.all(NODES.map(async node => await site.node(node).start()))
+  await restartAt(offsetOf(1), NODES)
   months.push(SECOND_MONTH)
   await allAgree(t)
   await site.run('role update accounts --set usageEvents=1s')
@@ -300,4 +331,20 @@ await t.test('unsaved counts of a removed user are lost with their proxy, and th
   })
   expected[`${SECOND_MONTH} ada`] = Math.floor(left / MB)
   await allAgree(t)
+})
+
+await t.test('each complete month has one invoice for each user, also after the loss of a proxy', async t => {
+  const invoices = async (): Promise<string> =>
+    await query('127.0.0.1', 5_432, "SELECT concat_ws(' ', month, name, lost_proxies) FROM invoices ORDER BY 1")
+  const first = [`${FIRST_MONTH} ada []`, `${FIRST_MONTH} bob []`]
+  t.strictSame((await invoices()).trim().split('\n'), first)
+  await site.run('cp remove b --yes')
+  await site.run('node remove b --force --reason gone --yes')
+  await until('the record of the loss', () => site.run('resource show', `ssh-usage/month.${SECOND_MONTH}.losses`))
+  await restartAt(offsetOf(32 * 24), ['a', 'c'])
+  const all = await until('the next invoices', async () => {
+    const found = await invoices()
+    return found.includes(SECOND_MONTH) && found
+  })
+  t.strictSame(all.trim().split('\n'), [...first, `${SECOND_MONTH} ada ["b"]`])
 })

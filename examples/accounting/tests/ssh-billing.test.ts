@@ -34,6 +34,28 @@ test('the latest total of a user and month counts, also after a crash and after 
   assert.deepEqual(await bills(), expected)
 })
 
+test('only the first complete total of a user and month makes an invoice, also with a lost proxy', async t => {
+  const { sql, cluster } = await start(t)
+  const invoices = async () => (await sql.query('SELECT name, cents::int, lost_proxies FROM invoices')).rows
+  const january = { user: 'ada', month: '2030-01', bytes: GB }
+  cluster.append(SSH_USAGE, { totals: [january] })
+  await cluster.deliver()
+  assert.deepEqual(await invoices(), [])
+  for (const bytes of [2 * GB, 2 * GB, 3 * GB])
+    cluster.append(SSH_USAGE, { totals: [{ ...january, bytes, complete: true, lostProxies: ['b'] }] })
+  await cluster.deliver()
+  assert.deepEqual(await invoices(), [{ name: 'ada', cents: 20, lost_proxies: ['b'] }])
+})
+
+test('an erased bill does not return', async t => {
+  const { sql, cluster, bills } = await start(t)
+  await cluster.deliver()
+  await sql.query("INSERT INTO erased VALUES (sha256('bob'), '2030-01')")
+  cluster.append(SSH_USAGE, { totals: ['ada', 'bob'].map(user => ({ user, month: '2030-01', bytes: GB })) })
+  await cluster.deliver()
+  assert.deepEqual(await bills(), [['ada', '2030-01', GB, 10]])
+})
+
 test('a bill keeps the price with which it began', async t => {
   const { sql, cluster, bills } = await start(t)
   await cluster.deliver()

@@ -168,7 +168,7 @@ function protectionsFile(roles: readonly ShippedRole[]): string {
     level => `  ${level}: ${JSON.stringify(roles.flatMap(({ protects }) => protects[level] ?? []).sort())}`
   )
   const packages = roles.flatMap(({ name, module }) => [name, module])
-  const owners = roles.flatMap(({ name, optionalEvents }) => (optionalEvents ? [[optionalEvents.type, name]] : []))
+  const owners = roles.flatMap(({ name, optionalEvents }) => optionalEvents?.types.map(type => [type, name]) ?? [])
   return (
     `${MADE_BY}import type { Protections } from '../entries/protections.ts'\n\n` +
     `export const SHIPPED_PROTECTIONS: Protections = {\n${lines.join(',\n')}\n}\n\n` +

@@ -9,6 +9,9 @@ export const OWN_PERIODS = 'accounts.own-periods/1'
 /** Release 0.1.7 lacks this capability, and would refuse to start with the setting `usageEvents`. */
 export const USAGE_EVENTS = 'accounts.usage-events/1'
 
+/** The manifest of 0.1.8 lacks this capability, and does not declare the events about suspensions. */
+export const SUSPENSION_EVENTS = 'accounts.suspension-events/1'
+
 /** The manifest of 0.1.7 lacks the topic of the kept counts. It gains that together with the usage events. */
 export const mayPublishKept = (capabilities: readonly string[]): boolean => capabilities.includes(USAGE_EVENTS)
 

@@ -63,17 +63,19 @@ export interface ShippedRole {
     >
   }
   /**
-   * The only type of events that the role declares. No other role may append it. The role appends changes only while
-   * `setting` is set, and everything again at each start. Its module exports this beside the role.
+   * The only types of events that the role declares. No other role may append them. The role appends changes only while
+   * `setting` is set. Its module exports this beside the role.
    */
   readonly optionalEvents?: {
-    readonly type: string
+    readonly types: readonly string[]
+    /** The type of which it appends everything again at each start. */
+    readonly repeated: string
     readonly setting: string
     /** A value of the setting, for messages. */
     readonly example: string
-    /** The release that has added the events, and the capability that the manifest has gained with them. */
+    /** The release that has added the events, and the capabilities that the manifest has gained with them. */
     readonly since: string
-    readonly capability: string
+    readonly capabilities: readonly string[]
   }
   /** The Debian packages that the role needs. */
   readonly systemPackages: readonly string[]

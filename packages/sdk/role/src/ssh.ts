@@ -1,6 +1,6 @@
 /**
- * `@hivemind/role/ssh`: the users of the shipped ssh proxies, and the event with their traffic. Every field is part of
- * the public interface. See docs/how-to/ssh-proxy.md. Pure.
+ * `@hivemind/role/ssh`: the users of the shipped ssh proxies, and the events about them. Every field is part of the
+ * public interface. See docs/how-to/ssh-proxy.md. Pure.
  */
 import * as z from 'zod'
 import { defineEvent } from './kinds/event-type.ts'
@@ -28,7 +28,12 @@ export const USER = shippedBy(
 const total = z.object({
   user: z.string().describe('The name of the user, who may have been removed since.'),
   month: z.string().describe('A calendar month in UTC, such as 2030-01.'),
-  bytes: z.int().min(0).describe('All traffic of the user in that month so far.')
+  bytes: z.int().min(0).describe('All traffic of the user in that month so far.'),
+  complete: z.boolean().default(false).describe('Whether the month has ended, and no more counts are awaited.'),
+  lostProxies: z
+    .array(z.string())
+    .default([])
+    .describe('With `complete`: proxies that were removed before their last counts arrived, so the total may be low.')
 })
 
 /**
@@ -38,4 +43,18 @@ const total = z.object({
 export const SSH_USAGE = shippedBy(
   'accounts',
   defineEvent('hivemind.ssh-usage', { totals: z.array(total) }, { needs: 'role' })
+)
+
+const suspension = {
+  user: z.string().describe('The name of the user.'),
+  suspended: z.boolean().describe('False if she has access again. The other fields then describe what has ended.'),
+  cause: z.enum(['quota', 'expiry']),
+  reason: z.string().describe('The text that `hivemind user show` prints.'),
+  until: z.string().describe('When the suspension ends by itself; empty for never.')
+}
+
+/** The `accounts` role has suspended or readmitted a user. With `usageEvents`, it appends each change exactly once. */
+export const SSH_SUSPENSION = shippedBy(
+  'accounts',
+  defineEvent('hivemind.ssh-suspension', suspension, { needs: 'role' })
 )

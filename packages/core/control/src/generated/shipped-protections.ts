@@ -11,4 +11,4 @@ export const SHIPPED_PROTECTIONS: Protections = {
 
 export const SHIPPED_PACKAGES: readonly string[] = ["hivemind-backup","@hivemind/role-backup","certificates","@hivemind/role-certificates","hivemind-deployer","@hivemind/role-deployer","dns","@hivemind/role-dns","fleet","@hivemind/role-fleet","floating-ip","@hivemind/role-floating-ip","host","@hivemind/role-host","hypervisor","@hivemind/role-hypervisor","placement","@hivemind/role-hypervisor/placement","nginx","@hivemind/role-nginx","hivemind-notifier","@hivemind/role-notifier","package-server","@hivemind/role-package-server","ssh-proxy","@hivemind/role-ssh-proxy","accounts","@hivemind/role-ssh-proxy/accounts"]
 
-export const SHIPPED_EVENT_OWNERS: ReadonlyMap<string, string> = new Map([["hivemind.ssh-usage","accounts"]])
+export const SHIPPED_EVENT_OWNERS: ReadonlyMap<string, string> = new Map([["hivemind.ssh-usage","accounts"],["hivemind.ssh-suspension","accounts"]])

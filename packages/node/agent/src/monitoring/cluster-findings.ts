@@ -190,12 +190,12 @@ function unserved(control: Control, { name, monitoring: { serves = [] } = {} }: 
 function eventsOff(control: Control, { name, optionalEvents }: ShippedRole): readonly Finding[] {
   if (optionalEvents === undefined) return []
   const role = control.roles.get(name)
-  const consumers = consumersOf(control, optionalEvents.type)
-  if (consumers.length === 0 || versionsOf(role).some(({ config }) => config[optionalEvents.setting] !== undefined))
-    return []
-  return [
-    finding('events-off', `role/${name}`, { ...optionalEvents, role: name, isDisabled: role === undefined, consumers })
-  ]
+  const { types, setting, example } = optionalEvents
+  const read = types.filter(type => consumersOf(control, type).length > 0)
+  if (read.length === 0 || versionsOf(role).some(({ config }) => config[setting] !== undefined)) return []
+  const consumers = [...new Set(read.flatMap(type => consumersOf(control, type)))]
+  const off = { type: read.join(' or '), setting, example, role: name, isDisabled: role === undefined, consumers }
+  return [finding('events-off', `role/${name}`, off)]
 }
 
 const isShipped = (role: string): boolean => SHIPPED_ROLES.some(({ name }) => name === role)

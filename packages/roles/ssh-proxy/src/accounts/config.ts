@@ -28,7 +28,7 @@ export const config = z.strictObject({
     .optional()
     .describe(
       'How often to append changed monthly totals as `hivemind.ssh-usage` events, such as `1h`; ' +
-        'at least `1s`. Off by default, because every viewer can read events.'
+        'at least `1s`. It also turns on `hivemind.ssh-suspension`. Off by default, because every viewer can read events.'
     )
 })
 export type Config = z.output<typeof config>

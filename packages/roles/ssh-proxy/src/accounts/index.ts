@@ -4,9 +4,9 @@
  *
  * If the voter that holds it crashes, changes wait about five seconds for the role to move.
  */
-import { logSchemas, MACHINE, SSH_USAGE, USER } from '@hivemind/contracts'
+import { logSchemas, MACHINE, SSH_SUSPENSION, SSH_USAGE, USER } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
-import { OWN_PERIODS, USAGE_EVENTS } from '../compat.ts'
+import { OWN_PERIODS, SUSPENSION_EVENTS, USAGE_EVENTS } from '../compat.ts'
 import { USAGE } from '../shared/accounting.ts'
 import { ALLOWANCES } from '../shared/allowances.ts'
 import { KEPT_COUNTS } from '../shared/kept-counts.ts'
@@ -36,10 +36,10 @@ export const role = defineRole({
   about: 'Users of ssh-proxy: their commands, quotas and expiry.',
   holders: 'one',
   stallMs: 300_000,
-  performs: [OWN_PERIODS, USAGE_EVENTS],
+  performs: [OWN_PERIODS, SUSPENSION_EVENTS, USAGE_EVENTS],
   watches: { members: true, resources: [USER.name, USAGE_KIND, MACHINE.name], feeds: [USAGE, USERS] },
   proposes: { resources: [USER.name, USAGE_KIND] },
-  events: [SSH_USAGE],
+  events: [SSH_USAGE, SSH_SUSPENSION],
   publishes: [KEPT_COUNTS],
   broadcasts: [WITHDRAWN, ALLOWANCES],
   protects: { privileged: ['user', 'ssh-usage'] },
@@ -56,6 +56,7 @@ export const role = defineRole({
     saved: { ms: 5_000, run: saveUsage },
     months: { ms: 5_000, run: recordMonths },
     events: { ms: 200, run: async context => await context.view.events.announce(context) },
+    suspensions: { ms: 200, run: async context => await context.view.suspensionEvents.announce(context) },
     compaction: { ms: 60_000, run: compactUsage }
   },
   schedules: {
@@ -68,7 +69,7 @@ export const role = defineRole({
   },
   problems: ({ view }) => [
     ...usageProblems(view.usage.reportHealth()),
-    ...eventProblems(view.events.failure),
+    ...eventProblems(view.events.failure ?? view.suspensionEvents.failure),
     ...keyProblems(view.users)
   ],
   metrics: ({ view }) => userMetrics(view.users, steadyNow()),
@@ -83,11 +84,12 @@ export const monitoring = {
 
 /** For the catalogue: the agents warn a consumer of these events while they are off. */
 export const optionalEvents = {
-  type: SSH_USAGE.type,
+  types: [SSH_USAGE.type, SSH_SUSPENSION.type],
+  repeated: SSH_USAGE.type,
   setting: 'usageEvents',
   example: '1h',
   since: '0.1.8',
-  capability: USAGE_EVENTS
+  capabilities: [USAGE_EVENTS, SUSPENSION_EVENTS]
 }
 
 export { problemTypes } from './problem-types.ts'

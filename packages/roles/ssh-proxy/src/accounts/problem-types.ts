@@ -30,9 +30,10 @@ export const problemTypes = {
   'usage-events-failing': defineProblem({
     about: ['role'],
     severity: 'warning',
-    meaning: 'The usage events cannot be appended, so their consumers have outdated totals.',
+    meaning: 'The events about usage or suspensions cannot be appended, so their consumers are out of date.',
     advice: 'Fix the cause; the role retries automatically.',
-    cause: (failure: string) => `usage events cannot be appended, so their consumers have outdated totals: ${failure}`,
+    cause: (failure: string) =>
+      `events about ssh users cannot be appended, so their consumers are out of date: ${failure}`,
     remedy: () => [step('The role retries every few seconds. Look for the cause with: ', hivemind`doctor`)]
   }),
 

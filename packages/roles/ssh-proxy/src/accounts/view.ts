@@ -9,10 +9,12 @@ import {
   steadyNow
 } from '@hivemind/role'
 import PQueue from 'p-queue'
-import { mayPublishKept, upgradeProblem } from '../compat.ts'
+import { mayPublishKept, SUSPENSION_EVENTS, upgradeProblem } from '../compat.ts'
 import { AllowanceQueue } from '../shared/allowances.ts'
 import { type User, userOf } from '../shared/user.ts'
 import type { Config } from './config.ts'
+import { SuspensionEvents } from './events/suspension-events.ts'
+import { SuspensionRecords } from './events/suspension-records.ts'
 import { UsageEvents } from './events/usage-events.ts'
 import { FormerLimits } from './former-limits.ts'
 import { Proxies } from './proxies.ts'
@@ -31,6 +33,7 @@ export interface AccountsView {
   /** Two saves at once would change the same resources. */
   readonly saves: PQueue
   readonly events: UsageEvents
+  readonly suspensionEvents: SuspensionEvents
   readonly proxies: Proxies
   readonly removedKeys: RemovedKeys
   readonly formerLimits: FormerLimits
@@ -55,6 +58,8 @@ class AccountsTracker implements StateTracker<AccountsView> {
   readonly #usage: UsageTable
   readonly #writer: UsageWriter
   readonly #events: UsageEvents
+  readonly #suspensions = new SuspensionRecords(this.#users)
+  readonly #suspensionEvents: SuspensionEvents
   readonly #saves = new PQueue({ concurrency: 1 })
   readonly #proxies = new Proxies()
   readonly #removedKeys = new RemovedKeys()
@@ -67,6 +72,8 @@ class AccountsTracker implements StateTracker<AccountsView> {
     this.#usage = new UsageTable(this.#users, megabits)
     this.#writer = new UsageWriter(this.#usage)
     this.#events = new UsageEvents(this.#usage, eventsIntervalMs)
+    const isDeclared = (): boolean => this.#capabilities.includes(SUSPENSION_EVENTS)
+    this.#suspensionEvents = new SuspensionEvents(this.#suspensions, eventsIntervalMs !== null, isDeclared)
   }
 
   apply(changes: StateChanges): void {
@@ -85,6 +92,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
     }
     for (const table of [this.#usage, this.#writer, this.#events, this.#proxies, this.#removedKeys, this.#formerLimits])
       table.apply(changes)
+    this.#suspensions.apply(changes)
   }
 
   readonly #expectSupported: AccountsView['expectSupported'] = users => {
@@ -101,6 +109,7 @@ class AccountsTracker implements StateTracker<AccountsView> {
       writer: this.#writer,
       saves: this.#saves,
       events: this.#events,
+      suspensionEvents: this.#suspensionEvents,
       proxies: this.#proxies,
       removedKeys: this.#removedKeys,
       formerLimits: this.#formerLimits,

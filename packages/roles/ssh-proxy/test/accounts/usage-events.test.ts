@@ -41,6 +41,7 @@ class Site {
   elapsedMs = 0
   readonly #ledgers = new Map<string, Ledger>(PROXIES.map(id => [id, EMPTY_LEDGER]))
   readonly #delayed: Array<() => void> = []
+  readonly #lost = new Set<string>()
   #tracker = trackAccounts()
   #connections = 0
 
@@ -70,6 +71,14 @@ class Site {
 
   remove(user: string): void {
     if (this.resources.delete(`R${user}`)) this.#apply({ resources: { ...NONE, drop: [`R${user}`] } })
+  }
+
+  /** Remove a proxy that cannot be reached. */
+  lose(proxy: string): void {
+    this.away.add(proxy)
+    this.report()
+    this.#lost.add(proxy)
+    this.#apply({ members: { ...NONE, drop: [proxy] } })
   }
 
   report(): void {
@@ -124,7 +133,7 @@ class Site {
   }
 
   #members(): StateChanges['members'] {
-    const put = PROXIES.map(
+    const put = PROXIES.filter(id => !this.#lost.has(id)).map(
       (id): MemberRow => ({ id, name: id, addresses: [], reachable: !this.away.has(id), publishes: [USAGE] })
     )
     return { ...NONE, put }
@@ -163,6 +172,29 @@ t.test('only the totals that have changed are appended, once in each interval', 
   t.strictSame(await site.after(1), ['bob 2030-01=5'])
   t.strictSame([await site.after(HOUR_MS), site.events.length], [[], 2])
 })
+
+for (const lostProxies of [[], ['b']]) {
+  t.test(`a month is complete once no counts are awaited, with ${lostProxies.length} lost proxies`, async t => {
+    const site = await announced(t)
+    const settle = async () => {
+      site.report()
+      for (let round = 0; round < 3; round++) await site.save()
+      await site.after(HOUR_MS)
+      return site.events.flat().filter(({ complete }) => complete)
+    }
+    t.strictSame(await settle(), [], 'not before its end')
+    site.away.add('b')
+    await site.after(3 * DAY_MS)
+    t.strictSame(await settle(), [], 'not while a proxy is away')
+    if (lostProxies.length === 0) site.away.delete('b')
+    else site.lose('b')
+    const complete = { user: 'ada', month: '2030-01', bytes: 100, complete: true, lostProxies }
+    t.strictSame(await settle(), [complete])
+    t.strictSame(await settle(), [complete], 'once')
+    site.restart()
+    t.strictSame(await settle(), [complete, complete], 'the next holder says the same')
+  })
+}
 
 t.test('a step of the system clock does not move the next round, and corrects no total to zero', async t => {
   const site = await announced(t)

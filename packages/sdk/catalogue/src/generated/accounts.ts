@@ -11,7 +11,7 @@ export const accounts: ShippedRole = {
   secrets: [],
   settings: [
     {"name":"megabitsMax","type":"number, 1 to 1000000","about":"Maximum throughput of one node, in Mbit/s. Defaults to 10000. Reported traffic above this rate is counted later.","required":false},
-    {"name":"usageEvents","type":"text","about":"How often to append changed monthly totals as `hivemind.ssh-usage` events, such as `1h`; at least `1s`. Off by default, because every viewer can read events.","required":false}
+    {"name":"usageEvents","type":"text","about":"How often to append changed monthly totals as `hivemind.ssh-usage` events, such as `1h`; at least `1s`. It also turns on `hivemind.ssh-suspension`. Off by default, because every viewer can read events.","required":false}
   ],
   kinds: [
     {"name":"user","fields":[{"name":"keys","type":"list of text","about":"","required":false,"default":"[]"},{"name":"groups","type":"list of text","about":"","required":false,"default":"[]"},{"name":"enabled","type":"true or false","about":"","required":false,"default":"true"},{"name":"expires","type":"text","about":"A date or time; empty for never.","required":false,"default":"\"\""},{"name":"quota","type":"text","about":"Bytes in a day, week or month, such as 50GB/month; empty for no limit.","required":false,"default":"\"\""},{"name":"reason","type":"text","about":"Why the user is disabled.","required":false,"default":"\"\""},{"name":"suspended","type":"text","about":"Why the role accounts refuses the user; empty when it does not.","required":false,"default":"\"\""},{"name":"suspendedUntil","type":"text","about":"When that ends by itself; empty for never.","required":false,"default":"\"\""}]},
@@ -46,5 +46,5 @@ export const accounts: ShippedRole = {
     {"name":"user remove","ask":"user-remove","reads":false,"permission":{"needs":"operator","ownNode":true},"fields":[{"name":"name","about":"Name of the user.","kind":"text","required":true}],"about":"Remove a user, and end their sessions.","examples":["hivemind user remove ada"],"arguments":["name"],"columns":["name","access"],"notes":"notes","dryRun":true}
   ],
   monitoring: {"serves":[{"kind":"user","noun":"user","list":"user list","upkeep":"watches the usage and quotas of"}]},
-  optionalEvents: {"type":"hivemind.ssh-usage","setting":"usageEvents","example":"1h","since":"0.1.8","capability":"accounts.usage-events/1"}
+  optionalEvents: {"types":["hivemind.ssh-usage","hivemind.ssh-suspension"],"repeated":"hivemind.ssh-usage","setting":"usageEvents","example":"1h","since":"0.1.8","capabilities":["accounts.usage-events/1","accounts.suspension-events/1"]}
 }

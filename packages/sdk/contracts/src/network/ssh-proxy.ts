@@ -4,7 +4,7 @@ import { USER as PUBLIC_USER } from '@hivemind/role/ssh'
 import * as z from 'zod'
 import { type DefinitionOf, defineKind } from '../kind.ts'
 
-export { SSH_USAGE } from '@hivemind/role/ssh'
+export { SSH_SUSPENSION, SSH_USAGE } from '@hivemind/role/ssh'
 
 /** The private key with which all proxies identify themselves. */
 export const HOST_KEY_SECRET = 'ssh-proxy-host-key'

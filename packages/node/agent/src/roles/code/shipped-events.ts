@@ -12,7 +12,7 @@ type Roles = Pick<Control, 'roles'>
 type Version = RoleSpec & Pick<Role, 'source'> & { readonly role: string }
 
 const PRODUCERS = SHIPPED_ROLES.flatMap(({ name, optionalEvents }) =>
-  optionalEvents === undefined ? [] : [{ name, ...optionalEvents }]
+  optionalEvents === undefined ? [] : optionalEvents.types.map(type => ({ name, type, ...optionalEvents }))
 )
 type Producer = (typeof PRODUCERS)[number]
 
@@ -32,8 +32,8 @@ export function withoutEarlyEvents<Next extends Version>(
 ): Next {
   const optional = shippedRoleOf(next.role, next.source)?.optionalEvents
   if (optional === undefined) return next
-  const { type, setting, since, capability } = optional
-  const isCurrent = control.roles.get(next.role)?.performs.includes(capability) ?? true
+  const { types, setting, since, capabilities } = optional
+  const isCurrent = control.roles.get(next.role)?.performs.some(one => capabilities.includes(one)) ?? true
   if (everyoneRuns(control, since) && (isRefresh || isCurrent || control.releases.has(since))) return next
   if (next.config[setting] !== undefined) {
     const message =
@@ -44,8 +44,8 @@ export function withoutEarlyEvents<Next extends Version>(
   const { events: _events, sdk: _sdk, ...earlier } = next
   return {
     ...earlier,
-    performs: next.performs.filter(one => one !== capability),
-    proposes: { ...next.proposes, events: next.proposes.events.filter(one => one !== type) }
+    performs: next.performs.filter(one => !capabilities.includes(one)),
+    proposes: { ...next.proposes, events: next.proposes.events.filter(one => !types.includes(one)) }
   } as unknown as Next
 }
 
@@ -81,11 +81,13 @@ function newConsumers({ roles }: Roles, next: NextRole, producer: Producer): str
   )
   if (added !== true) return []
   const enabled = roles.get(name)
-  if (isOn(enabled?.update?.to ?? enabled, producer))
+  if (isOn(enabled?.update?.to ?? enabled, producer)) {
+    if (type !== producer.repeated) return []
     return [
       `consumes ${type}, which ${name} appends only when something changes; to get everything once, run ` +
         `afterwards: hivemind role restart ${name}`
     ]
+  }
   const first = enabled === undefined ? `${enableCommandOf(name, roles)}, and then: ` : ''
   return [
     `consumes ${type}, which is turned off; to turn it on, run: ` +

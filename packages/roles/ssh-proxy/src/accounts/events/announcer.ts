@@ -5,9 +5,13 @@
  * a step of the system clock neither delays nor repeats a round.
  */
 import type { SSH_USAGE } from '@hivemind/contracts'
-import type { PayloadOf } from '@hivemind/role'
+import type { NewPayloadOf } from '@hivemind/role'
 
-export type Total = PayloadOf<typeof SSH_USAGE>['totals'][number]
+export type Total = NewPayloadOf<typeof SSH_USAGE>['totals'][number]
+/** What each total of a month says once that month is final. */
+export type Completion = Pick<Total, 'complete' | 'lostProxies'>
+
+type Announced = Pick<Total, 'bytes' | 'complete'>
 
 /** How long a new holder waits for the first report of each proxy. A proxy may be dead for good. */
 export const REPORTS_WAIT_MS = 60_000
@@ -22,7 +26,7 @@ export class Announcer {
   readonly #startedMs: number
   #dueMs: number | null = null
   /** The last total in the log, by month and user. It is null if an append has an unknown outcome. */
-  readonly #announced = new Map<string, Map<string, number | null>>()
+  readonly #announced = new Map<string, Map<string, Announced | null>>()
   /** The error of the last round; null if it has succeeded. */
   failure: string | null = null
 
@@ -53,16 +57,24 @@ export class Announcer {
    * @param totals - bytes by user, for the users with traffic
    * @param inherited - users for whom an earlier holder may have announced a total
    */
-  changesIn(month: string, totals: ReadonlyMap<string, number>, inherited: readonly string[]): readonly Total[] {
+  changesIn(
+    month: string,
+    totals: ReadonlyMap<string, number>,
+    inherited: readonly string[],
+    completion: Completion
+  ): readonly Total[] {
     const announced = this.#announced.get(month)
     return [...new Set([...totals.keys(), ...(announced?.keys() ?? []), ...inherited])]
-      .map(user => ({ user, month, bytes: totals.get(user) ?? 0 }))
-      .filter(({ user, bytes }) => announced?.get(user) !== bytes)
+      .map(user => ({ user, month, bytes: totals.get(user) ?? 0, ...completion }))
+      .filter(({ user, bytes, complete }) => {
+        const last = announced?.get(user)
+        return last?.bytes !== bytes || last.complete !== complete
+      })
   }
 
   /** Whether the last event about a user and month is known to say zero. */
   isZero(month: string, user: string): boolean {
-    return this.#announced.get(month)?.get(user) === 0
+    return this.#announced.get(month)?.get(user)?.bytes === 0
   }
 
   /** These totals may reach the log at any time from now on. */
@@ -71,7 +83,7 @@ export class Announcer {
   }
 
   appended(batch: readonly Total[]): void {
-    for (const { month, user, bytes } of batch) this.#usersOf(month).set(user, bytes)
+    for (const { month, user, bytes, complete } of batch) this.#usersOf(month).set(user, { bytes, complete })
   }
 
   /** Forget the months that are no longer kept. Their totals remain valid, and must not be corrected to zero. */
@@ -79,7 +91,7 @@ export class Announcer {
     for (const month of this.#announced.keys()) if (!months.includes(month)) this.#announced.delete(month)
   }
 
-  #usersOf(month: string): Map<string, number | null> {
+  #usersOf(month: string): Map<string, Announced | null> {
     const users = this.#announced.getOrInsertComputed(month, () => new Map())
     return users
   }

@@ -8,6 +8,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { SSH_USAGE } from '@hivemind/contracts'
 import { type RoleFact, type StateChanges, steadyNow } from '@hivemind/role'
+import { monthOf } from '@hivemind/system'
 import { keptMonths, totalsIn } from '../usage/month-totals.ts'
 import type { UsageTable } from '../usage/usage-table.ts'
 import type { AccountsContext } from '../view.ts'
@@ -94,6 +95,10 @@ export class UsageEvents {
   }
 
   async #planMonth(announcer: Announcer, month: string, now: number): Promise<Round> {
+    const { history } = this.#usage
+    // This is read first, because the last counts may arrive while the totals are added up.
+    const isFinal = month < monthOf(now) && history.isFinal(month)
+    const completion = isFinal ? { complete: true, lostProxies: [...history.lost(month)] } : {}
     const { names, totalOf } = totalsIn(month, this.#usage, now)
     const isSaved = this.#usage.hasSavedTraffic(month)
     const totals = new Map<string, number>()
@@ -108,7 +113,7 @@ export class UsageEvents {
     const uncorrected = listed.filter(user => !totals.has(user) && !announcer.isZero(month, user))
     return {
       writes: this.#provisional.plan(month, new Set([...unsaved, ...uncorrected])),
-      totals: announcer.changesIn(month, totals, listed)
+      totals: announcer.changesIn(month, totals, listed, completion)
     }
   }
 }

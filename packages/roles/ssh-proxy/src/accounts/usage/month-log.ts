@@ -111,6 +111,11 @@ export class MonthLog {
     return this.#headerOf(month)?.isEarlier ?? this.#headers.size === 0
   }
 
+  /** Whether a month has ended, and the log has the counts of every proxy that can still deliver any. */
+  isFinal(month: string): boolean {
+    return this.#headerOf(month)?.awaited.length === 0
+  }
+
   /** The months whose header waits for a node. */
   awaiting(node: string): readonly string[] {
     return [...this.#headers.values()].filter(({ awaited }) => awaited.includes(node)).map(({ month }) => month)
