@@ -59,7 +59,7 @@ t.before(async () => {
   await site.join('b', 'a')
   for (const line of ['role enable hypervisor', 'node tag a name=a', 'node tag b name=b']) await site.run(line)
   await importImage(site, 'postgres')
-  expectOk(await apply(0, 'b'))
+  expectOk(await apply(0, 'b', '--yes'))
   await query('CREATE TABLE rows (number int PRIMARY KEY)')
 })
 
@@ -108,7 +108,7 @@ t.test('the service returns to its node after a removal', async t => {
 })
 
 t.test('a constraint for another node moves the service only with --accept', async t => {
-  const loss = `deletes:shop/db${folder}`
+  const loss = `deletes:shop/db:${folder}`
   t.match(await apply(0, 'a'), { code: 6, stderr: `--accept ${loss}` })
   t.strictSame(await nodes(), ['b'])
   expectOk(await apply(0, 'a', '--accept', loss))

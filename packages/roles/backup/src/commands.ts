@@ -14,7 +14,7 @@ import type { Holder } from './holder.ts'
 import { damageProblems, readOnlyProblem, roleProblems } from './monitoring/problems.ts'
 import { awaitingUpload } from './release-snapshots.ts'
 import { unsavedImages, workingHosts } from './steps.ts'
-import { type Backup, type BackupView, CLUSTER, hasData, isRegular, type Subject } from './view.ts'
+import { type Backup, type BackupView, CLUSTER, hasData, isRegular, type Subject, sourcesMissingFrom } from './view.ts'
 import { mayWrite, type Worker } from './worker.ts'
 
 type Asked = AskContext<Config, BackupView>
@@ -149,6 +149,11 @@ async function* backUpWithCluster(holder: Holder, worker: Worker, context: Asked
       yield { text: `warning: ${cause}. ${remedy}`, isNote: true }
   const backup = yield* backUp(holder, worker, context)
   if (backup.subject !== CLUSTER) yield* backUp(holder, await workerOf(holder, CLUSTER, context), context)
+  const missing = sourcesMissingFrom(backup, worker.subject).map(source => source.name)
+  if (missing.length > 0) {
+    const message = `the backup of ${name} lacks ${missing.join(', ')}, which will be retried; see hivemind problems`
+    throw incomplete(message, { isPartial: true })
+  }
   yield { backup: entryOf(backup) }
 }
 

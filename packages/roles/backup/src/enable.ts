@@ -7,7 +7,7 @@ import { damageOf, newHealth, showsDamage, writeHealth } from './health/damage.t
 import { generationOf, healthOf, presentAccess, presentBackups } from './health/generations.ts'
 import { type Holder, readTarget } from './holder.ts'
 import { accessTo, derive, secretOf, TARGET_SECRET, type Target } from './target.ts'
-import { type Backup, CLUSTER, emptySubject, isWhole, type Subject, storedBytes } from './view.ts'
+import { type Backup, type BackupView, CLUSTER, emptySubject, isWhole, type Subject, storedBytes } from './view.ts'
 import type { BackupContext } from './worker.ts'
 
 export const enableInput = z.strictObject({
@@ -31,7 +31,7 @@ export async function enable(holder: Holder, input: EnableInput, context: Backup
   if ((await context.backup.recoveryKeys()).at(-1) !== recoveryKey)
     throw new Error('that is not the current recovery key of this cluster; hivemind secret rotate makes a new one')
   const before = await readTarget(context)
-  const target = targetOf(input, before, context.view.lineage)
+  const target = targetOf(input, before, context.view)
   const cluster = context.view.subjects[CLUSTER] ?? emptySubject(CLUSTER)
   const access = presentAccess(target, cluster, recoveryKey)
   const store = holder.openStore(access, context.signal)
@@ -86,7 +86,7 @@ export async function enable(holder: Holder, input: EnableInput, context: Backup
   })
 }
 
-function targetOf(input: EnableInput, before: Target | null, lineage: string): Target {
+function targetOf(input: EnableInput, before: Target | null, { lineage, knowsDefault }: BackupView): Target {
   const { location, keys, recoveryKey, readOnly } = input
   const hadOwnKeys = before !== null && !isDeepStrictEqual(before.keys, before.hypervisorKeys)
   const ownKeys = input.hypervisorKeys ?? (hadOwnKeys && before.location === location ? before.hypervisorKeys : null)
@@ -97,7 +97,9 @@ function targetOf(input: EnableInput, before: Target | null, lineage: string): T
   const [problem] = [keys, hypervisorKeys].flatMap(keys => accessProblem({ repository: location, keys }) ?? [])
   if (problem !== undefined) throw new Error(problem)
   const seed = before?.seed ?? derive(recoveryKey, 'passwords of repositories')
-  return { location, keys, hypervisorKeys, borrowsKeys, seed, writer: readOnly ? null : lineage, confirmedAt: 0 }
+  const savesByDefault = before === null ? knowsDefault && !readOnly : before.savesByDefault
+  const writer = readOnly ? null : lineage
+  return { location, keys, hypervisorKeys, borrowsKeys, savesByDefault, seed, writer, confirmedAt: 0 }
 }
 
 interface Finding {

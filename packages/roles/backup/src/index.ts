@@ -6,6 +6,7 @@ import {
   BACKUP_RECORD,
   BACKUP_REPOSITORY,
   BACKUP_ROLE,
+  DEFAULT_BACKUPS,
   logSchemas,
   NEEDED_SPACE,
   READ_BACK,
@@ -35,7 +36,7 @@ export const role = defineRole({
   holders: 'one',
   degraded: 'stop',
   stallMs: 600_000,
-  performs: [READ_BACK, RELEASE_SNAPSHOT_SUPPORT.uploads, SAVED_HOST_NAMES, NEEDED_SPACE],
+  performs: [READ_BACK, RELEASE_SNAPSHOT_SUPPORT.uploads, SAVED_HOST_NAMES, NEEDED_SPACE, DEFAULT_BACKUPS],
   watches: { members: true, resources: [...names, ...READ_KINDS], feeds: READ_TOPICS },
   proposes: { resources: names },
   // A job gives its node a password, and a record decides what a restore brings back.

@@ -194,21 +194,27 @@ const makesWayForPrune = ({ subject: { repository }, now, recordedAt }: SubjectS
 export const isSourceDue = (state: SubjectState): boolean =>
   state.subject.sources.some(({ name, intervalMs }) => isDue(state, name, intervalMs))
 
-/** All volumes are saved when one is due, so that each backup restores the whole application. */
+/**
+ * All volumes are saved when one is due, so that each backup restores the whole application. While a node is down, the
+ * volumes of the other nodes keep their schedules.
+ */
 function* saveSources(state: SubjectState): Generator<Step, void, void> {
   const {
     subject: { sources, isStarting },
-    view: { nodes }
+    view: { nodes, knowsDefault }
   } = state
   if (isStarting && state.requestedAt === 0 && state.now - state.since < STARTING_MS) return
   if (state.requestedAt === 0 && state.mayPrune && makesWayForPrune(state)) return
   if (!isSourceDue(state)) return
-  const lost = sources.find(({ node }) => nodes[node]?.reachable !== true)
-  if (lost !== undefined) {
+  const { present = [], absent: [lost] = [] } = Object.groupBy(sources, ({ node }) =>
+    nodes[node]?.reachable === true ? 'present' : 'absent'
+  )
+  const savesOthers = knowsDefault && present.some(({ name, intervalMs }) => isDue(state, name, intervalMs))
+  if (lost !== undefined && !savesOthers) {
     const failure = `the node of ${lost.type} ${lost.name} is ${lost.node === '' ? 'gone' : 'unreachable'}`
     return yield { type: 'end', activity: 'backup', jobs: [], failure }
   }
-  const orders = [...Map.groupBy(sources, ({ node }) => node)].map(([node, there]) => ({
+  const orders = [...Map.groupBy(present, ({ node }) => node)].map(([node, there]) => ({
     node,
     guests: there.map(({ id }) => id)
   }))

@@ -13,6 +13,8 @@ export const target = z.object({
   hypervisorKeys: repositoryAccess.shape.keys,
   /** Whether hypervisors had keys of their own, and use `keys` only for the restore from another place. */
   borrowsKeys: z.boolean().optional(),
+  /** Whether the first `backup enable` has turned on the default schedule of volumes. */
+  savesByDefault: z.boolean().optional(),
   /** Passwords are derived from it, so a restored cluster also opens repositories that are newer than its backup. */
   seed: z.string(),
   /** The lineage of the log that an admin has allowed to write there. A restore begins another one. */

@@ -15,6 +15,7 @@ import {
   backupJobFact,
   backupSchedule,
   DAMAGE_SIGHTINGS,
+  DEFAULT_BACKUPS,
   type DefinitionOf,
   defineKind,
   defineTopic,
@@ -138,6 +139,8 @@ export interface BackupView {
   readonly keepsHostNames: boolean
   /** Whether a record may have the field `neededMiB`. */
   readonly keepsNeededSpace: boolean
+  /** Whether the log takes `savesByDefault`, and restores expect that a backup may lack a volume. */
+  readonly knowsDefault: boolean
   /** Where hypervisors say that they have met damage, each with the id of its node. */
   readonly sightings: ReadonlyArray<{ readonly node: string; readonly secret: string; readonly at: number }>
   readonly subjects: Readonly<Record<string, Subject>>
@@ -166,6 +169,10 @@ export const hasData = ({ parts }: BackupRecord): boolean => parts.some(({ type 
 
 /** Schedules and the retention ignore the backups before releases, so that many releases displace no history. */
 export const isRegular = (backup: BackupRecord): boolean => hasData(backup) && backup.beforeRelease === undefined
+
+/** The sources that a backup lacks, because their node was down. */
+export const sourcesMissingFrom = ({ parts }: Pick<BackupRecord, 'parts'>, { sources }: Subject): Source[] =>
+  sources.filter(source => parts.every(({ name }) => name !== source.name))
 
 export const newestWith = ({ backups }: Subject, part: string): Backup | undefined =>
   backups.find(({ parts }) => parts.some(({ name }) => name === part))
@@ -218,6 +225,7 @@ export function selectView({ resources, members, feeds, lineage = '', capabiliti
     keepsHealth: capabilities.includes(READ_BACK),
     keepsHostNames: capabilities.includes(SAVED_HOST_NAMES),
     keepsNeededSpace: capabilities.includes(NEEDED_SPACE),
+    knowsDefault: capabilities.includes(DEFAULT_BACKUPS),
     sightings: [...readFacts(DAMAGE_SIGHTINGS, feeds)].flatMap(([id, { facts }]) =>
       facts.sightings.map(one => ({ ...one, node: id }))
     ),

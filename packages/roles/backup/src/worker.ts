@@ -30,6 +30,7 @@ import {
   isWhole,
   type Job,
   type Subject,
+  sourcesMissingFrom,
   storedBytes
 } from './view.ts'
 
@@ -295,11 +296,12 @@ export class Worker {
   async #note(fields: { readonly granted?: string; readonly prunedAt?: number }): Promise<void> {
     const {
       context: { resources },
+      target: { savesByDefault },
       now
     } = this.#session
     const { name: subject, repository } = this.subject
     const { granted = '', prunedAt = now() } = { ...repository, ...fields }
-    const definition = { subject, granted, prunedAt }
+    const definition = { subject, granted, prunedAt, ...(subject === CLUSTER && savesByDefault && { savesByDefault }) }
     const why = { reason: 'prunedAt' in fields ? 'it was pruned' : 'its hypervisors need the keys' }
     if (repository === undefined) await resources.create(BACKUP_REPOSITORY.name, digestOf(subject), { definition }, why)
     else await resources.change(repository, row => ({ definition: { ...row.definition, ...definition } }), why)
@@ -359,8 +361,14 @@ export class Worker {
       subject === CLUSTER ? { secret: '', isAdminOnly: true } : { secret: presentSecret(this.subject), isAdminOnly }
     const definition = { subject, ...access, ...content }
     await resources.create(BACKUP_RECORD.name, name, { definition }, { reason: 'the repository has it' })
-    this.failures.delete(activity)
     this.#recordedAt = now()
+    // A volume whose node is down is still owed, and so is its problem.
+    if (
+      activity === 'backup' &&
+      sourcesMissingFrom(content, this.subject).some(one => this.#absentNodes.includes(one.node))
+    )
+      return
+    this.failures.delete(activity)
     if (activity === 'backup' && content.at >= this.requestedAt) this.requestedAt = 0
   }
 

@@ -1,5 +1,5 @@
 /** What the holder does over days, in the model. */
-import { chooseBackup, SAVED_HOST_NAMES, VOLUME_DRIVER } from '@hivemind/contracts'
+import { chooseBackup, DEFAULT_BACKUPS, SAVED_HOST_NAMES, VOLUME_DRIVER } from '@hivemind/contracts'
 import { ResticError } from '@hivemind/system/restic'
 import t from 'tap'
 import { config } from '../src/config.ts'
@@ -74,6 +74,37 @@ for (const [mood, cause] of [
     t.equal(Math.floor(age / 3_600), 3)
   })
 }
+
+t.test('while one node is down, the volumes of the others keep their schedule, and the problem stays', async t => {
+  const world = await backedUp()
+  world.capabilities.push(DEFAULT_BACKUPS)
+  const newest = (count: number): string[] =>
+    world.shop.backups
+      .filter(hasData)
+      .slice(0, count)
+      .map(({ parts }) => parts.map(({ name }) => name).join())
+  world.moods['a'] = 'down'
+  await world.run(36, 5 * MINUTE_MS)
+  t.strictSame(newest(3), ['shop_b', 'shop_b', 'shop_a,shop_b'])
+  t.same(world.problems, [`backup-failed ${SHOP}`, `backup-overdue ${SHOP}`])
+  world.moods['a'] = 'works'
+  await world.run(2, 5 * MINUTE_MS)
+  await world.run(10)
+  t.strictSame([newest(1), world.problems], [['shop_a,shop_b'], []])
+})
+
+t.test('only the first backup enable turns on the default schedule', async t => {
+  for (const isUpgraded of [false, true]) {
+    const world = isUpgraded ? await backedUp() : new World()
+    world.capabilities.push(DEFAULT_BACKUPS)
+    await world.run(1)
+    for (const keys of [{}, { AWS_ACCESS_KEY_ID: 'new' }]) {
+      await world.enable({ keys })
+      await world.run(10)
+      t.equal(world.view.subjects['cluster']?.repository?.savesByDefault, isUpgraded ? undefined : true)
+    }
+  }
+})
 
 t.test('a failed backup stays a problem while a promotion briefly takes its volume away', async t => {
   const world = await backedUp()

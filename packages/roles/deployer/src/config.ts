@@ -9,6 +9,13 @@ export const config = z.object({
       'Whether new volumes and disks with no explicit size start small, ' +
         'if they can grow while in use. On by default in clusters that first enabled the role with release ' +
         '0.1.5 or later.'
+    ),
+  dailyBackups: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether the volumes of applications without any backup schedule are backed up daily. On by default in ' +
+        'clusters whose first `backup enable` ran with release 0.1.9 or later.'
     )
 })
 export type Config = z.output<typeof config>

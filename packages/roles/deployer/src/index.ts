@@ -4,6 +4,7 @@
  */
 import {
   BACKUP_RECORD,
+  BACKUP_REPOSITORY,
   DEPLOYER,
   GUEST_KINDS,
   JOBS,
@@ -15,6 +16,7 @@ import {
   STORED_VARIABLES
 } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
+import { settingImpacts } from './backups/reports.ts'
 import { jobAsks, jobCommands } from './commands/jobs.ts'
 import { orderAsks } from './commands/orders.ts'
 import { logsAsk, programAsks, programCommands } from './commands/programs.ts'
@@ -25,7 +27,7 @@ import { OrderQueue } from './orders/queue.ts'
 import { UserSecrets } from './orders/user-secrets.ts'
 import { TOKEN_KIND } from './releases/scope/tokens.ts'
 import { Reconciler } from './rollout/reconciler.ts'
-import { READ_KINDS, READ_TOPICS, WRITTEN_KINDS } from './state/snapshot.ts'
+import { READ_KINDS, READ_TOPICS, Snapshot, WRITTEN_KINDS } from './state/snapshot.ts'
 import { unattendedApplications } from './unattended.ts'
 import { trackState } from './view.ts'
 
@@ -46,7 +48,7 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler(), u
     watches: {
       members: true,
       feeds: READ_TOPICS,
-      resources: [...names, ...READ_KINDS, GUEST_KINDS.image, BACKUP_RECORD.name, TOKEN_KIND]
+      resources: [...names, ...READ_KINDS, GUEST_KINDS.image, BACKUP_RECORD.name, BACKUP_REPOSITORY.name, TOKEN_KIND]
     },
     proposes: { resources: [...names, ...WRITTEN_KINDS, GUEST_KINDS.image] },
     // The deployer writes guests with its own rights, so its asks decide what a caller may do. Its kinds are protected
@@ -57,7 +59,10 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler(), u
     config,
     initialConfig,
     track: trackState,
-    losses: unattendedApplications,
+    losses: (change, view) =>
+      change.type === 'settings'
+        ? settingImpacts(change.config, new Snapshot(view))
+        : unattendedApplications(change, view),
     async reconcile(_, context) {
       await users.write(context)
       await reconciler.reconcile(context)

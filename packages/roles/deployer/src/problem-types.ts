@@ -1,5 +1,6 @@
 /** The types of problems that the role reports. Pure. */
 import { type CommandWords, defineProblem, hivemind, problemFactory, type Step, step } from '@hivemind/role'
+import { someOf } from './lists.ts'
 
 interface OfApp {
   readonly app: string
@@ -73,6 +74,12 @@ interface StalledStart extends OfApp {
   readonly runningJob: string | undefined
   readonly recovery: Recovery
 }
+
+/** A volume or a host path that has no backup, by the reason for that. */
+export type UnsavedData = { readonly name: string } & (
+  | { readonly type: 'unscheduled' | 'default-off' | 'external' | 'host-path' }
+  | { readonly type: 'unconverted'; readonly why: string }
+)
 
 export const problemTypes = {
   'replicas-missing': defineProblem({
@@ -224,6 +231,17 @@ export const problemTypes = {
     ]
   }),
 
+  'data-not-backed-up': defineProblem({
+    about: ['app'],
+    severity: 'warning',
+    impact: 'aside',
+    meaning: 'The cluster has a backup repository, but a volume or a writable host path has no backup.',
+    advice: 'Give the volume a schedule, or [say that it needs none](../how-to/backups.md#choose-what-is-backed-up).',
+    cause: ({ unsaved }: { unsaved: readonly UnsavedData[] }) => `no backup covers ${someOf(unsaved.map(unsavedText))}`,
+    remedy: ({ unsaved }) =>
+      [...Map.groupBy(unsaved, ({ type }) => type).values()].flatMap(([first]) => (first ? unsavedSteps(first) : []))
+  }),
+
   'rollout-stalls': defineProblem({
     about: ['app'],
     severity: 'warning',
@@ -362,4 +380,28 @@ function unfitNodeSteps({ node, volume, architecture, standbyNode }: UnfitNode, 
     step(`${first},`),
     step(`or move them to ${standbyNode} without data loss: `, hivemind`volume promote ${volume}`)
   ]
+}
+
+const unsavedText = (data: UnsavedData): string =>
+  `the ${data.type === 'host-path' ? 'host path' : 'volume'} ${data.name}${'why' in data ? ` (${data.why})` : ''}`
+
+function unsavedSteps({ type, name }: UnsavedData): readonly Step[] {
+  const entry = (schedule: string): string => `"${name}: { x-hivemind: { backup: ${schedule} } }"`
+  const declineVolume = `If it needs no backup, write ${entry('none')} under "volumes" at the top of the file.`
+  const declineMount = 'If it needs no backup, give its mount "x-hivemind: { backup: none }".'
+  switch (type) {
+    case 'unscheduled':
+      return [step(`Write ${entry('daily')} under "volumes" at the top of the file, or "none" if it needs no backup.`)]
+    case 'default-off':
+      return [
+        step('Back up such volumes daily: ', hivemind`role update hivemind-deployer --set dailyBackups=true`, '.'),
+        step(declineVolume)
+      ]
+    case 'unconverted':
+      return [step(`${name} gets daily backups once that cause is gone.`), step(declineVolume)]
+    case 'external':
+      return [step('Give it a schedule: ', hivemind`volume define ${name} --backup daily`, '.'), step(declineMount)]
+    case 'host-path':
+      return [step(`Move the data of ${name} into a volume.`), step(declineMount)]
+  }
 }

@@ -102,6 +102,8 @@ export interface Project extends Readonly<Omit<Safeguards, 'empty'>> {
   /** Absolute paths of the files of variables and secrets. They must not get into an image. */
   readonly privateFiles: readonly string[]
   readonly services: readonly ProjectService[]
+  /** The field `backups` of the request to apply it. */
+  readonly backups: Readonly<Record<string, string>>
   /** The names of the variables whose values were left to the cluster. */
   readonly stored: readonly string[]
   /** Remarks about keys that are accepted, but do not work as with Docker. */

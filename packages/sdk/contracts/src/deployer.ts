@@ -8,6 +8,7 @@ import { restoreOptions } from './guests/restore.ts'
 import { accessIn, audienceOf } from './routes/access.ts'
 import { PRIVATE_NETWORKS } from './routes/claim.ts'
 import { type ShadowReport, type ShadowVerdict, shadowSettings } from './shadows/shadow.ts'
+import { type BackupGaps, backupSchedule, NO_BACKUP } from './storage/backup.ts'
 import type { ReleaseSnapshotStatus } from './storage/release-snapshot.ts'
 import { salvageOption } from './storage/salvage.ts'
 
@@ -126,6 +127,11 @@ export const applyRequest = z.strictObject({
   hashes: z.record(z.string().max(63), z.string().regex(/^[0-9a-f]{64}$/)).optional(),
   /** The application whose routes this release may take over. */
   takeFrom: applicationName.optional(),
+  /**
+   * What the specs do not say about backups, by `backupKeyOf`: the schedules of volumes that no service names, and
+   * `none`. Clients before 0.1.9 do not send it.
+   */
+  backups: z.record(z.string().max(255), backupSchedule.or(z.literal(NO_BACKUP))).optional(),
   templating: templating.optional(),
   safeguards: safeguards.optional()
 })
@@ -270,6 +276,8 @@ export interface RestorePlan extends Plan {
     readonly discards?: readonly string[]
     /** For a copy: the volumes that the backup lacks, although they have a schedule or an earlier backup. */
     readonly lacking?: readonly string[]
+    /** For a copy: what else the backups of its source leave out, without `backup: none`. */
+    readonly unsaved?: BackupGaps['problem']
     /** The services that stay down, because another of the volumes is lost. */
     readonly stranded: readonly string[]
   }

@@ -1,10 +1,12 @@
 /** `hivemind backup enable`, `backup list` and `app backup`. */
 import { EXIT, formatSize } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
+import { announce } from '@hivemind/command/input'
 import { formatCount, reasonOf, reasonOption, renderTable, showOrWatch } from '@hivemind/command/output'
 import { awaitReady, hasMoved, withRetries } from '@hivemind/command/roles'
-import { BACKUP_ROLE, type BackupEntry } from '@hivemind/contracts'
+import { BACKUP_ROLE, type BackupEntry, conversionPauses } from '@hivemind/contracts'
 import { requireFinishedUpgrade } from './compat.ts'
+import { awaitSchedules, fetchCoverage, reportGaps } from './coverage.ts'
 import { keysFileOption, readExactRecoveryKey, readRepository } from './repository.ts'
 import { askBackupRole, followBackup, hasBackupRole, READY_MS } from './requests.ts'
 
@@ -13,7 +15,8 @@ export const backupEnable = defineCommand({
   about: 'Choose a backup repository, and back up the cluster to it.',
   details:
     'Backups cover the cluster, the images of serving releases, and all volumes and virtual machines with a backup ' +
-    'schedule. Run it again to change the keys or the location, or to let a restored cluster write backups. Requires ' +
+    'schedule. The first time, it also turns on daily backups for applications that have no schedule. Their services ' +
+    'stop while their volumes are converted, and exit code 10 means that some of their data has no backup. Run it again to change the keys or the location, or to let a restored cluster write backups. Requires ' +
     'an admin.',
   examples: [
     'hivemind backup enable s3:https://s3.example.com/backups --keys-file s3.env --recovery-key-file recovery.key',
@@ -37,7 +40,8 @@ export const backupEnable = defineCommand({
     yes: {
       kind: 'flag',
       short: 'y',
-      about: 'Confirm that no other cluster writes there, after a restore or --read-only.'
+      about:
+        'Do not ask before pausing services. After a restore or --read-only, confirm that no other cluster writes there.'
     },
     reason: reasonOption
   },
@@ -53,6 +57,9 @@ export const backupEnable = defineCommand({
       recoveryKey: await readExactRecoveryKey(context, options['recovery-key-file']),
       ...(hypervisorFile !== undefined && { hypervisorKeys: readRepository(given, hypervisorFile).keys })
     }
+    const coverage = readOnly ? null : await fetchCoverage(context)
+    const isFirst = coverage?.hasRepository === false
+    if (isFirst) await announce(context, conversionPauses(coverage.applications), { yes })
     if (!(await hasBackupRole(context))) {
       const client = await context.client()
       await requireFinishedUpgrade(client)
@@ -65,15 +72,35 @@ export const backupEnable = defineCommand({
       if (code !== EXIT.ok) return code
     }
     const backup = (await followBackup(context, { ask: 'backup-enable', input, ...reasonOf(reason) })) ?? null
+    const isComplete = !isFirst || (await backUpByDefault(context))
     context.output.show({
       kind: 'BackupsEnabled',
       item: { repository: location, readOnly, backup },
       text: () =>
         backup === null ? `the cluster only reads ${location}` : `backups go to ${location}\n${summaryOf(backup)}`
     })
-    return EXIT.ok
+    return isComplete ? EXIT.ok : EXIT.partial
   }
 })
+
+/** Make the first backups that the default schedule brings. @returns whether they cover all of their applications */
+async function backUpByDefault(context: Context): Promise<boolean> {
+  const applications = (await awaitSchedules(context)).filter(({ takesDefault }) => takesDefault)
+  for (const { app } of applications.filter(({ hasSchedules }) => hasSchedules)) {
+    const backup = await orderBackup(context, `app/${app}`, false)
+    if (backup !== undefined) context.progress.done(summaryOf(backup))
+  }
+  return !reportGaps(context, applications)
+}
+
+/** A drain moves the role, whose next holder does not know of the order. */
+const orderBackup = async (context: Context, name: string, detach: boolean): Promise<BackupEntry | undefined> =>
+  await withRetries(
+    context,
+    'A backup that has already started continues.',
+    async () => await followBackup(context, { ask: 'app-backup', input: { name, detach } }),
+    hasMoved
+  )
 
 export const backupList = defineCommand({
   name: 'backup list',
@@ -123,25 +150,22 @@ export const appBackup = defineCommand({
   about: 'Back up an application now, while it runs.',
   details:
     'It saves the volumes that have a backup schedule, the images of the serving release, and then the cluster. ' +
-    'Afterwards the repository contains everything needed to restore on new machines. Requires an operator.',
+    'Afterwards the repository contains everything needed to restore on new machines. Exit code 10 means that it leaves out ' +
+    'a volume or host path for which the file does not say "backup: none". Requires an operator.',
   examples: ['hivemind app backup shop', 'hivemind app backup volume/uploads --detach'],
   operands: [{ name: 'APP', about: 'An application, volume/NAME, vm/NAME, or cluster.' }],
   options: { detach: { kind: 'flag', about: 'Return without waiting.' } },
   async run({ operands: [name = ''], options: { detach } }, context) {
-    const request = { ask: 'app-backup', input: { name, detach } }
-    // A drain moves the role, whose next holder does not know of the order.
-    const backup = await withRetries(
-      context,
-      'A backup that has already started continues.',
-      async () => await followBackup(context, request),
-      hasMoved
-    )
+    const app = name === 'cluster' ? undefined : /^(?:app\/)?([^/]+)$/.exec(name)?.[1]
+    if (app !== undefined && !detach) await awaitSchedules(context, app)
+    const backup = await orderBackup(context, name, detach)
     context.output.show(
       backup === undefined
         ? { kind: 'BackupOrdered', item: { name }, text: () => `ordered a backup of ${name}` }
         : { kind: 'BackupMade', item: backup, text: () => summaryOf(backup) }
     )
-    return EXIT.ok
+    const coverage = app === undefined ? null : await fetchCoverage(context, app)
+    return reportGaps(context, coverage?.applications ?? []) ? EXIT.partial : EXIT.ok
   }
 })
 

@@ -88,6 +88,8 @@ export interface ReleaseRequest
   /** What the volumes of a new copy get. */
   readonly filling?: Filling
   readonly schedules: Schedules
+  /** What the file says about backups outside its specs. */
+  readonly backupChoices?: Readonly<Record<string, string>> | undefined
   readonly noStart?: boolean | undefined
   readonly safeguards?: Safeguards | undefined
   readonly takeFrom?: string | undefined

@@ -7,7 +7,7 @@ import { hiddenVolumeRefusals } from '../releases/checks.ts'
 import { comesFromElsewhere, keptTraits, replacedProject, traitsOf } from '../releases/consequences/other-project.ts'
 import { imageVolumeRefusals, sharedDatabaseRefusals, unmountedPaths } from '../releases/image-volumes.ts'
 import { dataFindings } from '../releases/lost-data.ts'
-import { endedSchedules, mergeSchedules, ownMountsOf, returningSchedules } from '../releases/protection.ts'
+import { ownMountsOf } from '../releases/protection.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import { isDown } from '../rollout/services/lifecycle.ts'
 import { allowsSnapshot } from '../rollout/services/snapshot-need.ts'
@@ -220,13 +220,6 @@ function servicesLosingReplicas(change: Change): ServiceVersion[] {
     if (next === undefined || replicas === 0 || isStopped(application.app, name)) return false
     return next.action === 'change' || next.replicas < replicas
   })
-}
-
-export function endedBackups(change: Change): Consequence[] {
-  const { app, before, after, snapshot } = change
-  if (isOnlyShadow(change)) return []
-  const present = mergeSchedules(before.schedules, returningSchedules(app, before.services, after.services, snapshot))
-  return requireConsent(endedSchedules(app, after.services, after.schedules, present))
 }
 
 export function hiddenVolumes({ application, after }: Change): Consequence[] {

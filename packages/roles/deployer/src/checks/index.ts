@@ -42,6 +42,7 @@ import * as restores from './restores.ts'
 import * as rights from './rights.ts'
 import * as services from './services.ts'
 import * as space from './space.ts'
+import * as backups from './storage/backups.ts'
 import * as hostPaths from './storage/host-paths.ts'
 import * as timing from './timing.ts'
 
@@ -107,7 +108,7 @@ export const CHECKS: readonly Check[] = [
   { run: onlyFor(['apply'], hostPaths.hostPathsOfPools), shownTo: 'anybody' },
   { run: onlyFor(['remove'], dataLoss.volumesOfRemovedApplication), shownTo: 'anybody' },
   { run: dataLoss.filesOutsideVolumes, shownTo: 'anybody' }, // If replicas end or are replaced.
-  { run: dataLoss.endedBackups, shownTo: 'anybody' }, // If a release drops a backup or a standby.
+  { run: backups.endedBackups, shownTo: 'anybody' }, // If a release drops a backup or a standby.
   // A rollback must be able to return to the files that its release had.
   { run: ofNewRelease(dataLoss.hiddenVolumes), shownTo: 'anybody', except: ['rollback'] },
   { run: ofRelease(dataLoss.emptyReplacements), shownTo: 'anybody' },

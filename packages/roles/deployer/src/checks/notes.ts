@@ -1,12 +1,14 @@
 /** The checks that find nothing wrong, but tell what the reader of a plan may not expect. Pure. */
 
 import { type Consequence, GUEST_KINDS } from '@hivemind/contracts'
+import { activeDefaultVolumes, DEFAULT_SCHEDULE } from '../backups/default-schedule.ts'
 import { isLegacySpec, snapshotNotes } from '../compat.ts'
 import { listed, someOf } from '../lists.ts'
 import { imageVolumeNotes, notesOf, scaleNotes, shadowNotes } from '../releases/notes.ts'
 import { backupNotes, ownMountsOf, standbyNotes } from '../releases/protection.ts'
 import { sizeText } from '../releases/space/fit.ts'
 import { firstVolumeMiB } from '../rollout/model/first-sizes.ts'
+import { newDefaultVolumes } from '../rollout/resources/default-backups.ts'
 import { needsRestore } from '../rollout/resources/restores.ts'
 import { protectionOf } from '../state/applications.ts'
 import { presentServices } from '../state/history.ts'
@@ -18,6 +20,7 @@ import type { Change, ChangeWith } from './change.ts'
 import { note } from './check.ts'
 import { volumeIdentityOf } from './data-loss.ts'
 import { sharedNetworksOf } from './network.ts'
+import { backupTermsAfter } from './storage/backups.ts'
 
 /** What a release gets that its file does not say. */
 export function aboutTerms({ app, release, inventory, snapshot }: ChangeWith<'release'>): Consequence[] {
@@ -52,7 +55,10 @@ export function aboutSchedules(change: ChangeWith<'release'>): Consequence[] {
     snapshot: { view }
   } = change
   const isPreview = (request.preview ?? application?.app.preview) !== undefined
-  const lines = isPreview ? [] : backupNotes(draft.services, draft.schedules, presentServices(application), schedules)
+  const byDefault = activeDefaultVolumes(backupTermsAfter(change), change.snapshot)
+  const lines = isPreview
+    ? []
+    : backupNotes(draft.services, draft.schedules, presentServices(application), schedules, byDefault)
   lines.push(...standbyNotes(app, draft.services, request.schedules.standbys, schedules.standbys, view))
   if (draft.changed) lines.push(...snapshotNotes(schedules.backups, view))
   return note(lines)
@@ -75,12 +81,16 @@ export function aboutServices(change: ChangeWith<'release'>): Consequence[] {
 }
 
 /** A program such as NATS takes its limit from the free space at its start, and never sees its volume grow. */
-export function aboutNewVolumes({ app, release: { draft }, snapshot }: ChangeWith<'release'>): Consequence[] {
+export function aboutNewVolumes(change: ChangeWith<'release'>): Consequence[] {
+  const { app, snapshot } = change
+  const { draft } = change.release
+  const byDefault = newDefaultVolumes(app, backupTermsAfter(change), snapshot)
   const mounts = ownMountsOf(draft.services.filter(({ spec }) => !isLegacySpec(spec)))
   const sizes = [...Map.groupBy(mounts, ({ name }) => name)].flatMap(([name, uses]) => {
     const exists = snapshot.find(GUEST_KINDS.guest, volumeResource(app, { name })) !== undefined
     if (exists || needsRestore(name, app, snapshot) || uses.some(({ sizeMiB }) => sizeMiB !== undefined)) return []
-    return `${name} (${sizeText(firstVolumeMiB({ grows: true, ...protectionOf(name, draft.schedules) }, snapshot))})`
+    const protection = byDefault.includes(name) ? { backup: DEFAULT_SCHEDULE } : protectionOf(name, draft.schedules)
+    return `${name} (${sizeText(firstVolumeMiB({ grows: true, ...protection }, snapshot))})`
   })
   return note(
     listed(

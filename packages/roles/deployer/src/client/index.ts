@@ -27,7 +27,7 @@ export const client: RoleClient = {
     doctor: async () => (await import('./cluster/doctor.ts')).doctor,
     problems: async () => (await import('./commands/problems.ts')).diagnose,
     why: async () => (await import('./commands/why.ts')).why,
-    'backup verify --app': async () => (await import('./commands/restore.ts')).verifyApplication,
+    'backup verify --app': async () => (await import('./verification.ts')).verifyApplication,
     'access-token create --apps': async () => (await import('./cluster/token-warnings.ts')).checkScope,
     'access-token revoke': async () => (await import('./cluster/leftovers.ts')).fetchLeftovers
   },

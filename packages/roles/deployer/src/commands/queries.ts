@@ -3,6 +3,7 @@
 import { type AppStatus, applicationName, ROUTE, restoreRequest } from '@hivemind/contracts'
 import { type Ask, type CommandInput, coversApp, defineAsk, type RoleState } from '@hivemind/role'
 import * as z from 'zod'
+import { backupCoverage } from '../backups/reports.ts'
 import { someOf } from '../lists.ts'
 import type { OrderContext } from '../orders/order.ts'
 import { restoreSource } from '../orders/restore.ts'
@@ -147,6 +148,14 @@ export const queryAsks: Readonly<Record<string, Ask<unknown, RoleState>>> = {
   'app-unchecked': defineAsk(z.strictObject({}), (_input, { view }) => uncheckedServices(new Snapshot(view)), {
     reads: true
   }),
+  'backup-gaps': defineAsk(
+    z.strictObject({ name: z.string().max(160).optional() }),
+    async ({ name }, context: OrderContext) => {
+      await context.refresh() // The repository may have been enabled a moment ago.
+      return backupCoverage(name, new Snapshot(context.view))
+    },
+    { reads: true }
+  ),
   'app-architectures': defineAsk(
     architecturesRequest,
     ({ name, services }, { view }) => chooseArchitectures(name, services, new Snapshot(view)),

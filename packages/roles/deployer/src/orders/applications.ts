@@ -3,6 +3,7 @@
 import type { applyRequest, Plan, ServiceChange } from '@hivemind/contracts'
 import { notFound } from '@hivemind/role'
 import type * as z from 'zod'
+import { activeDefaultVolumes, backupTermsOf } from '../backups/default-schedule.ts'
 import type { ReleaseRequest } from '../checks/change.ts'
 import { clockLagMs } from '../clock-lag.ts'
 import type { App, Release } from '../kinds.ts'
@@ -15,7 +16,8 @@ import {
   repeatedSchedules,
   returningSchedules,
   schedulesIn,
-  schedulesOf
+  schedulesOf,
+  withoutDefaults
 } from '../releases/protection.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import {
@@ -59,6 +61,7 @@ export async function apply(request: z.output<typeof applyRequest>, context: Ord
     application: { name: app, services },
     hashes = {},
     expiresSeconds,
+    backups,
     ...terms
   } = request
   if (terms.version === undefined && !context.dryRun)
@@ -79,6 +82,7 @@ export async function apply(request: z.output<typeof applyRequest>, context: Ord
     at: now,
     services: wanted,
     schedules,
+    backupChoices: preview === undefined ? backups : undefined,
     preview,
     variables,
     ...(terms.project && { places: terms.project.places })
@@ -133,7 +137,12 @@ export async function rollBack(
   )
   const repeated = { ...repeating(release, kept.services, application), templating: templates && { templates } }
   const present = servicesOf(application, currentRelease(application.app))
-  const schedules = mergeSchedules(repeated.schedules, returningSchedules(app, present, kept.services, snapshot))
+  const terms = backupTermsOf(application, repeated.schedules, kept.services)
+  const returning = returningSchedules(app, present, kept.services, snapshot)
+  const schedules = mergeSchedules(
+    repeated.schedules,
+    withoutDefaults(returning, activeDefaultVolumes(terms, snapshot))
+  )
   const plan = await orderRelease({ ...repeated, schedules, origin: 'rollback', at: now }, context)
   return plan.refusals.length > 0 ? plan : { ...plan, notes: [...notes, ...plan.notes] }
 }

@@ -55,7 +55,7 @@ function sourceHostsOf(copy: Application, draft: Draft, inventory: Inventory): s
 function releaseRecord(drafted: Drafted, number: number, caller: Caller, left: readonly LeftHome[]): Release {
   const { request, draft, variables, takeover } = drafted
   const { app, origin, at, restores, commit, places } = request
-  const { backups, standbys } = draft.schedules
+  const { backups, standbys, unsaved } = draft.schedules
   const services = Object.fromEntries(
     draft.services.map(({ name, keeps = number, replicas }) => [name, { revision: keeps, replicas }])
   )
@@ -66,6 +66,7 @@ function releaseRecord(drafted: Drafted, number: number, caller: Caller, left: r
   if (caller.reason) record.message = caller.reason.slice(0, MESSAGE_MAX).toWellFormed()
   if (Object.keys(backups).length > 0) record.backups = backups
   if (Object.keys(standbys).length > 0) record.standbys = standbys
+  if (unsaved !== undefined) record.unsaved = [...unsaved]
   if (left.length > 0) record.leaves = Object.fromEntries(left.map(one => [one.name, one.nodes.map(({ id }) => id)]))
   const stopFirst = draft.services.filter(({ spec }) => spec.stopsFirst).map(({ name }) => name)
   if (stopFirst.length > 0) record.stopFirst = stopFirst

@@ -13,6 +13,8 @@ import {
   type ServiceSpec
 } from '@hivemind/contracts'
 import { notFound, requireApp } from '@hivemind/role'
+import { hasSchedule, ownVolumeRow } from '../backups/default-schedule.ts'
+import { gapsOf } from '../backups/reports.ts'
 import type { ProposedRestore } from '../checks/change.ts'
 import { withWarningsField } from '../compat.ts'
 import { APP } from '../kinds.ts'
@@ -210,10 +212,13 @@ async function restoreCopy(app: string, order: Order): Promise<RestorePlan> {
   const schedules = { backups: {}, standbys: {} }
   const plan = await orderRelease({ ...head, services, schedules, filling: { request, selection } }, context)
   if (!context.dryRun) await writeVolumes(selection, order)
+  const { pending, problem: unsaved } = gapsOf(application, snapshot)
+  const isOwed = (name: string): boolean =>
+    pending.includes(name) ||
+    ownValue(release.backups ?? {}, name) !== undefined ||
+    hasSchedule(ownVolumeRow(request.name, name, snapshot))
   const lacking = volumes.names.filter(
-    name =>
-      partIn(selection.backup, volumeName(request.name, name)) === undefined &&
-      (ownValue(release.backups ?? {}, name) ?? volumes.sourcesOf([name], now)[0]?.backup) !== undefined
+    name => isOwed(name) && partIn(selection.backup, volumeName(request.name, name)) === undefined
   )
-  return answer(plan, selection, set, { lacking })
+  return answer(plan, selection, set, { lacking, ...(unsaved && { unsaved }) })
 }

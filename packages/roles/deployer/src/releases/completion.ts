@@ -9,13 +9,14 @@ import type { Inventory } from '../state/inventory.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import type { WantedService } from './draft.ts'
 import { withImageVolumes } from './image-volumes.ts'
-import { type Schedules, spreadStandbys, withSchedules } from './protection.ts'
+import { type Schedules, spreadStandbys, withBackupChoices, withSchedules } from './protection.ts'
 import { limitNotes, withDefaultLimits } from './scope/quota.ts'
 import { SharedNetworks } from './shared-networks.ts'
 
 interface Declared extends Pick<Release, 'app' | 'origin'>, Pick<App, 'preview'> {
   readonly services: readonly WantedService[]
   readonly schedules: Schedules
+  readonly backupChoices?: Readonly<Record<string, string>> | undefined
 }
 
 export interface Completion {
@@ -41,7 +42,8 @@ export function completeServices(
   // The other orders repeat a release, whose services have their profiles and their volumes already.
   const confined = origin === 'apply' ? withAppArmor(declared.services, present, isAdmin, snapshot.view) : undefined
   const mounted = confined?.services.map(one => withImageVolumes(one, present, inventory)) ?? declared.services
-  const schedules = { ...declared.schedules, standbys: spreadStandbys(declared.schedules.standbys, mounted) }
+  const chosen = withBackupChoices(declared.schedules, declared.backupChoices ?? {}, mounted)
+  const schedules = { ...chosen, standbys: spreadStandbys(chosen.standbys, mounted) }
 
   // `app env` adds no limits, because they would also replace the services that do not use the variable.
   const isLimited = origin !== 'env' && (scope !== undefined || application?.app.limited === true)

@@ -2,8 +2,17 @@
  * The schedules of the backups and standbys of a release, and what its plan says about them. They belong to the release
  * and not to its revisions, so changing a schedule restarts nothing. Pure.
  */
-import { addMemory, GUEST_KINDS, memoryOfSpec, NO_MEMORY, type ServiceSpec } from '@hivemind/contracts'
+import {
+  addMemory,
+  backupKeyOf,
+  GUEST_KINDS,
+  memoryOfSpec,
+  NO_BACKUP,
+  NO_MEMORY,
+  type ServiceSpec
+} from '@hivemind/contracts'
 import type { Loss } from '@hivemind/role'
+import { DEFAULT_SCHEDULE } from '../backups/default-schedule.ts'
 import { supportsProtectedVolumes } from '../compat.ts'
 import type { Release } from '../kinds.ts'
 import { listed, someOf } from '../lists.ts'
@@ -27,12 +36,36 @@ export interface Schedules {
   readonly backups: Readonly<Record<string, string>>
   /** In seconds. */
   readonly standbys: Readonly<Record<string, number>>
+  /** The sorted keys of what says `backup: none`. Absent if nothing does. */
+  readonly unsaved?: readonly string[]
 }
 
 export const ownMountsOf = (services: readonly NamedSpec[]): ServiceSpec['volumes'] =>
   services.flatMap(({ spec }) => spec.volumes).filter(({ external }) => !external)
 
 export const schedulesIn = (services: readonly NamedSpec[]): Schedules => schedulesOfVolumes(ownMountsOf(services))
+
+const unsavedField = (keys: readonly string[] = []): Pick<Schedules, 'unsaved'> =>
+  keys.length === 0 ? {} : { unsaved: [...new Set(keys)].sort() }
+
+/** Add what a file says about backups outside its specs, as far as its complete services mount that. */
+export function withBackupChoices(
+  schedules: Schedules,
+  choices: Readonly<Record<string, string>>,
+  services: readonly NamedSpec[]
+): Schedules {
+  const own = new Set(ownMountsOf(services).map(({ name }) => name))
+  const mounted = new Set(
+    services.flatMap(({ spec }) => [...spec.volumes, ...(spec.rights?.hostPaths ?? [])]).map(backupKeyOf)
+  )
+  const chosen = Object.entries(choices)
+  const backups = {
+    ...Object.fromEntries(chosen.filter(([key, schedule]) => schedule !== NO_BACKUP && own.has(key))),
+    ...schedules.backups
+  }
+  const declined = chosen.flatMap(([key, schedule]) => (schedule === NO_BACKUP && mounted.has(key) ? key : []))
+  return { ...schedules, backups, ...unsavedField(declined) }
+}
 
 function schedulesOfVolumes(volumes: ReadonlyArray<Protection & { readonly name: string }>): Schedules {
   return {
@@ -43,7 +76,8 @@ function schedulesOfVolumes(volumes: ReadonlyArray<Protection & { readonly name:
 
 export const schedulesOf = (release?: Release): Schedules => ({
   backups: release?.backups ?? {},
-  standbys: release?.standbys ?? {}
+  standbys: release?.standbys ?? {},
+  ...unsavedField(release?.unsaved)
 })
 
 export const presentSchedules = (application: Application | undefined): Schedules =>
@@ -67,9 +101,18 @@ export function returningSchedules(
   return schedulesOfVolumes(volumes)
 }
 
+/** Leave out the schedules that the default would give to these volumes anyway. */
+export const withoutDefaults = (schedules: Schedules, byDefault: readonly string[]): Schedules => ({
+  ...schedules,
+  backups: Object.fromEntries(
+    Object.entries(schedules.backups).filter(([name, text]) => text !== DEFAULT_SCHEDULE || !byDefault.includes(name))
+  )
+})
+
 export const mergeSchedules = (base: Schedules, overrides: Schedules): Schedules => ({
   backups: { ...base.backups, ...overrides.backups },
-  standbys: { ...base.standbys, ...overrides.standbys }
+  standbys: { ...base.standbys, ...overrides.standbys },
+  ...unsavedField([...(base.unsaved ?? []), ...(overrides.unsaved ?? [])])
 })
 
 /**
@@ -81,7 +124,11 @@ export function repeatedSchedules(earlier: Schedules, today: Schedules, present:
   const mounted = new Set(ownMountsOf(present).map(({ name }) => name))
   const unmounted = <Value>(all: Readonly<Record<string, Value>>): Record<string, Value> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => !mounted.has(name)))
-  return mergeSchedules({ backups: unmounted(earlier.backups), standbys: unmounted(earlier.standbys) }, today)
+  const unsaved = unsavedField(earlier.unsaved?.filter(key => !mounted.has(key)))
+  return mergeSchedules(
+    { backups: unmounted(earlier.backups), standbys: unmounted(earlier.standbys), ...unsaved },
+    today
+  )
 }
 
 export const withSchedules = (spec: ServiceSpec, schedules: Schedules): ServiceSpec => ({
@@ -96,20 +143,24 @@ export const scheduleRefusals = ({ backups, standbys }: Schedules, view: View): 
     ? []
     : ['no hypervisor can protect volumes yet; enable that role, or after an upgrade run: hivemind upgrade finish']
 
+/** @param byDefault - the volumes to which the default schedule applies */
 export function backupNotes(
   services: readonly NamedSpec[],
   schedules: Schedules,
   present: readonly NamedSpec[],
-  before: Schedules
+  before: Schedules,
+  byDefault: readonly string[]
 ): string[] {
-  const { backups } = schedules
+  const { backups, unsaved: declined = [] } = schedules
   const names = [...new Set(ownMountsOf(services).map(({ name }) => name))]
   const unconverted = new Set(
     ownMountsOf(present)
       .filter(volume => !isProtected(volume))
       .map(({ name }) => name)
   )
-  const { saved = [], unsaved = [] } = Object.groupBy(names, name => (ownValue(backups, name) ? 'saved' : 'unsaved'))
+  const { saved = [], unsaved = [] } = Object.groupBy(names, name =>
+    ownValue(backups, name) ? 'saved' : [...declined, ...byDefault].includes(name) ? 'settled' : 'unsaved'
+  )
   const changed = saved.filter(name => backups[name] !== ownValue(before.backups, name))
   const converted = names.filter(
     name =>
@@ -152,7 +203,7 @@ export function endedSchedules(
   after: Schedules,
   before: Schedules
 ): Loss[] {
-  const ended = (field: keyof Schedules): string[] =>
+  const ended = (field: 'backups' | 'standbys'): string[] =>
     [...new Set(ownMountsOf(services).map(({ name }) => name))].filter(
       name => Object.hasOwn(before[field], name) && !Object.hasOwn(after[field], name)
     )

@@ -33,6 +33,7 @@ import {
 import { notFound, type ResourceRow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
 import type * as z from 'zod'
+import { hasSchedule, ownVolumeRow } from '../backups/default-schedule.ts'
 import { isLegacySpec } from '../compat.ts'
 import { someOf } from '../lists.ts'
 import { diskReportOf } from '../rollout/resources/restores.ts'
@@ -163,8 +164,13 @@ export class AppVolumes {
     const wanted = (named.length > 0 ? named : this.names).filter(name => !emptied.includes(name))
     const backups = wanted.length === 0 && emptied.length > 0 ? [] : this.#backupsFor(wanted, request, now)
     const [backup] = backups
+    // A backup lacks the volumes whose node was down. The earlier backups of a volume without a schedule may be old.
+    const mayBeOlder = (name: string): boolean =>
+      named.length > 0 || backup?.subject !== `app/${source}` || hasSchedule(ownVolumeRow(source, name, this.#cluster))
     const backupOf = (name: string): Backup | undefined =>
-      wanted.includes(name) ? backups.find(one => partIn(one, volumeName(source, name))) : undefined
+      wanted.includes(name)
+        ? backups.slice(0, mayBeOlder(name) ? undefined : 1).find(one => partIn(one, volumeName(source, name)))
+        : undefined
     const absent = named.find(name => wanted.includes(name) && backupOf(name) === undefined)
     if (absent !== undefined)
       throw notFound(`the backup ${backup?.name} does not include the volume ${absent}; restore that volume separately`)
@@ -173,10 +179,7 @@ export class AppVolumes {
     return { backup, volumes: chosen.map(name => this.#newVolume(name, backupOf(name), request)) }
   }
 
-  /**
-   * The chosen backup, and after it those that may supply the volumes which it lacks. That is needed for volumes that
-   * were named, and for those that were backed up one by one, while no release mounted them.
-   */
+  /** The chosen backup, and after it the earlier ones, which may supply the volumes that it lacks. */
   #backupsFor(wanted: readonly string[], request: Request, now: number): Backup[] {
     const { name: source, volumes = [], record, at = record, as } = request
     const { resources } = this.#cluster.view
@@ -189,7 +192,6 @@ export class AppVolumes {
     const advice = all.length === 0 && as === undefined ? recoveryAdvice(this.sourcesOf(wanted, now)) : undefined
     if (advice !== undefined) throw new Error(`there is no backup of ${someOf(names)}, and ${adviceText(advice)}`)
     const chosen = chooseBackup({ ...scope, at, atMs: parseMoment(at ?? '', now) }, resources)
-    if (volumes.length === 0 && chosen.subject === scope.subject) return [chosen]
     return [chosen, ...all.slice(all.findIndex(({ name }) => name === chosen.name) + 1)]
   }
 

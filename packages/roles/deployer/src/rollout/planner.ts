@@ -17,6 +17,7 @@ import { planHomes } from './model/homes.ts'
 import { type Operation, operationsOf, type Planned, remove } from './model/operations.ts'
 import { RolloutState } from './model/rollout-state.ts'
 import { planTransition } from './phases.ts'
+import { planConversion } from './resources/default-backups.ts'
 import { type MarksPlan, planMarks } from './resources/marks.ts'
 import {
   type NetworkDefinition,
@@ -56,9 +57,10 @@ export function planApplications(
   const plans: ApplicationPlan[] = []
   const reserved: NetworkDefinition[] = []
   awaitsBalancer({ snapshot, clock }) // The time counts from a balancer's loss, so a dead one delays no later rollout.
+  const conversion = planConversion(snapshot, clock)
   for (const name of snapshot.names) {
     const plan = planApplication(new RolloutState(name, snapshot, clock), reserved, refusals.get(name))
-    plans.push(plan)
+    plans.push(conversion?.app === name ? { ...plan, operations: [...plan.operations, conversion.operation] } : plan)
     reserved.push(...(plan.newNetworks ?? []))
   }
   return plans

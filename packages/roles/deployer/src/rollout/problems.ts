@@ -10,6 +10,7 @@ import {
   recoveryAdvice
 } from '@hivemind/contracts'
 import type { Problem, Step } from '@hivemind/role'
+import { backupProblems } from '../backups/reports.ts'
 import { problem, type ReplicaObstacle } from '../problem-types.ts'
 import { type ServiceVersion, servicesOf } from '../state/applications.ts'
 import { colocatedGroups } from '../state/colocation.ts'
@@ -41,6 +42,7 @@ export function problemsOf(
     ...releaseStopped(rollout),
     ...stoppedServices(rollout),
     ...snapshotProblems(rollout),
+    ...backupProblems(rollout.application, rollout.snapshot),
     ...rolloutStalls(plans, rollout),
     ...plans.flatMap(plan => [...replicasMissing(plan, rollout), ...replicaRestarts(plan, rollout)])
   ]

@@ -4,6 +4,7 @@
  */
 import {
   BACKUP_RECORD,
+  BACKUP_REPOSITORY,
   fitsArchitecture,
   GUEST_KINDS,
   GUEST_TOPICS,
@@ -116,6 +117,7 @@ class Resources {
   readonly runs: ReadonlyMap<string, readonly RecordedRun[]>
   readonly releaseSnapshots: ReadonlyMap<string, readonly RecordedSnapshot[]>
   readonly homes: ReadonlyMap<string, readonly RecordedHome[]>
+  readonly clusterRepository: ResourceRow | undefined
   /** By subject. */
   readonly backupRecords: ReadonlyMap<unknown, readonly ResourceRow[]>
   readonly byName: ReadonlyMap<string, ResourceRow>
@@ -146,6 +148,9 @@ class Resources {
     this.runs = Map.groupBy(readRuns(rows), ({ app }) => app)
     this.releaseSnapshots = Map.groupBy(readReleaseSnapshots(rows), ({ app }) => app)
     this.homes = Map.groupBy(readRows(HOME, rows), ({ definition }) => definition.app)
+    this.clusterRepository = rows.find(
+      row => row.kind === BACKUP_REPOSITORY.name && row.definition['subject'] === 'cluster'
+    )
     this.backupRecords = Map.groupBy(
       rows.filter(({ kind }) => kind === BACKUP_RECORD.name),
       ({ definition }) => definition['subject']
@@ -243,6 +248,11 @@ export class Snapshot {
   }
   get networks(): readonly ResourceRow[] {
     return this.#resources.networks
+  }
+
+  /** The repository of the cluster's own backups, which exists from the first `backup enable` on. */
+  get clusterRepository(): ResourceRow | undefined {
+    return this.#resources.clusterRepository
   }
 
   get tunnels(): Tunnels {
@@ -430,7 +440,11 @@ export class Snapshot {
     const nodes = this.view.members.filter(
       ({ id, publishes }) => this.#offers.has(id) || publishes?.includes(GUEST_TOPICS.hypervisors)
     )
-    return nodes.length > 0 && nodes.every(({ id }) => this.#offers.get(id)?.facts.node.features.includes(feature))
+    return nodes.length > 0 && nodes.every(node => this.offers(node, feature))
+  }
+
+  offers({ id }: MemberRow, feature: string): boolean {
+    return this.#offers.get(id)?.facts.node.features.includes(feature) === true
   }
 
   imageArchitecture(name: string): string | undefined {

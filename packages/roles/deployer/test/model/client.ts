@@ -26,6 +26,7 @@ export class ModelClient {
   readonly name: string
   /** The schedules of the next releases. */
   backups: Release['backups']
+  unsaved: Release['unsaved']
   readonly #log: ModelLog
 
   constructor(log: ModelLog, name = 'shop') {
@@ -87,7 +88,15 @@ export class ModelClient {
 
   #release(content: Partial<Release>, order: Partial<App> | null): void {
     const { wanted } = this.app
-    const release = { app: this.name, number: wanted + 1, author: 'test', at: 0, backups: this.backups, ...content }
+    const release = {
+      app: this.name,
+      number: wanted + 1,
+      author: 'test',
+      at: 0,
+      backups: this.backups,
+      unsaved: this.unsaved,
+      ...content
+    }
     this.#replace(RELEASE.name, releaseName(release), release)
     if (order === null) return
     this.order({

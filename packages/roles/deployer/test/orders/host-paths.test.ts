@@ -26,7 +26,7 @@ async function serving(services: Services, nodes = ['a']): Promise<Deployer> {
 const lossesFor = async (deployer: Deployer, services: Services): Promise<string[]> =>
   await lossesOf(async terms => await deployer.plan(services, terms), ADMIN)
 
-const LOSS = 'deletes:shop/db/srv/pg'
+const LOSS = 'deletes:shop/db:/srv/pg'
 
 t.test('only a constraint that excludes the node of the data is a loss', async t => {
   const deployer = await serving({ db: writing() })
@@ -39,7 +39,7 @@ t.test('only a constraint that excludes the node of the data is a loss', async t
 
 t.test('a renamed service is checked against the node of its predecessor', async t => {
   const deployer = await serving({ db: writing() })
-  t.ok((await lossesFor(deployer, { pg: inZone('b') })).includes('deletes:shop/pg/srv/pg'))
+  t.ok((await lossesFor(deployer, { pg: inZone('b') })).includes('deletes:shop/pg:/srv/pg'))
 })
 
 t.test('a restart after the node has left the cluster is a loss', async t => {
@@ -52,7 +52,7 @@ t.test('services that write to the same path move only together', async t => {
   t.strictSame((await deployer.plan({ db: inZone('b'), dump: writing() }, ADMIN)).refusals, [
     'db and dump write to the same host path, so give both the new constraint'
   ])
-  t.strictSame(await lossesFor(deployer, { db: inZone('b'), dump: inZone('b') }), [LOSS, 'deletes:shop/dump/srv/pg'])
+  t.strictSame(await lossesFor(deployer, { db: inZone('b'), dump: inZone('b') }), [LOSS, 'deletes:shop/dump:/srv/pg'])
 })
 
 const SCALES = [

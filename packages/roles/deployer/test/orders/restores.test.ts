@@ -2,7 +2,7 @@
 import { BACKUP_RECORD, type RestorePlan, volumeDefinition } from '@hivemind/contracts'
 import { coversApp } from '@hivemind/role'
 import t from 'tap'
-import { temporaryNameOf, verdictOf } from '../../src/client/commands/restore.ts'
+import { temporaryNameOf, verdictOf } from '../../src/client/verification.ts'
 import { RELEASE, REVISION } from '../../src/kinds.ts'
 import { ADMIN, changesIn, Deployer, lossesOf, OPERATOR, type Services } from '../deployer.ts'
 
@@ -170,16 +170,33 @@ t.test('a backup that lacks a volume is not said to work', async t => {
     const { end, verdict } = verdictOf(plan, { outcome: 'restored', reason: '', lastLines: [] })
     return `${end.outcome}: ${verdict}`
   }
-  t.match(await verdict(), /^restored: is partial: .* were empty: logs$/)
+  t.match(await verdict(), /^restored: works: .* with these volumes empty: logs$/)
   const volumes = [
     { name: 'data', path: '/data' },
     { name: 'logs', path: '/logs', backup: 'daily' }
   ]
   await deployer.apply({ db: { volumes } }, {}, { ...OPERATOR, accept: ['unprotects:shop/data'] })
   deployer.end('succeeded')
-  t.match(await verdict(), /^failed: has not passed: it lacks the volume logs,/)
+  t.match(await verdict(), /^partial: is partial: it lacks the volume logs,/)
   record(deployer, 'without data', 0, false, { volume: 'shop_logs' })
-  t.match(await verdict(), /^failed: has not passed: it lacks the volume data,/)
+  deployer.put('vm', 'volume.shop_data', { ...volumeDefinition(), placed: 1 }, OWNED)
+  t.match(await verdict(), /^partial: is partial: no backup covers the volume data\. Write "data: /)
+  await deployer.apply({ db: { volumes } }, { backups: { data: 'none' } })
+  deployer.end('succeeded')
+  t.match(await verdict(), /^restored: works: .* with these volumes empty: data$/)
+})
+
+t.test('a volume that the newest backup lacks comes from an earlier one, as long as it has a schedule', async t => {
+  const deployer = await deployed()
+  record(deployer, 'without data', 0, false, { volume: 'shop_logs' })
+  const sources = async () =>
+    ((await deployer.order('restore', {}, DRY)) as RestorePlan).restore.volumes.map(({ name, at }) => [name, at])
+  t.same(await sources(), [['logs', undefined]])
+  deployer.put('vm', 'volume.shop_data', { ...volumeDefinition(), backup: 'hourly' }, OWNED)
+  t.same(await sources(), [
+    ['data', '2027-01-04T23:00:00.000Z'],
+    ['logs', undefined]
+  ])
 })
 
 t.test('a restore and a release exclude each other', async t => {

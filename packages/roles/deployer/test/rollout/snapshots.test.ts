@@ -45,13 +45,26 @@ for (const [what, change] of CHANGES) {
   })
 }
 
-t.test('a release goes on without a snapshot if one of two nodes takes none', async t => {
+t.test('a release fails before its migration if one of two nodes takes no snapshot', async t => {
   const model = await backedUp(shop({ worker: uploads(false) }))
   const volume = model.log.find('vm', 'volume.shop_uploads')
   if (volume !== undefined) model.log.change(volume, {}, 'b')
   model.snapshots.hanging.add('b')
   await rollOut(model, shop({ worker: uploads(false), migrate: version(2) }))
-  t.strictSame([statesOf(model), model.client.app.serving], [['2 skipped: a node has not taken it within 30 s'], 2])
+  const reason = 'a node has not taken it within 30 s'
+  t.strictSame([statesOf(model), startsOf(model), model.client.app.serving], [[`2 skipped: ${reason}`], [], 1])
+  t.equal(
+    model.client.app.rollout?.failure?.reason,
+    `it was not started, because the snapshot of the volumes failed: ${reason}`
+  )
+})
+
+t.test('a new image does not get to its volume without a snapshot', async t => {
+  const model = await backedUp()
+  const { running } = model
+  model.snapshots.hanging.add('a')
+  await rollOut(model, shop({ db: { image: 'differs' } }))
+  t.strictSame([model.events, model.running, model.client.app.serving], [[], running, 1])
 })
 
 t.test('a release goes on without a snapshot while backups are off', async t => {

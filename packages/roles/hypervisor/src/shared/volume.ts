@@ -7,7 +7,7 @@ import { posix } from 'node:path'
 import { REPLICA_DEFAULTS, VOLUME_DRIVER, volumeDefinition, volumeResourceName } from '@hivemind/contracts'
 import * as z from 'zod'
 
-export { protectedFileMiB, protectedSizeMiB, SHARED_DISK_REPLICAS_MAX } from '@hivemind/contracts'
+export { PROTECTION_FEATURE, protectedFileMiB, protectedSizeMiB, SHARED_DISK_REPLICAS_MAX } from '@hivemind/contracts'
 export { VOLUME_DRIVER, volumeDefinition }
 
 const PREFIX = volumeResourceName('')
@@ -56,6 +56,3 @@ export function parseMount(text: string): VolumeMount {
 }
 
 export const formatMount = ({ name, path, readOnly }: VolumeMount): string => `${name}:${path}${readOnly ? ':ro' : ''}`
-
-/** The feature of a node that can have protected volumes, and the name of its problem if it cannot. */
-export const PROTECTION_FEATURE = 'protected-volumes'

@@ -51,6 +51,11 @@ export class Definitions {
     return this.#all.has(name)
   }
 
+  isUsed(name: string): boolean {
+    const definition = this.#all.get(name)
+    return definition !== undefined && this.#used.has(definition)
+  }
+
   /** @param from - the value that refers to the entry, and is rejected if that does not exist */
   use(name: string, from: Value): Value | undefined {
     const definition = this.#all.get(name)

@@ -2,7 +2,6 @@
 import { readdirSync, realpathSync, statSync } from 'node:fs'
 import { isAbsolute, posix, relative, resolve } from 'node:path'
 import {
-  backupSchedule,
   type ContainerSpec,
   containerSpec,
   labelOf,
@@ -18,6 +17,7 @@ import {
 } from '@hivemind/contracts'
 import type { PackedPath } from '../project.ts'
 import { parseMiB } from '../syntax/short-forms.ts'
+import { scheduleIn } from './backups.ts'
 import { externalNameOf, isExternal, type ProjectContext, sha256 } from './definitions.ts'
 import { OWN_NAME } from './other-keys.ts'
 import type { SecretFiles } from './private-part.ts'
@@ -267,11 +267,10 @@ function standbySecondsOf(standby: Value): number | undefined {
 
 function volumeSettingsOf(extension: Value): VolumeSettings {
   const size = extension.get('size')
-  const backup = extension.get('backup')
   const schema = VOLUME.pick({ sizeMiB: true })
   const { sizeMiB } = size.checked(schema, { sizeMiB: size.mebibytes() }) ?? {}
   const standbySeconds = standbySecondsOf(extension.get('standby'))
-  return { sizeMiB, standbySeconds, backup: backup.checked(backupSchedule, backup.text()) }
+  return { sizeMiB, standbySeconds, backup: scheduleIn(extension.get('backup')) }
 }
 
 function addVolume({ volumes }: Mounts, target: Target, name: string, settings: VolumeSettings = {}): void {

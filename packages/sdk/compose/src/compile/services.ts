@@ -16,6 +16,7 @@ import {
 import * as z from 'zod'
 import type { Build, Project, ProjectService } from '../project.ts'
 import { refuse } from '../remarks.ts'
+import { declinedMounts, ownVolumeChoices } from './backups.ts'
 import { compileContainer, compileRights } from './container.ts'
 import { Definitions, type ProjectContext } from './definitions.ts'
 import { compileExposure } from './exposure.ts'
@@ -59,7 +60,7 @@ export function compileServices(
   root: Value,
   profiles: readonly string[],
   given: Pick<ProjectContext, 'sources' | 'directory' | 'lookup'>
-): Pick<Project, 'services' | 'volumeAliases'> {
+): Pick<Project, 'services' | 'volumeAliases' | 'backups'> {
   const of = (key: string): Definitions => new Definitions(root.get(key))
   const shared = { networks: of('networks'), volumes: of('volumes'), secrets: of('secrets'), configs: of('configs') }
   const section = root.get('services')
@@ -72,14 +73,18 @@ export function compileServices(
   const relations = new Relations(running, new Set(all.map(([name]) => name)), shared.networks)
   const parts = { project, relations, mounts: new MountCompiler([...running.values()], project) }
   const services = [...running].flatMap(([name, value]) => compileService(name, value, parts) ?? [])
+  const values = new Map([...running].map(([name, value]) => [relations.labels.get(name), value]))
+  const backups = Object.fromEntries([
+    ...ownVolumeChoices(root.get('volumes'), shared.volumes),
+    ...services.flatMap(({ name, spec }) => declinedMounts(values.get(name) ?? section, spec, root.get('volumes')))
+  ])
   for (const definitions of Object.values(shared)) definitions.noteUnused()
   remarkOnUnread(root)
   given.sources.stopIfRejected()
-  const values = new Map([...running].map(([name, value]) => [relations.labels.get(name), value]))
   for (const { service, field, message } of [...applicationProblems(services), ...otherProblems(services)])
     originOf(values.get(service) ?? section, field).reject(message)
   given.sources.stopIfRejected()
-  return { services: withSharedBuilds(services), volumeAliases: Object.fromEntries(parts.mounts.aliases) }
+  return { services: withSharedBuilds(services), volumeAliases: Object.fromEntries(parts.mounts.aliases), backups }
 }
 
 function isEnabled(service: Value, profiles: readonly string[]): boolean {

@@ -14,6 +14,12 @@ export const BACKUP_ROLE = 'hivemind-backup'
 /** The capability of hypervisors that know btrfs and replacements. The log lists it once `upgrade finish` has run. */
 export const PROTECTED_VOLUMES = 'hypervisor.protected-volumes/1'
 
+/** The feature of a node that can have protected volumes, and the name of its problem if it cannot. */
+export const PROTECTION_FEATURE = 'protected-volumes'
+
+/** The capability of a backup role that turns on the default schedule, and may record a backup without a lost volume. */
+export const DEFAULT_BACKUPS = 'backup.default-schedule/1'
+
 const NAMED_INTERVALS = new Map([
   ['hourly', '1h'],
   ['daily', '1d'],
@@ -37,6 +43,44 @@ export const backupSchedule = z
     text => backupIntervalMs(text) >= INTERVAL_MS.least && backupIntervalMs(text) <= INTERVAL_MS.most,
     'expected hourly, daily, weekly, or an interval from 1m to 31d'
   )
+
+/** What a Compose file says about data that needs no backup. */
+export const NO_BACKUP = 'none'
+
+/** The name by which a release says `backup: none` about a mount: a key under `volumes`, or a path on the node. */
+export const backupKeyOf = (
+  mount: { readonly name: string; readonly external?: true | undefined } | { readonly source: string }
+): string => ('source' in mount ? mount.source : mount.external ? `external/${mount.name}` : mount.name)
+
+/** What the backups leave out of one application. */
+export interface BackupGaps {
+  readonly app: string
+  /** Whether its volumes get the default schedule. */
+  readonly takesDefault: boolean
+  readonly hasSchedules: boolean
+  /** The volumes that wait for their turn to get the default schedule. */
+  readonly pending: readonly string[]
+  /** The services that stop while those volumes are converted. */
+  readonly pauses: readonly string[]
+  /** Set if any data will stay without a backup. */
+  readonly problem?: { readonly cause: string; readonly remedy: string }
+}
+
+/** The answer of the deployer's ask `backup-gaps`. Without a repository, it tells what the first one would bring. */
+export interface BackupCoverage {
+  readonly hasRepository: boolean
+  readonly applications: readonly BackupGaps[]
+}
+
+/** The announcements of the default schedule. Each completes "this ...". */
+export const conversionPauses = (applications: readonly BackupGaps[]): string[] =>
+  applications
+    .filter(({ pauses }) => pauses.length > 0)
+    .map(
+      ({ app, pauses, pending }) =>
+        `stops ${pauses.map(name => `${app}/${name}`).join(', ')} while these volumes are converted for daily ` +
+        `backups, one at a time: ${pending.join(', ')}`
+    )
 
 /** What is backed up together: an application, a volume that belongs to none, a virtual machine, or the cluster. */
 export const backupSubject = z.string().regex(/^(cluster|(app|volume|vm)\/[A-Za-z0-9][\w.-]{0,127})$/)

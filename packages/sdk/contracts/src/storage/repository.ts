@@ -29,6 +29,10 @@ export const BACKUP_REPOSITORY = defineKind('hivemind-backup-repository', {
   subject: backupSubject.describe('Whose backups it holds.'),
   granted: z.string().max(32).describe('Digest of the secret that was last written for hypervisors.'),
   prunedAt: z.int().min(0).describe('When it was last pruned, in milliseconds since 1970.'),
+  savesByDefault: z
+    .boolean()
+    .optional()
+    .describe('For the cluster: whether its first `backup enable` turned on the default schedule of volumes.'),
   health: repositoryHealth.optional().describe('Its generation, the time of its last integrity check, and any damage.')
 })
 

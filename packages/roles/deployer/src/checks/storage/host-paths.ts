@@ -21,7 +21,7 @@ export function abandonedHostPaths(change: ChangeWith<'release'>): Consequence[]
       : `${names} has left the cluster. If you have a copy of the files, put it on a node, and add a constraint for that node.`
     return tiedPathsOf(spec).map(path => ({
       kind: 'deletes' as const,
-      name: `${app}/${name}${path}`,
+      name: `${app}/${name}:${path}`,
       text: `starts ${name} without the files in ${path} on ${names}`,
       remedy
     }))

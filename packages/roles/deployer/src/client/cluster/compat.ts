@@ -130,6 +130,11 @@ export async function askToApply(context: Context, request: ApplyRequest, option
     return await askDeployer(context, 'app-apply', request, options)
   } catch (error) {
     refuseIfUnknown(error)
+    if (declinesKey(error, 'backups')) {
+      const message =
+        'release 0.1.8 supports neither "backup: none" nor schedules for volumes that no service names; upgrade all nodes'
+      throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
+    }
     const { project, ...others } = request
     if (project !== undefined && declinesKey(error, 'project')) return await askToApply(context, others, options)
     if (!declinesKey(error, 'safeguards')) throw error

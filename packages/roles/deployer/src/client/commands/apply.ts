@@ -141,10 +141,14 @@ async function safeguardsOf(
   { io }: Context,
   project: Project,
   empty: readonly string[] = []
-): Promise<Pick<ApplyRequest, 'safeguards' | 'project'>> {
-  const { volumeAliases, variables, unset } = project
+): Promise<Pick<ApplyRequest, 'safeguards' | 'project' | 'backups'>> {
+  const { volumeAliases, variables, unset, backups } = project
   const safeguards = { volumeAliases, variables, unset, empty: [...empty] }
-  return { safeguards, project: await identifyProject(project, io.env) }
+  return {
+    safeguards,
+    project: await identifyProject(project, io.env),
+    ...(Object.keys(backups).length > 0 && { backups })
+  }
 }
 
 const withWarnings = (plan: Plan, more: readonly string[]): Plan => ({

@@ -1,9 +1,8 @@
 /**
- * `hivemind app restore` and `backup verify --app`. Both order a restore and follow it until its services work. The
- * cluster drives the restore, so it goes on if the command is interrupted.
+ * `hivemind app restore` orders a restore, and follows it until its services work. The cluster drives the restore, so it
+ * goes on if the command is interrupted.
  */
 
-import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
@@ -21,13 +20,11 @@ import {
 } from '@hivemind/command/output'
 import { type AskOptions, withRetries } from '@hivemind/command/roles'
 import {
-  APPLICATION_LIMITS,
   type AppStatus,
   DEPLOYER,
   hasDamagedBackup,
   isIncompleteSalvage,
   type RestorePlan,
-  type RestoreRequest,
   restoreText,
   type Salvaged,
   salvageLines,
@@ -38,17 +35,16 @@ import { acceptedPlan, announcePlan, tryOrder } from '../cluster/announcements.t
 import { explainOldDeployer } from '../cluster/compat.ts'
 import { chosenBackup } from '../cluster/release-backup.ts'
 import { askDeployer, fetchStatus, lastLinesOf, throwIfRefused } from '../cluster/requests.ts'
-import { applicationNameOf } from '../names.ts'
 import { failingDependents, planText } from '../rollout/result.ts'
 import { fileOptions, restoreFiles } from './restore-files.ts'
 
-const ASK = 'app-restore'
+export const ASK = 'app-restore'
 
 const followCommand = ({ app, restore }: Pick<RestorePlan, 'app' | 'restore'>): string =>
   restore.isUnmounted ? 'hivemind volume list' : `hivemind app show ${app}`
 
 /** The deployer's words for failures that say nothing about the data. */
-const LACKS_RESOURCES = /it has no node|needed more memory|lack of memory|of memory are free/
+export const LACKS_RESOURCES = /it has no node|needed more memory|lack of memory|of memory are free/
 
 function sentenceOf({ outcome, reason }: RestoreResult, { app, restore }: RestorePlan, isCopy: boolean): string {
   const down = restore.stranded.length === 0 ? '' : `, except for ${restore.stranded.join(', ')}`
@@ -66,6 +62,7 @@ function sentenceOf({ outcome, reason }: RestoreResult, { app, restore }: Restor
       reason === '' ? `the restore of ${app} is cancelled` : `the restore of ${app} has not finished: ${reason}`,
     stalled: `${reason}. The cluster keeps retrying the restore; to cancel it: hivemind app restore ${app} --cancel`,
     unverified: lack,
+    partial: reason,
     failed: LACKS_RESOURCES.test(reason) ? lack : `${app} does not work with that data: ${reason}${back}${spared}`
   }[outcome]
 }
@@ -179,58 +176,6 @@ export const appRestore = defineCommand({
   }
 })
 
-const VERIFY_WAIT_MS = 86_400_000
-
-/** By its suffix, `coversApp` closes the copy to the tokens that do not cover its source. An `x` marks a cut name. */
-export function temporaryNameOf(source: string): string {
-  const digits = randomBytes(3).toString('hex')
-  const head = source.slice(0, APPLICATION_LIMITS.nameLengthMax - `-verify-${digits}`.length)
-  return `${head}-verify-${head === source ? digits : `x${digits.slice(1)}`}`
-}
-
-/**
- * Restore the newest backup into an isolated copy, which must pass its health checks, and remove the copy. If the
- * command is interrupted, the deployer removes the copy itself.
- */
-export async function verifyApplication(context: Context, given: string): Promise<ExitCode> {
-  const name = applicationNameOf(given)
-  const { output } = context
-  const as = temporaryNameOf(name)
-  const request: RestoreRequest = { name, as, temporary: true }
-  const plan = await askDeployer<RestorePlan>(context, ASK, request)
-  if (output.form === 'table') output.write(`${restorePlanText({ ...plan, notes: [] }, output.style)}\n`)
-  await announcePlan(context, plan, { yes: true })
-  const checked = await awaitRestore(context, plan, { waitMs: VERIFY_WAIT_MS })
-  await withRetries(
-    context,
-    `Remove the copy: hivemind app remove ${as}.`,
-    async () => await askDeployer(context, 'app-remove', { name: as })
-  )
-  const { end, verdict } = verdictOf(plan, checked)
-  return showResult(context, plan, end, `the backup of ${name} from ${plan.restore.at} ${verdict}`)
-}
-
-/** A database passes its checks on an empty volume too, so they say nothing about a volume that the backup lacks. */
-export function verdictOf(
-  { restore: { volumes, lacking = [] } }: RestorePlan,
-  checked: RestoreResult
-): { readonly end: RestoreResult; readonly verdict: string } {
-  const gap = `it lacks the volume ${lacking.join(', ')}, which needs a schedule in the Compose file and a new backup`
-  if (['failed', 'stalled'].includes(checked.outcome) && LACKS_RESOURCES.test(checked.reason))
-    return {
-      end: { ...checked, outcome: 'unverified' },
-      verdict: `could not be verified, because its copy lacks memory or a node: ${checked.reason}`
-    }
-  const end = checked.outcome === 'restored' && lacking.length > 0 ? restoreResult('failed', gap) : checked
-  if (end.outcome !== 'restored') return { end, verdict: `has not passed: ${end.reason}` }
-  const empty = volumes.filter(({ from }) => from === 'nothing').map(({ name }) => name)
-  const verdict =
-    empty.length === 0
-      ? 'works: a copy has passed its checks'
-      : `is partial: a copy has passed its checks, but these volumes are not backed up and were empty: ${empty.join(', ')}`
-  return { end, verdict }
-}
-
 const POLL_MS = 250
 /** Time for a node that answers from its copy of the log to learn of the order. */
 const ARRIVAL_MS = 10_000
@@ -245,12 +190,13 @@ interface Patience {
   readonly isRefresh?: boolean
 }
 
-interface RestoreResult {
+export interface RestoreResult {
   /**
    * `ordered`: the command did not wait. `stalled`: the cluster keeps trying. `failed`: a service does not work.
    * `unverified`: the copy that should test a backup could not run, which says nothing about the backup.
+   * `partial`: that copy works, but the backup leaves out data.
    */
-  readonly outcome: 'ordered' | 'restored' | 'cancelled' | 'stalled' | 'failed' | 'unverified'
+  readonly outcome: 'ordered' | 'restored' | 'cancelled' | 'stalled' | 'failed' | 'unverified' | 'partial'
   readonly reason: string
   /** The output of a replica that has failed. */
   readonly lastLines: readonly string[]
@@ -264,7 +210,7 @@ const restoreResult = (outcome: RestoreResult['outcome'], reason = ''): RestoreR
   lastLines: []
 })
 
-function restorePlanText(plan: RestorePlan, style: Style): string {
+export function restorePlanText(plan: RestorePlan, style: Style): string {
   const lines = plan.restore.volumes.map(
     ({ name, from, files, bytes = 0, at }) =>
       `volume ${name}: ${
@@ -308,7 +254,7 @@ const failingReplica = ({ replicas, releases, services }: Progress) =>
   )
 
 /** What a salvage has left out is shown as soon as it is known, because a service may never start without it. */
-async function awaitRestore(context: Context, plan: RestorePlan, patience: Patience): Promise<RestoreResult> {
+export async function awaitRestore(context: Context, plan: RestorePlan, patience: Patience): Promise<RestoreResult> {
   const { output, progress } = context
   let salvaged: readonly Salvaged[] = []
   const end = await followRestore(context, plan, patience, found => {
@@ -389,7 +335,7 @@ async function awaitDiscards(context: Context, plan: RestorePlan): Promise<void>
 }
 
 /** @param sentence - the result as the text output words it */
-function showResult(context: Context, plan: RestorePlan, end: RestoreResult, sentence: string): ExitCode {
+export function showResult(context: Context, plan: RestorePlan, end: RestoreResult, sentence: string): ExitCode {
   const isSuccess = end.reason === ''
   context.progress.clear()
   context.output.show({
@@ -401,6 +347,6 @@ function showResult(context: Context, plan: RestorePlan, end: RestoreResult, sen
         ...end.lastLines.map(line => `  ${line}`)
       ].join('\n')
   })
-  if (!isSuccess) return EXIT.failure
+  if (!isSuccess) return end.outcome === 'partial' ? EXIT.partial : EXIT.failure
   return end.salvaged?.some(isIncompleteSalvage) ? EXIT.partial : EXIT.ok
 }

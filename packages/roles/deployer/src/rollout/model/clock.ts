@@ -74,6 +74,8 @@ export const LIMITS_MS = {
   stuck: { preparing: 120_000, starting: 20_000 },
   /** How long a replica may take to pass its gates, or a dependency to become healthy. */
   gate: 180_000,
+  /** How long the conversion of a volume holds up the next one: while no service has stopped for it, and at most. */
+  conversion: { idle: 60_000, most: 3_600_000 },
   /** How long a replica may fail the test of its route. */
   wrongAnswer: 10_000,
   /** The tests of a replica whose peers have changed. Each time counts from the beginning of a round. */

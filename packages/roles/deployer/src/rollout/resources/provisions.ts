@@ -4,11 +4,14 @@ import {
   GUEST_KINDS,
   isHandedOver,
   isMarked,
+  lifeOf,
   networkDefinition,
   POOL,
-  volumeDefinition
+  volumeDefinition,
+  wasEverPlaced
 } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
+import { DEFAULT_SCHEDULE } from '../../backups/default-schedule.ts'
 import { isLegacySpec } from '../../compat.ts'
 import { type Protection, protectionOf } from '../../state/applications.ts'
 import { ingressesOf, networkName, TAGS, volumeResource } from '../../state/names.ts'
@@ -19,6 +22,7 @@ import { firstVolumeMiB } from '../model/first-sizes.ts'
 import { change, create, type Operation, type Planned, remove } from '../model/operations.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 import type { ServicePlan } from '../services/service-plan.ts'
+import { defaultBackups } from './default-backups.ts'
 import { needsRestore } from './restores.ts'
 
 export type NetworkDefinition = ResourceRow['definition']
@@ -69,14 +73,24 @@ export function planVolumes(rollout: RolloutState): Planned {
   const mounts = [...target.values()].flatMap(({ spec }) =>
     spec.volumes.filter(({ external }) => !external).map(volume => ({ ...volume, mayGrow: !isLegacySpec(spec) }))
   )
+  const byDefault = defaultBackups(rollout)
   const operations = [...Map.groupBy(mounts, ({ name }) => name)].flatMap(([volume, uses]) => {
     const name = volumeResource(app, { name: volume })
     const row = snapshot.find(GUEST_KINDS.guest, name)
     const sizeMiB = Math.max(...uses.map(use => use.sizeMiB ?? 0))
     // A volume for which the file names no size grows by itself.
     const grows = sizeMiB === 0 && (row?.definition['grows'] === true || uses.some(({ mayGrow }) => mayGrow))
-    const settings = { ...(grows && { grows }), ...protectionOf(volume, application?.releases.get(release)) }
-    if (row !== undefined) return row.tags[TAGS.app] === app ? updateVolume(row, sizeMiB, settings) : []
+    const settings = {
+      ...(grows && { grows }),
+      ...(byDefault.includes(volume) && { backup: DEFAULT_SCHEDULE }),
+      ...protectionOf(volume, application?.releases.get(release))
+    }
+    if (row !== undefined) {
+      // Without snapshots a volume begins larger, which matters if it loses its schedule before it has a disk.
+      const losesSchedule = row.definition['backup'] !== undefined && settings.backup === undefined
+      const firstMiB = losesSchedule && !wasEverPlaced(lifeOf(row)) ? firstVolumeMiB(settings, snapshot) : 0
+      return row.tags[TAGS.app] === app ? updateVolume(row, sizeMiB || firstMiB, settings) : []
+    }
     if (snapshot.isRestoring(name) || needsRestore(volume, app, snapshot)) return []
     const definition = { ...volumeDefinition(sizeMiB || firstVolumeMiB(settings, snapshot)), ...settings }
     const tags = { ...ownerTags(rollout), ...previewTags(application) }

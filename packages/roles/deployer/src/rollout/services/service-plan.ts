@@ -15,7 +15,7 @@ import { settingsFailure } from './gates.ts'
 import { planHostNames } from './host-names.ts'
 import { FINISHED_JOB, type JobPlan, mayBeRunning, planJob, retireJobs, unfinishedJob } from './job.ts'
 import { planReservedNames } from './reserved-names.ts'
-import { bringsNewImage, isSnapshotDue } from './snapshot-need.ts'
+import { bringsNewImage, isSnapshotDue, whySnapshotFailed } from './snapshot-need.ts'
 import { planTurns, type Turns } from './turns.ts'
 import { planUpdate, type UpdatePlan } from './update.ts'
 import { evictForRestores, isExclusive, type Writers, writersOf } from './volumes.ts'
@@ -117,7 +117,9 @@ class ServicePlanner {
     const oldJobs = retireJobs(jobs, rollout)
 
     const isDone = job?.isFinished ?? isUpToDate(update, rollout)
+    const awaitsSnapshot = isHeld || job?.awaitsSnapshot === true
     const failure =
+      (awaitsSnapshot ? snapshotFailure(name, rollout) : undefined) ??
       update.failure ??
       job?.failure ??
       settingsFailure(target, rollout) ??
@@ -130,7 +132,7 @@ class ServicePlanner {
       awaitsPromotion,
       isDone,
       failure,
-      awaitsSnapshot: isHeld || job?.awaitsSnapshot === true,
+      awaitsSnapshot,
       hasStarted: isDone || (mayBegin && isResolvable(update)),
       retiring: [...update.retiring, ...oldJobs.retiring],
       operations: operationsOf([update, job, oldJobs])
@@ -192,6 +194,11 @@ const isResolvable = ({ current, next }: UpdatePlan): boolean =>
   next !== undefined &&
   next.members.length === next.wanted &&
   next.members.every(({ phase }) => phase === 'running')
+
+function snapshotFailure(service: string, rollout: RolloutState): Failure | undefined {
+  const reason = whySnapshotFailed(rollout)
+  return reason === undefined ? undefined : { service, replica: '', reason }
+}
 
 function dependencyFailure(
   service: string,

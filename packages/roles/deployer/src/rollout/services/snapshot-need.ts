@@ -2,16 +2,14 @@
  * Which volumes get a snapshot before a release, and what waits for it. A release has at most one, which is taken when
  * its first job is ready to start, or when the first service that brings another image to such a volume is due. Pure.
  */
-import { GUEST_KINDS, lifeOf, owesBackups } from '@hivemind/contracts'
+import { lifeOf, owesBackups } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
-import * as z from 'zod'
-import { ordersSnapshots } from '../../compat.ts'
+import { isConverted } from '../../backups/coverage.ts'
+import { hasSchedule, ownVolumeRow } from '../../backups/default-schedule.ts'
+import { ordersSnapshots, snapshotsProblem } from '../../compat.ts'
 import { protectionOf, type ServiceVersion } from '../../state/applications.ts'
-import { TAGS, volumeResource } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
-
-const protectedFact = z.object({ isProtected: z.literal(true) })
 
 /** Whether no release serves, as when an application is applied again on the volumes that it has left behind. */
 const isFirst = ({ application }: RolloutState): boolean => application?.app.serving === 0
@@ -30,7 +28,7 @@ const guestsOfRelease = ({ snapshot, name, release, application }: RolloutState)
 
 /** Whether a volume has a schedule, and its node has it in the format that allows snapshots. */
 export const allowsSnapshot = (row: ResourceRow, snapshot: Snapshot): boolean =>
-  row.definition['backup'] !== undefined && protectedFact.safeParse(snapshot.factOf(row)).success
+  hasSchedule(row) && isConverted(row, snapshot)
 
 export function volumesToSave(rollout: RolloutState): readonly ResourceRow[] {
   const { name: app, snapshot, target, fallback } = rollout
@@ -38,12 +36,15 @@ export function volumesToSave(rollout: RolloutState): readonly ResourceRow[] {
     .flatMap(({ spec }) => spec.volumes)
     .flatMap(({ name, external }) => (external ? [] : name))
   return [...new Set(names)].flatMap(name => {
-    const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, { name }))
-    if (row?.tags[TAGS.app] !== app || !owesBackups(lifeOf(row))) return []
-    if (isBackedUp(name, rollout)) return row
-    // A volume that only gets its schedule now must not cost the others their snapshot while it is converted.
-    return allowsSnapshot(row, snapshot) ? row : []
+    const row = ownVolumeRow(app, name, snapshot)
+    return row !== undefined && owesBackups(lifeOf(row)) && needsSnapshot(name, rollout) ? row : []
   })
+}
+
+/** A volume that only gets its schedule now must not cost the others their snapshot while it is converted. */
+function needsSnapshot(volume: string, rollout: RolloutState): boolean {
+  const row = ownVolumeRow(rollout.name, volume, rollout.snapshot)
+  return isBackedUp(volume, rollout) || (row !== undefined && allowsSnapshot(row, rollout.snapshot))
 }
 
 /** Whether a service lets another image write to backed-up data, as a database does that upgrades its files. */
@@ -52,16 +53,27 @@ export function bringsNewImage({ name, spec }: ServiceVersion, rollout: RolloutS
   return (
     !spec.job &&
     spec.image !== rollout.fallback.get(name)?.spec.image &&
-    spec.volumes.some(({ name, external, readOnly }) => !external && !readOnly && isBackedUp(name, rollout))
+    spec.volumes.some(({ name, external, readOnly }) => !external && !readOnly && needsSnapshot(name, rollout))
   )
 }
 
-/** Whether the log has yet to say that the snapshot before the release on trial was taken or skipped. */
+/**
+ * Why the release on trial must not change data, because its snapshot was skipped. It may go on if the cluster makes no
+ * backups at all, or if it had already begun.
+ */
+export function whySnapshotFailed(rollout: RolloutState): string | undefined {
+  const { name, snapshot, release } = rollout
+  const own = snapshot.releaseSnapshotsOf(name).find(one => one.release === release)
+  if (own?.state !== 'skipped' || snapshotsProblem(snapshot.view) !== null || isTooLate(rollout)) return undefined
+  return `it was not started, because the snapshot of the volumes failed: ${own.reason}`
+}
+
+/** Whether the release on trial lacks the snapshot that it needs. */
 export function isSnapshotDue(rollout: RolloutState): boolean {
   const { name, snapshot, application, release, isTrial, isClone, phase } = rollout
   if (!isTrial || isClone || phase === 'watching' || !ordersSnapshots(snapshot.view)) return false
   const own = snapshot.releaseSnapshotsOf(name).find(one => one.release === release)
-  if (own !== undefined) return own.state === 'wanted'
+  if (own !== undefined) return own.state === 'wanted' || whySnapshotFailed(rollout) !== undefined
   if (application?.releases.get(release)?.origin === 'restore' || volumesToSave(rollout).length === 0) return false
   // Volumes that the first release has made itself have nothing to go back to.
   return !isFirst(rollout) || guestsOfRelease(rollout).length === 0

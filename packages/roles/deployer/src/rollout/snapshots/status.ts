@@ -1,9 +1,11 @@
 /** What people learn about the snapshots before releases, and which backup `--before-release` means. Pure. */
 import { BACKUP_RECORD, type Backup, type ReleaseSnapshot, type ReleaseSnapshotStatus } from '@hivemind/contracts'
 import { notFound, type Problem } from '@hivemind/role'
+import { hasSchedule } from '../../backups/default-schedule.ts'
 import { problem } from '../../problem-types.ts'
 import { readRow } from '../../state/applications.ts'
 import { unmountedBackupAdvice } from '../../state/data-sources.ts'
+import { volumesOf } from '../../state/preview-volumes.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
 import type { RolloutState } from '../model/rollout-state.ts'
 
@@ -65,7 +67,7 @@ export function findBackupBefore({ app, release }: OfRelease, snapshot: Snapshot
 
 /** Nothing brings a dropped snapshot back, so its problem lasts until the data has a new regular backup. */
 export function snapshotProblems({ name, application, snapshot, isRemoving }: RolloutState): readonly Problem[] {
-  if (application?.releases.get(application.app.serving)?.backups === undefined || isRemoving) return []
+  if (application === undefined || isRemoving || !volumesOf(name, snapshot).some(hasSchedule)) return []
   const dropped = snapshot
     .releaseSnapshotsOf(name)
     .find(

@@ -15,7 +15,7 @@ export const HOST_PATHS: Cases = {
   abandonedHostPaths: {
     web: WRITER,
     disturb: deployer => deployer.put(HOME.name, 'shop.web', LOST_HOME),
-    line: /^loss deletes:shop\/web\/srv\/pg: starts web without the files in \/srv\/pg on b/,
+    line: /^loss deletes:shop\/web:\/srv\/pg: starts web without the files in \/srv\/pg on b/,
     orders: [...RELEASES, 'apply --no-start'],
     spared: SHRINKING
   },
