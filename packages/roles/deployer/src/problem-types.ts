@@ -382,8 +382,8 @@ function unfitNodeSteps({ node, volume, architecture, standbyNode }: UnfitNode, 
   ]
 }
 
-const unsavedText = (data: UnsavedData): string =>
-  `the ${data.type === 'host-path' ? 'host path' : 'volume'} ${data.name}${'why' in data ? ` (${data.why})` : ''}`
+const unsavedText = (gap: UnsavedData): string =>
+  `the ${gap.type === 'host-path' ? 'host path' : 'volume'} ${gap.name}${'why' in gap ? ` (${gap.why})` : ''}`
 
 function unsavedSteps({ type, name }: UnsavedData): readonly Step[] {
   const entry = (schedule: string): string => `"${name}: { x-hivemind: { backup: ${schedule} } }"`

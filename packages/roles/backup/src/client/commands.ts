@@ -1,6 +1,6 @@
 /** `hivemind backup enable`, `backup list` and `app backup`. */
 import { EXIT, formatSize } from '@hivemind/base'
-import { defineCommand } from '@hivemind/command'
+import { type Context, defineCommand } from '@hivemind/command'
 import { announce } from '@hivemind/command/input'
 import { formatCount, reasonOf, reasonOption, renderTable, showOrWatch } from '@hivemind/command/output'
 import { awaitReady, hasMoved, withRetries } from '@hivemind/command/roles'

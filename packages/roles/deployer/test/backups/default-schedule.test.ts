@@ -146,7 +146,7 @@ const FILES = [
 for (const [what, drafts, fields, schedules, unsaved] of FILES) {
   t.test(`a file with ${what} has ${unsaved.length === 0 ? 'no' : 'a'} problem`, async t => {
     const cluster = await enabledAfter(({ client }) => Object.assign(client, fields), drafts)
-    t.strictSame([cluster.schedules, cluster.causes], [schedules, unsaved.map(data => `no backup covers ${data}`)])
+    t.strictSame([cluster.schedules, cluster.causes], [schedules, unsaved.map(gap => `no backup covers ${gap}`)])
   })
 }
 

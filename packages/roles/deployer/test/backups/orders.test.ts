@@ -5,10 +5,10 @@ import { APP, RELEASE } from '../../src/kinds.ts'
 import { OWN, upgraded } from '../checks/states.ts'
 import { changesIn, type Deployer, lossesOf, type Services } from '../deployer.ts'
 
-const shop = (data = {}): Services => ({
+const shop = (settings = {}): Services => ({
   db: {
     volumes: [
-      { name: 'data', path: '/data', ...data },
+      { name: 'data', path: '/data', ...settings },
       { name: 'dir.logs', path: '/logs' }
     ]
   }

@@ -97,6 +97,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'hivemind-deployer release-failed': {"about":["app"],"impact":"aside"},
   'hivemind-deployer release-stopped': {"about":["app"],"impact":"aside"},
   'hivemind-deployer snapshot-dropped': {"about":["app"],"impact":"aside"},
+  'hivemind-deployer data-not-backed-up': {"about":["app"],"impact":"aside"},
   'hivemind-deployer rollout-stalls': {"about":["app"]},
   'hivemind-deployer app-unreadable': {"about":["app"]},
   'hivemind-deployer owner-unconfirmed': {"about":["vm","network"],"adminOnly":true},

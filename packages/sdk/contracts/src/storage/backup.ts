@@ -17,7 +17,7 @@ export const PROTECTED_VOLUMES = 'hypervisor.protected-volumes/1'
 /** The feature of a node that can have protected volumes, and the name of its problem if it cannot. */
 export const PROTECTION_FEATURE = 'protected-volumes'
 
-/** The capability of a backup role that turns on the default schedule, and may record a backup without a lost volume. */
+/** The capability of a backup role that turns on the default schedule, and records backups that lack a volume. */
 export const DEFAULT_BACKUPS = 'backup.default-schedule/1'
 
 const NAMED_INTERVALS = new Map([

@@ -1,6 +1,6 @@
 /**
- * `hivemind app restore` orders a restore, and follows it until its services work. The cluster drives the restore, so it
- * goes on if the command is interrupted.
+ * `hivemind app restore` orders a restore, and follows it until its services work. The cluster drives the restore, so
+ * it goes on if the command is interrupted.
  */
 
 import { isDeepStrictEqual } from 'node:util'
