@@ -9,6 +9,7 @@ import {
   BACKUP_JOBS,
   type BackupJobFact,
   DAMAGE_SIGHTINGS,
+  DEFAULT_BACKUPS,
   READ_BACK,
   RELEASE_SNAPSHOT,
   type RepositoryAccess,
@@ -75,6 +76,8 @@ export class World {
   #index = 0
   #view: BackupView | null = null
   #hadData = false
+  /** The nodes whose volumes a backup may lack. */
+  readonly #excused = new Set<string>()
   /** Violations are collected, because the holder would treat an exception as a failure of its own step. */
   readonly #violations: string[] = []
   #process = this.#start()
@@ -245,9 +248,13 @@ export class World {
       shop: { backups, jobs }
     } = this
     const ofVolumes = backups.filter(hasData)
+    if (this.capabilities.includes(DEFAULT_BACKUPS))
+      for (const [node, mood] of Object.entries(this.moods)) if (mood === 'down') this.#excused.add(node)
     const invariants = {
       'each record has its snapshots': this.recorded.every(id => stored.includes(id)),
-      'each record has both volumes': ofVolumes.every(({ parts }) => parts.length === 2),
+      'each record has the volumes of all nodes that were up': ofVolumes.every(({ parts }) =>
+        ['a', 'b'].every(node => this.#excused.has(node) || parts.some(({ name }) => name === `shop_${node}`))
+      ),
       'a snapshot has one record, with its time, and behind all newer data': ofVolumes.every(
         (one, index) =>
           one.beforeRelease === undefined ||

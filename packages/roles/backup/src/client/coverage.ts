@@ -5,17 +5,21 @@ import { printable } from '@hivemind/command/output'
 import { askHolder, withRetries } from '@hivemind/command/roles'
 import { type BackupCoverage, type BackupGaps, DEPLOYER } from '@hivemind/contracts'
 
-const ASK = 'backup-gaps'
+export const GAPS_ASK = 'backup-gaps'
 const POLL_MS = 500
 
-/** @returns null without a deployer, and with one of release 0.1.8, which has no default schedule */
+/** A deployer of release 0.1.8 has no default schedule, and does not know the ask. */
+export const lacksGapsAsk = (error: unknown): boolean =>
+  error instanceof HivemindError && error.message.includes(`has no request "${GAPS_ASK}"`)
+
+/** @returns null without a deployer that can tell */
 export async function fetchCoverage(context: Context, name?: string): Promise<BackupCoverage | null> {
   const { items: roles } = await (await context.client()).call('role-list', {})
   if (!roles.some(role => role.name === DEPLOYER)) return null
-  const ask = async () => await askHolder<BackupCoverage>(context, DEPLOYER, ASK, { name }, { reads: true })
+  const ask = async () => await askHolder<BackupCoverage>(context, DEPLOYER, GAPS_ASK, { name }, { reads: true })
   return await withRetries(context, 'It is not known whether the backups leave out any data.', ask).catch(
     (error: unknown) => {
-      if (error instanceof HivemindError && error.message.includes(`has no request "${ASK}"`)) return null
+      if (lacksGapsAsk(error)) return null
       throw error
     }
   )

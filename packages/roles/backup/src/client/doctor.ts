@@ -6,8 +6,9 @@ import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { DoctorExtension } from '@hivemind/command/clients'
 import type { CheckRow } from '@hivemind/command/health'
-import { BACKUP_ROLE, DEPLOYER } from '@hivemind/contracts'
+import { BACKUP_ROLE, type BackupCoverage, DEPLOYER } from '@hivemind/contracts'
 import { problem } from '../monitoring/problem-types.ts'
+import { GAPS_ASK, lacksGapsAsk } from './coverage.ts'
 
 const NAMES_SHOWN = 8
 
@@ -41,6 +42,18 @@ async function listOf<Item>(client: Client, name: string, ask: string): Promise<
   return (await client.call('role-look', { params: { name, ask }, query: {} })).item.answer as unknown as Item[]
 }
 
+/** The applications whose volumes all have a schedule, or need none. */
+async function coveredApplications(client: Client): Promise<readonly string[]> {
+  try {
+    const { item } = await client.call('role-look', { params: { name: DEPLOYER, ask: GAPS_ASK }, query: {} })
+    const { hasRepository, applications } = item.answer as unknown as BackupCoverage
+    return hasRepository ? applications.flatMap(({ app, problem }) => (problem === undefined ? app : [])) : []
+  } catch (error) {
+    if (lacksGapsAsk(error)) return []
+    throw error
+  }
+}
+
 /** A preview cannot have backups, and neither can the copy that `backup verify` is still removing. */
 async function volumesRow(client: Client, roles: readonly string[]): Promise<CheckRow> {
   try {
@@ -48,6 +61,7 @@ async function volumesRow(client: Client, roles: readonly string[]): Promise<Che
     const exempt = applications
       .filter(({ expires, state }) => expires !== '' || state === 'removing')
       .map(({ app }) => app)
+      .concat(applications.length === 0 ? [] : await coveredApplications(client))
     const names = (await listOf<Volume>(client, 'placement', 'volume-list'))
       .filter(({ backup, application = '' }) => backup === undefined && !exempt.includes(application))
       .map(({ name }) => name)

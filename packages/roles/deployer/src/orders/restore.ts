@@ -12,7 +12,7 @@ import {
   type ServiceChange,
   type ServiceSpec
 } from '@hivemind/contracts'
-import { notFound, requireApp } from '@hivemind/role'
+import { incomplete, notFound, requireApp } from '@hivemind/role'
 import { hasSchedule, ownVolumeRow } from '../backups/default-schedule.ts'
 import { gapsOf } from '../backups/reports.ts'
 import type { ProposedRestore } from '../checks/change.ts'
@@ -202,6 +202,9 @@ async function restoreCopy(app: string, order: Order): Promise<RestorePlan> {
     throw new Error(`the application ${app} or its volumes already exist: choose another name. Nothing was changed`)
   const content = (await readServices(application, release, context)).map(one => ({ ...one, spec: copySpec(one.spec) }))
   const volumes = new AppVolumes(request.name, content, snapshot)
+  const { pending, problem: unsaved } = gapsOf(application, snapshot)
+  if (request.temporary && unsaved !== undefined && volumes.sourcesOf(volumes.names, now).every(one => !one.backup))
+    throw incomplete(`there is nothing to verify: ${unsaved.cause}. ${unsaved.remedy}`, { isPartial: true })
   const selection = volumes.fromBackup(request, now)
   const isAdminOnly = [...backupAdminReasons(selection), ...adminReasons(application, inventory.running)].length > 0
   const copy = { of: request.name, isAdminOnly, isTemporary: request.temporary }
@@ -212,7 +215,6 @@ async function restoreCopy(app: string, order: Order): Promise<RestorePlan> {
   const schedules = { backups: {}, standbys: {} }
   const plan = await orderRelease({ ...head, services, schedules, filling: { request, selection } }, context)
   if (!context.dryRun) await writeVolumes(selection, order)
-  const { pending, problem: unsaved } = gapsOf(application, snapshot)
   const isOwed = (name: string): boolean =>
     pending.includes(name) ||
     ownValue(release.backups ?? {}, name) !== undefined ||

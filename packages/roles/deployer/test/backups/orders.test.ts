@@ -3,7 +3,7 @@ import { BACKUP_REPOSITORY, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { APP, RELEASE } from '../../src/kinds.ts'
 import { OWN, upgraded } from '../checks/states.ts'
-import { changesIn, type Deployer, lossesOf, type Services } from '../deployer.ts'
+import { ADMIN, changesIn, type Deployer, lossesOf, type Services } from '../deployer.ts'
 
 const shop = (settings = {}): Services => ({
   db: {
@@ -51,4 +51,16 @@ t.test('backup: none is a loss once, restarts nothing, and outlasts a restart', 
   t.equal((await deployer.apply(shop(), { backups })).changed, false)
   await deployer.order('restart')
   t.strictSame(lastRelease(deployer).unsaved, ['data'])
+})
+
+t.test('the verification of an application without any backup of its data is partial', async t => {
+  const deployer = upgraded()
+  await deployer.deploy(
+    { db: { rights: { hostPaths: [{ source: '/srv/pg', path: '/data', readOnly: false }] } } },
+    ADMIN
+  )
+  await t.rejects(deployer.order('restore', { as: 'copy', temporary: true }, ADMIN), {
+    message: /nothing to verify: no backup covers the host path \/srv\/pg/,
+    details: { exit: 10 }
+  })
 })
