@@ -22,11 +22,12 @@ enterOwnNetwork()
 
 const UPDATES = 20
 const site = appSite({ t })
+let image = ''
 const folder = site.path('srv/pg')
 
 async function apply(version: number, node?: string, ...words: readonly string[]) {
   const db = {
-    image: 'postgres',
+    image,
     environment: { POSTGRES_PASSWORD: 'example', VERSION: String(version) },
     healthcheck: { test: 'pg_isready -h 127.0.0.1', interval: '1s', start_period: '3m' },
     ports: ['5432:5432'],
@@ -59,6 +60,7 @@ t.before(async () => {
   await site.join('b', 'a')
   for (const line of ['role enable hypervisor', 'node tag a name=a', 'node tag b name=b']) await site.run(line)
   await importImage(site, 'postgres')
+  image = `postgres@sha256:${(await site.json('image list')).items[0].sha256}`
   expectOk(await apply(0, 'b', '--yes'))
   await query('CREATE TABLE rows (number int PRIMARY KEY)')
 })

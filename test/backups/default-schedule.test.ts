@@ -9,7 +9,7 @@ import { mkdirSync } from 'node:fs'
 import t from 'tap'
 import { IMAGE, writeImage } from '../../packages/tools/lab/src/demos/shop.ts'
 import { enterOwnNetwork, expectOk, unavailable, until } from '../rig/index.ts'
-import { appSite, appStatus, appsUnavailable, loseNode } from '../rig/steps/applications.ts'
+import { appSite, appsUnavailable, loseNode } from '../rig/steps/applications.ts'
 
 const skip = appsUnavailable() || unavailable('restic', 'mkfs.btrfs')
 if (skip !== false) {
@@ -23,7 +23,7 @@ const hostPath = site.path('srv')
 
 const service = (zone: string, ...volumes: ReadonlyArray<string | object>) => ({
   image: IMAGE,
-  command: ['sleep', '1000000'],
+  command: ['httpd', '-f'],
   stop_grace_period: '1s',
   storage_opt: { size: '64M' },
   volumes,
@@ -49,7 +49,7 @@ async function apply(app: string, file: object): Promise<void> {
 async function fill(app: string): Promise<void> {
   await apply(app, SHOP)
   for (const [name, path] of PLACES)
-    await site.a.run(`app exec ${app} ${name} -- sh -c`, `echo ${app} ${name} ${path} > ${path}/marker; sync`)
+    await site.a.run(`app exec ${app} ${name} -- sh -c`, `echo ${app} ${name} ${path} > ${path}/marker; busybox sync`)
 }
 
 let recoveryKey = ''
@@ -60,7 +60,7 @@ const gaps = async (): Promise<string[]> =>
   (await site.a.problems('data-not-backed-up')).map(({ object, cause }) => `${object}: ${cause}`)
 
 const startTime = async (app: string) =>
-  await site.a.run(`app exec ${app} db -- sh -c`, 'cut -d " " -f 22 /proc/1/stat')
+  await site.a.run(`app exec ${app} db -- sh -c`, 'busybox cut -d " " -f 22 /proc/1/stat')
 
 t.before(async () => {
   mkdirSync(site.path('repository'))
@@ -95,14 +95,18 @@ t.test('a later application is backed up without a pause, also by a repeated bac
 t.test('data without a backup gives exit code 10 and a problem, until the file follows the advice', async t => {
   const bind = { type: 'bind', source: hostPath, target: '/srv' }
   const named = { data: { 'x-hivemind': { size: '64M', backup: 'hourly' } } }
-  await apply('mixed', { services: { db: service('front', 'data:/data', './state:/state', bind) }, volumes: named })
+  const [{ sha256 }] = (await site.a.json('image list')).items.filter(({ name }: { name: string }) => name === IMAGE)
+  const mounting = (mount: object) => ({
+    db: { ...service('front', 'data:/data', './state:/state', mount), image: `${IMAGE}@sha256:${sha256}` }
+  })
+  await apply('mixed', { services: mounting(bind), volumes: named })
   const cause = `no backup covers the volume dir.state, the host path ${hostPath}`
   t.match(await site.a.try('app backup mixed'), { code: 10, stdout: 'backed up mixed_data:', stderr: cause })
   t.match(await site.a.try('backup verify --app mixed'), { code: 10, stdout: `is partial: ${cause}` })
   await until('the problem', async () => (await gaps()).join() === `app/mixed: ${cause}`)
 
   await apply('mixed', {
-    services: { db: service('front', 'data:/data', './state:/state', { ...bind, 'x-hivemind': { backup: 'none' } }) },
+    services: mounting({ ...bind, 'x-hivemind': { backup: 'none' } }),
     volumes: { ...named, 'dir.state': { 'x-hivemind': { backup: 'daily' } } }
   })
   t.match(await site.a.run('app backup mixed'), /^backed up (mixed_[\w.]+(, |: )){2}/)
@@ -112,9 +116,7 @@ t.test('data without a backup gives exit code 10 and a problem, until the file f
 
 t.test('a dead node does not stop the backup of the other volumes', async t => {
   await loseNode(site, 'b')
-  await until('the silence of b', async () =>
-    (await appStatus(site, 'late')).replicas.some(({ state }) => state === 'unknown')
-  )
+  await until('the silence of b', async () => (await site.a.problems()).some(({ object }) => object === 'node/b'))
   t.match(await site.a.try('app backup late'), { code: 10, stderr: /the backup of app\/late lacks late_/ })
   t.match((await site.a.json('backup list late')).items[0].parts, [{ name: 'late_uploads' }])
   await until('the problem', async () => (await site.a.problems('backup-failed'))[0])
@@ -126,6 +128,6 @@ t.test('after the loss of the node, a restore brings back every volume', async t
   for (const app of ['early', 'late']) {
     await site.a.run(`app restore ${app} --yes`)
     for (const [name, path] of PLACES)
-      t.equal(await site.a.run(`app exec ${app} ${name} -- cat ${path}/marker`), `${app} ${name} ${path}\n`)
+      t.equal(await site.a.run(`app exec ${app} ${name} -- busybox cat ${path}/marker`), `${app} ${name} ${path}\n`)
   }
 })

@@ -85,7 +85,8 @@ t.test('while one node is down, the volumes of the others keep their schedule, a
       .map(({ parts }) => parts.map(({ name }) => name).join())
   world.moods['a'] = 'down'
   await world.run(36, 5 * MINUTE_MS)
-  t.strictSame(newest(3), ['shop_b', 'shop_b', 'shop_a,shop_b'])
+  t.strictSame(newest(2), ['shop_b', 'shop_a,shop_b'])
+  t.ok(world.now - (world.shop.backups[0]?.at ?? 0) < 1.5 * HOUR_MS, 'it is not only the first one')
   t.same(world.problems, [`backup-failed ${SHOP}`, `backup-overdue ${SHOP}`])
   world.moods['a'] = 'works'
   await world.run(2, 5 * MINUTE_MS)
