@@ -60,7 +60,7 @@ t.before(async () => {
   await site.join('b', 'a')
   for (const line of ['role enable hypervisor', 'node tag a name=a', 'node tag b name=b']) await site.run(line)
   await importImage(site, 'postgres')
-  image = `postgres@sha256:${(await site.json('image list')).items[0].sha256}`
+  image = `postgres@sha256:${(await site.json('image show postgres')).item.sha256}`
   expectOk(await apply(0, 'b', '--yes'))
   await query('CREATE TABLE rows (number int PRIMARY KEY)')
 })

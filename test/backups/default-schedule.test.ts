@@ -95,7 +95,7 @@ t.test('a later application is backed up without a pause, also by a repeated bac
 t.test('data without a backup gives exit code 10 and a problem, until the file follows the advice', async t => {
   const bind = { type: 'bind', source: hostPath, target: '/srv' }
   const named = { data: { 'x-hivemind': { size: '64M', backup: 'hourly' } } }
-  const [{ sha256 }] = (await site.a.json('image list')).items.filter(({ name }: { name: string }) => name === IMAGE)
+  const { sha256 } = (await site.json('image show', IMAGE)).item
   const mounting = (mount: object) => ({
     db: { ...service('front', 'data:/data', './state:/state', mount), image: `${IMAGE}@sha256:${sha256}` }
   })
