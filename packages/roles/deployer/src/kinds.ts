@@ -164,6 +164,14 @@ export const RELEASE = defineKind(RELEASE_KINDS.release, {
     .record(z.string(), z.object({ revision: z.int(), replicas: z.int() }))
     .describe('Revision number and replica count of each service.'),
   stopFirst: z.array(z.string()).optional().describe('The services whose `update_config.order` is `stop-first`.'),
+  fills: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe('By service, the replica from which its new volumes are filled.'),
+  discards: z
+    .array(z.string())
+    .optional()
+    .describe('The services whose earlier data outside volumes is not saved, because the order gave it up.'),
   backups: z.record(z.string(), z.string()).optional().describe('Backup schedule of each volume.'),
   standbys: z.record(z.string(), z.int()).optional().describe('Seconds between standby transfers for each volume.'),
   unsaved: z

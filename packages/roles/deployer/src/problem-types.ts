@@ -115,6 +115,23 @@ export const problemTypes = {
     remedy: ({ app, service }) => [step('Start it: ', hivemind`app start ${app} ${service}`)]
   }),
 
+  'data-unkept': defineProblem({
+    about: ['app'],
+    severity: 'warning',
+    meaning: 'A service with a `pool` has written data [outside volumes](compose.md#data-outside-volumes).',
+    advice: 'Store the data in another service, or mark the mount as `scratch`.',
+    cause: ({ path }: OfService & { path: string }) =>
+      `it has written data to ${path}, which is deleted whenever its pool shrinks or a replica is replaced`,
+    remedy: ({ app, service, path }) => [
+      step(
+        'Copy the files (',
+        hivemind`app cp ${app} ${`${service}:${path}`} FOLDER`,
+        '), and store such data in another service.'
+      ),
+      step('If they need not be kept, give the mount "x-hivemind: { scratch: true }".')
+    ]
+  }),
+
   'dependency-stopped': defineProblem({
     about: ['app'],
     severity: 'critical',

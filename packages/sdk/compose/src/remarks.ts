@@ -12,6 +12,8 @@ export interface Remark extends Place {
   /** Such as `services.web.ports`; may be empty. */
   readonly key: string
   readonly message: string
+  /** Set if the key is merely ignored, and the service works as well without it. */
+  readonly isIgnored?: true
 }
 
 export const formatRemark = ({ file, line, key, message }: Remark): string =>

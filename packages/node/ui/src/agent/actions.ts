@@ -109,7 +109,8 @@ export const deny = ({ id, claim }: JoinRequest): Action => ({
 
 const setDraining = (name: string, draining: boolean): Request => ({
   right: { route: 'member-drain' },
-  run: reason => call('member-drain', { params: { name }, body: { draining, ...given(reason) } })
+  run: (reason, accept) =>
+    call('member-drain', { params: { name }, body: { draining, ...given(reason), ...accepting(accept) } })
 })
 
 export const drain = (name: string): Action => ({
@@ -122,8 +123,9 @@ export const drain = (name: string): Action => ({
   isDisruptive: true,
   done: `${name} is draining.`,
   ...setDraining(name, true),
-  async announcements() {
+  async announcements(accept) {
     if (!(await call('role-list', {})).items.some(role => role.name === 'placement')) return []
+    await call('member-drain', { params: { name }, body: { dryRun: true, ...accepting(accept) } })
     const query = { input: JSON.stringify({ node: name }) }
     const { item } = await call('role-look', { params: { name: 'placement', ask: 'drain-forecast' }, query })
     return (item.answer as { readonly losses?: readonly string[] }).losses ?? []

@@ -191,6 +191,10 @@ export function demandingServices(change: Change): readonly Service[] {
   return writesRelease(change) || beginsFirstRollout ? change.after.services : growingServices(change)
 }
 
+/** Whether an order is refused if it deletes data outside volumes. The other orders may be urgent, and never wait. */
+export const guardsWrittenFiles = ({ origin }: Pick<Change, 'origin'>): boolean =>
+  origin === 'apply' || origin === 'restart'
+
 /** A shadow that is not promoted takes nothing away from the release that serves. */
 export const isOnlyShadow = ({ release }: Change): boolean => release?.request.shadow?.promote === false
 

@@ -1,11 +1,13 @@
 /** Checks whether a change deletes data, ends its protection, or lets a service run on the wrong data. Pure. */
 
-import { type Consequence, GUEST_KINDS, isAtOrBelow, isOpenRun, replacedIn } from '@hivemind/contracts'
-import { snapshotsProblem } from '../compat.ts'
+import { type Consequence, describeWrites, GUEST_KINDS, isAtOrBelow, isOpenRun, replacedIn } from '@hivemind/contracts'
+import { snapshotsProblem, supportsKeptWrites } from '../compat.ts'
 import { listed, someOf } from '../lists.ts'
 import { hiddenVolumeRefusals } from '../releases/checks.ts'
 import { comesFromElsewhere, keptTraits, replacedProject, traitsOf } from '../releases/consequences/other-project.ts'
-import { imageVolumeRefusals, sharedDatabaseRefusals, unmountedPaths } from '../releases/image-volumes.ts'
+import { droppedMounts } from '../releases/data/dropped-mounts.ts'
+import { WrittenFiles, writersOf } from '../releases/data/written-files.ts'
+import { imageVolumeRefusals, sharedDatabaseRefusals } from '../releases/image-volumes.ts'
 import { dataFindings } from '../releases/lost-data.ts'
 import { ownMountsOf } from '../releases/protection.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
@@ -21,6 +23,7 @@ import {
   type Change,
   type ChangeWith,
   growingServices,
+  guardsWrittenFiles,
   isOnlyShadow,
   runningCounts,
   type Service,
@@ -189,26 +192,24 @@ export function volumesOfRemovedApplication({ app, snapshot }: Change): Conseque
   ]
 }
 
-/** What replicas have written outside their volumes ends with them. */
+/** What replicas have written outside their volumes ends with them, unless it goes into a new volume. */
 export function filesOutsideVolumes(change: Change): Consequence[] {
-  const { app, inventory, snapshot } = change
-  const live = Map.groupBy(
-    snapshot.replicasOf(app).filter(one => one.isLive),
-    one => one.service
-  )
-  return servicesLosingReplicas(change).flatMap(({ name, spec }) => {
-    const written = new Set(live.get(name)?.flatMap(({ writtenCopies = [] }) => writtenCopies))
-    const possible = unmountedPaths(spec, inventory).map(
-      path => `what ${name} has written to ${path}, which is not in a volume`
+  const { application, release, snapshot } = change
+  if (application === undefined || isOnlyShadow(change)) return []
+  const isGuarded = release?.draft.changed === true && guardsWrittenFiles(change)
+  const losses = isGuarded ? new WrittenFiles(application, release.draft.services, snapshot).losses() : []
+  const shrinking = servicesLosingReplicas(change)
+    .filter(
+      ({ name, number }) => !isGuarded || release.draft.services.some(one => one.name === name && one.keeps === number)
     )
-    const reported = spec.files
-      .filter((_, index) => written.has(index))
-      .map(({ path }) => `what ${name} has written to ${path}, which is copied from the project and not in a volume`)
-    return [
-      ...announceDeletion(possible),
-      ...announceDeletion(reported).map(loss => ({ ...loss, isReported: true }) as const)
-    ]
-  })
+    .map(({ revision }) => revision)
+  const saved = writersOf(application, snapshot)
+    .filter(({ version }) => shrinking.includes(version.revision))
+    .flatMap(({ version: { name, spec }, written }) => {
+      const isSaved = supportsKeptWrites(snapshot.view) && spec.pool === undefined && !application.app.preview
+      return written.map(mount => describeWrites(name, mount) + (isSaved ? '; its node keeps a copy for a time' : ''))
+    })
+  return [...requireConsent(losses), ...announceDeletion(saved).map(one => ({ ...one, isReported: true }) as const)]
 }
 
 function servicesLosingReplicas(change: Change): ServiceVersion[] {
@@ -230,13 +231,25 @@ export const volumeIdentityOf = ({ app, application, snapshot }: Change): Volume
   new VolumeIdentity(app, presentServices(application), snapshot)
 
 export function emptyReplacements(change: ChangeWith<'release'>): Consequence[] {
-  const { after, release } = change
-  return refuse(volumeIdentityOf(change).refusals(after.services, release.request.safeguards))
+  const { origin, after, release } = change
+  const identity = volumeIdentityOf(change)
+  const { safeguards } = release.request
+  const renamed =
+    origin === 'apply' && release.draft.changed ? identity.unusedRefusals(after.services, safeguards?.empty) : []
+  return refuse([...identity.refusals(after.services, safeguards), ...renamed])
 }
 
+/** A rollback returns to the layout that its code needs, so it only says what that means. */
 export function movedVolumes(change: ChangeWith<'release'>): Consequence[] {
-  const { after, release } = change
-  return warn('unprotects', volumeIdentityOf(change).warnings(after.services, release.request.safeguards?.empty))
+  const { app, application, origin, after, snapshot } = change
+  if (isOnlyShadow(change)) return []
+  const losses = droppedMounts(app, presentServices(application), after.services, snapshot)
+  return origin === 'apply'
+    ? requireConsent(losses)
+    : announce(
+        'unprotects',
+        losses.map(({ text }) => text)
+      )
 }
 
 export function otherProject(change: ChangeWith<'release'>): Consequence[] {

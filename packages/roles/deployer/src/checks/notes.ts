@@ -23,13 +23,13 @@ import { sharedNetworksOf } from './network.ts'
 import { backupTermsAfter } from './storage/backups.ts'
 
 /** What a release gets that its file does not say. */
-export function aboutTerms({ app, release, inventory, snapshot }: ChangeWith<'release'>): Consequence[] {
+export function aboutTerms({ app, release, snapshot }: ChangeWith<'release'>): Consequence[] {
   const {
     request: { shadow, preview },
     draft,
     completion
   } = release
-  const lines = imageVolumeNotes(draft, inventory)
+  const lines = imageVolumeNotes(draft)
   if (shadow !== undefined && draft.changed) lines.push(...shadowNotes(shadow, draft))
   if (preview !== undefined) lines.push(...previewNotes(app, preview.expiresAt, snapshot))
   return note([...lines, ...completion.addedLimits])

@@ -4,11 +4,12 @@ import { randomBytes } from 'node:crypto'
 import { RELEASE_REASONS, withoutUpdateOrder } from '@hivemind/contracts'
 import type { Caller, RoleFact } from '@hivemind/role'
 import { inBatches, writeAll } from '../batches.ts'
-import type { Change, ChangeWith, ProposedRelease } from '../checks/change.ts'
+import { type Change, type ChangeWith, guardsWrittenFiles, type ProposedRelease } from '../checks/change.ts'
 import { type LeftHome, leftHomes } from '../host-paths/left-homes.ts'
 import { APP, type App, RELEASE, REVISION, type Release, type Revision, releaseName, revisionName } from '../kinds.ts'
 import { fittedRelease, nextNumber } from '../releases/checks.ts'
 import { withStops } from '../releases/consequences/stopped-services.ts'
+import { WrittenFiles } from '../releases/data/written-files.ts'
 import type { Draft } from '../releases/draft.ts'
 import { hostsFromSource, hostsOf } from '../restores/copies.ts'
 import { type Application, readRow } from '../state/applications.ts'
@@ -27,7 +28,8 @@ const SOURCE_HOSTS_MAX = 4
 type Records = Pick<ProposedRelease, 'record' | 'revisions' | 'secrets' | 'sourceHosts'>
 type Drafted = Omit<ProposedRelease, keyof Records>
 
-export function recordsOf(drafted: Drafted, { app, application, inventory, snapshot, caller }: Change): Records {
+export function recordsOf(drafted: Drafted, change: Change): Records {
+  const { app, application, inventory, snapshot, caller } = change
   const { draft, parts } = drafted
   const number = draft.changed || application === undefined ? nextNumber(app, inventory) : application.app.wanted
   const names = new SecretNames(parts)
@@ -42,7 +44,11 @@ export function recordsOf(drafted: Drafted, { app, application, inventory, snaps
       ...names.of(one.private)
     }))
   const sourceHosts = application === undefined ? [] : sourceHostsOf(application, draft, inventory)
-  const record = releaseRecord(drafted, number, caller, leftHomes(app, draft.services, snapshot))
+  const written = application && new WrittenFiles(application, draft.services, snapshot)
+  const record = fittedRelease({
+    ...releaseRecord(drafted, number, caller, leftHomes(app, draft.services, snapshot)),
+    ...written?.fieldsOfRelease(guardsWrittenFiles(change))
+  })
   return { record, revisions, secrets: names.added, sourceHosts }
 }
 
@@ -70,7 +76,7 @@ function releaseRecord(drafted: Drafted, number: number, caller: Caller, left: r
   if (left.length > 0) record.leaves = Object.fromEntries(left.map(one => [one.name, one.nodes.map(({ id }) => id)]))
   const stopFirst = draft.services.filter(({ spec }) => spec.stopsFirst).map(({ name }) => name)
   if (stopFirst.length > 0) record.stopFirst = stopFirst
-  return fittedRelease({ ...record, ...variables.fields, ...takeover.fields })
+  return { ...record, ...variables.fields, ...takeover.fields }
 }
 
 /** What an application keeps beyond the release that has brought it. */

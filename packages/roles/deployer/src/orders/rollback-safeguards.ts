@@ -10,6 +10,7 @@ import {
   addedNetworks,
   admitsMore,
   GUEST_KINDS,
+  isHostData,
   isRestricted,
   matchText,
   mountPathsOf,
@@ -20,6 +21,7 @@ import {
   routeKey,
   routeTableOf,
   type ServiceSpec,
+  serviceMounts,
   serviceSpec,
   servingRoute
 } from '@hivemind/contracts'
@@ -48,7 +50,7 @@ export interface Today {
 
 /** @returns the earlier release as a rollback orders it, and notes on how it differs */
 export function withPresentSafeguards(earlier: Contents, today: Today): Contents & { readonly notes: string[] } {
-  const mounted = earlier.services.map(one => withPresentVolumes(one, today))
+  const mounted = earlier.services.map(one => withPresentHostPaths(withPresentVolumes(one, today), today))
   const guarded = withPresentRules(mounted, today)
   const kept = withPresentUsers({ ...earlier, services: guarded }, today)
   const differing = (before: readonly WantedService[], after: readonly WantedService[]): string[] =>
@@ -88,6 +90,36 @@ function withPresentVolumes(service: WantedService, today: Today): WantedService
     { ...service, replicas, spec: { ...spec, replicas, files, volumes: [...spec.volumes, ...added] } },
     service
   )
+}
+
+/** The same for paths of the node, together with what their file says about them. */
+function withPresentHostPaths(service: WantedService, { serving }: Today): WantedService {
+  const { spec } = service
+  const present = serving.services.find(({ name }) => name === service.name)
+  if (present === undefined || spec.pool !== undefined) return service
+  const known = spec.rights?.hostPaths ?? []
+  const taken = mountPathsOf({ ...spec, files: spec.files.filter(({ readOnly }) => readOnly) })
+  const added = serviceMounts(present.spec)
+    .filter(one => isHostData(one) && !taken.includes(one.path) && known.every(({ source }) => source !== one.source))
+    .map(({ source, path }) => ({ source, path, readOnly: false }))
+  if (added.length === 0) return service
+  const isAdded = (path: string): boolean => added.some(one => one.path === path)
+  const options = [
+    ...Object.entries(spec.runtime?.mountOptions ?? {}).filter(([path]) => !isAdded(path)),
+    ...Object.entries(present.spec.runtime?.mountOptions ?? {}).filter(([path]) => isAdded(path))
+  ]
+  const { mountOptions: _earlier, ...runtime } = spec.runtime ?? {}
+  const replicas = Math.min(service.replicas, Math.max(1, present.replicas))
+  const kept: ServiceSpec = {
+    ...spec,
+    replicas,
+    files: spec.files.filter(({ path }) => !isAdded(path)),
+    rights: { ...spec.rights, hostPaths: [...known, ...added] },
+    ...(spec.runtime && {
+      runtime: { ...runtime, ...(options.length > 0 && { mountOptions: Object.fromEntries(options) }) }
+    })
+  }
+  return ifValid({ ...service, replicas, spec: kept }, service)
 }
 
 /** The route that would get the requests of another one, on the same host. */

@@ -41,7 +41,7 @@ export function completeServices(
 
   // The other orders repeat a release, whose services have their profiles and their volumes already.
   const confined = origin === 'apply' ? withAppArmor(declared.services, present, isAdmin, snapshot.view) : undefined
-  const mounted = confined?.services.map(one => withImageVolumes(one, present, inventory)) ?? declared.services
+  const mounted = confined?.services.map(one => withImageVolumes(one, present, snapshot)) ?? declared.services
   const chosen = withBackupChoices(declared.schedules, declared.backupChoices ?? {}, mounted)
   const schedules = { ...chosen, standbys: spreadStandbys(chosen.standbys, mounted) }
 

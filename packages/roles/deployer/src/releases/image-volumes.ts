@@ -1,16 +1,24 @@
 /**
  * The `VOLUME`s of images. Docker gives each one a volume, which Compose keeps through an update. Here a volume ties a
- * service to one node and makes it stop for an update, so only a new database gets one. For any other service the plan
- * names the data that an update deletes. Pure.
+ * service to one node and makes it stop for an update, so only a new service with one replica gets one. For any other
+ * service, `data/written-files.ts` guards what it writes there. Pure.
  */
 import { posix } from 'node:path'
-import { mountPathsOf, type ServiceSpec, serviceDraft, volumeNameAt } from '@hivemind/contracts'
+import {
+  isHostData,
+  isScratchPath,
+  mountPathsOf,
+  type ServiceSpec,
+  serviceDraft,
+  serviceMounts,
+  volumeNameAt
+} from '@hivemind/contracts'
 import { isLegacySpec } from '../compat.ts'
 import type { NamedSpec } from '../state/applications.ts'
 import type { ScaledService } from '../state/history.ts'
 import type { Inventory } from '../state/inventory.ts'
 import { sha256 } from '../state/names.ts'
-import { listOf } from '../state/snapshot.ts'
+import { listOf, type Snapshot } from '../state/snapshot.ts'
 import type { Draft, WantedService } from './draft.ts'
 
 const DATA_IMAGES = new Set(
@@ -27,24 +35,23 @@ const DATA_FOLDER = /^\/var\/lib\/(postgresql|mysql|rabbitmq|clickhouse|cassandr
 const isDataImage = ({ imageSource }: ServiceSpec): boolean =>
   DATA_IMAGES.has(posix.basename(imageSource).replace(/[:@].*/, ''))
 
-/** The `VOLUME`s of a service's image where it mounts nothing. */
-export function unmountedPaths(spec: ServiceSpec, { images }: Inventory): string[] {
-  const declared = (images.get(spec.image)?.definition['volumes'] ?? []) as readonly string[]
-  return [...new Set(declared.map(path => posix.join('/', path, '.')))].filter(
-    path => !spec.job && !mountPathsOf(spec).some(mount => `${path}/`.startsWith(`${mount}/`))
-  )
-}
+/** The `VOLUME`s without a mount that need a volume. On a read-only root, even scratch files have no other place. */
+const unmountedPaths = (spec: ServiceSpec, snapshot: Snapshot): string[] =>
+  snapshot
+    .mountsOf(spec)
+    .filter(({ kind, hasData }) => kind === 'image-volume' && !spec.job && (hasData || spec.container.readOnly))
+    .map(({ path }) => path)
 
 /**
  * Add the volumes for the `VOLUME`s of a service's image. The service keeps such a volume until its file mounts
- * something else at that very path, whatever its later images declare.
+ * something else at that very path or calls it scratch, whatever its later images declare.
  *
  * @param present - the services of the releases that run
  */
 export function withImageVolumes(
   wanted: WantedService,
   present: readonly NamedSpec[],
-  inventory: Inventory
+  snapshot: Snapshot
 ): WantedService {
   const { name, spec, replicas } = wanted
   const earlier = present.filter(one => one.name === name)
@@ -52,10 +59,10 @@ export function withImageVolumes(
     .flatMap(one => one.spec.volumes)
     .filter(({ ofImage }) => ofImage)
     .map(({ path }) => path)
-  const unmounted = unmountedPaths(spec, inventory)
-  const isDatabase = isDataImage(spec) || unmounted.some(path => DATA_FOLDER.test(path))
+  // Replicas may have data at such a path already, and an unchanged file must not replace them.
+  const used = earlier.flatMap(one => unmountedPaths(one.spec, snapshot))
+  const unmounted = unmountedPaths(spec, snapshot).filter(path => !used.includes(path))
   const getsVolumes =
-    isDatabase &&
     (earlier.length === 0 || kept.length > 0) &&
     replicas <= 1 &&
     !isLegacySpec(spec) &&
@@ -63,7 +70,7 @@ export function withImageVolumes(
     spec.pool === undefined
   const added = [...new Set([...kept, ...(getsVolumes ? unmounted : [])])]
     .sort()
-    .filter(path => !mountPathsOf(spec).includes(path))
+    .filter(path => !mountPathsOf(spec).includes(path) && !isScratchPath(spec, path))
     .map(path => ({ name: volumeNameAt(name, path, sha256), path, readOnly: false, ofImage: true }) as const)
   return added.length === 0 ? wanted : { ...wanted, spec: { ...spec, volumes: [...added, ...spec.volumes] } }
 }
@@ -78,7 +85,8 @@ export const imageVolumeRefusals = ({ services }: Draft): string[] =>
       ? []
       : [
           `service ${name}: several replicas would all write to the volume ${volume.name}, created for its image's ` +
-            `VOLUME. If that data is not needed, list ${volume.path} under "tmpfs"`
+            `VOLUME. If that data is not needed, add this under its "volumes:": ` +
+            `{ type: volume, target: ${volume.path}, x-hivemind: { scratch: true } }`
         ]
   })
 
@@ -101,6 +109,17 @@ export function sharedDatabaseRefusals(
     const declared = isDataImage(spec) ? listOf<string>(images.get(spec.image)?.definition['volumes']) : []
     const hasData = (path: string): boolean =>
       DATA_FOLDER.test(path) || declared.some(one => `${one}/`.startsWith(`${path}/`))
+    const sharedPaths = present
+      .filter(one => one.name === name && one.replicas > 1)
+      .flatMap(one => serviceMounts(one.spec))
+    const hostPath = serviceMounts(spec)
+      .filter(one => isHostData(one) && !one.isConcurrent && hasData(one.path))
+      .find(one => !sharedPaths.some(old => isHostData(old) && old.source === one.source))
+    if (hostPath !== undefined)
+      return (
+        `service ${name}: its replicas would all write to the database in ${hostPath.source}, and destroy it. ` +
+        'Give each server a service and a folder of its own'
+      )
     const volume = added.find(one => !one.readOnly && !one.concurrent && !one.ofImage && hasData(one.path))
     return volume === undefined
       ? []

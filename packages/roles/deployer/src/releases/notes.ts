@@ -20,12 +20,10 @@ import {
   sharesNetwork
 } from '../state/applications.ts'
 import { currentRelease, isUnderway, type ScaledService } from '../state/history.ts'
-import type { Inventory } from '../state/inventory.ts'
 import type { Snapshot } from '../state/snapshot.ts'
 import { awaitsFirstStart } from '../state/stops.ts'
 import { tunnelNotes } from './consequences/missing-tunnels.ts'
 import type { Draft, DraftedService } from './draft.ts'
-import { unmountedPaths } from './image-volumes.ts'
 
 const SERVICE_NOTES: Readonly<Record<string, (service: DraftedService) => boolean>> = {
   'these images are compared only after apply builds or pulls them': ({ spec }) =>
@@ -101,18 +99,13 @@ export function scaleNotes(services: readonly ScaledService[], counts: ReadonlyM
   )
 }
 
-export const imageVolumeNotes = ({ services }: Draft, inventory: Inventory): string[] => [
-  ...listed(
+export const imageVolumeNotes = ({ services }: Draft): string[] =>
+  listed(
     'these get a volume for a VOLUME declared by their image',
     services.flatMap(({ name, spec, change }) =>
       spec.volumes.filter(({ ofImage }) => ofImage && change.action === 'add').map(({ path }) => `${name} (${path})`)
     )
-  ),
-  ...listed(
-    'these images keep data at a path that is not under "volumes", so an update or restart deletes it',
-    services.flatMap(({ name, spec }) => unmountedPaths(spec, inventory).map(path => `${name} (${path})`))
   )
-]
 
 function earlierRevisionNotes(services: readonly DraftedService[], present: readonly ServiceVersion[]): string[] {
   const earlier = new Map(present.filter(({ spec }) => isLegacySpec(spec)).map(one => [one.name, one.number]))

@@ -1,6 +1,6 @@
 /**
  * Decides which volume a key of a Compose file means, and refuses a release that would put a new, empty volume where a
- * service has its data today. It warns of other changes that may part a service from its data. Pure.
+ * service has its data today. Pure.
  */
 
 import { GUEST_KINDS, type Safeguards } from '@hivemind/contracts'
@@ -86,24 +86,12 @@ export class VolumeIdentity {
     )
   }
 
-  /** These changes are often meant, so they are not refused. */
-  warnings(wanted: readonly NamedSpec[], empty: Choices['empty'] = []): string[] {
-    const added = new Set(
-      ownMountsOf(wanted)
-        .map(({ name }) => name)
-        .filter(key => !this.#exists(key) && !empty.some(one => this.#means(one, key)))
+  /** The paths of a removed application or service are not on record, so a new service's key may be a renamed one. */
+  unusedRefusals(wanted: readonly NamedSpec[], empty: Choices['empty'] = []): string[] {
+    const newcomers = wanted.filter(({ name }) => this.#present.every(one => one.name !== name))
+    const added = [...new Set(ownMountsOf(newcomers).map(({ name }) => name))].filter(
+      key => !this.#exists(key) && !empty.some(one => this.#means(one, key))
     )
-    const ofPaths = wanted.flatMap(({ name, spec }) =>
-      predecessorsOf(name, this.#present, wanted)
-        .flatMap(one => one.spec.volumes)
-        .flatMap(old => this.#pathWarnings(old, spec.volumes, added))
-        .map(warning => `service ${name}: ${warning}`)
-    )
-    return [...this.#unusedWarnings(wanted, [...added]), ...new Set(ofPaths)]
-  }
-
-  /** The paths of a removed application or service are not on record, so any new key may be a renamed one. */
-  #unusedWarnings(wanted: readonly NamedSpec[], added: readonly string[]): string[] {
     const prefix = volumeResource(this.#app, { name: '' })
     const used = new Set(
       [...this.#present, ...wanted].flatMap(({ spec }) => spec.volumes).map(one => volumeResource(this.#app, one))
@@ -113,27 +101,10 @@ export class VolumeIdentity {
     )
     if (added.length === 0 || unused.length === 0) return []
     return [
-      `new volumes start empty (${someOf(added)}), while earlier volumes of ${this.#app} keep their data and ` +
-        `are not used. To use that data, apply the file with the earlier key: ${someOf(unused)}`
+      `new volumes would start empty (${someOf(added)}), while earlier volumes of ${this.#app} have data and are ` +
+        `not used. To use that data, apply the file with the earlier key: ${someOf(unused)}. To start without it: ` +
+        `hivemind apply ${added.map(key => `--empty ${key}`).join(' ')}`
     ]
-  }
-
-  #pathWarnings(old: Mount, mounts: readonly Mount[], added: ReadonlySet<string>): string[] {
-    const paths = mounts.filter(one => this.#nameOf(one) === this.#nameOf(old)).map(({ path }) => path)
-    if (paths.length === 0) return []
-    if (!paths.includes(old.path)) {
-      return [
-        `the volume ${this.#nameOf(old)} is now at ${someOf(paths)}, so ${old.path} no longer contains its data. ` +
-          `If the service still uses ${old.path}, mount the volume there again`
-      ]
-    }
-    return mounts
-      .filter(one => !one.external && added.has(one.name) && one.path.startsWith(`${old.path}/`))
-      .map(
-        one =>
-          `the new, empty volume ${this.#nameOf(one)} hides the files of ${this.#nameOf(old)} at ${one.path}. ` +
-          'To see those files again, remove the new mount'
-      )
   }
 
   #nameOf({ name, external }: Mount): string {

@@ -7,7 +7,8 @@ import {
   hasOtherSource,
   isMoving,
   lifeOf,
-  recoveryAdvice
+  recoveryAdvice,
+  writtenMounts
 } from '@hivemind/contracts'
 import type { Problem, Step } from '@hivemind/role'
 import { backupProblems } from '../backups/reports.ts'
@@ -44,6 +45,7 @@ export function problemsOf(
     ...snapshotProblems(rollout),
     ...backupProblems(rollout.application, rollout.snapshot),
     ...rolloutStalls(plans, rollout),
+    ...plans.flatMap(plan => poolData(plan, rollout)),
     ...plans.flatMap(plan => [...replicasMissing(plan, rollout), ...replicaRestarts(plan, rollout)])
   ]
 }
@@ -86,6 +88,24 @@ function releaseStopped({ name, application, isRemoving }: RolloutState): readon
   if (rollout?.outcome !== 'shadowed' || rollout.release !== wanted || shadow?.promote !== true || isRemoving) return []
   const stop = { app: name, release: rollout.release, serving, reason: rollout.shadow?.reason ?? '' }
   return [problem('release-stopped', `app/${name}`, stop, { since: rollout.since })]
+}
+
+/** A pool deletes its machines whenever the load falls, so nothing can save what their replicas have written. */
+function poolData({ replicas }: ServicePlan, rollout: RolloutState): readonly Problem[] {
+  const written = replicas.flatMap(replica => {
+    const { spec } = (replica.isLive && replica.phase === 'running' && rollout.versionOf(replica.revision)) || {}
+    if (spec?.pool === undefined) return []
+    // An earlier release does not report `VOLUME`s, which is no reason for a problem.
+    const report = { writtenVolumes: [], ...replica }
+    return writtenMounts(rollout.snapshot.mountsOf(spec), report).map(({ path }) => ({
+      path,
+      service: replica.service
+    }))
+  })
+  const [first] = written
+  return first === undefined
+    ? []
+    : [problem('data-unkept', `app/${rollout.name}/${first.service}`, { ...first, app: rollout.name })]
 }
 
 /** Nobody misses an application that has never started. */

@@ -37,6 +37,7 @@ import {
   type ServiceSpec,
   SHADOW,
   SHADOW_TALLIES,
+  serviceMounts,
   tiesToNode
 } from '@hivemind/contracts'
 import { type MemberRow, parseSelector, type ResourceRow, selects } from '@hivemind/role'
@@ -450,6 +451,11 @@ export class Snapshot {
   imageArchitecture(name: string): string | undefined {
     const { architecture } = this.find(GUEST_KINDS.image, name)?.definition ?? {}
     return typeof architecture === 'string' ? architecture : undefined
+  }
+
+  /** The mounts of a service, with the `VOLUME`s of its image. */
+  mountsOf(spec: ServiceSpec): ServiceMount[] {
+    return serviceMounts(spec, listOf<string>(this.find(GUEST_KINDS.image, spec.image)?.definition['volumes']))
   }
 
   runsImage({ id }: MemberRow, image: string): boolean {

@@ -54,7 +54,12 @@ export const config = z.strictObject({
     .min(1)
     .optional()
     .describe('Maximum uncompressed size of a pulled or uploaded container image; by default 32 GiB.'),
-  keepRemovedDays: z.number().min(0).max(3_650).default(7).describe('How long disks are kept after `vm undefine`.'),
+  keepRemovedDays: z
+    .number()
+    .min(0)
+    .max(3_650)
+    .default(7)
+    .describe('How long disks are kept after `vm undefine`, and the written files of a removed replica.'),
   exports: z
     .strictObject({
       directory: path.describe('The directory must exist on each node.'),

@@ -20,6 +20,7 @@ import { NodeVolumes } from './controllers/volumes/node-volumes.ts'
 import { RuncProgram } from './drivers/container/runc.ts'
 import { Drivers } from './drivers/drivers.ts'
 import { Guests } from './guests/guests.ts'
+import { KeptFiles } from './guests/kept/kept-files.ts'
 import { keptImages, logAccess } from './guests/kept-guests.ts'
 import { GuestLookup } from './guests/lookup.ts'
 import type { BaseServices, NodeServices } from './guests/services.ts'
@@ -28,7 +29,7 @@ import { NodeLogs } from './logs/node-logs.ts'
 import { SharedMemory } from './memory/shared-memory.ts'
 import { guestMetrics, replicaMetrics } from './metrics.ts'
 import { remainingGuests, saveSettings, shutDownReplicas } from './power/shut-down.ts'
-import { driverProblems, fullStorageProblems, hypervisorProblems } from './problems.ts'
+import { driverProblems, fullStorageProblems, hypervisorProblems, keptFilesProblem } from './problems.ts'
 import { PeerTransfer } from './transfer/peer-transfer.ts'
 import { type Source, sourceOf } from './transfer/sources.ts'
 import type { OtherNode, View } from './view.ts'
@@ -107,6 +108,10 @@ export class Hypervisor {
   }
   readonly archives = new Archives(this.#access)
   readonly logs = new NodeLogs(() => this.#storages.directory)
+  readonly #keptFiles = new KeptFiles(
+    () => join(this.#storages.directory, 'kept-files'),
+    () => this.#services().keepMs()
+  )
   readonly #memory = new SharedMemory({
     directory: () => this.#guestsDirectory,
     lowsFile: () => join(this.#storages.directory, 'memory-lows.json'),
@@ -202,10 +207,12 @@ export class Hypervisor {
       get volumes() {
         return volumes
       },
+      keptFiles: this.#keptFiles,
+      fillFrom: async (predecessor, successor) => await guests.fillFrom(predecessor, successor),
       mayStart: vm => gate.mayStart(vm),
       noteRunning: vm => this.confirmations.noteRunning(vm)
     }
-    const guests = new Guests(this.#guestsDirectory, services, signal)
+    const guests: Guests = new Guests(this.#guestsDirectory, services, signal)
     const volumes = new NodeVolumes(
       {
         access: this.#access,
@@ -256,14 +263,18 @@ export class Hypervisor {
       ...this.#memory.problems(self.name),
       ...(this.#run?.volumes.problems(self.name) ?? []),
       ...this.confirmations.problems(self.name),
+      ...(this.#run === null ? [] : this.#keptFiles.list()).map(kept => keptFilesProblem(kept, self.name)),
       ...fullStorageProblems(full, self.name),
       ...this.#networks.problems(),
       ...this.#runc.problems(self.name)
     ]
   }
 
-  async pruneLogs(): Promise<void> {
-    if (this.#guests !== null) await this.logs.prune()
+  /** Delete the expired output and files of replicas. */
+  async prune(): Promise<void> {
+    if (this.#guests === null) return
+    await this.logs.prune()
+    await this.#keptFiles.prune()
   }
   async watchNetworks(): Promise<void> {
     if (this.#guests !== null) await this.#networks.watch.round()

@@ -6,7 +6,7 @@ import { isStandby, type Vm, type Volume } from '../shared/vm.ts'
 import { resourceNameOf } from '../shared/volume.ts'
 import type { DeletedFile, Doubt, GuestStatus, MemoryKill } from './problem-types/guests.ts'
 import { problem } from './problem-types/index.ts'
-import type { MemoryShortage } from './problem-types/node.ts'
+import type { KeptService, MemoryShortage } from './problem-types/node.ts'
 
 /** @param storages - the problem of each unusable storage, by name */
 export const hypervisorProblems = (
@@ -63,6 +63,9 @@ export const oversizedDiskProblem = (vm: Vm, node: string, sizeMiB: number): Pro
 
 export const unconfirmedVolumeProblem = (volume: string, node: string, doubt: Doubt): Problem =>
   problem('volume-unconfirmed', `vm/${resourceNameOf(volume)}`, { volume, node, doubt })
+
+export const keptFilesProblem = (kept: KeptService, node: string): Problem =>
+  problem('files-kept', `app/${kept.application}/${kept.service}`, { ...kept, node })
 
 export const unusedDirectoryProblem = (present: string, node: string): Problem =>
   problem('directory-unused', `node/${node}`, { node, present })

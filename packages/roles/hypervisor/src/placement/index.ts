@@ -42,7 +42,7 @@ import { consoleAsks, consoleCommands, programAsks, programCommands } from './co
 import { queryAsks, queryCommands } from './commands/queries.ts'
 import { checkConfig, config } from './config.ts'
 import { readListed } from './kept/discard-advice.ts'
-import { nodeLosses } from './losses/nodes.ts'
+import { drainLosses, nodeLosses } from './losses/nodes.ts'
 import { resourceLosses } from './losses/resources.ts'
 import { placementMetrics } from './metrics.ts'
 import { Placement } from './placement.ts'
@@ -119,8 +119,11 @@ export const role = defineRole({
   checkConfig,
   track: trackPlacement,
   checkResource: (row, view, _config, write) => directWriteProblem(row, view, write),
-  losses: (change, view) =>
-    change.type === 'resource' ? resourceLosses(change, view) : change.type === 'node' ? nodeLosses(change, view) : [],
+  losses(change, view) {
+    if (change.type === 'resource') return resourceLosses(change, view)
+    if (change.type !== 'node') return []
+    return change.drains ? drainLosses(change.id, view) : nodeLosses(change, view)
+  },
   reconcile: async (view, context) => await placement.reconcile(view, context),
   metrics: ({ view }) => placementMetrics(view, standbyAges(view, steadyNow())),
   problems: async context => [

@@ -117,7 +117,9 @@ export const programFacts = z.object({
   /** The result of its latest health check, while the deployer asks for a round of tests. */
   lastCheck: testResult.optional(),
   /** The indexes of those `files` of a replica to which it has written. */
-  writtenCopies: z.array(z.int()).optional(),
+  writtenCopies: z.array(z.int()).readonly().optional(),
+  /** The paths of those `VOLUME`s without a volume to which it has written. Absent up to release 0.1.8. */
+  writtenVolumes: z.array(z.string()).readonly().optional(),
   /** How the program last ended on this node. It stays set after a restart. */
   exit: programExit.optional(),
   /** The number of restarts since the program last ran for a longer time. Absent if there were none. */

@@ -264,6 +264,20 @@ export const isJob = (vm: Vm): boolean => vm.type === 'replica' && vm.replica.jo
 /** A replica that runs until it is replaced. Its node may restart it, which it never does with a job. */
 export const isServiceReplica = (vm: Vm): boolean => vm.type === 'replica' && !vm.replica.job
 
+/** Whether an admin has given a replica any power over its node. */
+export const hasExtraRights = ({ runtime = {}, rights = {} }: ReplicaFields): boolean =>
+  [runtime.hostNetwork, runtime.unconfined, runtime.noAppArmor, ...Object.values(rights)].some(right =>
+    Array.isArray(right) ? right.length > 0 : right === true
+  )
+
+/**
+ * A replica with rights on its node starts afresh from its image after a move. With the other node's files, it could
+ * run that node's programs here with those rights. So does the replica of a preview, whose shared disk stays. Their
+ * data is in their volumes, which do move.
+ */
+export const leavesFilesBehind = ({ replica }: Vm): boolean =>
+  replica !== undefined && (hasExtraRights(replica) || replica.diskGroup !== undefined)
+
 /** A guest or volume has no node until `placement` assigns one, and again after its node has left the cluster. */
 export const hasNode = ({ parent }: Pick<Vm, 'parent'>): boolean => parent !== ''
 

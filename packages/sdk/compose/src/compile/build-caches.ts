@@ -25,7 +25,7 @@ function fieldsOf(item: Value, { directory, sources }: ProjectContext): BuildCac
   const fields = new Map<string, string>()
   for (const field of (text.includes('=') ? text : `type=registry,ref=${text}`).split(',')) {
     const [, name, value = ''] = FIELD.exec(field) ?? []
-    if (name === undefined) return item.note('not used: expected an image, or fields such as type=registry,ref=IMAGE')
+    if (name === undefined) return item.ignore('not used: expected an image, or fields such as type=registry,ref=IMAGE')
     const key = name.toLowerCase()
     const path = PATH_FIELDS.includes(key) ? resolve(directory, value) : undefined
     if (path !== undefined && !sources.permits(path))

@@ -84,9 +84,9 @@ function restartOf(service: Value, isJob: boolean): string | undefined {
   const condition = conditionOf(service)
   const value = firstGiven(condition, service.get('restart'))
   const isCounted = /^on-failure:\d+$/.test(value.text() ?? '')
-  if (isCounted) value.note('the retry count is not used: restarts continue, with a backoff of 1 to 60 seconds')
+  if (isCounted) value.ignore('the retry count is not used: restarts continue, with a backoff of 1 to 60 seconds')
   const policy = isCounted ? 'on-failure' : value.choice(value === condition ? SWARM_RESTARTS : RESTARTS)
-  if (isJob && policy !== undefined && policy !== 'no') value.note('not used: a job runs once')
+  if (isJob && policy !== undefined && policy !== 'no') value.ignore('not used: a job runs once')
   return isJob ? 'no' : policy
 }
 
@@ -138,7 +138,7 @@ function limitsOf(service: Value): object {
 function constraintsOf(list: Value): string | undefined {
   const conditions = list.items().flatMap(item => {
     const text = item.text()?.replace(/\s/g, '') ?? ''
-    if (text === 'node.platform.os==linux') return item.note('not used: all nodes run Linux') ?? []
+    if (text === 'node.platform.os==linux') return item.ignore('not used: all nodes run Linux') ?? []
     const condition = text.replace(/^node\.labels\./, '').replace('==', '=')
     if (/^(node|engine)\./.test(condition) || 'code' in readSelector(condition))
       return item.reject('expected a node tag, as in node.labels.zone == ams; "hivemind node tag" sets one') ?? []

@@ -72,7 +72,7 @@ export class Definitions {
   noteUnused(): void {
     for (const definition of this.#all.values()) {
       if (this.#used.has(definition)) continue
-      definition.note('no service uses it')
+      definition.ignore('no service uses it')
       definition.settle()
     }
   }

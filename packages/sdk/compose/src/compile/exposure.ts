@@ -51,7 +51,7 @@ export function compileExposure(service: Value, hasHostNetwork: boolean, usersOf
   const routes = [...served, ...items.filter(redirects).flatMap(item => redirectOf(item, served[0], defaults))]
   checkProxyLabels(service, items)
   if (!route.isGiven && service.get('expose').isGiven)
-    service.get('expose').note('not needed: services can reach each other on all ports')
+    service.get('expose').ignore('not needed: services can reach each other on all ports')
   if (hasHostNetwork && listed.length > 0)
     service.get('ports').note('not used: the service listens directly on its node')
   const ports: Exposure['ports'] = []

@@ -27,7 +27,7 @@ export function compileImage(service: Value, project: ProjectContext): Build | P
     image.reject(`"${reference.slice(0, 80)}" is not an image name, such as nginx:1.27 or example.org/team/app`)
   const always = policy.text() === 'always' && !build.isGiven
   if (policy.isGiven && !always)
-    policy.note('not used: a service with a "build" is built, and only new tags are pulled')
+    policy.ignore('not used: a service with a "build" is built, and only new tags are pulled')
   const allowed = present({ platforms: platformsOf(platform, build) })
   if (build.isGiven) return { ...buildOf(build, reference, project), ...allowed }
   if (reference !== undefined) return { kind: 'pull', reference, ...(always && { always }), ...allowed }

@@ -102,7 +102,9 @@ export class MountCompiler {
       // Reading the mapping makes `other-keys.ts` remark on each of its keys, instead of refusing it as a whole.
       item.get('volume')
       if (type === 'tmpfs') addTmpfs(mounts, target, sizeMiB, longTmpfsOptions(target))
-      else if (type === 'volume') this.#addVolume(mounts, target, source, name, image)
+      else if (type === 'volume' && source === '' && isScratch(target) && !service.get('read_only').flag()) {
+        // These files stay on the replica's own disk, so that the service can move, and need not stop for an update.
+      } else if (type === 'volume') this.#addVolume(mounts, target, source, name, image)
       else if (type === 'bind' && source !== '') this.#addBind(mounts, target, source, mayCreate, image)
       else item.reject('expected the type volume, tmpfs, or bind with a source')
       if (type !== 'tmpfs') addOptions(mounts, target)
@@ -118,8 +120,6 @@ export class MountCompiler {
 
   #addVolume(mounts: Mounts, target: Target, source: string, service: string, image: string): void {
     if (source === '') {
-      // Such files stay on the replica's own disk, so that the service can move, and need not stop for an update.
-      if (isScratch(target)) return
       const name = volumeNameOf(service, target.path)
       target.item.note(`this is the volume ${name}, so the replicas stay on one node and are stopped during updates`)
       addVolume(mounts, target, name)
@@ -151,7 +151,7 @@ export class MountCompiler {
     const [text, project = ''] = [name.text() ?? '', this.#project.lookup('COMPOSE_PROJECT_NAME')]
     const prefix = [`${project}_`, `${labelOf(project)}_`].find(one => text.startsWith(one))
     const { data: other } = VOLUME.shape.name.safeParse(prefix && text.slice(prefix.length))
-    if (other === undefined) name.note(OWN_NAME)
+    if (other === undefined) name.ignore(OWN_NAME)
     else if (other !== key) this.aliases.set(key, other)
   }
 
@@ -180,14 +180,7 @@ export class MountCompiler {
     } else if (found === 'missing') item.reject(`there is no ${shown}`)
     else if (found === 'folder' && !readOnly && !isScratch(target) && DATABASE_FOLDER.test(path))
       item.reject(`${shown} contains files, so each release would reset the database to them; use a named volume`)
-    else {
-      if (!readOnly && !isScratch(target))
-        item.note(
-          `each replica gets a copy of ${shown}, and what it writes there is lost when the replica is replaced; ` +
-            'add :ro, or use a named volume for data'
-        )
-      addPacked(mounts, target, from)
-    }
+    else addPacked(mounts, target, from)
   }
 }
 
@@ -317,7 +310,7 @@ function addTmpfs(
   options: readonly string[]
 ): void {
   const { known, unknown } = Object.groupBy(options, option => (TMPFS_OPTION.test(option) ? 'known' : 'unknown'))
-  if (unknown !== undefined) item.note(`these options are not used: ${unknown.join(', ').slice(0, 80)}`)
+  if (unknown !== undefined) item.ignore(`these options are not used: ${unknown.join(', ').slice(0, 80)}`)
   if (known !== undefined) tmpfsOptions.set(path, known)
   const checked =
     path === '/dev/shm'

@@ -108,6 +108,13 @@ const messagesBelow = (table: Table, path: string): ReadonlyMap<string, string> 
 /** Suggestions take time, and a file with so many unknown keys is no Compose file. */
 const SUGGESTIONS_MAX = 100
 
+/** A misspelt `x-hivemind` is more than an ignored key. */
+function noteExtension(value: Value, suggestion: string): void {
+  const message = `an extension field, usable only through YAML anchors${suggestion}`
+  if (suggestion.includes('x-hivemind')) value.note(message)
+  else value.ignore(message)
+}
+
 export function remarkOnUnread(root: Value): void {
   let suggestions = 0
   for (const { value, name, path, known } of root.unread()) {
@@ -120,9 +127,9 @@ export function remarkOnUnread(root: Value): void {
     if (name === 'x-hivemind')
       value.reject('this key belongs in a service, a volume, or a mount of the type volume or bind')
     else if (path.includes('x-hivemind')) value.reject(`unknown key; expected ${known.join(', ')}`)
-    else if (name.startsWith('x-')) value.note(`an extension field, usable only through YAML anchors${suggest()}`)
-    else if (note !== undefined) value.note(note)
-    else if (refusal !== undefined && !value.isGiven) value.note('not used, since it is empty')
+    else if (name.startsWith('x-')) noteExtension(value, suggest())
+    else if (note !== undefined) value.ignore(note)
+    else if (refusal !== undefined && !value.isGiven) value.ignore('not used, since it is empty')
     else value.reject(refusal ?? `unknown key${suggest()}`)
   }
 }

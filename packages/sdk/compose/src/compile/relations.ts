@@ -100,7 +100,7 @@ export class Relations {
     if (this.labels.has(name)) return true
     const reason = this.#all.has(name) ? 'this service does not run' : `there is no service ${name.slice(0, 80)}`
     if (isRequired) from.reject(reason)
-    else from.note(`not used: ${reason}`)
+    else from.ignore(`not used: ${reason}`)
     return false
   }
 
@@ -159,7 +159,7 @@ export class Relations {
     if (mode.isGiven && service.get('networks').entries().length > 0) mode.reject('expected it or "networks"')
     else if (hasNoNetworks(service)) return []
     else if (/^(bridge|default)$/.test(mode.text() ?? ''))
-      mode.note('not used: the service runs in the application network')
+      mode.ignore('not used: the service runs in the application network')
     else if (mode.isGiven) mode.reject('expected bridge, none, host or service:NAME')
     return membershipsOf(service)
       .map(([name, value]) => {

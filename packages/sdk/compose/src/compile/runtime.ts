@@ -49,12 +49,12 @@ function journaldOf(logging: Value): RuntimeOptions['journald'] {
   logging.settle()
   const textOf = (value: Value): string => (value.kind === 'scalar' ? (value.text() ?? '') : '')
   if (logging.kind !== 'mapping' || textOf(logging.get('driver')) !== 'journald')
-    return logging.note('not used: "hivemind app logs" shows what a service prints, and the only driver is journald')
+    return logging.ignore('not used: "hivemind app logs" shows what a service prints, and the only driver is journald')
   const options = logging.get('options')
   const journald: RuntimeOptions['journald'] = {}
   for (const [name, value] of options.kind === 'mapping' ? options.entries() : []) {
     if (name === 'tag' && JOURNAL_TAG.test(textOf(value))) journald.tag = textOf(value)
-    else value.note('not used: the only option is "tag", as one word without a template')
+    else value.ignore('not used: the only option is "tag", as one word without a template')
   }
   return journald
 }
@@ -110,7 +110,7 @@ function securityOptionsOf(list: Value): RuntimeOptions {
     if (/^no-new-privileges(:true|:false)?$/.test(text)) options.noNewPrivileges = !text.endsWith('false') || undefined
     else if (text === 'seccomp:unconfined') options.unconfined = true
     else if (text === 'apparmor:unconfined') options.noAppArmor = true
-    else if (text === 'label:disable') item.note('not needed: containers get no SELinux label')
+    else if (text === 'label:disable') item.ignore('not needed: containers get no SELinux label')
     else
       item.reject(
         'custom profiles are not supported; expected no-new-privileges, seccomp:unconfined or apparmor:unconfined'

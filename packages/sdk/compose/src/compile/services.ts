@@ -145,7 +145,7 @@ function compileService(name: string, service: Value, parts: Parts): ProjectServ
 function stopsFirst(service: Value): boolean {
   const order = service.get('deploy').get('update_config').get('order')
   const isStopFirst = order.text() === 'stop-first'
-  if (order.isGiven && !isStopFirst) order.note(ROLLOUT)
+  if (order.isGiven && !isStopFirst) order.ignore(ROLLOUT)
   return isStopFirst
 }
 

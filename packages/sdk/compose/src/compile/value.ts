@@ -70,6 +70,11 @@ export class Value {
     this.#sources.note(this.place, message, this.key)
   }
 
+  /** Note that the value has no effect. Only `app check` prints this. */
+  ignore(message: string): undefined {
+    this.#sources.noteIgnored(this.place, message, this.key)
+  }
+
   /** Declare that the value names a file or folder whose content may get into the cluster. */
   uses(path: string): void {
     this.#sources.use(path, this.place, this.key)
@@ -238,7 +243,7 @@ function describeIssue({ issues: [issue] }: z.ZodError): string {
 
 /** Choose between two keys that mean the same. If both are given, the second gets a note. */
 export function firstGiven(first: Value, second: Value): Value {
-  if (first.isGiven && second.isGiven) second.note(`not used, since ${first.key} is set`)
+  if (first.isGiven && second.isGiven) second.ignore(`not used, since ${first.key} is set`)
   return first.isGiven ? first : second
 }
 

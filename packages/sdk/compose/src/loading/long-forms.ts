@@ -112,7 +112,8 @@ const shortMount: Rewrite = (tree, { sources }) => {
   if (tree.kind !== 'scalar') return tree
   try {
     const { type, source, target, readOnly, options } = parseMount(tree.text)
-    if (options.length > 0) sources.note(tree, `the option ${options.join(', ').slice(0, 80)} of a mount is not used`)
+    if (options.length > 0)
+      sources.noteIgnored(tree, `the option ${options.join(', ').slice(0, 80)} of a mount is not used`)
     return fieldsAt(tree, { type, source, target, read_only: readOnly })
   } catch (error) {
     sources.reject(tree, (error as SyntaxError).message)

@@ -65,6 +65,10 @@ export class Sources {
     add(this.#notes, place, message, key)
   }
 
+  noteIgnored(place: Place, message: string, key = ''): void {
+    add(this.#notes, place, message, key, { isIgnored: true })
+  }
+
   /** Reading goes on, so that the user gets all reasons at once. */
   reject(place: Place, message: string, key = ''): void {
     add(this.#reasons, place, message, key)
@@ -148,8 +152,15 @@ export class Sources {
   }
 }
 
-function add(remarks: Map<string, Remark>, { file, line }: Place, message: string, key: string): void {
-  if (remarks.size < REMARKS_MAX) remarks.set(`${file}:${line}:${key}:${message}`, { file, line, key, message })
+function add(
+  remarks: Map<string, Remark>,
+  { file, line }: Place,
+  message: string,
+  key: string,
+  more: Pick<Remark, 'isIgnored'> = {}
+): void {
+  if (remarks.size < REMARKS_MAX)
+    remarks.set(`${file}:${line}:${key}:${message}`, { file, line, key, message, ...more })
 }
 
 const inOrder = (remarks: ReadonlyMap<string, Remark>): readonly Remark[] =>

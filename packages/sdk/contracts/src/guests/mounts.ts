@@ -37,7 +37,9 @@ export interface ServiceMount {
 }
 
 const SCRATCH_FOLDERS = ['/tmp', '/run', '/var/run', '/var/tmp', '/var/cache', '/var/log']
-const SYSTEM_PATHS = ['/dev', '/proc', '/sys', '/run', '/var/run', '/var/log', '/etc/localtime']
+/** Nothing can be mounted here, although images with systemd declare `/sys/fs/cgroup`. */
+const KERNEL_FOLDERS = ['/dev', '/proc', '/sys']
+const SYSTEM_PATHS = [...KERNEL_FOLDERS, '/run', '/var/run', '/var/log', '/etc/localtime']
 
 const isWithin = (path: string, folders: readonly string[]): boolean => folders.some(one => isAtOrBelow(path, one))
 
@@ -93,7 +95,9 @@ export function serviceMounts(service: Mounting, imageVolumes: readonly string[]
   }
   const mounted = mountPathsOf(service)
   const scratchFolders = [...SCRATCH_FOLDERS, ...Object.keys(options).filter(path => options[path]?.scratch)]
-  const unmounted = [...new Set(imageVolumes.map(normalPath))].filter(path => !isWithin(path, mounted))
+  const unmounted = [...new Set(imageVolumes.map(normalPath))].filter(
+    path => path !== '/' && !isWithin(path, [...mounted, ...KERNEL_FOLDERS])
+  )
   const ignoresHostPaths = runtime?.global === true || copy !== undefined
   return [
     ...volumes.map(one => ({
@@ -116,6 +120,10 @@ export function replicaMounts(
   const own = volumes.map(one => ({ ...one, concurrent }))
   return serviceMounts({ ...replica, volumes: own, container: { tmpfs }, copy: isClone ? {} : undefined }, imageVolumes)
 }
+
+/** Whether the file of a service says that what it writes at this very path need not be kept. */
+export const isScratchPath = ({ runtime }: Pick<ServiceDraft, 'runtime'>, path: string): boolean =>
+  runtime?.mountOptions?.[path]?.scratch === true
 
 /** Whether a mount is a path of the node with data. */
 export const isHostData = ({ kind, hasData }: ServiceMount): boolean => kind === 'host-path' && hasData

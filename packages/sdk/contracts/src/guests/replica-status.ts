@@ -75,7 +75,8 @@ const reported = z.object({
   memoryKills: z.int().optional(),
   listeners: replicaListeners.optional(),
   lastCheck: testResult.optional(),
-  writtenCopies: z.array(z.int()).optional()
+  writtenCopies: z.array(z.int()).optional(),
+  writtenVolumes: z.array(z.string()).optional()
 })
 
 export interface ObservedReplica {
@@ -107,6 +108,8 @@ export interface ObservedReplica {
   readonly lastCheck?: TestResult | undefined
   /** The indexes of those `files` to which it has written. */
   readonly writtenCopies?: readonly number[] | undefined
+  /** The paths of those `VOLUME`s without a volume to which it has written. Absent up to release 0.1.8. */
+  readonly writtenVolumes?: readonly string[] | undefined
   /** The last end of its program since it was told to start, also if it runs again. */
   readonly exit?: ProgramExit | undefined
   /** How often it was started again by its node. Ten minutes without a crash reset it. */
@@ -139,7 +142,8 @@ export function replicaStatus(row: Row, facts: Readonly<Record<string, unknown>>
     problem: fact?.problem || order.problem,
     ...(fact?.listeners && { listeners: fact.listeners }),
     ...(fact?.lastCheck && { lastCheck: fact.lastCheck }),
-    ...(fact?.writtenCopies && { writtenCopies: fact.writtenCopies })
+    ...(fact?.writtenCopies && { writtenCopies: fact.writtenCopies }),
+    ...(fact?.writtenVolumes && { writtenVolumes: fact.writtenVolumes })
   }
 }
 

@@ -93,6 +93,12 @@ export const replicaFields = z.object({
     .array(z.object({ service: z.string().max(128), mustBeHealthy: z.boolean() }))
     .readonly()
     .optional(),
+  /** Before its first start, its new volumes are filled from the stopped replica with this ID, on that one's node. */
+  fillsFrom: z.object({ id: z.string().max(128), node: z.string().max(128) }).optional(),
+  /** The revision that it replaces, if the order has accepted the loss of what that has written outside volumes. */
+  discards: z.string().max(128).optional(),
+  /** What it writes outside volumes is not saved when it is removed, as in a pool or a preview. */
+  keepsNothing: z.literal(true).optional(),
   /** Set in the clone for a shadow. What the replica writes to paths of its node then goes to its own disk. */
   isClone: z.boolean().optional()
 })
@@ -115,6 +121,9 @@ export interface ReplicaOrder
     | 'isTransient'
     | 'expectedMiB'
     | 'stopsFirst'
+    | 'fillsFrom'
+    | 'discards'
+    | 'keepsNothing'
   > {
   readonly spec: ServiceSpec
   readonly diskGroup?: string | undefined
@@ -187,6 +196,9 @@ export function replicaDefinition(order: ReplicaOrder): Definition {
     isReturning: order.isReturning,
     expectedMiB: sharesMemory && order.expectedMiB,
     stopsFirst: order.stopsFirst,
+    fillsFrom: order.fillsFrom,
+    discards: order.discards,
+    keepsNothing: order.keepsNothing,
     ...(order.run && { names: [], attachHash: order.run.attachHash })
   }
   return withoutUndefined({

@@ -19,8 +19,14 @@ export type ProposedChange<Config = unknown> =
   | { readonly type: 'disabled'; readonly nodes: readonly string[]; readonly isLast: boolean }
   /** The role's process on the node with this name restarts, or stops for as long as its agent does. */
   | { readonly type: 'stop'; readonly node: string; readonly withAgent: boolean }
-  /** A node has these tags afterwards. They are null if it leaves the cluster. */
-  | { readonly type: 'node'; readonly id: string; readonly name: string; readonly tags: ResourceRow['tags'] | null }
+  /** A node has these tags afterwards. They are null if it leaves the cluster. With `drains`, it is drained. */
+  | {
+      readonly type: 'node'
+      readonly id: string
+      readonly name: string
+      readonly tags: ResourceRow['tags'] | null
+      readonly drains?: true | undefined
+    }
   /** A secret that the role may read gets a value, or the role becomes its reader. The value may be the same. */
   | { readonly type: 'secret'; readonly name: string }
 
@@ -77,7 +83,13 @@ export function lossesAsk(
           z.object({ type: z.literal('settings'), config: settings }),
           z.object({ type: z.literal('disabled'), nodes: z.array(z.string()), isLast: z.boolean() }),
           z.object({ type: z.literal('stop'), node: z.string(), withAgent: z.boolean() }),
-          z.object({ type: z.literal('node'), id: z.string(), name: z.string(), tags: resource.shape.tags.nullable() }),
+          z.object({
+            type: z.literal('node'),
+            id: z.string(),
+            name: z.string(),
+            tags: resource.shape.tags.nullable(),
+            drains: z.literal(true).optional()
+          }),
           z.object({ type: z.literal('secret'), name: z.string() })
         ])
       )

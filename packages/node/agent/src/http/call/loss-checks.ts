@@ -149,6 +149,20 @@ export async function checkNodeLosses(
   await checkLosses(call, changesFor, terms)
 }
 
+/** Ask the roles that own resources on a node about its drain. @throws {HivemindError} as `checkLosses` */
+export async function checkDrainLosses(
+  call: AnyCall,
+  { id, name, tags = {} }: { readonly id: NodeId; readonly name: string; readonly tags?: Tags | undefined },
+  terms: LossTerms
+): Promise<void> {
+  const control = call.node.control()
+  const present = new Set(Array.from(control.children.get(id) ?? [], child => control.resources.get(child)?.kind))
+  const isAsked = (role: Role): boolean =>
+    role.kinds?.some(({ kind }) => present.has(kind)) === true &&
+    [...control.members.values()].some(member => mayRunOn(role, member))
+  await checkLosses(call, role => (isAsked(role) ? [{ type: 'node', id, name, tags, drains: true }] : []), terms)
+}
+
 const mayHaveHook = (role: Role): boolean =>
   shippedRoleOf(role.id, role.source)?.asks.some(({ name }) => name === LOSSES_ASK) ??
   performance.now() >= (WITHOUT_HOOK.get(role) ?? 0)

@@ -134,8 +134,9 @@ export const applyCommand = (core: CoreServices) =>
     }
   })
 
+/** Only `app check` lists the keys that are merely ignored, so that they do not hide the notes that matter. */
 const projectNotes = async ({ notes }: Project): Promise<readonly string[]> =>
-  (await import('@hivemind/compose')).formatNotes(notes)
+  (await import('@hivemind/compose')).formatNotes(notes.filter(({ isIgnored }) => !isIgnored))
 
 async function safeguardsOf(
   { io }: Context,

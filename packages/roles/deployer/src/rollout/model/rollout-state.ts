@@ -7,7 +7,7 @@
 
 import type { ResourceRow } from '@hivemind/role'
 import type { Phase, Release, RolloutRecord } from '../../kinds.ts'
-import { type Application, type ServiceVersion, servicesOf } from '../../state/applications.ts'
+import { type Application, ownValue, type ServiceVersion, servicesOf } from '../../state/applications.ts'
 import { type Ingress, ingressesOf, volumeResource } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
 import { awaitsFirstStart, presentRelease } from '../../state/stops.ts'
@@ -97,6 +97,12 @@ export class RolloutState {
   /** What the target takes from another application. That right ends with the rollout. */
   get takeover(): Release['takes'] {
     return this.isTrial || this.phase === 'finishing' ? this.application?.releases.get(this.release)?.takes : undefined
+  }
+
+  /** The name of the replica from which the release on trial fills the new volumes of a service. */
+  fillSourceOf(service: string): string | undefined {
+    const { fills = {} } = (this.isTrial && !this.isClone && this.application?.releases.get(this.release)) || {}
+    return ownValue(fills, service)
   }
 
   takes({ route }: Ingress): boolean {

@@ -1,8 +1,15 @@
 /** Turns a revision into the guest resource of a new replica, which the role `placement` then gives a node. Pure. */
-import { GUEST_KINDS, type ReplicaFields, replicaDefinition, startedReplica } from '@hivemind/contracts'
+import {
+  GUEST_KINDS,
+  type ReplicaFields,
+  type ReplicaOrder,
+  replicaDefinition,
+  startedReplica
+} from '@hivemind/contracts'
 import {
   expectedMemoryField,
   isLegacySpec,
+  supportsKeptWrites,
   supportsMeasuredMemory,
   supportsSharedDisks,
   supportsTransientMemory
@@ -80,6 +87,7 @@ export function createReplica(version: ServiceVersion, replica: NewReplica, roll
     firstDiskMiB: firstDiskMiB(spec, rollout.snapshot),
     ...expectedMemoryField(expectedMiB, rollout.snapshot.view),
     stopsFirst: takesOver || undefined,
+    ...(supportsKeptWrites(rollout.snapshot.view) && writtenFilesTerms(version, rollout)),
     isFailover: (isMeasured && isFailover) || undefined,
     isReturning: (isMeasured && !run && isReturning(version, rollout)) || undefined,
     isTransient: (isTransient && supportsTransientMemory(rollout.snapshot.view)) || undefined,
@@ -106,6 +114,26 @@ export function createReplica(version: ServiceVersion, replica: NewReplica, roll
     ...(machine && { [TAGS.machine]: machine.node.name })
   }
   return create(GUEST_KINDS.guest, name, { definition, tags }, reason, cause)
+}
+
+/** What a replica's node does with data outside volumes: that of the replica's predecessors, and its own. */
+function writtenFilesTerms(
+  version: ServiceVersion,
+  rollout: RolloutState
+): Pick<ReplicaOrder, 'fillsFrom' | 'discards' | 'keepsNothing'> {
+  const { name, spec } = version
+  const { application, snapshot, isClone } = rollout
+  const isDisposable = isClone || spec.copy?.isTemporary === true || application?.app.preview !== undefined
+  const own = { keepsNothing: isDisposable || spec.pool !== undefined || undefined }
+  if (isClone || spec.job || rollout.target.get(name)?.revision !== version.revision || !rollout.isChanged(version))
+    return own
+  const source = snapshot.find(GUEST_KINDS.guest, rollout.fillSourceOf(name) ?? '')
+  const discards = application?.releases.get(rollout.release)?.discards?.includes(name) === true
+  return {
+    ...own,
+    fillsFrom: source && { id: source.id, node: source.parent },
+    discards: discards ? rollout.fallback.get(name)?.revision : undefined
+  }
 }
 
 /** The first network of a guest has its default route, so internal networks come last. */

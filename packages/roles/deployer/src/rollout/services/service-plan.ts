@@ -160,6 +160,8 @@ class ServicePlanner {
   }
 
   #isExclusive(name: string): boolean {
+    // Even a concurrent volume can be filled only from a replica that has stopped.
+    if (this.#rollout.fillSourceOf(name) !== undefined) return true
     return isExclusive(name, this.#replicas.get(name) ?? [], this.#writers, this.#rollout)
   }
 }

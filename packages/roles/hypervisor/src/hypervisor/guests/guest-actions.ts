@@ -2,6 +2,7 @@
  * Performs the steps that `step.ts` chooses for one guest, and notices a guest that keeps crashing. Each step can be
  * interrupted at any moment, and is safe to repeat.
  */
+
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { diskLabelOf, isMoving, moveLabelOf } from '@hivemind/contracts'
@@ -16,6 +17,7 @@ import { readStandby } from '../volumes/standby-record.ts'
 import type { GuestReport } from './guest-report.ts'
 import { recordStart } from './incidents.ts'
 import { startOnce } from './jobs.ts'
+import { ReplicaFiles } from './kept/replica-files.ts'
 import { Mover } from './moves/mover.ts'
 import { GuestFile, type GuestRecord, writeInstallation } from './record.ts'
 import type { NodeServices } from './services.ts'
@@ -25,6 +27,7 @@ import type { Action, LocalGuest } from './step.ts'
 export class GuestActions {
   readonly file: GuestFile
   readonly mover: Mover
+  readonly replicaFiles: ReplicaFiles
   readonly shutdown = new ShutdownRequests()
   readonly restarts = new Restarts()
   readonly #directory: string
@@ -43,6 +46,7 @@ export class GuestActions {
     this.#report = report
     this.#signal = signal
     this.file = new GuestFile(directory)
+    this.replicaFiles = new ReplicaFiles(node, this.file, signal)
     this.mover = new Mover(this.file, node, signal, async (...given) => await this.#prepare(...given))
   }
 
@@ -140,6 +144,7 @@ export class GuestActions {
     const { vm } = place
     const guest = await this.#prepare(place, driver)
     this.file.write(vm, { definition: startDefinition(vm), copy: '' })
+    await this.replicaFiles.prepareStart(guest)
     // The secret of a restored guest opens the repository of backups, and is not for the guest itself.
     const secret = vm.restored === undefined ? vm.secret : undefined
     await driver.define(secret === undefined ? guest : { ...guest, secret: await this.#node.secret(secret) })

@@ -19,13 +19,14 @@ import {
   isServiceReplica,
   isStandby,
   isVolume,
+  leavesFilesBehind,
   restoreVm,
   type Vm
 } from '../../shared/vm.ts'
 import { DisksBusyError, type Process, problemCodeOf, WaitingError } from '../driver.ts'
 import { watchPath } from '../os/polled-files.ts'
 import { Waker } from '../os/waker.ts'
-import type { Driver, GuestPlace } from '../own-driver.ts'
+import type { Driver, Guest, GuestPlace } from '../own-driver.ts'
 import { GuestActions } from './guest-actions.ts'
 import { GuestReport, problemFields } from './guest-report.ts'
 import { noticeIncidents } from './incidents.ts'
@@ -139,7 +140,11 @@ export class GuestWorker {
     if (hasNewStatus == null) return
     const hasOtherFiles = watchPath(place.disks)
     const hasChanged = (): boolean =>
-      this.#node.driver(vm.driver) !== driver || hasNewStatus() || hasOtherFiles() || volumes.mustUnmount(vm)
+      this.#node.driver(vm.driver) !== driver ||
+      hasNewStatus() ||
+      hasOtherFiles() ||
+      volumes.mustUnmount(vm) ||
+      this.#actions.replicaFiles.hasChanged(place)
     this.#nextLookMs = Math.max(SOON_MS, Math.min(REST_MS + nextRoundMs(), driver.nextLookMs?.(place) ?? Infinity))
     this.#rest = { storage: vm.storage, hasChanged }
   }
@@ -170,6 +175,7 @@ export class GuestWorker {
     const { action, state } = this.#actions.mover.preparation.before(nextStep(vm, local, context), vm, local, context)
     this.#publish(place, local, context, state)
     if (action === 'start' && !this.#node.mayStart(vm)) return 'rest'
+    if (action === 'deprovision' && leavesFilesBehind(vm)) await this.keeper.saveWrittenFiles(vm)
     if (action !== 'rest') return await this.#actions.run(action, vm, local, driver)
     this.#actions.shutdown.reset()
     if (local.process === 'none') await this.#actions.disconnect(vm)
@@ -199,13 +205,22 @@ export class GuestWorker {
   /** Names of its volumes, if it is a replica that still has to shut down. */
   get leavingVolumes(): readonly string[] {
     try {
-      if (this.#actions.file.present?.isReplica !== true) return []
+      if (this.#actions.file.present?.isReplica !== true || this.#actions.replicaFiles.isSaving) return []
       const vm = this.#node.find(this.id)
       const isLeaving = vm === null || (vm.wanted === 'stopped' && this.fact?.state !== 'stopped')
       return isLeaving ? (restoreVm(this.id, '', this.startedWith).volumes?.map(({ name }) => name) ?? []) : []
     } catch {
       return []
     } // The loop reports that error.
+  }
+
+  /** Fill the new volumes of a successor with the files of this replica. */
+  async handOver(successor: Guest): Promise<void> {
+    await this.exclusively(async () => {
+      const vm = this.#node.find(this.id)
+      if (vm === null) throw new Error(`${this.#report.name}, whose files its new volume needs, has been removed`)
+      await this.#actions.replicaFiles.handOver(this.placeOf(vm), successor)
+    })
   }
 
   placeOf(vm: Vm): GuestPlace {
@@ -220,7 +235,8 @@ export class GuestWorker {
     const process = job ?? found
     const pollMs = process.program?.young === true ? ROUND_MS : nextRoundMs()
     this.#nextLookMs = Math.max(SOON_MS, Math.min(pollMs, driver.nextLookMs?.(place) ?? pollMs))
-    this.#program = { ...process.program, ...incidents }
+    const writes = await this.#actions.replicaFiles.report(place, process.process !== 'none')
+    this.#program = { ...process.program, ...incidents, ...writes }
     const problem =
       process.problem ?? this.#actions.restarts.problemOf(place.vm, performance.now(), process.program?.exit)
     this.#runProblem = problemFields(problem, process.problemCode)

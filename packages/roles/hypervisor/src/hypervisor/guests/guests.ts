@@ -1,4 +1,5 @@
 /** All guests of this node: those that the log puts here, and those that were left by a crash or a removed resource. */
+
 import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
@@ -7,6 +8,7 @@ import { factName, type GuestFact, type MoveFact } from '../../shared/facts.ts'
 import { declared, type Vm } from '../../shared/vm.ts'
 import type { Usage } from '../driver.ts'
 import { countAllKills } from '../os/cgroups.ts'
+import type { Guest } from '../own-driver.ts'
 import type { View } from '../view.ts'
 import { GuestWorker } from './guest-worker.ts'
 import { Rounds } from './rounds.ts'
@@ -76,6 +78,12 @@ export class Guests {
         worker.leavingVolumes.some(name => volumes.some(volume => volume.name === name))
       )
     )
+  }
+
+  async fillFrom(predecessor: string, successor: Guest): Promise<void> {
+    const worker = this.#workers.get(predecessor)
+    if (worker === undefined) throw new Error('the replica whose files its new volume needs is not on this node')
+    await worker.handOver(successor)
   }
 
   /** The facts of all guests, by `factName`. */

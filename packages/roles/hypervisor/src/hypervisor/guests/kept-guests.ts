@@ -7,7 +7,7 @@ import { replacedIn } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { IMAGE_KIND, type Image, readImage } from '../../shared/image.ts'
 import { neverExpires, savedFacts } from '../../shared/kept.ts'
-import { VM_KIND } from '../../shared/vm.ts'
+import { isReplica, readVm, VM_KIND } from '../../shared/vm.ts'
 import type { View } from '../view.ts'
 import type { GuestWorker } from './guest-worker.ts'
 import type { LogAccess } from './services.ts'
@@ -31,6 +31,11 @@ export const logAccess = (context: () => Context<unknown, View>, hasCaughtUp: ()
     return row === undefined ? [] : [row, ...tracked.needsOf(vm)]
   },
   successorOf: id => [...context().view.vms.values()].find(row => replacedIn(row)?.ids.includes(id)),
+  liveReplicasOf: ({ application, service }) =>
+    [...context().view.vms.values()]
+      .map(readVm)
+      .flatMap(vm => (typeof vm !== 'string' && isReplica(vm) && vm.ready === true ? vm.replica : []))
+      .filter(one => one.application === application && one.service === service),
   refresh: async () => {
     await context().refresh()
   }

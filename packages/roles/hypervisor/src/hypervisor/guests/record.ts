@@ -38,6 +38,12 @@ const record = z.object({
   followedLog: z.string().optional(),
   /** Set for replicas and for copies of volumes, whose disks are deleted together with their resource. */
   isReplica: z.boolean().optional(),
+  /** For a replica with `fillsFrom`: whether its volumes are filled. */
+  isFilled: z.boolean().optional(),
+  /** For a stopped replica: the paths whose files are in the volumes of a successor. */
+  handedOver: z.array(z.string()).optional(),
+  /** For a removed replica: since when its files could not be saved. */
+  unsavedSince: z.number().optional(),
   /** For the copy of a volume: when its original was frozen. */
   copiedAt: z.int().optional(),
   /** For a volume that was restored with `--salvage`: what it lacks. */

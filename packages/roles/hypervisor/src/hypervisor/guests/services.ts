@@ -1,14 +1,16 @@
 /** What guests need of their node besides a driver. */
 
+import type { ReplicaFields } from '@hivemind/contracts'
 import type { ResourceRow } from '@hivemind/role'
 import type { MoveFact } from '../../shared/facts.ts'
 import type { Declared, Vm } from '../../shared/vm.ts'
 import type { GuestLink, ImageFile, VolumeFile } from '../driver.ts'
 import type { Storage } from '../os/storages.ts'
-import type { Driver, GuestPlace } from '../own-driver.ts'
+import type { Driver, Guest, GuestPlace } from '../own-driver.ts'
 import type { DiskTarget } from '../transfer/protocol.ts'
 import type { Source } from '../transfer/sources.ts'
 import type { OtherNode } from '../view.ts'
+import type { KeptFiles } from './kept/kept-files.ts'
 
 /** The log as a node has it now. */
 export interface Log {
@@ -28,6 +30,8 @@ export interface LogAccess {
   readonly rowsOf: (vm: Vm) => readonly ResourceRow[]
   /** The resource that a restore has put in the place of one that is gone. */
   readonly successorOf: (id: string) => ResourceRow | undefined
+  /** The admitted replicas of a service, on all nodes. */
+  readonly liveReplicasOf: (service: Pick<ReplicaFields, 'application' | 'service'>) => readonly ReplicaFields[]
   /** Resolves when this node has all that was written before. */
   readonly refresh: () => Promise<void>
 }
@@ -129,6 +133,9 @@ export interface BaseServices {
 
 export interface NodeServices extends BaseServices {
   readonly volumes: Volumes
+  readonly keptFiles: Pick<KeptFiles, 'add'>
+  /** Fill the new volumes of a replica from its predecessor. @throws unless that is on this node, and has stopped */
+  readonly fillFrom: (predecessor: string, successor: Guest) => Promise<void>
   /** False while the guest must wait. Ask only right before a start, because true uses up its turn. */
   readonly mayStart: (vm: Vm) => boolean
   /** The guest runs, so it may restart on its volumes without a quorum. */

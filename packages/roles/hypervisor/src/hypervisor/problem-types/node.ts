@@ -12,6 +12,17 @@ export interface Fault {
 
 export type ServiceName = Readonly<Record<'application' | 'service', string>>
 
+/** The files that the removed replicas of a service had written outside their volumes. */
+export interface KeptService extends ServiceName {
+  /** The paths in the container. */
+  readonly paths: readonly string[]
+  /** Where they are on the node. */
+  readonly directory: string
+  readonly replicas: number
+  /** When the oldest of them are deleted. */
+  readonly until: number
+}
+
 /** The replica that is blamed when shared memory runs out. */
 export interface Suspect extends ServiceName {
   readonly id: string
@@ -37,6 +48,7 @@ export interface MemoryShortage {
 }
 
 const LARGEST_SHOWN = 3
+const PATHS_SHOWN = 3
 
 export const serviceOf = ({ application, service }: ServiceName): string => `${application}/${service}`
 
@@ -83,6 +95,28 @@ export const nodeProblemTypes = {
         hivemind`vm disks`,
         ') that you do not need, move a guest away, or make the storage larger.'
       )
+    ]
+  }),
+
+  'files-kept': defineProblem({
+    about: ['app'],
+    severity: 'warning',
+    afterMs: 0,
+    meaning:
+      'A removed replica had written data [outside its volumes](compose.md#data-outside-volumes). Its node keeps ' +
+      'those files for `keepRemovedDays`.',
+    advice: 'Give the service a volume, copy back what you need, and delete the directory.',
+    cause: ({ service, paths, replicas, node, directory, until }: KeptService & { node: string }) =>
+      `${service} no longer has what ${replicas === 1 ? 'a removed replica' : `${replicas} removed replicas`} wrote ` +
+      `to ${paths.slice(0, PATHS_SHOWN).join(', ')}${paths.length > PATHS_SHOWN ? ' and other paths' : ''}; ${node} ` +
+      `keeps those files in ${directory} until ${new Date(until).toISOString().slice(0, 10)}`,
+    remedy: ({ application, service, paths: [path = '/'], node }) => [
+      step(`Give ${service} a volume there, or mark the mount as scratch.`),
+      step(
+        `As root on ${node}, copy back what you need: `,
+        hivemind`app cp ${application} --archive FOLDER ${`${service}:${path}`}`
+      ),
+      step('Then delete that directory.')
     ]
   }),
 

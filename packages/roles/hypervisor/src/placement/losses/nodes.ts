@@ -1,6 +1,9 @@
-/** What new tags of a node, or its removal, take from the guests there. Each line completes "this ...". Pure. */
-import type { Tags } from '@hivemind/role'
-import { declared, isGuest } from '../../shared/vm.ts'
+/** What new tags of a node, its drain or its removal take from the guests there. Each line completes "this ...". Pure. */
+
+import { replicaMounts, writtenFilesLoss, writtenMounts } from '@hivemind/contracts'
+import type { Loss, Tags } from '@hivemind/role'
+import { factName } from '../../shared/facts.ts'
+import { declared, isGuest, isReplica, leavesFilesBehind } from '../../shared/vm.ts'
 import { isGlobal, isReplaceable, isService } from '../cluster/replicas.ts'
 import { matchesTags } from '../scheduler/feasibility.ts'
 import type { PlacementView } from '../view.ts'
@@ -29,4 +32,25 @@ export function nodeLosses(
       return isReplaceable(vm) ? [] : `${broken}; its next update or restart fails until you move it`
     })
     .sort()
+}
+
+/**
+ * The data outside volumes of the replicas that a drain replaces, or moves without their files. An unreachable node
+ * saves such data when it returns, and its replicas are replaced whether it is drained or not.
+ */
+export function drainLosses(node: string, { hosts, vms, images }: PlacementView): readonly Loss[] {
+  const host = hosts.get(node)
+  if (host?.reachable !== true) return []
+  return [...vms.values()]
+    .filter(isReplica)
+    .filter(vm => vm.parent === node && isService(vm) && (isReplaceable(vm) || leavesFilesBehind(vm)))
+    .flatMap(vm => {
+      const mounts = replicaMounts(vm, images.find(({ name }) => name === vm.image)?.volumes)
+      const { application, service } = vm.replica
+      const advice = `Copy the files first: hivemind app cp ${application} ${service}:PATH FOLDER.`
+      const canHaveVolume = !isGlobal(vm) && !vm.replica.keepsNothing
+      return writtenMounts(mounts, host.guests.get(factName(vm.id)) ?? {}).map(mount =>
+        writtenFilesLoss(application, service, mount, canHaveVolume ? undefined : advice)
+      )
+    })
 }

@@ -56,6 +56,9 @@ export function refusalsOf(vm: Declared, memory: Memory, capacity: NodeCapacity)
     host: { reachable, isDraining, offer }
   } = capacity
   if (isPinned(vm) && vm.hint !== capacity.host.id) return ['this replica of a global service is for another node']
+  const fillsFrom = hasNode(vm) ? undefined : vm.replica?.fillsFrom
+  if (fillsFrom !== undefined && fillsFrom.node !== capacity.host.id)
+    return ['the files for its new volume are on another node']
   if (!reachable) return ['it is unreachable']
   if (offer === null) return ['it has not reported yet']
   const refusals: string[] = []

@@ -1,8 +1,8 @@
 /** The route for draining a member, which moves its roles to other members. */
 import * as z from 'zod'
 import { one, place } from '../../schemas/envelope.ts'
-import { byName, nodeId, reason } from '../../schemas/primitive.ts'
-import { LEADER_ERRORS, type Routes } from '../../schemas/route.ts'
+import { accept, byName, nodeId, reason } from '../../schemas/primitive.ts'
+import { LOSS_ERRORS, type Routes } from '../../schemas/route.ts'
 
 const drained = z
   .object({
@@ -27,9 +27,10 @@ export const routes = {
     body: z.strictObject({
       draining: z.boolean().default(true),
       dryRun: z.boolean().default(false),
+      accept: accept.optional(),
       reason: reason.optional()
     }),
     response: one('MemberDrained', drained),
-    errors: [...LEADER_ERRORS, 'HIVE_NOT_FOUND']
+    errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
   }
 } as const satisfies Routes

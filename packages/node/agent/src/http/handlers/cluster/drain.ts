@@ -1,11 +1,12 @@
 /** The handler for draining a member, which moves its roles to other members. */
 
 import type { NodeId } from '@hivemind/base'
-import { fenceOf } from '@hivemind/control'
+import { fenceOf, isDraining } from '@hivemind/control'
 import { obstacleToHolding } from '@hivemind/kernel'
 import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
+import { checkDrainLosses } from '../../call/loss-checks.ts'
 import { draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 
 function hasSuccessor({ node }: AnyCall, name: string, cutOff: readonly NodeId[]): boolean {
@@ -21,8 +22,12 @@ function hasSuccessor({ node }: AnyCall, name: string, cutOff: readonly NodeId[]
 
 export const handlers: HandlersOf<'drain'> = {
   async 'member-drain'(call) {
-    const { draining, dryRun, reason } = call.body
-    const { id, name } = await memberNamed(call, call.params.name)
+    const { draining, dryRun, accept, reason } = call.body
+    const member = await memberNamed(call, call.params.name)
+    const { id, name } = member
+    // Moving a role away from a node may be its repair.
+    if (draining && !isDraining(call.node.control(), id))
+      await checkDrainLosses(call, member, { accept, isRepair: true })
     const held = [...call.node.control().grants.values()].filter(({ member }) => member === id).map(({ role }) => role)
     const cutOff = await cutOffFromLeader(call)
     const staying = held.filter(role => !hasSuccessor(call, role, cutOff))

@@ -30,7 +30,6 @@ import { prepareReplica } from './mounts/replica.ts'
 import { createDisk, imageHashOf, imagesOfContainers, lowerOf, mayBeMounted, unmount } from './mounts/root.ts'
 import { leaveSharedDisk, sharedDiskStatus } from './mounts/shared-disks.ts'
 import { ROOT_FILE } from './mounts/volumes.ts'
-import { writtenCopiesOf } from './mounts/written-copies.ts'
 import { dial } from './network/dial.ts'
 import { attachLinks, findNamespace, hasLostOwner, redirectResolver } from './network/namespace.ts'
 import { findProblem } from './node-check.ts'
@@ -218,11 +217,9 @@ async function status(place: GuestPlace): Promise<Process> {
 function watchStatus(place: GuestPlace, { process, program }: Process): (() => boolean) | null {
   const last = readRun(place)
   if (last === null || process !== 'running' || program?.young === true || isForClient(place)) return null
-  const written = String(program?.writtenCopies ?? [])
   const tests = [
     watchRun(place, last),
     () => hasLostOwner(last),
-    () => String(writtenCopiesOf(place)) !== written,
     watchPath(bundleOf(place)),
     watchOutput(place),
     watchFill(rootOf(place)),
@@ -280,13 +277,11 @@ function runningStatus(place: GuestPlace, last: RunRecord): Process {
   const { program: health, ...problem } = healthChecks.poll(place, last, place.vm.tags[RETEST_TAG])
   if (isForClient(place)) endIfAbandoned(last)
   const young = !isForClient(place) && Math.abs(Date.now() - startedAt) < YOUNG_MS
-  const writtenCopies = writtenCopiesOf(place)
   const program = {
     ...health,
     ...(young && { young }),
     ...(exit && { exit }),
-    ...restartsOf(last),
-    ...(writtenCopies.length > 0 && { writtenCopies })
+    ...restartsOf(last)
   }
   return { ...NONE, process: 'running', run, ...problem, program }
 }

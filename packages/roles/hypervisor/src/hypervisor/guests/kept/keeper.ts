@@ -263,14 +263,22 @@ export class Keeper {
     return await this.#use.check(place, this.#node.driver(disks.driver), this.#actions.file.present !== null)
   }
 
-  /** Neither a replica nor the copy of a volume is ever kept: the data is in the volumes. */
+  /** Call this before the disk of a replica that has moved without its files is deleted. */
+  async saveWrittenFiles(vm: Vm): Promise<void> {
+    const { place, known } = this.#locateDisks(vm)
+    await this.#actions.replicaFiles.save(place, known?.saved)
+  }
+
+  /** The disk of a replica or of a volume's copy is never kept. Only data outside a replica's volumes is saved. */
   async #dropReplica(found: LocatedDisks, { hasCaughtUp }: Log): Promise<'again' | 'soon' | 'rest' | 'gone'> {
     if (!hasCaughtUp) return 'rest'
     const driver = this.#node.driver(found.disks.driver)
     const status = await driver.status(found.place)
-    if (status.process !== 'running') return await this.#delete(found)
     // `reboot` shuts the replica down, and stops it by force if that takes too long.
-    return await this.#actions.run('reboot', found.place.vm, status, driver)
+    if (status.process === 'running') return await this.#actions.run('reboot', found.place.vm, status, driver)
+    if (status.process !== 'none') await driver.stop(found.place)
+    await this.#actions.replicaFiles.save(found.place, found.known?.saved)
+    return await this.#delete(found)
   }
 
   /** Whether another node has the disks, and nothing of the guest runs here. */

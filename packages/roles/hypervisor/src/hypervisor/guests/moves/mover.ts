@@ -11,9 +11,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { diskLabelOf, isCopyForMove, moveLabelOf, moveOf } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
 import type { MoveFact } from '../../../shared/facts.ts'
-import { type Declared, startDefinition, type Vm, withDefinition } from '../../../shared/vm.ts'
+import { type Declared, leavesFilesBehind, startDefinition, type Vm, withDefinition } from '../../../shared/vm.ts'
 import { DisksBusyError, MoveRefusedError, type ReportProgress } from '../../driver.ts'
-import { hasExtraRights } from '../../drivers/container/spec/rights.ts'
 import { usedBytes } from '../../os/files.ts'
 import { UnpackError } from '../../os/tar.ts'
 import { ChangedDiskError } from '../../os/untrusted-paths.ts'
@@ -325,11 +324,3 @@ function startedGuest(vm: Declared, driver: Driver, definition: Readonly<Record<
       `first run: hivemind vm reboot ${vm.name}`
   )
 }
-
-/**
- * A replica with rights on its node starts afresh from its image after a move. With the other node's files, it could
- * run that node's programs here with those rights. So does the replica of a preview, whose shared disk stays. Their
- * data is in their volumes, which do move.
- */
-const leavesFilesBehind = ({ replica }: Vm): boolean =>
-  replica !== undefined && (hasExtraRights(replica) || replica.diskGroup !== undefined)

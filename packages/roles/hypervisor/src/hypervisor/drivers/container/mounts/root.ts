@@ -3,7 +3,7 @@
  * on some network file systems, it has a complete copy.
  */
 
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { rmdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { replaceFileSync, run } from '@hivemind/system'
@@ -110,6 +110,15 @@ export async function overlayOf(
   if (root !== join(bundleOf(guest), 'files')) return null
   return { upper: join(changesOf(guest), 'upper'), lower: await lowerOf(guest, findOrigin(guest)) }
 }
+
+/** The root of a container that has a full copy of its image, while its disk is mounted; null if it has an overlay. */
+export function copiedRootOf(place: GuestPlace): string | null {
+  const copy = join(changesOf(place), COPY)
+  return existsSync(copy) ? copy : null
+}
+
+/** When the disk of a container was made. */
+export const createdAtOf = (place: GuestPlace): number => statSync(join(diskOf(place), ORIGIN)).mtimeMs
 
 /** The directories with the files of an image, the highest one first. */
 export async function lowerOf(guest: Guest, image: ImageFile): Promise<readonly string[]> {

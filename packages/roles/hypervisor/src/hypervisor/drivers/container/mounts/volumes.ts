@@ -47,12 +47,14 @@ export async function mountVolumes(guest: Guest, files: string): Promise<readonl
 
 /**
  * @param prepare - runs while no other container mounts the volume
+ * @param neededMiB - a volume that may grow first gets this size
  * @returns where it is mounted
  */
 export async function mountVolume(
   guest: Guest,
   name: string,
-  prepare = async (_point: string): Promise<void> => {}
+  prepare = async (_point: string): Promise<void> => {},
+  neededMiB = 0
 ): Promise<string> {
   const point = volumePointOf(guest, name)
   const volume = await awaitVolume(guest, name)
@@ -61,7 +63,7 @@ export async function mountVolume(
     // The volume may have begun to move while we waited for the lock.
     if (findVolume(guest, name).file !== file) throw new DisksBusyError(`it is waiting for the volume ${name}`)
     // A failure to grow is ignored here, because the volume's own status reports it.
-    await mountFileSystem(file, point, await sizeToMount(volume))
+    await mountFileSystem(file, point, Math.max(await sizeToMount(volume), volume.grows ? neededMiB : 0))
     forgetLastWrite(volume)
     if (!exists('directory', contentOf(point)))
       throw new Error(`the volume ${name} has lost its data directory${advice ? `; ${advice}` : ''}`)

@@ -4,10 +4,11 @@
  * A profile also shields a container from the profiles of its node. Those attach by path, so the node's rules for
  * /usr/sbin/named would otherwise apply to that program in every container.
  */
+
 import { existsSync, readFileSync } from 'node:fs'
 import type { ReplicaFields } from '@hivemind/contracts'
 import { findProgram, run } from '@hivemind/system'
-import { hasExtraRights } from './rights.ts'
+import { hasExtraRights } from '../../../../shared/vm.ts'
 
 export const PROFILE = 'hivemind-container'
 /** It only shields. The usual profile would take away what an admin has granted, such as the right to mount. */

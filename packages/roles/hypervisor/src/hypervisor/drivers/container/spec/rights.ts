@@ -94,12 +94,6 @@ export function findRights(replica: ReplicaFields | undefined): Rights {
   }
 }
 
-/** Whether an admin has given a replica any power over its node. */
-export const hasExtraRights = ({ runtime = {}, rights = {} }: ReplicaFields): boolean =>
-  [runtime.hostNetwork, runtime.unconfined, runtime.noAppArmor, ...Object.values(rights)].some(right =>
-    Array.isArray(right) ? right.length > 0 : right === true
-  )
-
 export function mayChangeRoutes(replica: ReplicaFields | undefined): boolean {
   const { privileged = false, capAdd = [] } = replica?.rights ?? {}
   return privileged || capAdd.some(name => ['ALL', 'NET_ADMIN', 'SYS_ADMIN'].includes(name))

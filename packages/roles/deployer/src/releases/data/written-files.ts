@@ -1,0 +1,155 @@
+/**
+ * Decides what a new release does with the data that replicas have written outside their volumes. A new volume at that
+ * path is filled from one replica. Any other such data is lost, unless the file now calls it scratch. Pure.
+ */
+import {
+  GUEST_KINDS,
+  hasDisks,
+  isScratchPath,
+  lifeOf,
+  mountToFillFrom,
+  type ServiceMount,
+  type ServiceSpec,
+  volumeAdvice,
+  volumeNameAt,
+  writtenFilesLoss,
+  writtenMounts
+} from '@hivemind/contracts'
+import type { Loss } from '@hivemind/role'
+import { supportsKeptWrites } from '../../compat.ts'
+import type { Release } from '../../kinds.ts'
+import { type Application, type ServiceVersion, servicesOf } from '../../state/applications.ts'
+import { presentServices } from '../../state/history.ts'
+import { sha256, volumeResource } from '../../state/names.ts'
+import type { Replica, Snapshot } from '../../state/snapshot.ts'
+import type { DraftedService } from '../draft.ts'
+
+/** A replica whose node tells where it has data. */
+interface Writer {
+  readonly replica: Replica
+  readonly version: ServiceVersion
+  readonly written: readonly ServiceMount[]
+}
+
+type Volume = ServiceSpec['volumes'][number]
+type Next = Pick<DraftedService, 'name' | 'spec' | 'keeps' | 'replicas'>
+
+/**
+ * The replicas that serve, or would if they had not crashed. One whose node is away is left out: it is replaced
+ * whatever anybody orders, and its node saves its files when it returns.
+ */
+export function writersOf(application: Application, snapshot: Snapshot): Writer[] {
+  const versions = new Map(presentServices(application).map(one => [one.revision, one]))
+  const serving = new Set(servicesOf(application, application.app.serving).map(({ revision }) => revision))
+  return snapshot.replicasOf(application.row.name).flatMap(replica => {
+    const { revision, isJob, isLive, hasRun, phase } = replica
+    const version = versions.get(revision)
+    if (version === undefined || isJob || !hasRun || phase === 'unknown' || phase === 'lost') return []
+    if (!isLive && !serving.has(revision)) return []
+    return { replica, version, written: writtenMounts(snapshot.mountsOf(version.spec), replica) }
+  })
+}
+
+export class WrittenFiles {
+  readonly #application: Application
+  readonly #wanted: readonly Next[]
+  readonly #snapshot: Snapshot
+  /** The replicas that the release replaces, by service. */
+  readonly #replaced: ReadonlyMap<string, readonly Writer[]>
+
+  constructor(application: Application, wanted: readonly Next[], snapshot: Snapshot) {
+    this.#application = application
+    this.#wanted = wanted
+    this.#snapshot = snapshot
+    const replaced = writersOf(application, snapshot).filter(
+      one => this.#nextOf(one.version.name)?.keeps !== one.version.number
+    )
+    this.#replaced = Map.groupBy(replaced, ({ version }) => version.name)
+  }
+
+  get #app(): string {
+    return this.#application.row.name
+  }
+
+  #nextOf(service: string): Next | undefined {
+    return this.#wanted.find(({ name }) => name === service)
+  }
+
+  /** The node of a volume that has a disk. */
+  #nodeOf(volume: Pick<Volume, 'name' | 'external'>): string | undefined {
+    const row = this.#snapshot.find(GUEST_KINDS.guest, volumeResource(this.#app, volume))
+    return row !== undefined && hasDisks(lifeOf(row)) ? row.parent : undefined
+  }
+
+  /** Another service could start first, and create the volume on any node. */
+  #otherUserOf(volume: Volume, service: string): string | undefined {
+    return this.#wanted.find(({ name, spec }) => name !== service && spec.volumes.some(one => one.name === volume.name))
+      ?.name
+  }
+
+  /** The replica that fills the new volumes of a service, and the paths of those volumes. */
+  #fillOf(service: string): { readonly source: Writer; readonly paths: readonly string[] } | undefined {
+    const next = this.#nextOf(service)
+    if (next === undefined || next.spec.job || next.replicas === 0 || !supportsKeptWrites(this.#snapshot.view))
+      return undefined
+    const { volumes } = next.spec
+    const served = servicesOf(this.#application, this.#application.app.serving).find(({ name }) => name === service)
+    const mounts = served === undefined ? [] : this.#snapshot.mountsOf(served.spec)
+    const paths = volumes
+      .filter(one => !one.readOnly && !one.external && this.#nodeOf(one) === undefined)
+      .filter(one => this.#otherUserOf(one, service) === undefined && mountToFillFrom(mounts, one.path) !== undefined)
+      .map(({ path }) => path)
+    const weight = ({ written, replica }: Writer): number => 2 * written.length + Number(replica.isLive)
+    const [source] = (this.#replaced.get(service) ?? [])
+      .filter(({ version }) => version.revision === served?.revision)
+      .filter(({ replica: { node } }) => node !== undefined && !this.#snapshot.isLeaving(node))
+      .filter(({ replica: { row } }) => volumes.every(one => (this.#nodeOf(one) ?? row.parent) === row.parent))
+      .sort((one, other) => weight(other) - weight(one))
+    return source === undefined || paths.length === 0 ? undefined : { source, paths }
+  }
+
+  /** What the rollout has to know. @param asks - whether the order is refused unless it accepts `losses` */
+  fieldsOfRelease(asks: boolean): Pick<Release, 'fills' | 'discards'> {
+    if (!supportsKeptWrites(this.#snapshot.view)) return {}
+    const fills: Record<string, string> = {}
+    const discards: string[] = []
+    for (const [service, writers] of this.#replaced) {
+      const fill = this.#fillOf(service)
+      if (fill !== undefined) fills[service] = fill.source.replica.row.name
+      else if (asks && writers.some(({ written }) => written.length > 0)) discards.push(service)
+    }
+    return { ...(Object.keys(fills).length > 0 && { fills }), ...(discards.length > 0 && { discards }) }
+  }
+
+  losses(): Loss[] {
+    return [...this.#replaced].flatMap(([service, writers]) => {
+      const next = this.#nextOf(service)
+      const fill = this.#fillOf(service)
+      return writers.flatMap(writer =>
+        writer.written
+          .filter(({ path }) => !(writer === fill?.source && fill.paths.includes(path)))
+          .filter(({ path }) => next === undefined || !isScratchPath(next.spec, path))
+          .map(mount => writtenFilesLoss(this.#app, service, mount, this.#adviceFor(service, mount.path, writers)))
+      )
+    })
+  }
+
+  #adviceFor(service: string, path: string, writers: readonly Writer[]): string {
+    const next = this.#nextOf(service)
+    const copyOut = `copy the files first: hivemind app cp ${this.#app} ${service}:${path} FOLDER.`
+    if (next === undefined) return `To keep ${path} of a service that is removed or renamed, ${copyOut}`
+    if (next.spec.pool !== undefined || next.spec.runtime?.global || next.spec.job)
+      return `No volume can be filled for ${service}, so ${copyOut}`
+    if (!supportsKeptWrites(this.#snapshot.view))
+      return `Run "hivemind upgrade finish" once all nodes are upgraded. ${volumeAdvice(service, path)}`
+    if (writers.filter(({ written }) => written.some(one => one.path === path)).length > 1)
+      return `A volume is filled from one replica, so first run: hivemind app scale ${this.#app} ${service}=1. ${volumeAdvice(service, path)}`
+    const volume = next.spec.volumes.find(one => one.path === path)
+    const other = volume && this.#otherUserOf(volume, service)
+    if (this.#nodeOf(volume ?? { name: volumeNameAt(service, path, sha256) }) !== undefined)
+      return `Only a new volume is filled with the present files, so mount a volume with an unused name at ${path}.`
+    if (other !== undefined)
+      return `A new volume is filled only if one service mounts it, so apply the file once without that volume in ${other}.`
+    return volume === undefined ? volumeAdvice(service, path) : `The volume at ${path} cannot be filled, so ${copyOut}`
+  }
+}

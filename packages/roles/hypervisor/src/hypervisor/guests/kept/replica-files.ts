@@ -1,0 +1,162 @@
+/**
+ * Looks after the data that one replica has written outside its volumes. It reports that data, so that orders which
+ * would delete it are refused. It fills a successor's new volume with it, or else saves it when the replica is removed.
+ */
+import {
+  isMoving,
+  isReplicaData,
+  replicaMounts,
+  reportWrites,
+  type ServiceMount,
+  type WriteReport
+} from '@hivemind/contracts'
+import { IMAGE_KIND } from '../../../shared/image.ts'
+import type { SavedGuest, SavedRow } from '../../../shared/kept.ts'
+import { isReplica, isServiceReplica, type Replica, restoreVm, type Vm } from '../../../shared/vm.ts'
+import { earliestNow, latestNow } from '../../clock.ts'
+import { WaitingError } from '../../driver.ts'
+import { changesTo, fillVolumes, findWritten, withChanges } from '../../drivers/container/mounts/written-files.ts'
+import { unlessFull } from '../../os/files.ts'
+import type { Guest, GuestPlace } from '../../own-driver.ts'
+import type { GuestFile } from '../record.ts'
+import type { NodeServices } from '../services.ts'
+
+/** @param needs - the resources of its image and networks */
+function mountsOf(vm: Vm, needs: readonly SavedRow[]): ServiceMount[] {
+  const { volumes } = needs.find(({ kind }) => kind === IMAGE_KIND)?.definition ?? {}
+  return isReplica(vm) ? replicaMounts(vm, Array.isArray(volumes) ? volumes.map(String) : []) : []
+}
+
+export class ReplicaFiles {
+  readonly #node: NodeServices
+  readonly #file: GuestFile
+  readonly #signal: AbortSignal
+  #mounts: readonly ServiceMount[] = []
+  /** The paths with data; null until the disk was examined. */
+  #written: readonly string[] | null = null
+  /** Whether the program has run since its stopped disk was last examined. */
+  #hasRun = true
+  /** Whether the replica has stopped for good, and only its files are still being saved. */
+  isSaving = false
+
+  constructor(node: NodeServices, file: GuestFile, signal: AbortSignal) {
+    this.#node = node
+    this.#file = file
+    this.#signal = signal
+  }
+
+  #guestOf(place: GuestPlace): Guest {
+    return { ...place, image: null, links: [], signal: this.#signal, log: this.#node.log }
+  }
+
+  get #isInstalled(): boolean {
+    return (this.#file.present?.install ?? 0) > 0
+  }
+
+  /** Call this after the driver's `status`, which unmounts the disk of a replica that has ended. */
+  async report(place: GuestPlace, isRunning: boolean): Promise<WriteReport> {
+    const { vm } = place
+    if (!isServiceReplica(vm)) return {}
+    const all = mountsOf(vm, this.#node.clusterLog.rowsOf(vm))
+    this.#mounts = all.filter(isReplicaData)
+    if (this.#mounts.length === 0) return {}
+    const find = (): string[] => findWritten(place, this.#mounts)
+    // An ordered shutdown was watched until its end, and an update must not wait for another mount.
+    const isKnown = !this.#hasRun || (vm.wanted === 'stopped' && this.#written !== null)
+    const mayMount = this.#isInstalled && vm.run > 0 && vm.parent === this.#node.self && !isMoving(vm)
+    if (isRunning) {
+      this.#written = find()
+      this.#hasRun = true
+    } else if (!isKnown && mayMount) {
+      // A disk that cannot be mounted is reported by the next start.
+      this.#written = await withChanges(this.#guestOf(place), find).catch(() => this.#written)
+      this.#hasRun = false
+    }
+    return reportWrites(all, this.#written ?? [])
+  }
+
+  /** Whether `report` would now say something else about a running replica. */
+  hasChanged(place: GuestPlace): boolean {
+    return this.#mounts.length > 0 && String(findWritten(place, this.#mounts)) !== String(this.#written)
+  }
+
+  /** Call this before each start. The first one fills the new volumes of a replica that has `fillsFrom`. */
+  async prepareStart(guest: Guest): Promise<void> {
+    const { vm } = guest
+    const { isFilled, handedOver } = this.#file.present ?? {}
+    this.#hasRun = true
+    // What the replica writes from now on is not in its successor's volume.
+    if (handedOver !== undefined) this.#file.write(vm, { handedOver: undefined })
+    const order = vm.replica?.fillsFrom
+    if (order === undefined || isFilled === true || vm.run !== 1 || vm.ready === true) return
+    await this.#node.fillFrom(order.id, guest)
+    this.#file.write(vm, { isFilled: true })
+  }
+
+  /** Fill a successor's volumes. Call this between two steps of this replica's loop. */
+  async handOver(place: GuestPlace, successor: Guest): Promise<void> {
+    const { vm } = place
+    const { images, clusterLog, driver } = this.#node
+    if (!isReplica(vm) || !this.#isInstalled) throw new Error(`${vm.name} has no files to fill its new volume with`)
+    if (vm.wanted !== 'stopped' || (await driver(vm.driver).status(place)).process !== 'none')
+      throw new WaitingError(`its new volume is filled when ${vm.name} has stopped`)
+    const get = async (sha256: string) => await images.get(sha256, this.#signal, () => {})
+    const { image, filesImage } = vm.replica
+    const old = {
+      ...this.#guestOf(place),
+      image: await get(image),
+      ...(filesImage !== undefined && { filesImage: await get(filesImage) })
+    }
+    const filled = await fillVolumes(successor, old, mountsOf(vm, clusterLog.rowsOf(vm)))
+    this.#file.write(vm, { handedOver: [...(this.#file.present?.handedOver ?? []), ...filled] })
+  }
+
+  /**
+   * Save the data of a stopped replica whose disk is about to be deleted.
+   *
+   * @param saved - its resources, as this node has seen them last
+   * @throws while the files cannot be saved, but for at most `keepRemovedDays`
+   */
+  async save(given: GuestPlace, saved: SavedGuest | undefined): Promise<void> {
+    if (saved === undefined || !this.#isInstalled) return
+    const vm = restoreVm(given.vm.id, saved.row.name, saved.row.definition)
+    if (!isReplica(vm) || vm.run === 0) return
+    const mounts = this.#mountsToSave(vm, mountsOf(vm, saved.needs))
+    const { unsavedSince } = this.#file.present ?? {}
+    const { keepMs, keptFiles, log } = this.#node
+    if (mounts.length === 0 || earliestNow() >= (unsavedSince ?? earliestNow()) + keepMs()) return
+    const place = { ...given, vm }
+    let hasData = false
+    this.isSaving = true
+    try {
+      await withChanges(this.#guestOf(place), async () => {
+        hasData = findWritten(place, mounts).length > 0
+        if (!hasData) return
+        const written = mounts.flatMap(mount => {
+          const source = changesTo(place, mount)
+          return source === null ? [] : { path: mount.path, source }
+        })
+        await keptFiles.add({ ...vm.replica, id: vm.id, name: vm.name }, written, this.#signal)
+      })
+    } catch (cause) {
+      this.#signal.throwIfAborted()
+      const { message } = cause as Error
+      const mayHaveData = hasData || unsavedSince !== undefined || (this.#written?.length ?? 0) > 0
+      if (!mayHaveData) return log('warn', `${vm.name}: its disk could not be examined before its deletion: ${message}`)
+      if (unsavedSince === undefined) unlessFull(() => this.#file.write(vm, { unsavedSince: latestNow() }))
+      throw new Error(`its disk stays, because what it has written outside volumes cannot be saved: ${message}`, {
+        cause
+      })
+    }
+  }
+
+  /** Files are not saved if their loss was accepted, or if a successor serves them from its volume. */
+  #mountsToSave({ id, replica }: Replica, mounts: readonly ServiceMount[]): ServiceMount[] {
+    const own = mounts.filter(isReplicaData)
+    if (own.length === 0 || replica.keepsNothing) return []
+    const successors = this.#node.clusterLog.liveReplicasOf(replica)
+    if (successors.some(({ discards }) => discards === replica.revision)) return []
+    const moved = successors.some(({ fillsFrom }) => fillsFrom?.id === id) ? this.#file.present?.handedOver : undefined
+    return own.filter(({ path }) => !moved?.includes(path))
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * The data that a replica has written outside its volumes: into a copy of project files, or at a `VOLUME` of its image.
+ * The deployer, `placement` and the replica's node agree here on what it is, and on how it can be kept. Pure.
+ */
+import type { Loss } from '@hivemind/role'
+import { isAtOrBelow } from '../guests/guest-programs.ts'
+import { isReplicaData, type ServiceMount } from '../guests/mounts.ts'
+import type { ObservedReplica } from '../guests/replica-status.ts'
+
+export type WriteReport = Pick<ObservedReplica, 'writtenCopies' | 'writtenVolumes'>
+
+/** What a node publishes about a replica. @param written - those of its mounts in which it has found data */
+export function reportWrites(mounts: readonly ServiceMount[], written: readonly string[]): WriteReport {
+  const copies = mounts.filter(({ kind }) => kind === 'copy')
+  const writtenCopies = copies.flatMap(({ path }, index) => (written.includes(path) ? index : []))
+  const volumes = mounts.filter(({ kind, hasData }) => kind === 'image-volume' && hasData).map(({ path }) => path)
+  return {
+    ...(writtenCopies.length > 0 && { writtenCopies }),
+    ...(volumes.length > 0 && { writtenVolumes: volumes.filter(path => written.includes(path)) })
+  }
+}
+
+/** The mounts with data that would end with a replica. Release 0.1.8 does not examine `VOLUME`s, so all of them count. */
+export function writtenMounts(mounts: readonly ServiceMount[], report: WriteReport): ServiceMount[] {
+  const { writtenCopies = [], writtenVolumes } = report
+  const copies = mounts.filter(({ kind }) => kind === 'copy')
+  return mounts
+    .filter(isReplicaData)
+    .filter(one =>
+      one.kind === 'copy' ? writtenCopies.includes(copies.indexOf(one)) : (writtenVolumes?.includes(one.path) ?? true)
+    )
+}
+
+/** The mount of an old replica from which a new volume at this path is filled. */
+export function mountToFillFrom(mounts: readonly ServiceMount[], path: string): ServiceMount | undefined {
+  const [innermost] = mounts
+    .filter(one => isAtOrBelow(path, one.path))
+    .sort((one, other) => other.path.length - one.path.length)
+  return innermost !== undefined && isReplicaData(innermost) ? innermost : undefined
+}
+
+/** The name of a loss of the data that a service has at a path. */
+export const pathLossName = (app: string, service: string, path: string): string => `${app}/${service}:${path}`
+
+export const describeWrites = (service: string, { kind, path }: ServiceMount): string =>
+  `what ${service} has written to ${path}, which is ${kind === 'copy' ? 'copied from the project and ' : ''}not in a volume`
+
+export const SCRATCH_ADVICE = 'If such files need not be kept, give the mount "x-hivemind: { scratch: true }".'
+
+export const volumeAdvice = (service: string, path: string): string =>
+  `To keep ${path}, add "- ${path}" at the end of the "volumes:" of ${service}, and apply the file; ` +
+  'the new volume is filled with the present files.'
+
+/** @param advice - how to keep the files */
+export const writtenFilesLoss = (
+  app: string,
+  service: string,
+  mount: ServiceMount,
+  advice = volumeAdvice(service, mount.path)
+): Loss => ({
+  kind: 'deletes',
+  name: pathLossName(app, service, mount.path),
+  text: `deletes ${describeWrites(service, mount)}`,
+  group: app,
+  remedy: `${advice} ${SCRATCH_ADVICE}`
+})
