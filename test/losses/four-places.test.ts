@@ -40,7 +40,7 @@ let writes = 0
 const apply = async (place: Place, version: number, more = {}): Promise<CommandResult> =>
   await applyWeb(site, place, { ...PLACES[place], environment: { VERSION: version }, ...more })
 
-const replicasOf = async (place: Place) => (await appStatus(site, place)).services.flatMap(({ replicas }) => replicas)
+const replicasOf = async (place: Place) => (await appStatus(site, place)).replicas
 const nodeOf = async (place: Place): Promise<string> => String((await replicasOf(place)).map(({ node }) => node))
 
 async function write(place: Place): Promise<void> {

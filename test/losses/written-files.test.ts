@@ -21,7 +21,7 @@ enterOwnNetwork()
 const site = appSite({ t })
 const COPY = { image: 'plain', volumes: ['./data:/data'] }
 
-const replicasOf = async (app: string) => (await appStatus(site, app)).services.flatMap(({ replicas }) => replicas)
+const replicasOf = async (app: string) => (await appStatus(site, app)).replicas
 
 const refusalOf = async (app: string): Promise<string> =>
   await until(`the report of ${app}`, async () => {
@@ -107,7 +107,7 @@ t.test('healing replaces a replica with written files, which are kept', async t 
   const healthcheck = { test: '[ ! -e /data/broken ]', interval: '1s', retries: 1 }
   expectOk(await applyWeb(site, 'sick', { ...COPY, healthcheck }))
   await inWeb(site, 'sick', 'echo yes > /data/broken')
-  const directory = await until('the problem', async () => (await keptDirectories(site, 'sick'))[0], { timeoutMs: 300_000 })
+  const directory = await until('the problem', async () => (await keptDirectories(site, 'sick'))[0], 300_000)
   t.equal(globSync(`${directory}/*/1_data/broken`).length, 1)
 })
 

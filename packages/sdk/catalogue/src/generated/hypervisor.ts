@@ -18,7 +18,7 @@ export const hypervisor: ShippedRole = {
     {"name":"shutdownSeconds","type":"whole number, 1 to 3600","about":"Time that a guest gets to shut down for a restart or move, before it is forcibly stopped.","required":false,"default":"60"},
     {"name":"registries","type":"object","about":"Registries without a public certificate, by `HOST` or `HOST:PORT`.","required":false},
     {"name":"imageMaxMiB","type":"whole number, from 1","about":"Maximum uncompressed size of a pulled or uploaded container image; by default 32 GiB.","required":false},
-    {"name":"keepRemovedDays","type":"number, 0 to 3650","about":"How long disks are kept after `vm undefine`.","required":false,"default":"7"},
+    {"name":"keepRemovedDays","type":"number, 0 to 3650","about":"How long disks are kept after `vm undefine`, and the written files of a removed replica.","required":false,"default":"7"},
     {"name":"exports","type":"object","about":"Where the `export` action writes guest archives.","required":false},
     {"name":"exports.directory","type":"text","about":"The directory must exist on each node.","required":true},
     {"name":"exports.keep","type":"whole number, 1 to 10000","about":"Number of archives to keep per guest.","required":false,"default":"7"},

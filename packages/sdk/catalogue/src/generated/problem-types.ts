@@ -89,6 +89,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   // hivemind-deployer
   'hivemind-deployer replicas-missing': {"about":["app"]},
   'hivemind-deployer service-stopped': {"about":["app"]},
+  'hivemind-deployer data-unkept': {"about":["app"]},
   'hivemind-deployer dependency-stopped': {"about":["app"]},
   'hivemind-deployer dependent-fails': {"about":["app"]},
   'hivemind-deployer replica-restarts': {"about":["app"]},
@@ -152,6 +153,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'hypervisor growth-fails': {"about":["vm"]},
   'hypervisor conversion-fails': {"about":["vm"],"adminOnly":true},
   'hypervisor storage-full': {"about":["storage"]},
+  'hypervisor files-kept': {"about":["app"]},
   'hypervisor directory-unused': {"about":["node"],"adminOnly":true},
   'hypervisor storage-fails': {"about":["storage"]},
   'hypervisor driver-fails': {"about":["node"]},
