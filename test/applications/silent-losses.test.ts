@@ -57,15 +57,16 @@ t.test('a variable that had a value must be set, if only to nothing', async t =>
 
 t.test('a tmpfs that a link leads above a volume does not hide the volume', async t => {
   writeCompose(site, 'dbdata', 'x-hivemind: { size: 64M }', '/run/app', ['/var/run'])
-  expectOk(await apply(site))
+  t.match(await apply(site), { code: 6, stderr: /shop_dbdata, which is now at \/run\/app/ })
+  expectOk(await apply(site, '--accept', 'deletes:shop/db/data'))
   t.equal(await inside(site, 'cat /run/app/marker'), 'orders\n')
 })
 
-t.test('a key that is renamed after a removal gets a warning, whose advice brings the data back', async t => {
+t.test('a key that is renamed after a removal is refused, and the advice brings the data back', async t => {
   await site.run('app remove shop --yes')
   writeCompose(site, 'renamed', 'x-hivemind: { size: 64M }')
-  for (const result of [await plan(site), await apply(site)])
-    t.match(result, { code: 0, stdout: /^warning: new volumes start empty \(renamed\).* earlier key: .*dbdata/m })
+  t.match(await plan(site), { code: 6, stdout: /^refused: new volumes would start empty \(renamed\).* key: .*dbdata/m })
+  t.match(await apply(site), { code: 6, stderr: /hivemind apply --empty renamed/ })
   writeCompose(site, 'dbdata', 'x-hivemind: { size: 64M }')
   expectOk(await apply(site))
   t.equal(await marker(site), 'orders\n')

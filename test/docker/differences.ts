@@ -20,14 +20,8 @@ export const DIFFERENCES: readonly Difference[] = [
     observed: { 'update: order without a volume': 'built starts, built starts, built stops' }
   },
   {
-    what: 'An update deletes the data in the `VOLUME` of an image, unless the image is a well-known data store.',
-    why: `A volume ties its service to one node, and makes it stop for each update. The plan names such data. To keep
-      it, list the path under [\`volumes\`](#mounts).`,
-    observed: { 'update: keeps the VOLUME of any image': 'no' }
-  },
-  {
     what: '`app restart` does not keep the files outside volumes.',
-    why: 'It replaces the replicas as an update does, so that the service stays available. A crash keeps those files.',
+    why: 'It replaces the replicas as an update does, so that the service stays available. It is refused if it would delete [data](#data-outside-volumes).',
     observed: { 'update: the command restart keeps files outside volumes': 'no' }
   },
   {
@@ -60,7 +54,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     what: 'What a service writes to a mounted folder of the project does not reach the project.',
-    why: 'The project is on your machine, so each replica gets a [copy](#mounts). Keep data in a volume.',
+    why: 'The project is on your machine, so each replica gets a [copy](#data-outside-volumes).',
     observed: { 'mounts: a write reaches the project': 'no' }
   },
   {

@@ -53,8 +53,8 @@ async function write(place: Place): Promise<void> {
 }
 
 const read = async (place: Place): Promise<string> =>
-  await until(`a replica of ${place}`, async () => `${await inWeb(site, place, 'cat /data/upload || true')}.`).then(text =>
-    text.slice(0, -1)
+  await until(`a replica of ${place}`, async () => `${await inWeb(site, place, 'cat /data/upload || true')}.`).then(
+    text => text.slice(0, -1)
   )
 
 async function outcomeOf(place: Place, { code = 0 }: Partial<CommandResult>): Promise<Outcome> {

@@ -32,7 +32,10 @@ const refusalOf = async (app: string): Promise<string> =>
 /** A node deletes the disk of a removed replica only after it has saved its files. */
 async function expectNothingKept(app: string): Promise<void> {
   const isOwn = (path: string): boolean => JSON.parse(readFileSync(path, 'utf8')).name.startsWith(`${app}.web.`)
-  await until('the end of the old replicas', () => globSync(site.path('*/roles/hypervisor/guests/*/guest.json')).filter(isOwn).length === 1)
+  await until(
+    'the end of the old replicas',
+    () => globSync(site.path('*/roles/hypervisor/guests/*/guest.json')).filter(isOwn).length === 1
+  )
   t.strictSame(globSync(site.path(`*/roles/hypervisor/kept-files/${app}_web/*`)), [], `${app} keeps nothing`)
 }
 
@@ -66,7 +69,11 @@ t.test('a file without that volume, or with the volume at another path, is refus
 })
 
 t.test('the data of a crashed replica counts, also behind a link, and fills a concurrent volume', async t => {
-  const command = ['/bin/sh', '-c', '[ -e /linked/row ] && exec sleep 999; until [ -e /go ]; do sleep 0.1; done; echo row > /linked/row; exit 1']
+  const command = [
+    '/bin/sh',
+    '-c',
+    '[ -e /linked/row ] && exec sleep 999; until [ -e /go ]; do sleep 0.1; done; echo row > /linked/row; exit 1'
+  ]
   const web = { image: 'linking', restart: 'no', command }
   expectOk(await applyWeb(site, 'crash', { ...web, scale: 2 }))
   await site.run('app scale crash web=1')
@@ -112,7 +119,8 @@ t.test('healing replaces a replica with written files, which are kept', async t 
 })
 
 t.test('logs, caches, a pid file and VOLUME /tmp pass 20 releases and a drain without a failed request', async t => {
-  const writes = 'cd /data; mkdir -p cache logs; for f in cache/page logs/access app.log app.pid /tmp/session; do echo x > $f; done'
+  const writes =
+    'cd /data; mkdir -p cache logs; for f in cache/page logs/access app.log app.pid /tmp/session; do echo x > $f; done'
   const web = {
     ...COPY,
     image: 'temporary',
@@ -121,7 +129,8 @@ t.test('logs, caches, a pid file and VOLUME /tmp pass 20 releases and a drain wi
   }
   expectOk(await applyWeb(site, 'quiet', web))
 
-  const request = async (host: string) => await get({ host: site.network.ip(host), path: '/seed', headers: { host: 'quiet.test' } })
+  const request = async (host: string) =>
+    await get({ host: site.network.ip(host), path: '/seed', headers: { host: 'quiet.test' } })
   const clients = ['a', 'b'].map(host => new SteadyClient(host, async () => await request(host), /^200 of the project/))
   t.teardown(() => clients.map(client => client.stop()))
   for (let release = 1; release <= 20; release++)
@@ -130,6 +139,9 @@ t.test('logs, caches, a pid file and VOLUME /tmp pass 20 releases and a drain wi
   await site.run('node drain --yes', node)
   for (const client of clients) await client.served()
   t.not((await replicasOf('quiet'))[0]?.node, node)
-  t.strictSame(clients.flatMap(({ failures }) => failures), [])
+  t.strictSame(
+    clients.flatMap(({ failures }) => failures),
+    []
+  )
   await expectNothingKept('quiet')
 })

@@ -1,21 +1,19 @@
-/** Goal: an update never deletes data at a `VOLUME` of an image without the plan saying so. */
+/** Goal: what a service writes at a `VOLUME` of its image, or into a copied folder, outlives its next release. */
+import { KEPT_WRITES, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
-import { REVISION } from '../../src/kinds.ts'
-import { Deployer, imageOf } from '../deployer.ts'
+import { RELEASE, REVISION } from '../../src/kinds.ts'
+import { TAGS } from '../../src/state/names.ts'
+import { CAPABILITIES, OWN, placeGuests } from '../checks/states.ts'
+import { ADMIN, Deployer, imageOf, lossesOf, type Services } from '../deployer.ts'
 
-t.test('a plan names each VOLUME of an image that has no volume', async t => {
+const WEB = { runtime: {} }
+const DATA = { name: 'data', path: '/data' }
+const SCRATCH = { runtime: { mountOptions: { '/data': { scratch: true } } } }
+
+function deployerWithVolumesAt(...volumes: string[]): Deployer {
   const deployer = new Deployer()
-  const image = { sha256: 'a'.repeat(64), bytes: 1, format: 'rootfs', volumes: ['/var/db/', '/data/main', '/database'] }
-  deployer.put('image', imageOf('v1'), image)
-  const { notes } = await deployer.plan({ db: { volumes: [{ name: 'data', path: '/data' }] } })
-  t.match(notes, [/deletes it: db \(\/var\/db\), db \(\/database\)$/])
-})
-
-const redis = { imageSource: 'docker.io/library/redis:7', runtime: {} }
-
-function deployerWithVolumeAt(path: string): Deployer {
-  const deployer = new Deployer().finishUpgrade()
-  deployer.put('image', imageOf('v1'), { sha256: 'a'.repeat(64), bytes: 1, format: 'rootfs', volumes: [path] })
+  deployer.role.apply({ capabilities: [...CAPABILITIES, KEPT_WRITES] })
+  deployer.put('image', imageOf('v1'), { sha256: 'a'.repeat(64), bytes: 1, format: 'rootfs', volumes })
   return deployer
 }
 
@@ -24,30 +22,93 @@ const volumesOfRevisions = (deployer: Deployer): string[][] =>
     .rows(REVISION.name)
     .map(({ definition }) => REVISION.schema.parse(definition).spec.volumes.map(({ name }) => name))
 
-t.test('a new database gets a volume, and keeps it whatever its next image declares', async t => {
-  const deployer = deployerWithVolumeAt('/data')
-  t.match((await deployer.plan({ cache: redis })).notes, [/get a volume .*: cache \(\/data\)$/])
-  await deployer.deploy({ cache: redis })
-  deployer.put('vm', 'volume.shop_cache.data', {}, { 'hivemind-app': 'shop' })
-  t.notOk((await deployer.plan({ cache: redis })).changed)
-  t.equal((await deployer.apply({ cache: { runtime: {}, content: 'v2' } })).losses, undefined)
-  t.same(volumesOfRevisions(deployer), [['cache.data'], ['cache.data']])
-  t.match((await deployer.plan({ cache: { ...redis, replicas: 2 } })).refusals, [/would all write to/])
+t.test('a new service gets a volume, and keeps it whatever its next image declares', async t => {
+  const deployer = deployerWithVolumesAt('/data/', '/tmp', '/sys/fs/cgroup')
+  t.match((await deployer.plan({ web: WEB })).notes, [/get a volume .*: web \(\/data\)$/])
+  await deployer.deploy({ web: WEB })
+  deployer.put('vm', 'volume.shop_web.data', {}, OWN)
+  t.notOk((await deployer.plan({ web: WEB })).changed)
+  await deployer.apply({ web: { ...WEB, content: 'v2' } })
+  t.same(volumesOfRevisions(deployer), [['web.data'], ['web.data']])
+  t.match((await deployer.plan({ web: { ...WEB, replicas: 2 } })).refusals, [/would all write to.*scratch: true/s])
+  t.strictSame((await deployer.plan({ web: { ...SCRATCH, replicas: 2 } })).refusals, [])
 })
 
-t.test('an image that is built from a database gets a volume too', async t => {
-  const deployer = deployerWithVolumeAt('/var/lib/mysql')
-  await deployer.deploy({ db: { imageSource: 'build', runtime: {} } })
-  t.same(volumesOfRevisions(deployer), [['db.var.lib.mysql']])
+t.test('a read-only service gets a volume even for temporary files', async t => {
+  const deployer = deployerWithVolumesAt('/tmp')
+  await deployer.deploy({ web: { ...WEB, container: { readOnly: true } } })
+  t.same(volumesOfRevisions(deployer), [['web.tmp']])
 })
 
-t.test('for other services, a plan names the data that it deletes', async t => {
-  for (const cache of [{ ...redis, replicas: 2 }, { ...redis, imageSource: 'shop' }, { imageSource: 'redis' }]) {
-    const deployer = deployerWithVolumeAt('/data')
-    await deployer.deploy({ cache })
-    t.equal((await deployer.plan({ cache: { ...cache, runtime: {} } })).losses, undefined)
-    const { losses } = await deployer.apply({ cache: { ...cache, runtime: {}, environment: { A: '1' } } })
-    t.same(losses, ['what cache has written to /data, which is not in a volume'])
+t.test('other services get no volume, also not later', async t => {
+  for (const web of [{ ...WEB, replicas: 2 }, { runtime: { global: true } }, { ...WEB, job: true }, SCRATCH, {}]) {
+    const deployer = deployerWithVolumesAt('/data')
+    await deployer.deploy({ web }, ADMIN)
+    await deployer.deploy({ web: { ...WEB, environment: { A: '1' } } }, ADMIN)
     t.same(volumesOfRevisions(deployer), [[], []])
   }
+})
+
+/** The service `web` has no volume for its `VOLUME`, and its replicas report this. */
+async function running(report: object, replicas = 1): Promise<Deployer> {
+  const deployer = deployerWithVolumesAt('/data')
+  await deployer.deploy({ web: { ...WEB, replicas: 2 } })
+  const tags = { ...OWN, [TAGS.service]: 'web', [TAGS.revision]: 'shop.web.1' }
+  for (let number = 1; number <= replicas; number++)
+    deployer.put('vm', `shop.web.1.${number}`, { replica: {}, wanted: 'running', run: 1, ready: true }, tags)
+  placeGuests(deployer, report)
+  return deployer
+}
+
+const WRITTEN = { writtenVolumes: ['/data'] }
+const CHANGED = { web: { ...WEB, environment: { A: '1' } } }
+const MOUNTED = { web: { ...WEB, volumes: [DATA] } }
+const LOST = { losses: ['deletes:shop/web/data'], discards: ['web'] }
+const FILLED = { fills: { web: 'shop.web.1.1' } }
+
+const CASES: ReadonlyArray<readonly [string, object, Services, object, number?]> = [
+  ['an update of an unwritten VOLUME', { writtenVolumes: [] }, CHANGED, {}],
+  ['an update of a written VOLUME', WRITTEN, CHANGED, LOST],
+  ['an update of a crashed replica', { ...WRITTEN, state: 'starting' }, CHANGED, LOST],
+  ['an update on a node of 0.1.8, which cannot tell', {}, CHANGED, LOST],
+  ['an update on a node that does not report', { state: 'unknown' }, CHANGED, {}],
+  ['the removal of the service', WRITTEN, { other: { job: true } }, LOST],
+  ['a lower number of replicas', WRITTEN, { web: WEB }, {}, 2],
+  ['scratch at that path', WRITTEN, { web: SCRATCH }, { discards: ['web'] }],
+  ['a new volume at that path', WRITTEN, MOUNTED, FILLED],
+  ['a new volume where only logs were seen', { writtenVolumes: [] }, MOUNTED, FILLED],
+  ['a new volume for two replicas', WRITTEN, MOUNTED, { ...FILLED, losses: LOST.losses }, 2],
+  [
+    'a new volume below that path',
+    WRITTEN,
+    { web: { ...WEB, volumes: [{ ...DATA, path: '/data/a' }] } },
+    { ...FILLED, losses: LOST.losses }
+  ],
+  ['a new volume that another service mounts', WRITTEN, { ...MOUNTED, other: MOUNTED.web }, LOST]
+]
+for (const [title, report, file, expected, replicas] of CASES) {
+  t.test(`${title} leads to ${JSON.stringify(expected)}`, async t => {
+    const deployer = await running(report, replicas)
+    const losses = await lossesOf(async terms => await deployer.apply(file, {}, terms))
+    const { fills, discards } = deployer.rows(RELEASE.name).at(-1)?.definition ?? {}
+    const found = {
+      ...(losses.length > 0 && { losses }),
+      ...(fills ? { fills } : {}),
+      ...(discards ? { discards } : {})
+    }
+    t.strictSame(found, expected)
+  })
+}
+
+t.test('a volume that has a disk is not filled, and the refusal asks for another name', async t => {
+  const deployer = await running(WRITTEN)
+  deployer.put('vm', 'volume.shop_data', volumeDefinition(), OWN)
+  placeGuests(deployer, WRITTEN)
+  await t.rejects(deployer.apply(MOUNTED), { details: { hint: /a volume with an unused name at \/data/ } })
+})
+
+t.test('several replicas of a database cannot share a host path', async t => {
+  const hostPaths = [{ source: '/srv/pg', path: '/var/lib/postgresql/data', readOnly: false }]
+  const { refusals } = await deployerWithVolumesAt().plan({ db: { ...WEB, replicas: 2, rights: { hostPaths } } }, ADMIN)
+  t.match(refusals, [/would all write to the database in \/srv\/pg/])
 })

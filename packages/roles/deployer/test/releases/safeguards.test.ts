@@ -1,6 +1,6 @@
 /** Goal: a release loses neither a volume nor the value of a variable by mistake, and nothing else is refused. */
 import t from 'tap'
-import { ADMIN, changesIn, Deployer, type Services } from '../deployer.ts'
+import { ADMIN, changesIn, Deployer, lossesOf, type Services } from '../deployer.ts'
 
 /** A deployer whose first release serves. Without safeguards, that release is like one of 0.1.3. */
 async function serving(services: Services, safeguards?: object): Promise<Deployer> {
@@ -73,37 +73,57 @@ t.test('a new volume at another path, or of another service, replaces nothing', 
   const deployer = await serving({ db: mounting('dbdata'), dump: mounting('dbdata') })
   leaveVolume(deployer, 'dbdata')
   for (const file of [
-    { db: mounting('logs', { path: '/logs' }) },
+    { db: { volumes: [...mounting('dbdata').volumes, { name: 'logs', path: '/logs' }] } },
     { db: mounting('dbdata'), cache: mounting('cache') }
   ])
     t.strictSame((await deployer.plan(file)).refusals, [])
 })
 
-t.test('a new volume beside one that a removed application has left gets a warning', async t => {
+t.test('a new volume beside one that a removed application has left needs --empty', async t => {
   const deployer = new Deployer().finishUpgrade()
   leaveVolume(deployer, 'dbdata')
-  t.equal((await deployer.plan({ db: mounting('dbdata'), cache: mounting('cache') })).warnings, undefined)
-  t.match(String((await deployer.apply({ db: mounting('mysql') })).warnings), /empty \(mysql\).* earlier key: dbdata$/)
+  t.strictSame((await deployer.plan({ db: mounting('dbdata'), cache: mounting('cache') })).refusals, [])
+  const file = { db: mounting('mysql') }
+  await t.rejects(deployer.apply(file), /empty \(mysql\).* earlier key: dbdata\. .* hivemind apply --empty mysql$/)
+  await deployer.apply(file, { safeguards: { empty: ['mysql'] } })
   deployer.end('succeeded')
   leaveVolume(deployer, 'mysql')
-  t.equal((await deployer.plan({ db: mounting('mysql') })).warnings, undefined)
+  t.strictSame((await deployer.plan({ db: { ...file.db, content: 'v2' } })).refusals, [])
 })
 
-t.test('a volume that moves, or is partly covered by a new one, gets a warning', async t => {
-  const deployer = await serving({ db: mounting('dbdata') })
-  leaveVolume(deployer, 'dbdata')
-  const adding = (path: string) => ({ volumes: [...mounting('dbdata').volumes, { name: 'new', path }] })
-  for (const [db, expected] of [
-    [adding('/data/pg'), ['service db: the new, empty volume shop_new hides the files of shop_dbdata at /data/pg']],
-    [
-      mounting('dbdata', { path: '/data2' }),
-      ['service db: the volume shop_dbdata is now at /data2, so /data no longer contains its data']
-    ],
-    [adding('/data2'), []]
-  ] as const) {
-    const { warnings = [], refusals } = await deployer.plan({ db })
-    t.strictSame([warnings.map(text => text.split('. ')[0]), refusals], [expected, []])
-  }
+const onHost = (source: string, path = '/data') => ({ rights: { hostPaths: [{ source, path, readOnly: false }] } })
+const adding = (path: string) => ({ volumes: [...mounting('dbdata').volumes, { name: 'new', path }] })
+
+for (const [title, before, file, expected] of [
+  ['a volume that is gone', mounting('dbdata'), { db: {} }, 'db/data'],
+  ['a volume that is gone from a renamed service', mounting('dbdata'), { maria: {} }, 'maria/data'],
+  ['a volume that moves', mounting('dbdata'), { db: mounting('dbdata', { path: '/data2' }) }, 'db/data'],
+  ['a volume that a new one covers in part', mounting('dbdata'), { db: adding('/data/pg') }, 'db/data/pg'],
+  ['a host path in the place of a volume', mounting('dbdata'), { db: onHost('/srv/db') }, 'db/data'],
+  ['a host path that is gone', onHost('/srv/db'), { db: {} }, 'db/data'],
+  ['a host path that moves', onHost('/srv/db'), { db: onHost('/srv/db', '/data2') }, 'db/data'],
+  ['another host path', onHost('/srv/db'), { db: onHost('/srv/other') }, 'db/data'],
+  ['a volume in the place of a host path', onHost('/srv/db'), { db: mounting('dbdata') }, 'db/data'],
+  ['a second volume', mounting('dbdata'), { db: adding('/data2') }, ''],
+  ['a volume that was only read', mounting('dbdata', { readOnly: true }), { db: {} }, ''],
+  ['a socket that is gone', onHost('/srv/db.sock'), { db: {} }, ''],
+  ['another program in the place of a service', mounting('dbdata'), { web: { imageSource: 'web' } }, '']
+] as const) {
+  t.test(`${title} ${expected === '' ? 'loses nothing' : 'is refused'}`, async t => {
+    const deployer = await serving({ db: before })
+    leaveVolume(deployer, 'dbdata')
+    const losses = await lossesOf(async terms => await deployer.apply(file, {}, terms), ADMIN)
+    t.strictSame(
+      losses.filter(id => id.startsWith('deletes:')),
+      expected === '' ? [] : [`deletes:shop/${expected}`]
+    )
+  })
+}
+
+t.test('a rollback keeps a host path that was added since', async t => {
+  const deployer = await serving({ db: {} })
+  await deployer.deploy({ db: { ...onHost('/srv/db'), content: 'v2' } }, ADMIN)
+  t.strictSame(changesIn(await deployer.order('rollback', {}, ADMIN)), ['db change: image'])
 })
 
 const withUrl = (URL: string, fields = {}) => ({ web: { environment: { URL }, ...fields } })

@@ -1,7 +1,7 @@
 /** The conditions of the checks of what stops serving, and what else is worth knowing. */
 import { volumeDefinition } from '@hivemind/contracts'
 import { TAGS } from '../../../src/state/names.ts'
-import { addReplica, beginRollout, MOUNT, OWN, patchRows, SITE, TWO_MOUNTS } from '../states.ts'
+import { addReplica, beginRollout, MOUNT, OWN, patchApp, patchRows, SITE, TWO_MOUNTS } from '../states.ts'
 import { APPLIES, CALLER, type Cases, RELEASES, RESTORES } from './case.ts'
 
 export const NOTICES: Cases = {
@@ -57,9 +57,10 @@ export const NOTICES: Cases = {
   },
   aboutTerms: {
     web: MOUNT,
-    disturb: deployer => patchRows(deployer, 'image', { volumes: ['/cache'] }),
-    line: /^note: these images keep data at a path that is not under "volumes"/,
-    orders: ['rollback', 'restart', 'env'],
+    options: { apply: { expiresSeconds: 3_600 } },
+    disturb: deployer => patchApp(deployer, { preview: { seconds: 3_600, expiresAt: deployer.nowMs + 3_600_000 } }),
+    line: /^note: shop is a preview/,
+    orders: ['apply'],
     spared: ['copy']
   },
   aboutSchedules: {

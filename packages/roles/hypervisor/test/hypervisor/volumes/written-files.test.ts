@@ -44,11 +44,15 @@ t.test('the files of a later replica do not replace those of an earlier one, and
     () => join(root, 'kept'),
     () => keepMs
   )
-  for (const id of ['first', 'second', 'second']) await kept.add(replica(id), [{ path: '/data', source: join(root, id) }], signal)
+  for (const id of ['first', 'second', 'second'])
+    await kept.add(replica(id), [{ path: '/data', source: join(root, id) }], signal)
   await kept.prune()
   t.match(kept.list(), { length: 1, 0: { paths: ['/data'], replicas: 2, directory: join(root, 'kept/shop_web') } })
   const files = globSync(join(root, 'kept/shop_web/*/1_data/db')).sort()
-  t.strictSame(files.map(path => readFileSync(path, 'utf8')), ['orders', 'empty'])
+  t.strictSame(
+    files.map(path => readFileSync(path, 'utf8')),
+    ['orders', 'empty']
+  )
   keepMs = -60_000
   await kept.prune()
   t.strictSame([kept.list(), globSync(join(root, 'kept/*'))], [[], []])
@@ -61,7 +65,11 @@ t.test('a service that is replaced again and again keeps its largest folders', a
     () => 60_000
   )
   for (let count = 0; count < 18; count++)
-    await kept.add(replica(`R${count}`), [{ path: '/data', source: join(root, count === 0 ? 'large' : 'small') }], signal)
+    await kept.add(
+      replica(`R${count}`),
+      [{ path: '/data', source: join(root, count === 0 ? 'large' : 'small') }],
+      signal
+    )
   t.equal(kept.list()[0]?.replicas, 16)
   t.equal(globSync(join(root, 'kept/shop_web/*_R0')).length, 1)
 })
