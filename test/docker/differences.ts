@@ -14,10 +14,8 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'In an update, new replicas start before the old ones stop.',
     why: `That way no request is lost, and a broken release is [rolled back](../how-to/releases.md#automatic-rollback).
-      A service that
-      writes to a volume stops first, as under Docker, unless the volume is
-      [concurrent](../how-to/releases.md#services-with-volumes).`,
-    observed: { 'update: order without a volume': 'built starts, built starts, built stops' }
+      A service that writes to a volume or a host path stops first, as under Docker, unless that is
+      [concurrent](../how-to/releases.md#services-with-volumes).`
   },
   {
     what: '`app restart` does not keep the files outside volumes.',

@@ -133,7 +133,7 @@ export class Observer {
     this.#see('update: starts of an unchanged service', witness.count('plain starts'))
     this.#see('update: depends_on with restart', witness.story(/^follower (gets|stops)/))
     this.#see('update: runs of the job of a changed service', witness.count('job starts'))
-    this.#see('update: order without a volume', witness.story(/^built (starts|stops)$/))
+    this.#see('update: order with the VOLUME of an image', witness.story(/^built (starts|stops)$/))
     this.#see('update: order with a volume', witness.story(/^stored (starts|stops)$/))
     this.#see('signals: by default, to two replicas that ignore it', witness.story(/^scaled gets/))
     this.#see('signals: stop_signal', witness.story(/^stored gets/))

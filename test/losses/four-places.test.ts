@@ -92,7 +92,9 @@ t.before(async () => {
   await site.run('role enable hypervisor')
   await importImage(site, 'plain')
   await importImage(site, 'declaring', ['/data'])
-  await site.run('node drain a --detach --wait 0s').catch(() => {}) // Its roles may have nowhere to go.
+  await site.run('role enable hivemind-deployer')
+  await site.holder('hivemind-deployer')
+  await site.try('node drain a --detach --wait 0s') // This puts the replicas on b. The roles of a stay.
   for (const place of ALL) {
     expectOk(await apply(place, 1, place === 'unmounted' ? { scale: 2 } : {}))
     expectOk(await apply(place, 2))

@@ -3,7 +3,7 @@
  * service has its data today. Pure.
  */
 
-import { GUEST_KINDS, type Safeguards } from '@hivemind/contracts'
+import { GUEST_KINDS, type Safeguards, lifeOf, wasEverPlaced } from '@hivemind/contracts'
 import { hivemind, shellLine } from '@hivemind/role'
 import { listed, someOf } from '../lists.ts'
 import { type NamedSpec, ownValue, predecessorsOf } from '../state/applications.ts'
@@ -96,7 +96,7 @@ export class VolumeIdentity {
     const used = new Set(
       [...this.#present, ...wanted].flatMap(({ spec }) => spec.volumes).map(one => volumeResource(this.#app, one))
     )
-    const unused = volumesOf(this.#app, this.#snapshot).flatMap(({ name }) =>
+    const unused = volumesOf(this.#app, this.#snapshot).filter(row => wasEverPlaced(lifeOf(row))).flatMap(({ name }) =>
       name.startsWith(prefix) && !used.has(name) ? name.slice(prefix.length) : []
     )
     if (added.length === 0 || unused.length === 0) return []

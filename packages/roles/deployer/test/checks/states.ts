@@ -115,7 +115,7 @@ export async function closeSource(deployer: Deployer): Promise<void> {
 }
 
 export function addReplica(deployer: Deployer): void {
-  const tags = { ...OWN, [TAGS.service]: 'web', [TAGS.revision]: 'shop.web.1' }
+  const tags = { ...OWN, [TAGS.service]: 'web', [TAGS.revision]: `shop.web.${deployer.app().serving || 1}` }
   deployer.put('vm', 'shop.web.1.1', { replica: {}, wanted: 'running', run: 1, ready: true }, tags)
 }
 

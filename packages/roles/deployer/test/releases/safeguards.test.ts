@@ -11,8 +11,8 @@ async function serving(services: Services, safeguards?: object): Promise<Deploye
 }
 
 const mounting = (name: string, fields = {}) => ({ volumes: [{ name, path: '/data', ...fields }] })
-const leaveVolume = (deployer: Deployer, key: string, app = 'shop'): void =>
-  deployer.put('vm', `volume.shop_${key}`, { driver: 'hivemind-volume' }, { 'hivemind-app': app })
+const leaveVolume = (deployer: Deployer, key: string, app = 'shop', hasData = false): void =>
+  deployer.put('vm', `volume.shop_${key}`, { driver: 'hivemind-volume', ...(hasData && { placed: 1 }) }, { 'hivemind-app': app })
 const NAMED = { safeguards: { volumeAliases: { mysql: 'dbdata' } } }
 const REPLACES = /\/data has the volume shop_dbdata, and would get the new, empty volume shop_mysql/
 
@@ -82,6 +82,8 @@ t.test('a new volume at another path, or of another service, replaces nothing', 
 t.test('a new volume beside one that a removed application has left needs --empty', async t => {
   const deployer = new Deployer().finishUpgrade()
   leaveVolume(deployer, 'dbdata')
+  t.strictSame((await deployer.plan({ db: mounting('mysql') })).refusals, [], 'it has never had a disk')
+  leaveVolume(deployer, 'dbdata', 'shop', true)
   t.strictSame((await deployer.plan({ db: mounting('dbdata'), cache: mounting('cache') })).refusals, [])
   const file = { db: mounting('mysql') }
   await t.rejects(deployer.apply(file), /empty \(mysql\).* earlier key: dbdata\. .* hivemind apply --empty mysql$/)

@@ -1,7 +1,7 @@
 /** The conditions of the checks of what stops serving, and what else is worth knowing. */
 import { volumeDefinition } from '@hivemind/contracts'
 import { TAGS } from '../../../src/state/names.ts'
-import { addReplica, beginRollout, MOUNT, OWN, patchApp, patchRows, SITE, TWO_MOUNTS } from '../states.ts'
+import { addReplica, beginRollout, MOUNT, OWN, patchApp, SITE, TWO_MOUNTS } from '../states.ts'
 import { APPLIES, CALLER, type Cases, RELEASES, RESTORES } from './case.ts'
 
 export const NOTICES: Cases = {
