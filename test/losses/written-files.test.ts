@@ -49,7 +49,8 @@ t.before(async () => {
 })
 
 t.test('the printed line moves every file of a copy into a volume, with its owner', async t => {
-  expectOk(await applyWeb(site, 'shop', COPY))
+  const { stdout, stderr } = expectOk(await applyWeb(site, 'shop', { ...COPY, labels: ['team=shop'] }))
+  t.notMatch(stdout + stderr, /labels/, 'an ignored key gets no note')
   await inWeb(site, 'shop', 'cd /data; mkdir log; echo row > log/1.log; echo photo > upload; chown 33:34 upload')
   const [, line = ''] = /add "- (\S+)" at the end of the "volumes:" of web/.exec(await refusalOf('shop')) ?? []
   expectOk(await applyWeb(site, 'shop', { ...COPY, volumes: [...COPY.volumes, line] }))

@@ -392,3 +392,20 @@ t.test('a schedule makes a service a job, for which no other one can wait', asyn
   })
   t.match(refusal(web(keys, '  other: { image: app, depends_on: [web] }')), /no service can depend on it/)
 })
+
+t.test(
+  'a key that is merely ignored is marked, unlike a misspelt x-hivemind or a port that is not published',
+  async t => {
+    const { notes } = read(web('labels: [a]\nexpose: [1]\nx-common: {}\nx-hivemnd: {}\nports: ["127.0.0.1:1:1"]'))
+    t.strictSame(
+      notes.map(({ key, isIgnored = false }) => [key.replace('services.web.', ''), isIgnored]),
+      [
+        ['labels', true],
+        ['expose', true],
+        ['x-common', true],
+        ['x-hivemnd', false],
+        ['ports', false]
+      ]
+    )
+  }
+)

@@ -3,7 +3,7 @@
  * service has its data today. Pure.
  */
 
-import { GUEST_KINDS, type Safeguards, lifeOf, wasEverPlaced } from '@hivemind/contracts'
+import { GUEST_KINDS, lifeOf, type Safeguards, wasEverPlaced } from '@hivemind/contracts'
 import { hivemind, shellLine } from '@hivemind/role'
 import { listed, someOf } from '../lists.ts'
 import { type NamedSpec, ownValue, predecessorsOf } from '../state/applications.ts'
@@ -96,9 +96,9 @@ export class VolumeIdentity {
     const used = new Set(
       [...this.#present, ...wanted].flatMap(({ spec }) => spec.volumes).map(one => volumeResource(this.#app, one))
     )
-    const unused = volumesOf(this.#app, this.#snapshot).filter(row => wasEverPlaced(lifeOf(row))).flatMap(({ name }) =>
-      name.startsWith(prefix) && !used.has(name) ? name.slice(prefix.length) : []
-    )
+    const unused = volumesOf(this.#app, this.#snapshot)
+      .filter(row => wasEverPlaced(lifeOf(row)))
+      .flatMap(({ name }) => (name.startsWith(prefix) && !used.has(name) ? name.slice(prefix.length) : []))
     if (added.length === 0 || unused.length === 0) return []
     return [
       `new volumes would start empty (${someOf(added)}), while earlier volumes of ${this.#app} have data and are ` +

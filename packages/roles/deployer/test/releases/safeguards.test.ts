@@ -12,7 +12,12 @@ async function serving(services: Services, safeguards?: object): Promise<Deploye
 
 const mounting = (name: string, fields = {}) => ({ volumes: [{ name, path: '/data', ...fields }] })
 const leaveVolume = (deployer: Deployer, key: string, app = 'shop', hasData = false): void =>
-  deployer.put('vm', `volume.shop_${key}`, { driver: 'hivemind-volume', ...(hasData && { placed: 1 }) }, { 'hivemind-app': app })
+  deployer.put(
+    'vm',
+    `volume.shop_${key}`,
+    { driver: 'hivemind-volume', ...(hasData && { placed: 1 }) },
+    { 'hivemind-app': app }
+  )
 const NAMED = { safeguards: { volumeAliases: { mysql: 'dbdata' } } }
 const REPLACES = /\/data has the volume shop_dbdata, and would get the new, empty volume shop_mysql/
 

@@ -2,9 +2,9 @@
 import type { ResourceRow, Tags } from '@hivemind/role'
 import t from 'tap'
 import { abandonedGuests } from '../../../src/hypervisor/controllers/abandoned-guests.ts'
-import { nodeLosses } from '../../../src/placement/losses/nodes.ts'
+import { drainLosses, nodeLosses } from '../../../src/placement/losses/nodes.ts'
 import { trackPlacement } from '../../../src/placement/view.ts'
-import { HYPERVISORS } from '../../../src/shared/facts.ts'
+import { GUESTS, HYPERVISORS } from '../../../src/shared/facts.ts'
 import { replicaOf } from '../replica-order.ts'
 
 const SSD = { disk: 'ssd' }
@@ -63,6 +63,40 @@ for (const [title, row, tags, other, expected] of [
   ['a removed node stops its replicas', replica(), null, SSD, [`stops ${WEB}`]]
 ] as const)
   t.test(title, async t => t.strictSame(lossesOf(row, tags, other), expected))
+
+const COPY = { filesImage: 'files', files: [{ source: 'mount-1', path: '/uploads' }] }
+const WITH_VOLUME = { ...COPY, volumes: [{ name: 'data', path: '/data' }] }
+for (const [title, row, writtenCopies, expected] of [
+  ['a replica that is replaced', replica(COPY), [0], ['shop/web/uploads']],
+  ['a replica that has written nothing', replica(COPY), [], []],
+  ['a replica that moves with its disk', replica(WITH_VOLUME), [0], []],
+  [
+    'a privileged replica, which leaves its disk',
+    replica({ ...WITH_VOLUME, rights: { privileged: true } }),
+    [0],
+    ['shop/web/uploads']
+  ],
+  ['a job', replica({ ...COPY, job: true }), [0], []]
+] as const) {
+  t.test(`a drain ${expected.length > 0 ? 'deletes' : 'deletes no'} data of ${title}`, async t => {
+    const tracker = trackPlacement()
+    const feed = {
+      topic: GUESTS,
+      origin: 'a',
+      boot: 1,
+      seq: 1,
+      at: 0,
+      facts: { r: { state: 'running', writtenCopies } }
+    }
+    const members = { put: [member('a', SSD)], drop: [] }
+    tracker.apply({ members, resources: { put: [row], drop: [] }, feeds: { put: [feed], drop: [] } })
+    const losses = drainLosses('a', tracker.view({ self: { id: 'a', name: 'a' }, degraded: false }))
+    t.strictSame(
+      losses.map(({ name }) => name),
+      expected
+    )
+  })
+}
 
 t.test('a node that loses its hypervisor is named if it has guests', async t => {
   const net = { isUpgraded: true, members: [member('a', {}), member('b', {})], reports: new Map(), services: [] }
