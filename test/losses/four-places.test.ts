@@ -95,6 +95,9 @@ t.before(async () => {
   await site.run('role enable hivemind-deployer')
   await site.holder('hivemind-deployer')
   await site.try('node drain a --detach --wait 0s') // This puts the replicas on b. The roles of a stay.
+  // A service with a host path may use an imported image only by its hash.
+  const { item } = await site.json('resource show image/plain')
+  PLACES.host.image = `plain@sha256:${item.definition.sha256}`
   for (const place of ALL) {
     expectOk(await apply(place, 1, place === 'unmounted' ? { scale: 2 } : {}))
     expectOk(await apply(place, 2))

@@ -121,7 +121,7 @@ t.test('healing replaces a replica with written files, which are kept', async t 
 
 t.test('logs, caches, a pid file and VOLUME /tmp pass 20 releases and a drain without a failed request', async t => {
   const writes =
-    'cd /data; mkdir -p cache logs; for f in cache/page logs/access app.log app.pid /tmp/session; do echo x > $f; done'
+    'cd /data; mkdir -p cache logs; for f in cache/page logs/access app.log app.pid ../tmp/session; do echo x > $f; done'
   const web = {
     ...COPY,
     image: 'temporary',

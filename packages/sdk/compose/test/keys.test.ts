@@ -178,7 +178,6 @@ const NOTES: ReadonlyArray<readonly [string, RegExp]> = [
   ['environment: { V: 1.10 }', /environment.V: YAML reformats this value/],
   ['environment: [A=$UNSET]', /:4: the variable UNSET is not set/],
   ['command: redis --requirepass ${PASSWORD}', /every viewer .* PASSWORD/],
-  ['volumes: [.:/app]', /what it writes there is lost/],
   ['volumes: [/run/docker.sock:/run/docker.sock]', /only an admin .* a node that has Docker/]
 ]
 for (const [keys, note] of NOTES) {

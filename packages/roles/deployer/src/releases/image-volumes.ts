@@ -1,7 +1,7 @@
 /**
  * The `VOLUME`s of images. Docker gives each one a volume, which Compose keeps through an update. Here a volume ties a
  * service to one node and makes it stop for an update, so only a new service with one replica gets one. For any other
- * service, `data/written-files.ts` guards what it writes there. Pure.
+ * service, `mounts/written-files.ts` guards what it writes there. Pure.
  */
 import { posix } from 'node:path'
 import {

@@ -7,7 +7,7 @@ import { CAPABILITIES, OWN, placeGuests } from '../checks/states.ts'
 import { ADMIN, Deployer, imageOf, lossesOf, type Services } from '../deployer.ts'
 
 const WEB = { runtime: {} }
-const DATA = { name: 'data', path: '/data' }
+const MOUNT = { name: 'data', path: '/data' }
 const SCRATCH = { runtime: { mountOptions: { '/data': { scratch: true } } } }
 
 function deployerWithVolumesAt(...volumes: string[]): Deployer {
@@ -62,7 +62,7 @@ async function running(report: object, replicas = 1): Promise<Deployer> {
 
 const WRITTEN = { writtenVolumes: ['/data'] }
 const CHANGED = { web: { ...WEB, environment: { A: '1' } } }
-const MOUNTED = { web: { ...WEB, volumes: [DATA] } }
+const MOUNTED = { web: { ...WEB, volumes: [MOUNT] } }
 const LOST = { losses: ['deletes:shop/web/data'], discards: ['web'] }
 const FILLED = { fills: { web: 'shop.web.1.1' } }
 
@@ -81,7 +81,7 @@ const CASES: ReadonlyArray<readonly [string, object, Services, object, number?]>
   [
     'a new volume below that path',
     WRITTEN,
-    { web: { ...WEB, volumes: [{ ...DATA, path: '/data/a' }] } },
+    { web: { ...WEB, volumes: [{ ...MOUNT, path: '/data/a' }] } },
     { ...FILLED, losses: LOST.losses }
   ],
   ['a new volume that another service mounts', WRITTEN, { ...MOUNTED, other: MOUNTED.web }, LOST]

@@ -20,7 +20,7 @@ export function reportWrites(mounts: readonly ServiceMount[], written: readonly 
   }
 }
 
-/** The mounts with data that would end with a replica. Release 0.1.8 does not examine `VOLUME`s, so all of them count. */
+/** The mounts with data that would end with a replica. Release 0.1.8 does not examine `VOLUME`s, so they all count. */
 export function writtenMounts(mounts: readonly ServiceMount[], report: WriteReport): ServiceMount[] {
   const { writtenCopies = [], writtenVolumes } = report
   const copies = mounts.filter(({ kind }) => kind === 'copy')

@@ -10,7 +10,6 @@ import type { Driver, Guest, GuestPlace } from '../own-driver.ts'
 import type { DiskTarget } from '../transfer/protocol.ts'
 import type { Source } from '../transfer/sources.ts'
 import type { OtherNode } from '../view.ts'
-import type { KeptFiles } from './kept/kept-files.ts'
 
 /** The log as a node has it now. */
 export interface Log {
@@ -93,6 +92,21 @@ export interface Volumes {
   readonly mustUnmount: (vm: Vm) => boolean
 }
 
+/** A path in a container, and where the files that were written there are on this node. */
+export interface WrittenPath {
+  readonly path: string
+  readonly source: string
+}
+
+export interface FileKeeper {
+  /** Copy the files of a stopped replica. Can be repeated. @throws when they do not fit */
+  readonly add: (
+    replica: Pick<ReplicaFields, 'application' | 'service'> & Pick<Vm, 'id' | 'name'>,
+    written: readonly WrittenPath[],
+    signal: AbortSignal
+  ) => Promise<void>
+}
+
 export interface VolumeFinder {
   readonly volume: Volumes['find']
 }
@@ -133,7 +147,7 @@ export interface BaseServices {
 
 export interface NodeServices extends BaseServices {
   readonly volumes: Volumes
-  readonly keptFiles: Pick<KeptFiles, 'add'>
+  readonly keptFiles: FileKeeper
   /** Fill the new volumes of a replica from its predecessor. @throws unless that is on this node, and has stopped */
   readonly fillFrom: (predecessor: string, successor: Guest) => Promise<void>
   /** False while the guest must wait. Ask only right before a start, because true uses up its turn. */

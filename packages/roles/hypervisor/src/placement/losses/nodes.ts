@@ -1,4 +1,4 @@
-/** What new tags of a node, its drain or its removal take from the guests there. Each line completes "this ...". Pure. */
+/** What a node's new tags, drain or removal take from its guests. Each line completes "this ...". Pure. */
 
 import { replicaMounts, writtenFilesLoss, writtenMounts } from '@hivemind/contracts'
 import type { Loss, Tags } from '@hivemind/role'

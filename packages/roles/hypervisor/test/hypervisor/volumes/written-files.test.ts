@@ -1,9 +1,9 @@
-/** Goal: a replica's data outside volumes is told from its logs and caches, and is kept for a time after its removal. */
+/** Goal: a replica's data outside volumes is told from its logs and caches, and is kept after its removal. */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { hasData } from '../../../src/hypervisor/drivers/container/mounts/written-files.ts'
-import { KeptFiles } from '../../../src/hypervisor/guests/kept/kept-files.ts'
+import { KeptFiles } from '../../../src/hypervisor/guests/written/kept-files.ts'
 
 const COPY = { kind: 'copy', path: '/app' } as const
 const CACHES = { __pycache__: { 'app.cpython-313.pyc.123': 'x' }, 'old.pyc': 'x', '.cache': { index: 'x' } }

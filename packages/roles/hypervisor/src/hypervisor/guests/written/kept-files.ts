@@ -3,15 +3,15 @@
  * directory for each service. That has a folder for each replica, because a successor's fresh database must not replace
  * or mix with the one that had the data. The directory is the only record, so deleting it ends the problem.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ReplicaFields } from '@hivemind/contracts'
-import { replaceFileSync, run, syncDirectory } from '@hivemind/system'
+import { renameDurably, replaceFileSync, run, syncDirectory } from '@hivemind/system'
 import * as z from 'zod'
 import { earliestNow, latestNow } from '../../clock.ts'
 import { checkSpace, removeTree, usedBytes } from '../../os/files.ts'
 import { syncTree } from '../../os/tar.ts'
 import type { KeptService } from '../../problem-types/node.ts'
+import type { FileKeeper } from '../services.ts'
 
 const RECORD = 'kept.json'
 /** A service that is replaced again and again must not fill the node. Beyond this, its smallest folder is deleted. */
@@ -27,17 +27,6 @@ const record = z.object({
 
 interface Folder extends z.output<typeof record> {
   readonly directory: string
-}
-
-/** A path in the container, and where the files that were written there are on this node. */
-export interface WrittenPath {
-  readonly path: string
-  readonly source: string
-}
-
-interface Replica extends Pick<ReplicaFields, 'application' | 'service'> {
-  readonly id: string
-  readonly name: string
 }
 
 const plainName = (text: string): string => text.replace(/[^\w.-]/g, '_').slice(0, 200)
@@ -61,7 +50,7 @@ function readFolder(directory: string): Folder[] {
 
 const foldersIn = (set: string): Folder[] => namesIn(set).flatMap(name => readFolder(join(set, name)))
 
-export class KeptFiles {
+export class KeptFiles implements FileKeeper {
   readonly #directory: () => string
   readonly #keepMs: () => number
 
@@ -70,8 +59,7 @@ export class KeptFiles {
     this.#keepMs = keepMs
   }
 
-  /** Copy the files of a stopped replica. Can be repeated. @throws when they do not fit */
-  async add(replica: Replica, written: readonly WrittenPath[], signal: AbortSignal): Promise<void> {
+  async add(...[replica, written, signal]: Parameters<FileKeeper['add']>): Promise<void> {
     const { application, service, id, name } = replica
     const set = join(this.#directory(), plainName(`${application}_${service}`))
     const folder = join(set, plainName(`${name}_${id}`))
@@ -94,8 +82,8 @@ export class KeptFiles {
       replaceFileSync(join(partial, RECORD), JSON.stringify({ application, service, paths, bytes, at: latestNow() }))
       await syncTree(partial)
       mkdirSync(set, { recursive: true })
-      renameSync(partial, folder)
-      for (const directory of [set, this.#directory()]) syncDirectory(directory)
+      syncDirectory(this.#directory())
+      renameDurably(partial, folder)
     } finally {
       await removeTree(partial)
     }
