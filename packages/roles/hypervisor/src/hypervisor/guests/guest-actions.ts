@@ -17,12 +17,12 @@ import { readStandby } from '../volumes/standby-record.ts'
 import type { GuestReport } from './guest-report.ts'
 import { recordStart } from './incidents.ts'
 import { startOnce } from './jobs.ts'
-import { ReplicaFiles } from './written/replica-files.ts'
 import { Mover } from './moves/mover.ts'
 import { GuestFile, type GuestRecord, writeInstallation } from './record.ts'
 import type { NodeServices } from './services.ts'
 import { ShutdownRequests } from './shutdown.ts'
 import type { Action, LocalGuest } from './step.ts'
+import { ReplicaFiles } from './written/replica-files.ts'
 
 export class GuestActions {
   readonly file: GuestFile
