@@ -94,7 +94,7 @@ t.test('a new variable does not wait, and the remedy of its problem brings the f
   await site.a.run('app env set blog KEY', { input: 'two' })
   const directory = await until('the problem', async () => (await keptDirectories(site, 'blog'))[0])
   const [folder = ''] = globSync(`${directory}/*/1_data`)
-  await site.run('app cp blog --archive', `${folder}/.`, 'web:/data')
+  await site.run('app cp blog', `${folder}/.`, 'web:/data')
   t.equal(await inWeb(site, 'blog', 'cd /data; cat seed upload 1.log'), 'of the project\nphoto\nrow\n')
   rmSync(directory, { recursive: true })
   await until('the end of the problem', async () => (await keptDirectories(site, 'blog')).length === 0)
@@ -121,7 +121,7 @@ t.test('healing replaces a replica with written files, which are kept', async t 
 
 t.test('logs, caches, a pid file and VOLUME /tmp pass 20 releases and a drain without a failed request', async t => {
   const writes =
-    'cd /data; mkdir -p cache logs; for f in cache/page logs/access app.log app.pid ../tmp/session; do echo x > $f; done'
+    'cd /data; mkdir -p cache logs; for f in cache/page logs/access app.log app.pid ../tmp/session; do echo x > $$f; done'
   const web = {
     ...COPY,
     image: 'temporary',

@@ -104,7 +104,8 @@ t.test('a volume that has a disk is not filled, and the refusal asks for another
   const deployer = await running(WRITTEN)
   deployer.put('vm', 'volume.shop_data', volumeDefinition(), OWN)
   placeGuests(deployer, WRITTEN)
-  await t.rejects(deployer.apply(MOUNTED), { details: { hint: /a volume with an unused name at \/data/ } })
+  const refusal = await deployer.apply(MOUNTED).catch((error: unknown) => error)
+  t.match(refusal, { details: { hint: /a volume with an unused name at \/data/ } })
 })
 
 t.test('several replicas of a database cannot share a host path', async t => {

@@ -114,7 +114,7 @@ export const nodeProblemTypes = {
       step(`Give ${service} a volume there, or mark the mount as scratch.`),
       step(
         `As root on ${node}, copy back what you need: `,
-        hivemind`app cp ${application} --archive FOLDER ${`${service}:${path}`}`
+        hivemind`app cp ${application} FOLDER/. ${`${service}:${path}`}`
       ),
       step('Then delete that directory.')
     ]
