@@ -58,7 +58,7 @@ t.test('a variable that had a value must be set, if only to nothing', async t =>
 t.test('a tmpfs that a link leads above a volume does not hide the volume', async t => {
   writeCompose(site, 'dbdata', 'x-hivemind: { size: 64M }', '/run/app', ['/var/run'])
   t.match(await apply(site), { code: 6, stderr: /shop_dbdata, which is now at \/run\/app/ })
-  expectOk(await apply(site, '--accept', 'deletes:shop/db/data'))
+  expectOk(await apply(site, '--accept', 'deletes:shop/db:/data'))
   t.equal(await inside(site, 'cat /run/app/marker'), 'orders\n')
 })
 

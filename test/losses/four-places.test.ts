@@ -112,7 +112,7 @@ t.test('a restart', async t => await check(t, async place => await site.try('app
 
 t.test('a drain is refused as a whole', async t => {
   const result = await site.try('node drain b --yes')
-  t.match(result.stderr, /--accept deletes:copied\/web\/data,deletes:unmounted\/web\/data$/m)
+  t.match(result.stderr, /--accept deletes:copied\/web:\/data,deletes:unmounted\/web:\/data$/m)
   await check(t, async () => result, 'refused', 'refused')
 })
 

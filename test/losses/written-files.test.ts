@@ -65,7 +65,7 @@ t.test('a file without that volume, or with the volume at another path, is refus
   for (const volumes of [[], ['web.data:/other']]) {
     const project = { name: 'shop', services: { web: { image: 'plain', volumes } }, volumes: { 'web.data': {} } }
     const result = await site.try('apply --yes -f', site.write('projects/shop/compose.yaml', JSON.stringify(project)))
-    t.match(result, { code: 6, stderr: /--accept deletes:shop\/web\/data$/m })
+    t.match(result, { code: 6, stderr: /--accept deletes:shop\/web:\/data$/m })
   }
 })
 
@@ -80,7 +80,7 @@ t.test('the data of a crashed replica counts, also behind a link, and fills a co
   await site.run('app scale crash web=1')
   await until('one replica', async () => (await replicasOf('crash')).length === 1)
   await site.try('app exec crash web -- /bin/sh -c', 'echo > /go')
-  t.match(await refusalOf('crash'), /deletes:crash\/web\/linked/)
+  t.match(await refusalOf('crash'), /deletes:crash\/web:\/linked/)
   const volume = { type: 'volume', target: '/linked', 'x-hivemind': { concurrent: true } }
   expectOk(await applyWeb(site, 'crash', { ...web, volumes: [volume] }))
   t.equal(await inWeb(site, 'crash', 'cat /linked/seed /linked/row'), 'of the image\nrow\n')
@@ -102,7 +102,7 @@ t.test('a new variable does not wait, and the remedy of its problem brings the f
 
 t.test('files whose loss is accepted are not kept, and scratch needs no consent', async () => {
   await refusalOf('blog')
-  await site.run('app restart blog --accept deletes:blog/web/data')
+  await site.run('app restart blog --accept deletes:blog/web:/data')
   await expectNothingKept('blog')
   await inWeb(site, 'blog', 'echo photo > /data/upload')
   await refusalOf('blog')

@@ -87,13 +87,13 @@ t.test('stopping a service ends the rollout that it cannot pass, and its depende
 t.test('a restart is refused if it deletes what was written to a copied folder', async t => {
   expectOk(await inside('front', 'echo photo > /site/upload'))
   await until('the report', async () => (await site.try('app restart shop --dry-run')).code === 6)
-  t.match(await site.try('app restart shop --yes'), { code: 6, stderr: /--accept deletes:shop\/front\/site$/m })
+  t.match(await site.try('app restart shop --yes'), { code: 6, stderr: /--accept deletes:shop\/front:\/site$/m })
 })
 
 t.test('a script cannot stop that service without --yes', async t => {
   t.match(await site.try('app stop shop'), { code: 6, stderr: /has written to \/site.*use --yes/s })
   t.match(expectOk(await inside('front', 'read line < /site/upload; echo $line')).stdout, 'photo')
-  await site.run('app restart shop front --accept deletes:shop/front/site')
+  await site.run('app restart shop front --accept deletes:shop/front:/site')
 })
 
 t.test('another project in a folder of the same name is refused, but not the same one in a new folder', async t => {

@@ -63,7 +63,7 @@ async function running(report: object, replicas = 1): Promise<Deployer> {
 const WRITTEN = { writtenVolumes: ['/data'] }
 const CHANGED = { web: { ...WEB, environment: { A: '1' } } }
 const MOUNTED = { web: { ...WEB, volumes: [MOUNT] } }
-const LOST = { losses: ['deletes:shop/web/data'], discards: ['web'] }
+const LOST = { losses: ['deletes:shop/web:/data'], discards: ['web'] }
 const FILLED = { fills: { web: 'shop.web.1.1' } }
 
 const CASES: ReadonlyArray<readonly [string, object, Services, object, number?]> = [

@@ -40,7 +40,7 @@ export function mountToFillFrom(mounts: readonly ServiceMount[], path: string): 
 }
 
 /** The name of a loss of the data that a service has at a path. */
-export const pathLossName = (app: string, service: string, path: string): string => `${app}/${service}${path}`
+export const pathLossName = (app: string, service: string, path: string): string => `${app}/${service}:${path}`
 
 export const describeWrites = (service: string, { kind, path }: ServiceMount): string =>
   `what ${service} has written to ${path}, which is ${kind === 'copy' ? 'copied from the project and ' : ''}not in a volume`

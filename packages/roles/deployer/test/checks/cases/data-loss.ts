@@ -33,7 +33,7 @@ export const DATA_LOSS: Cases = {
   movedVolumes: {
     web: MOUNT,
     next: { volumes: [{ name: 'data', path: '/other' }] },
-    line: /^(loss deletes:shop\/web\/data|unprotects): takes from web its data at \/data, .* now at \/other/,
+    line: /^(loss deletes:shop\/web:\/data|unprotects): takes from web its data at \/data, .* now at \/other/,
     orders: ['apply', 'rollback', 'apply --no-start']
   },
   lostVolumes: {
@@ -94,7 +94,7 @@ export const DATA_LOSS: Cases = {
       addReplica(deployer)
       placeGuests(deployer, { writtenCopies: [0] })
     },
-    line: /^(loss deletes:shop\/web\/uploads: deletes|deletes, reported:) what web has written to \/uploads/,
+    line: /^(loss deletes:shop\/web:\/uploads: deletes|deletes, reported:) what web has written to \/uploads/,
     orders: [...RELEASES, ...SHRINKING, 'restore', 'refresh', 'undo'],
     spared: ['start']
   },

@@ -67,14 +67,14 @@ for (const [title, row, tags, other, expected] of [
 const COPY = { filesImage: 'files', files: [{ source: 'mount-1', path: '/uploads' }] }
 const WITH_VOLUME = { ...COPY, volumes: [{ name: 'data', path: '/data' }] }
 for (const [title, row, writtenCopies, expected] of [
-  ['a replica that is replaced', replica(COPY), [0], ['shop/web/uploads']],
+  ['a replica that is replaced', replica(COPY), [0], ['shop/web:/uploads']],
   ['a replica that has written nothing', replica(COPY), [], []],
   ['a replica that moves with its disk', replica(WITH_VOLUME), [0], []],
   [
     'a privileged replica, which leaves its disk',
     replica({ ...WITH_VOLUME, rights: { privileged: true } }),
     [0],
-    ['shop/web/uploads']
+    ['shop/web:/uploads']
   ],
   ['a job', replica({ ...COPY, job: true }), [0], []]
 ] as const) {
