@@ -31,6 +31,7 @@ async function apply(version: number, node?: string, ...words: readonly string[]
     environment: { POSTGRES_PASSWORD: 'example', VERSION: String(version) },
     healthcheck: { test: 'pg_isready -h 127.0.0.1', interval: '1s', start_period: '3m' },
     ports: ['5432:5432'],
+    'x-hivemind': { public: true },
     volumes: [`${folder}:/var/lib/postgresql/data`],
     ...(node && { deploy: { placement: { constraints: [`node.labels.name == ${node}`] } } })
   }
