@@ -137,7 +137,9 @@ t.test('logs, caches, a pid file and VOLUME /tmp pass 20 releases and a drain wi
   for (let release = 1; release <= 20; release++)
     expectOk(await applyWeb(site, 'quiet', { ...web, environment: { RELEASE: release } }))
   const [{ node = '' } = {}] = await replicasOf('quiet')
-  await site.run('node drain --yes', node)
+  const { code, stderr } = await site.try('node drain --yes', node)
+  t.equal(code, node === 'a' ? 10 : 0, 'only the roles of the sole voter cannot leave', { stderr })
+  t.notMatch(stderr, /is still on/)
   for (const client of clients) await client.served()
   t.not((await replicasOf('quiet'))[0]?.node, node)
   t.strictSame(
