@@ -14,6 +14,7 @@ import type { Draft, EntryBodies, RoleSource, RoleSpec } from './entries/envelop
 import { errorOf } from './errors.ts'
 import { TAKEOVER_SINCE } from './events/declarations.ts'
 import { namesReplaced, returnsUse, setsTags } from './members/join-tokens.ts'
+import { PREPARATION_SINCE } from './members/setup.ts'
 import { textFields } from './registry/schema.ts'
 import { hasSelector } from './roles/placement.ts'
 import { SUCCESSIONS_SINCE } from './roles/predecessors.ts'
@@ -68,7 +69,8 @@ const NEW_CAPABILITIES = [
     since: '0.1.8',
     capabilities: ['fleet.retire-nodes/1']
   },
-  { name: 'keeping what services write outside volumes', since: '0.1.9', capabilities: ['hypervisor.kept-writes/1'] }
+  { name: 'keeping what services write outside volumes', since: '0.1.9', capabilities: ['hypervisor.kept-writes/1'] },
+  { name: 'tearing down the node of a machine', since: PREPARATION_SINCE, capabilities: ['fleet.teardown/1'] }
 ]
 
 const performsAny =
@@ -138,6 +140,11 @@ const concernsSuccessions = (entry: Content): boolean =>
       (Array.isArray(manifest.consumes) && manifest.consumes.some(spec => spec?.formerly !== undefined))
   )
 
+/** Whether an entry concerns a node's setup or teardown. A member of 0.1.8 would serve in either. */
+const concernsPreparation = (entry: Content): boolean =>
+  ['member-prepared', 'member-leaving', 'member-torn-down'].includes(entry.type) ||
+  manifestsIn(entry).some(({ prepares }) => prepares !== undefined)
+
 /** Whether an entry creates the token of a producer. Members of 0.1.7 would not limit the number of its sessions. */
 function createsProducer({ type, body }: Content): boolean {
   if (type !== 'resource-created') return false
@@ -197,7 +204,8 @@ export const ADDITIONS: readonly Addition[] = [
   { name: 'taking over an event type', since: TAKEOVER_SINCE, isIn: takesOverEventType },
   { name: 'finishing the upgrade to 0.1.9', since: '0.1.9', isIn: finishesUpgradeTo('0.1.9') },
   { name: 'keeping the settings of a disabled role', since: DISABLED_ROLES_SINCE, isIn: keepsDisabledRole },
-  { name: 'the successor of a consumer', since: SUCCESSIONS_SINCE, isIn: concernsSuccessions }
+  { name: 'the successor of a consumer', since: SUCCESSIONS_SINCE, isIn: concernsSuccessions },
+  { name: 'the setup and teardown of nodes', since: PREPARATION_SINCE, isIn: concernsPreparation }
 ]
 
 /** An addition that is not written yet, and the names of the members that must be upgraded first. */

@@ -205,6 +205,10 @@ export const errors = defineErrors({
     'The cluster has too many declared event types.',
     'Remove unused ones: hivemind event-type remove TYPE.'
   ),
+  HIVE_MEMBER_PHASE: conflict(
+    'A node reported on a setup or a teardown that has ended.',
+    'Check the state of the node: hivemind node show NAME.'
+  ),
   HIVE_MEMBER_DRAINING: conflict(
     'The member is draining and accepts no new work.',
     'Choose another member, or cancel the drain: hivemind node drain NAME --undo.'

@@ -5,7 +5,8 @@ export {
   isOnHold,
   kindIn,
   MUTE_KIND,
-  protectionsToLog
+  protectionsToLog,
+  TEARDOWN_KIND
 } from './access/protected-kinds.ts'
 export { isForVoters, placingFields, readableBy, type SecretAccess } from './access/secret-readers.ts'
 export { groupsIn, PROVIDER_NAME, permissionOfGroups, readProvider, type SignOnProvider } from './access/sign-on.ts'
@@ -68,6 +69,8 @@ export { checkDeparture } from './members/members.ts'
 export { dataObservers, dataOn, hasData } from './members/node-data.ts'
 export { NODE_EVENT_BY_ENTRY, nodeEventsIn, withNodeEvents } from './members/node-events.ts'
 export { replacedMember } from './members/replacement.ts'
+export { awaitedRoles, isPreparing, PREPARATION_SINCE } from './members/setup.ts'
+export { isLeaving, teardownFailures, type UnfinishedTeardown } from './members/teardown.ts'
 export { isShutOut, readmissionId, readmissionRequests } from './members/shut-out.ts'
 export { precheck } from './precheck.ts'
 export { type PlannedProcess, planProcesses, portKey } from './processes/plan.ts'
@@ -92,7 +95,7 @@ export { HANDOVERS_SINCE, lastOwnEntry, recordsHandovers, shareEvents } from './
 export { adoptedKind } from './roles/kind-adoption.ts'
 export { withDroppedFields } from './roles/kind-versions.ts'
 export { checkRoleKinds, isSameSchema } from './roles/kinds.ts'
-export { fenceOf, mayRunOn, type Placement, runsOn } from './roles/placement.ts'
+export { fenceOf, isInService, mayRunOn, type Placement, runsOn, worksOn, writingFenceOf } from './roles/placement.ts'
 export {
   awaits,
   consumerId,

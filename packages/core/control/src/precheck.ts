@@ -23,7 +23,9 @@ import { checkMemberFailed, checkMemberReturned } from './members/failures.ts'
 import { checkDecision, checkJoinRequested } from './members/join-requests.ts'
 import { checkTokenCreated, checkTokenRevoked } from './members/join-tokens.ts'
 import { checkDeparture, checkMemberRemoved } from './members/members.ts'
+import { checkMemberPrepared } from './members/setup.ts'
 import { checkMemberReadmitted } from './members/shut-out.ts'
+import { checkMemberLeaving, checkMemberTornDown } from './members/teardown.ts'
 import { checkVoterReplaced, checkVoterWanted } from './members/voters.ts'
 import { checkProcessesAdded, checkProcessRemoved, checkProcessWanted, checkReserved } from './processes/processes.ts'
 import { checkProcessUpdated } from './processes/update.ts'
@@ -112,6 +114,12 @@ export function checkEntry(control: Control, entry: KnownEnvelope): ErrorDetails
       return checkMemberRenamed(control, entry.body)
     case 'member-tagged':
       return checkMemberTagged(control, entry.body)
+    case 'member-prepared':
+      return checkMemberPrepared(control, entry.body)
+    case 'member-leaving':
+      return checkMemberLeaving(control, entry.body)
+    case 'member-torn-down':
+      return checkMemberTornDown(control, entry.body)
     case 'setting-changed':
       return checkSettingChanged(entry.body)
     case 'epoch-bumped':

@@ -30,6 +30,27 @@ export interface Member extends Claim {
   readonly shutOutEpoch?: Epoch
   /** The epoch in which it last got that approval. */
   readonly readmittedEpoch?: Epoch
+  /** Since 0.1.9: present while it is preparing (members/setup.ts). */
+  readonly setup?: Setup
+  /** Since 0.1.9: present while it is leaving (members/teardown.ts). */
+  readonly departure?: Departure
+}
+
+export interface Setup {
+  /** The entry that began it. */
+  readonly index: Index
+  /** The roles that have been ready on the member since. */
+  readonly ready: readonly string[]
+  /** Roles that the leader has yet to move to the member from the one that it replaces. */
+  readonly inherited: readonly string[]
+}
+
+export interface Departure {
+  /** When the first attempt at the teardown began, and the entry that began the latest one. */
+  readonly at: WallMs
+  readonly index: Index
+  /** What the member has reported last, and about which attempt. */
+  readonly report?: { readonly since: Index; readonly failed: readonly string[] }
 }
 
 /** A former member, whose identity does not come back. Kept for its own epoch and the next one. */

@@ -26,7 +26,9 @@ import { applyMemberFailed, applyMemberReturned } from './members/failures.ts'
 import { type Applied, applyJoinApproved, applyJoinDenied, applyJoinRequested } from './members/join-requests.ts'
 import { applyTokenCreated, applyTokenRevoked } from './members/join-tokens.ts'
 import { applyMemberRemoved, removeMember } from './members/members.ts'
+import { applyMemberPrepared, settleSetups } from './members/setup.ts'
 import { readmit } from './members/shut-out.ts'
+import { applyMemberLeaving, applyMemberTornDown, recordUnfinishedTeardown } from './members/teardown.ts'
 import { applyVoterReplaced, applyVotersChanged, setWanted } from './members/voters.ts'
 import { checkEntry } from './precheck.ts'
 import { applyProcessesAdded, applyProcessRemoved, applyProcessWanted } from './processes/processes.ts'
@@ -77,6 +79,7 @@ export function step(control: Control, committed: CommittedEntry): Outcome {
   if (changes.some(mayChangeHolders)) {
     reassignTasks(control, index)
     skipLostTurns(control, index)
+    settleSetups(control)
   }
   if (changes.some(mayStartConsumers)) startConsumers(control, index)
   expireAnswers(control)
@@ -156,26 +159,10 @@ function applyEntry(control: Control, entry: Exclude<KnownEnvelope, { type: 'joi
       return applyJoinRequested(control, entry, at)
     case 'join-denied':
       return applyJoinDenied(control, entry, at)
-    case 'member-left':
-      return removeMember(control, entry.body.member, 'left', entry.reason, at)
-    case 'member-removed':
-      return applyMemberRemoved(control, entry, at)
-    case 'member-failed':
-      return applyMemberFailed(control, entry, at)
-    case 'member-returned':
-      return applyMemberReturned(control, entry, at)
-    case 'member-moved':
-      return applyMemberMoved(control, entry.body)
-    case 'member-renamed':
-      return applyMemberRenamed(control, entry.body)
-    case 'member-tagged':
-      return applyMemberTagged(control, entry.body)
     case 'setting-changed':
       return applySettingChanged(control, entry, at)
     case 'epoch-bumped':
       return applyEpochBumped(control, entry, at)
-    case 'member-readmitted':
-      return readmit(control, entry.body.member)
     case 'cluster-recovered':
       return applyClusterRecovered(control, entry, at)
     case 'resource-created':
@@ -213,11 +200,46 @@ function applyEntry(control: Control, entry: Exclude<KnownEnvelope, { type: 'joi
     case 'event-type-removed':
       return applyEventTypeRemoved(control, entry.body)
     default:
-      return applyWorkEntry(control, entry, at)
+      return isAboutMember(entry) ? applyMemberEntry(control, entry, at) : applyWorkEntry(control, entry, at)
   }
 }
 
-type Work = KnownEnvelope & {
+type AboutMember = Extract<KnownEnvelope, { readonly type: `member-${string}` }>
+
+const isAboutMember = (entry: KnownEnvelope): entry is AboutMember => entry.type.startsWith('member-')
+
+function applyMemberEntry(control: Control, entry: AboutMember, at: Index): readonly Change[] {
+  switch (entry.type) {
+    case 'member-left':
+      recordUnfinishedTeardown(control, entry.body.member, entry, at)
+      return removeMember(control, entry.body.member, 'left', entry.reason, at)
+    case 'member-removed':
+      recordUnfinishedTeardown(control, entry.body.member, entry, at)
+      return applyMemberRemoved(control, entry, at)
+    case 'member-failed':
+      return applyMemberFailed(control, entry, at)
+    case 'member-returned':
+      return applyMemberReturned(control, entry, at)
+    case 'member-moved':
+      return applyMemberMoved(control, entry.body)
+    case 'member-renamed':
+      return applyMemberRenamed(control, entry.body)
+    case 'member-tagged':
+      return applyMemberTagged(control, entry.body)
+    case 'member-readmitted':
+      return readmit(control, entry.body.member)
+    case 'member-drained':
+      return applyMemberDrained(control, entry.body, at)
+    case 'member-prepared':
+      return applyMemberPrepared(control, entry.body)
+    case 'member-leaving':
+      return applyMemberLeaving(control, entry, at)
+    case 'member-torn-down':
+      return applyMemberTornDown(control, entry.body)
+  }
+}
+
+type Work = Exclude<KnownEnvelope, AboutMember> & {
   readonly type: keyof ConsumerBodies | keyof TaskBodies | keyof CronBodies | keyof ProcessBodies | keyof SecretBodies
 }
 
@@ -257,8 +279,6 @@ function applyWorkEntry(control: Control, entry: Work, at: Index): readonly Chan
       return applyProcessUpdated(control, entry, at)
     case 'process-removed':
       return applyProcessRemoved(control, entry)
-    case 'member-drained':
-      return applyMemberDrained(control, entry.body, at)
     case 'secret-key-changed':
       return applySecretKeyChanged(control, entry, at)
     case 'secret-set':

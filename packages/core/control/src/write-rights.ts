@@ -135,6 +135,9 @@ function mayWrite(control: Control, writer: NodeId, { type, body }: Draft, now: 
       return mayRoleWrite(control, writer, body as Body<'role-wrote'>)
     case 'member-left':
     case 'member-drained':
+    case 'member-prepared':
+    case 'member-leaving':
+    case 'member-torn-down':
       return fields['member'] === writer
     case 'member-tagged':
       return mayTag(control, writer, body as Body<'member-tagged'>, now)

@@ -25,11 +25,14 @@ export const HOLD_KIND = 'hivemind-hold'
 export const isOnHold = ({ idsByKind }: Pick<Control, 'idsByKind'>): boolean =>
   (idsByKind.get(HOLD_KIND)?.size ?? 0) > 0
 
-/** People, their tokens, mutes and the hold; and the records by which `apply --prune` removes cron jobs. */
+/** The roles that a former node has not torn down (members/teardown.ts). */
+export const TEARDOWN_KIND = 'hivemind-teardown'
+
+/** People, their tokens and the kinds above; and the records by which `apply --prune` removes cron jobs. */
 const CORE: Protections = {
   reserved: ['hivemind-source'],
   privileged: [],
-  admin: [PERSON_KIND, TOKEN_KIND, MUTE_KIND, HOLD_KIND]
+  admin: [PERSON_KIND, TOKEN_KIND, MUTE_KIND, HOLD_KIND, TEARDOWN_KIND]
 }
 
 /** During an update, those of both versions hold. */

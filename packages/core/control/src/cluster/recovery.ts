@@ -9,7 +9,9 @@ import type { Change } from '../effect.ts'
 import type { EntryBodies, Envelope } from '../entries/envelope.ts'
 import { errorOf } from '../errors.ts'
 import { addMember, checkName, removeMember } from '../members/members.ts'
+import { endSetup } from '../members/setup.ts'
 import { readmit } from '../members/shut-out.ts'
+import { recordUnfinishedTeardown } from '../members/teardown.ts'
 import { setWanted } from '../members/voters.ts'
 import { suspendConsumers } from '../roles/consumers.ts'
 import type { Control } from '../state.ts'
@@ -31,12 +33,15 @@ export function checkClusterRecovered(control: Control, { from, lineage, survivo
 
 export function applyClusterRecovered(
   control: Control,
-  { body, at, reason, actor }: Envelope<'cluster-recovered', Body>,
+  entry: Envelope<'cluster-recovered', Body>,
   index: Index
 ): readonly Change[] {
+  const { body, at, reason, actor } = entry
   const { how, lineage, voters, lost } = body
   // A backup may have been in many hands, so the tokens in it must not admit anyone.
   if (how === 'restore') dropInvitations(control)
+  // The nodes in a backup may still serve the original cluster, so a restore asks nobody to clean up after them.
+  else for (const id of lost) recordUnfinishedTeardown(control, id, entry, index)
   setFields(control, { lineage })
   suspendConsumers(control, index)
   addEpoch(control, { epoch: toEpoch(control.epoch + 1), index, at, reason, actor })
@@ -46,6 +51,7 @@ export function applyClusterRecovered(
     ...voters.flatMap(id => [...setWanted(control, id, 'voter')]),
     // The admin has chosen these voters, and without them there may be no quorum for an approval.
     ...voters.flatMap(id => readmit(control, id)),
+    ...[body.survivor.id, ...voters].flatMap(id => endSetup(control, id)),
     { type: 'epoch-changed', epoch: control.epoch }
   ]
 }

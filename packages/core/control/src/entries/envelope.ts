@@ -103,6 +103,8 @@ export interface RoleSpec {
   readonly events?: RoleEvents
   /** Present if its code uses a part of the SDK that this release has added. */
   readonly sdk?: '0.1.7' | '0.1.8'
+  /** Since 0.1.9: a new member serves only after this role has been ready there (members/setup.ts). */
+  readonly prepares?: true
 }
 
 /**
@@ -199,6 +201,12 @@ export interface EntryBodies extends TaskBodies, CronBodies, ProcessBodies, Secr
   'member-renamed': { readonly member: NodeId; readonly name: string }
   /** Set some tags of a member and drop others. */
   'member-tagged': { readonly member: NodeId; readonly put: Tags; readonly drop: readonly string[] }
+  /** Since 0.1.9: a role is ready on a member whose setup began with the entry `since`. */
+  'member-prepared': { readonly member: NodeId; readonly role: string; readonly since: Index }
+  /** Since 0.1.9: a member stops serving, and makes an attempt at its teardown. */
+  'member-leaving': { readonly member: NodeId }
+  /** Since 0.1.9: the result of the attempt that began with the entry `since`. */
+  'member-torn-down': { readonly member: NodeId; readonly since: Index; readonly failed: readonly string[] }
   /** A setting of the cluster (settings.ts); null resets it to its default. */
   'setting-changed': { readonly key: string; readonly value: string | null }
   /** `from` keeps a repeated command from bumping the epoch twice. The members in `absent` are shut out. */

@@ -1,5 +1,5 @@
 /** What entries and the state say about declared types, numbered events and events about nodes. Since 0.1.7. Pure. */
-import type { EventAuthor, Index, NodeEventType, NodeId, Ordinal } from '@hivemind/base'
+import type { EventAuthor, Index, NodeEventType, NodeId, Ordinal, Tags } from '@hivemind/base'
 
 /** A type of events that a role declares. */
 export interface EventTypeSpec {
@@ -19,6 +19,9 @@ export interface NodeEvent {
   readonly type: NodeEventType
   readonly id: NodeId
   readonly name: string
+  /** Since 0.1.9. A dead node cannot clean up after itself, so others need to know what it had. */
+  readonly addresses?: readonly string[]
+  readonly tags?: Tags
 }
 
 /** The leader adds these to an entry for its readers. They have no effect on the state. */

@@ -3,7 +3,7 @@ import { EVENT_AUTHORS, LIMITS, NAMES, NODE_EVENT_TYPES } from '@hivemind/base'
 import * as shape from '../entries/shape.ts'
 import { check, either, exactly, listOf, named, oneOf, shaped, utf8Bytes, whole } from '../entries/shape.ts'
 import { schemaProblem } from '../registry/schema.ts'
-import { definition } from '../registry/shape.ts'
+import { definition, tags } from '../registry/shape.ts'
 
 /** The schemas of all types that one role declares. */
 const SCHEMA_BYTES_MAX = 64 * 1024
@@ -39,7 +39,8 @@ export const numbering = either(
   shaped({ sequence: absent, consumer: named(NAMES.role), ordinal, after: ordinal }, 'the number of a follow-up')
 )
 
-export const nodeEvents = listOf(shaped({ type: nodeType, id: shape.id, name: shape.label }, 'an event about a node'))
+const details = { addresses: either(absent, shape.addresses), tags: either(absent, tags) }
+export const nodeEvents = listOf(shaped({ type: nodeType, id: shape.id, name: shape.label, ...details }, 'an event about a node'))
 
 export const storedType = shaped(
   {

@@ -14,7 +14,9 @@ import { drop, put } from '../state-hash.ts'
 import { admittingToken, checkToken, decisionOf, returnUse, useToken } from './join-tokens.ts'
 import { addMember, checkName } from './members.ts'
 import { checkReplacement, removeReplaced, replacedMember } from './replacement.ts'
+import { rolesInheritedFrom, withSetup } from './setup.ts'
 import { isShutOut } from './shut-out.ts'
+import { recordUnfinishedTeardown } from './teardown.ts'
 import { checkVoterLimit } from './voters.ts'
 
 /** Reasons to reject a request before it is stored. */
@@ -158,15 +160,18 @@ export function applyJoinApproved(control: Control, entry: EnvelopeOf<'join-appr
 function admit(
   control: Control,
   request: JoinRequest,
-  { body, actor, at: joinedAt }: EnvelopeOf<'join-approved'>,
+  entry: EnvelopeOf<'join-approved'>,
   at: Index
 ): readonly Change[] {
+  const { body, actor, at: joinedAt } = entry
   const { by, neverReady } = body
   const goes = replacedMember(control, request)
   if (neverReady === true && goes !== undefined) returnUse(control, goes)
+  const inherited = rolesInheritedFrom(control, goes)
+  recordUnfinishedTeardown(control, goes, entry, at)
   const gone = removeReplaced(control, request, at)
   const token = by === 'token' ? useToken(control, request) : undefined
-  const member: Member = {
+  const admitted: Member = {
     ...request.claim,
     wanted: request.voter ? 'voter' : 'member',
     role: token?.role ?? '',
@@ -175,6 +180,7 @@ function admit(
     joinedAt,
     ...(token?.tags !== undefined && { tags: token.tags })
   }
+  const member = withSetup(control, admitted, at, inherited)
   addMember(control, member)
   const decidedBy = token === undefined ? actor : decisionOf(token)
   const approved: JoinRequest = { ...request, status: 'approved', decidedIndex: at, decidedBy }

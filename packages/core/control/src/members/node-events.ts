@@ -1,6 +1,6 @@
 /**
  * Events about nodes. A consumer may read an entry when the state has long forgotten its node, so the leader writes the
- * ID and the name into the entry. It begins with that once all members run 0.1.7, so that every leader does.
+ * ID, name, addresses and tags into the entry. It begins with that once all members run 0.1.7, so that every leader does.
  *
  * Pure.
  */
@@ -8,12 +8,15 @@ import { isOlder, type NodeEventType, type NodeId } from '@hivemind/base'
 import type { Draft, EntryBodies } from '../entries/envelope.ts'
 import type { NodeEvent, WithNodeEvents } from '../entries/events.ts'
 import { nodeEvents } from '../events/shape.ts'
-import type { Control } from '../state.ts'
+import type { Control, Member } from '../state.ts'
 import { replacedMember } from './replacement.ts'
 
 type Content = Pick<Draft, 'type' | 'body'>
 
 const SINCE = '0.1.7'
+const DETAILS_SINCE = '0.1.9'
+/** A recovery may drop thousands of nodes in one entry. Beyond this size, its events have only IDs and names. */
+const EVENTS_CHARACTERS_MAX = 256 * 1024
 const NONE: readonly NodeEvent[] = []
 
 /** The event that a consumer should list in place of a type of entry. */
@@ -38,8 +41,13 @@ export function withNodeEvents<Entry extends Content>(control: Control, entry: E
   // Once a role depends on these events, a member must not end them by claiming an earlier release.
   const isMixed =
     !control.releases.has(SINCE) && [...control.members.values()].some(({ version }) => isOlder(version, SINCE))
-  return { ...entry, body: isMixed ? body : { ...body, nodes: eventsOf(control, entry, previous) } }
+  return { ...entry, body: isMixed ? body : { ...body, nodes: withinLimit(eventsOf(control, entry, previous)) } }
 }
+
+const withinLimit = (events: readonly NodeEvent[]): readonly NodeEvent[] =>
+  JSON.stringify(events).length <= EVENTS_CHARACTERS_MAX ? events : events.map(withoutDetails)
+
+const withoutDetails = ({ type, id, name }: NodeEvent): NodeEvent => ({ type, id, name })
 
 function eventsOf(control: Control, { type, body }: Content, previous?: Content): readonly NodeEvent[] {
   if (type === 'cluster-recovered') {
@@ -49,25 +57,38 @@ function eventsOf(control: Control, { type, body }: Content, previous?: Content)
   }
   if (type !== 'join-approved')
     return aboutMember(control, NODE_EVENT_BY_ENTRY.get(type), (body as EntryBodies['member-left']).member)
+  const { request: id, by } = body as EntryBodies['join-approved']
   const request =
-    control.requests.get((body as EntryBodies['join-approved']).request) ??
+    control.requests.get(id) ??
     (previous?.type === 'join-requested' ? (previous.body as EntryBodies['join-requested']) : undefined)
   if (request === undefined) return NONE
-  return [...aboutMember(control, 'node:left', replacedMember(control, request)), joined(request.claim)]
+  const { tags = {} } = (by === 'token' ? control.tokens.get(request.token?.id ?? '') : undefined) ?? {}
+  return [...aboutMember(control, 'node:left', replacedMember(control, request)), joined({ ...request.claim, tags })]
 }
 
-const joined = ({ id, name }: Pick<NodeEvent, 'id' | 'name'>): NodeEvent => ({ type: 'node:joined', id, name })
+type Node = Pick<Member, 'id' | 'name' | 'addresses' | 'tags'>
+
+const eventAbout = (type: NodeEventType, { id, name, addresses, tags = {} }: Node): NodeEvent => ({
+  type,
+  id,
+  name,
+  addresses,
+  tags
+})
+
+const joined = (node: Node): NodeEvent => eventAbout('node:joined', node)
 
 function aboutMember({ members }: Control, type?: NodeEventType, id?: NodeId): readonly NodeEvent[] {
   const member = id === undefined ? undefined : members.get(id)
-  return member === undefined || type === undefined ? NONE : [{ type, id: member.id, name: member.name }]
+  return member === undefined || type === undefined ? NONE : [eventAbout(type, member)]
 }
 
 /** The events in an entry that has taken effect. */
 export function nodeEventsIn({ type, body }: Content): readonly NodeEvent[] {
   if (type === 'cluster-created') {
     const { founder } = body as EntryBodies['cluster-created']
-    return isOlder(founder.version, SINCE) ? NONE : [joined(founder)]
+    if (isOlder(founder.version, SINCE)) return NONE
+    return [isOlder(founder.version, DETAILS_SINCE) ? withoutDetails(joined(founder)) : joined(founder)]
   }
   if (!concernsNodes(type)) return NONE
   const { nodes = NONE, member } = Object(body) as WithNodeEvents & { readonly member?: NodeId }

@@ -41,10 +41,25 @@ export function mayRunOn(role: Placement, { id, tags = {} }: Pick<Member, 'id' |
   return role.members.includes(id) || selects(selectorOf(role), tags)
 }
 
-type Members = { readonly members: ReadonlyMap<NodeId, Pick<Member, 'id' | 'tags'>> }
+type Members = { readonly members: ReadonlyMap<NodeId, Pick<Member, 'id' | 'tags' | 'setup' | 'departure'>> }
 
 export const runsOn = ({ members }: Members, role: Placement, member: NodeId): boolean =>
   mayRunOn(role, members.get(member) ?? { id: member })
+
+/** Whether a member is neither preparing nor leaving. */
+export function isInService({ members }: Members, id: NodeId): boolean {
+  const { setup, departure } = members.get(id) ?? {}
+  return setup === undefined && departure === undefined
+}
+
+/**
+ * Whether a role may run on a member now. Of the roles for every node, a preparing member runs only those that prepare
+ * it, and a leaving member runs none. Elected roles are never held back.
+ */
+export function worksOn(control: Members, role: Placement & Pick<Role, 'holders' | 'prepares'>, id: NodeId): boolean {
+  const preparesIt = role.prepares === true && control.members.get(id)?.departure === undefined
+  return runsOn(control, role, id) && (role.holders > 0 || preparesIt || isInService(control, id))
+}
 
 /** The tags of a member changed: it loses the roles that do not select it any more. */
 export function moveRoles(control: Control, before: Member, after: Member): readonly Change[] {
@@ -70,6 +85,17 @@ export function fenceOf(
   member: NodeId
 ): Index | null {
   const role = control.roles.get(name)
-  if (role === undefined || !control.members.has(member) || !runsOn(control, role, member)) return null
+  if (role === undefined || !control.members.has(member) || !worksOn(control, role, member)) return null
   return role.holders === 0 ? role.changedIndex : (control.grants.get(grantKey(name, member))?.fence ?? null)
+}
+
+/** As `fenceOf`. But a leaving member keeps the fences of its roles for their teardown, which may write and read secrets. */
+export function writingFenceOf(
+  control: Pick<Control, 'roles' | 'grants' | 'members'>,
+  name: string,
+  member: NodeId
+): Index | null {
+  const role = control.roles.get(name)
+  const isTearingDown = role?.holders === 0 && control.members.get(member)?.departure !== undefined
+  return isTearingDown && runsOn(control, role, member) ? role.changedIndex : fenceOf(control, name, member)
 }

@@ -18,12 +18,12 @@ import { OPTIONAL_LEVELS } from '../entries/protections.ts'
 import { errorOf } from '../errors.ts'
 import { checkRoleEvents, type EventTypeTables } from '../events/declarations.ts'
 import { checkNumbering, retirementOfFollowUp } from '../events/high-water-marks.ts'
-import { type Control, type Grant, isUnreachable, type Role } from '../state.ts'
+import { type Control, type Grant, isUnreachable, type Role, type RoleUpdate } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
 import { putRole } from './consumers.ts'
 import { endGrant } from './grants.ts'
 import { checkRoleKinds, defineRoleKinds, type KindTables } from './kinds.ts'
-import { fenceOf, grantKey, runsOn } from './placement.ts'
+import { fenceOf, grantKey, runsOn, worksOn, writingFenceOf } from './placement.ts'
 import { copySource, previousVersion } from './source.ts'
 import { declareAndTakeOver, rolesReplacedBy } from './takeover.ts'
 
@@ -35,9 +35,15 @@ export const grantsOf = ({ grants }: Pick<Control, 'grants'>, role: string): rea
 
 /** The version of a role that a member should run now; differs between members during a rolling update. */
 export function roleAt(role: Role, member: NodeId): Role {
-  const { update, consumes: _consumes, events: _events, sdk: _sdk, ...rest } = role
+  const { update } = role
   if (update === undefined || (update.turn !== member && !update.done.includes(member))) return role
-  return { ...rest, ...update.to, revision: update.revision }
+  return updatedRole(role, update)
+}
+
+/** A role in the version to which it is being updated. */
+export function updatedRole(role: Role, { to, revision }: RoleUpdate): Role {
+  const { update: _update, consumes: _consumes, events: _events, sdk: _sdk, prepares: _prepares, ...rest } = role
+  return { ...rest, ...to, revision }
 }
 
 /** The holders of a role that are reachable. */
@@ -45,7 +51,7 @@ export function holdersOf(control: HolderTables, role: Role): readonly NodeId[] 
   const all =
     role.holders > 0
       ? grantsOf(control, role.id).map(({ member }) => member)
-      : [...control.members.keys()].filter(member => runsOn(control, role, member))
+      : [...control.members.keys()].filter(member => worksOn(control, role, member))
   return all.filter(member => !isUnreachable(control, member))
 }
 
@@ -100,7 +106,7 @@ export function missingForBootstrap(
 
 const mayHold = (control: HolderTables, role: Role, member: NodeId): boolean =>
   fenceOf(control, role.id, member) !== null ||
-  (runsOn(control, role, member) && grantsOf(control, role.id).length < role.holders)
+  (runsOn(control, role, member) && (role.holders === 0 || grantsOf(control, role.id).length < role.holders))
 
 /** Consumers have no partitions, so only one node at a time may follow a position. */
 function checkConsumerHolders(role: string, { consumes, holders, degraded }: RoleSpec): ErrorDetails | null {
@@ -109,13 +115,16 @@ function checkConsumerHolders(role: string, { consumes, holders, degraded }: Rol
   return errorOf('HIVE_FACT_MALFORMED', `role ${role} has consumers, so it needs ${expected}`)
 }
 
+const checkPreparingHolders = (role: string, { prepares, holders }: RoleSpec): ErrorDetails | null =>
+  prepares && holders > 0 ? errorOf('HIVE_FACT_MALFORMED', `role ${role} prepares nodes, so it needs every node`) : null
+
 /** Whether a version of a role fits what the cluster has. */
 export const checkManifest = (
   control: KindTables & EventTypeTables,
   role: string,
   spec: RoleSpec
 ): ErrorDetails | null =>
-  checkConsumerHolders(role, spec) ?? checkRoleKinds(control, role, spec.kinds) ?? checkRoleEvents(control, role, spec)
+  checkConsumerHolders(role, spec) ?? checkPreparingHolders(role, spec) ?? checkRoleKinds(control, role, spec.kinds) ?? checkRoleEvents(control, role, spec)
 
 export function checkRoleEnabled(
   control: KindTables & EventTypeTables,
@@ -185,7 +194,8 @@ export const copySpec = ({
   protects,
   consumes,
   events,
-  sdk
+  sdk,
+  prepares
 }: RoleSpec): RoleSpec => ({
   version,
   holders,
@@ -218,6 +228,7 @@ export const copySpec = ({
   ...(consumes === undefined ? {} : { consumes: consumes.map(copyConsumer) }),
   ...(events === undefined ? {} : { events: copyEvents(events) }),
   ...(sdk === undefined ? {} : { sdk }),
+  ...(prepares && { prepares }),
   ...(protects === undefined
     ? {}
     : {
@@ -373,7 +384,7 @@ export const writingVersion = (control: Control, role: Role, wrote: EntryBodies[
 export function checkRoleWrote(control: Control, body: EntryBodies['role-wrote']): ErrorDetails | null {
   const { role: name, member, fence, fact: entry } = body
   const role = control.roles.get(name)
-  const valid = fenceOf(control, name, member)
+  const valid = writingFenceOf(control, name, member)
   if (role === undefined || valid !== fence) {
     return errorOf(
       'HIVE_ROLE_FENCED',

@@ -17,7 +17,7 @@ import type { Control, Role, RoleUpdate } from '../state.ts'
 import { putRole } from './consumers.ts'
 import { defineRoleKinds } from './kinds.ts'
 import { fenceOf } from './placement.ts'
-import { checkManifest, copySpec, holdersOf } from './roles.ts'
+import { checkManifest, copySpec, holdersOf, updatedRole } from './roles.ts'
 import { copySource, previousVersion } from './source.ts'
 import { declareAndTakeOver } from './takeover.ts'
 
@@ -69,20 +69,9 @@ function nextTurn(control: Control, role: Role, update: RoleUpdate, index: Index
   const [turn = ''] = holdersLeft(control, role, update)
   if (turn !== '') putRole(control, role.id, { ...role, update: { ...update, turn, failed: null } })
   else {
-    const { update: _over, previous: _previous, consumes: _consumes, events: _events, sdk: _sdk, ...rest } = role
-    putRole(
-      control,
-      role.id,
-      {
-        ...rest,
-        ...update.to,
-        ...previousVersion(role, update.to.source),
-        revision: update.revision,
-        changedIndex: index,
-        changedAt: at
-      },
-      { drops: update.drops }
-    )
+    const { previous: _previous, ...rest } = updatedRole(role, update)
+    const changed = { ...previousVersion(role, update.to.source), changedIndex: index, changedAt: at }
+    putRole(control, role.id, { ...rest, ...changed }, { drops: update.drops })
   }
   return [{ type: 'roles-changed' }]
 }

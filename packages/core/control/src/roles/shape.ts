@@ -26,6 +26,7 @@ import { selector } from './placement.ts'
 import { source } from './source.ts'
 
 export const name = named(NAMES.role)
+export const names = listOf(name, LIMITS.rolesMax)
 const version = text(/^\d{1,9}\.\d{1,9}\.\d{1,9}(-[A-Za-z0-9.-]{1,32})?$/, 'a version such as 1.4.2')
 const capability = named(NAMES.capability)
 const all = exactly('*')
@@ -142,7 +143,8 @@ const manifest: Shape = {
   ),
   consumes: either(exactly(undefined), listOf(consumer, LIMITS.roleConsumersMax, 1)),
   events: events.ofRole,
-  sdk: either(exactly(undefined), shape.oneOf('0.1.7', '0.1.8'))
+  sdk: either(exactly(undefined), shape.oneOf('0.1.7', '0.1.8')),
+  prepares: shape.marked
 }
 
 export const enabled: Shape = { role: name, ...manifest, source, members, selector, user, from: whole(0), drops }

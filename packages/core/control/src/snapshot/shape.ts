@@ -37,6 +37,9 @@ const position = whole(1)
 
 const codeOrNone = either(exactly(''), shape.code)
 
+const setup = shaped({ index: position, ready: listOf(roles.name), inherited: roles.names }, 'a setup')
+const report = shaped({ since: position, failed: roles.names }, 'the report on a teardown')
+const departure = shaped({ at: count, index: position, report: either(exactly(undefined), report) }, 'a departure')
 const member = shaped(
   {
     ...shape.claim,
@@ -49,7 +52,9 @@ const member = shaped(
     tags: either(exactly(undefined), registry.tags),
     drainedIndex: either(exactly(undefined), position),
     shutOutEpoch: either(exactly(undefined), position),
-    readmittedEpoch: either(exactly(undefined), position)
+    readmittedEpoch: either(exactly(undefined), position),
+    setup: either(exactly(undefined), setup),
+    departure: either(exactly(undefined), departure)
   },
   'a member'
 )

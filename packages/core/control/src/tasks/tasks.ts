@@ -22,7 +22,7 @@ import type { Change } from '../effect.ts'
 import type { EntryBodies, EnvelopeOf } from '../entries/envelope.ts'
 import { ANY_HOLDER, type Target } from '../entries/tasks.ts'
 import { errorOf } from '../errors.ts'
-import { fenceOf, runsOn } from '../roles/placement.ts'
+import { fenceOf, worksOn } from '../roles/placement.ts'
 import { grantsOf } from '../roles/roles.ts'
 import type { Control, LedgerRow, Role, Task } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
@@ -80,7 +80,7 @@ export const selectHolders = (
 const currentHolders = (control: Control, role: Role): readonly NodeId[] =>
   role.holders > 0
     ? grantsOf(control, role.id).map(({ member }) => member)
-    : [...control.members.keys()].filter(member => runsOn(control, role, member))
+    : [...control.members.keys()].filter(member => worksOn(control, role, member))
 
 function checkTargets(control: Control, role: Role, body: EntryBodies['task-added']): ErrorDetails | null {
   const stranger = body.any ? undefined : body.members.find(member => fenceOf(control, role.id, member) === null)

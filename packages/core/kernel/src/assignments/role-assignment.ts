@@ -11,11 +11,14 @@ import {
   type Grant,
   grantsOf,
   isDraining,
+  isLeaving,
+  isPreparing,
   isUnreachable,
   mayHold,
   needsLease,
   type Role,
-  runsOn
+  runsOn,
+  worksOn
 } from '@hivemind/control'
 import { reportedLag } from '../consensus/lag-reports.ts'
 import type { Effects } from '../effect.ts'
@@ -102,22 +105,30 @@ export function obstacleToHolding(
 ): string | null {
   if (!runsOn(control, role, member)) return 'is not among the nodes of the role'
   if (isUnreachable(control, member)) return 'is unreachable'
+  if (isLeaving(control, member)) return 'is leaving'
+  if (!worksOn(control, role, member)) return 'is preparing'
   if (isDraining(control, member)) return 'is draining'
   if (cutOff.includes(member)) return 'does not reach the leader'
   return mayHold(control, role, member) ? null : 'is no voter, which this role needs'
 }
 
 /**
- * The eligible members, the best first: where the role has not failed, or else not lately. Among equals, that is the
- * member with the fewest roles, and then the one that joined first.
+ * The eligible members, the best first. Those where the role has failed lately come last, and before them those that
+ * are preparing. Among the others, it is the member where the role has never failed, then the one with the fewest
+ * roles, and then the one that joined first.
  */
 function candidatesFor(control: Control, role: Role, grants: readonly Grant[], failedOn: FailedOn): readonly NodeId[] {
   const held = Map.groupBy(control.grants.values(), ({ member }) => member)
   return [...control.members.keys()]
     .filter(id => obstacleToHolding(control, role, id) === null && !grants.some(({ member }) => member === id))
-    .map(id => ({ id, failure: Math.sign(failedOn(id) ?? -1), load: held.get(id)?.length ?? 0 }))
-    .sort((one, other) => one.failure - other.failure || one.load - other.load)
+    .map(id => ({ id, rank: rankOf(failedOn(id), isPreparing(control, id)), load: held.get(id)?.length ?? 0 }))
+    .sort((one, other) => one.rank - other.rank || one.load - other.load)
     .map(({ id }) => id)
+}
+
+function rankOf(failedFence: number | null, isUnprepared: boolean): number {
+  if (failedFence !== null && failedFence > 0) return 4
+  return (isUnprepared ? 2 : 0) + (failedFence === null ? 0 : 1)
 }
 
 /** The entry that made a holder unreachable or began to drain it. */

@@ -66,7 +66,8 @@ const REPEATABLE: ReadonlySet<string> = new Set([
   'resource-created',
   'resource-changed',
   'key-claimed',
-  'member-drained'
+  'member-drained',
+  'member-leaving'
 ])
 /** Its other writes are far smaller, unless a modified agent has padded them. */
 const REPORT_CHARACTERS_MAX = 8 * 1024
@@ -74,6 +75,7 @@ const REPORT_CHARACTERS_MAX = 8 * 1024
 const ROUTINE: ReadonlySet<string> = new Set([
   'consumer-checkpointed',
   'consumer-succeeded',
+  'member-torn-down',
   'task-begun',
   'task-reported',
   'cron-ticked'
