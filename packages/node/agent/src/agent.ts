@@ -151,6 +151,8 @@ export class Agent {
       stateAge: () => this.#stateAge.present(this.#runtime.clusterStatus().lagTicks),
       events: this.#runtime.events,
       development: parts.development,
+      saveApplied: () => this.#commitSaver.saveThrough(kernel.control.appliedIndex),
+      runsProcesses: () => this.#processes.mayRun,
       backup: { create: ms => this.#node.backup(ms), recoveryKeys: () => this.#secrets.recoveryKeys() }
     })
     this.#processes = new ProcessLoader(context)

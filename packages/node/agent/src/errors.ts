@@ -74,6 +74,22 @@ export const errors = defineErrors({
     changed: 'no',
     retry: 'no'
   },
+  HIVE_MEMBER_LEAVING: {
+    about: 'The node has stopped serving, and its teardown has not ended yet.',
+    hint: 'Repeat the request to wait longer. To keep the node: hivemind node drain NAME --undo.',
+    exit: 8,
+    status: 409,
+    changed: 'unknown',
+    retry: 'yes'
+  },
+  HIVE_MEMBER_STAYS: {
+    about: 'Somebody ended the drain of a node during its teardown, so the node stays in the cluster.',
+    hint: 'Find out who did: hivemind why node/NAME.',
+    exit: 6,
+    status: 409,
+    changed: 'unknown',
+    retry: 'no'
+  },
   HIVE_MEMBER_PROCESSES: {
     about: 'The node to be removed still has processes.',
     hint: 'Remove the node with hivemind node remove NAME, which removes them first.',

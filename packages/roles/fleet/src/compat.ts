@@ -8,6 +8,9 @@ import type { MachineRow, Pool } from './pool.ts'
 /** The capability with which the role retires nodes. An agent of 0.1.7 refuses that option of `removeNode`. */
 export const RETIRES_NODES = 'fleet.retire-nodes/1'
 
+/** With this capability, the log records that all nodes understand a teardown, so that retiring a node includes one. */
+export const TEARS_DOWN = 'fleet.teardown/1'
+
 /** Until an upgrade is finished, the log refuses new fields. */
 const UNKNOWN_FIELD = ['HIVE_UPGRADE_PENDING', 'HIVE_RESOURCE_DEFINITION']
 

@@ -18,7 +18,7 @@ import { fleetAsks, fleetCommands } from './commands/fleet.ts'
 import { fleetLosses } from './commands/losses.ts'
 import { poolAsks, poolCommands, refreshAsks, refreshCommands } from './commands/pool.ts'
 import { loadAsks, loadCommands, scaleAsks, scaleCommands } from './commands/scale.ts'
-import { RETIRES_NODES } from './compat.ts'
+import { RETIRES_NODES, TEARS_DOWN } from './compat.ts'
 import { checkConfig, config, SECRETS } from './config.ts'
 import { FleetHolder } from './holder.ts'
 import { needsConfirmation } from './machines/ownership.ts'
@@ -53,7 +53,7 @@ export const fleetRole = (holder: FleetHolder) =>
     about: 'Provisioning and scaling: creates machines at a provider, and deletes them when nobody needs them.',
     holders: 'one',
     degraded: 'stop', // No machine may be created that the log does not contain.
-    performs: [RETIRES_NODES],
+    performs: [RETIRES_NODES, TEARS_DOWN],
     stallMs: 600_000,
     watches: {
       members: true,

@@ -59,7 +59,7 @@ export interface Report {
 }
 
 /** A node of the cluster. That of a machine has its name. */
-export interface NodeRow extends Pick<MemberRow, 'id' | 'name' | 'reachable' | 'failedIndex' | 'isStopped'> {
+export interface NodeRow extends Pick<MemberRow, 'id' | 'name' | 'reachable' | 'failedIndex' | 'isStopped' | 'isPreparing' | 'isLeaving'> {
   /** Whether one of its roles reports connections. */
   readonly hasConnections: boolean
   /** The data of users that it holds, in words; empty for none. */
@@ -187,7 +187,7 @@ function nodesIn(
   const hadDisks = new Set(machines.filter(({ keptDisks }) => keptDisks !== undefined).map(({ name }) => name))
   const disks = readFacts(KEPT_DISKS, feeds)
   return members.map(member => {
-    const { id, name, reachable, failedIndex, isStopped, publishes = [] } = member
+    const { id, name, reachable, failedIndex, isStopped, isPreparing, isLeaving, publishes = [] } = member
     const { keptDisks, runsReplicas } = disks.get(id)?.facts.node ?? {}
     const contents = dataOn(member, keptDisks, hadDisks.has(name))
     const hasConnections = publishes.includes(CONNECTIONS.name)
@@ -206,6 +206,8 @@ function nodesIn(
       addresses,
       ...hypervisor,
       ...(isStopped && { isStopped }),
+      ...(isPreparing && { isPreparing }),
+      ...(isLeaving && { isLeaving }),
       ...(failedIndex && { failedIndex })
     }
   })

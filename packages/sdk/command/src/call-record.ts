@@ -20,6 +20,7 @@ const NOT_AWAITED: ReadonlySet<RouteName> = new Set([
   'role-describe',
   'role-code-send',
   'role-code-share',
+  'member-teardown',
   'task-add',
   'task-retry',
   'cron-run',

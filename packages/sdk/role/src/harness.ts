@@ -104,6 +104,9 @@ export class Harness {
   readonly #log: LogDouble
   #writeError: { readonly code: string; readonly message: string } | null = null
   #isWritten = false
+  #isPrepared = false
+  /** Whether the role still has its fence only for its teardown. */
+  #isLeaving = false
 
   /** @throws {HivemindError} HIVE_ROLE_CONFIG when the configuration is invalid */
   constructor(
@@ -133,6 +136,10 @@ export class Harness {
   /** How often `reconcile` succeeded. */
   get reconciled(): number {
     return this.said.filter(({ type }) => type === 'reconciled').length
+  }
+  /** Whether `ready` has returned true since the start or the last `leave`, so that a preparing node would serve. */
+  get isPrepared(): boolean {
+    return this.#isPrepared
   }
   get failures(): readonly string[] {
     return this.said.flatMap(one => (one.type === 'failed' ? [one.message] : []))
@@ -174,6 +181,7 @@ export class Harness {
   /** Grant the role, with a new fence. */
   grant(): this {
     this.#fence = ++this.#index
+    this.#isLeaving = false
     this.#log.restart()
     this.#update()
     return this
@@ -252,11 +260,25 @@ export class Harness {
   }
 
   /**
+   * Tear the node down, as `hivemind leave` does. `grant` brings it back.
+   *
+   * @throws what `release` throws; the next call tries again
+   */
+  async leave(): Promise<void> {
+    this.#isLeaving = true
+    this.#isPrepared = false
+    const failure = await this.#runner.revoke('removed', this.#fence ?? undefined, true)
+    if (failure === null) return
+    this.restart() // An agent tries again in a new process.
+    throw failure.error
+  }
+
+  /**
    * Lose the quorum, or get it back. A role with `degraded: 'stop'` is revoked and granted again, as the agent does.
    */
   async degrade(degraded: boolean): Promise<void> {
     this.#degraded = degraded
-    if (degraded && this.#role.manifest.degraded === 'stop') return await this.#runner.revoke('degraded')
+    if (degraded && this.#role.manifest.degraded === 'stop') return void (await this.#runner.revoke('degraded'))
     this.#update()
   }
 
@@ -363,6 +385,7 @@ export class Harness {
       lease: NO_LEASE,
       emit: event => {
         this.said.push(event)
+        this.#isPrepared ||= event.type === 'reconciled' && event.ready
         keepStack(event)
       },
       failed: this.#failures.failed,
@@ -405,7 +428,7 @@ export class Harness {
   #update(): void {
     if (this.#fence === null || (this.#degraded && this.#role.manifest.degraded === 'stop')) return
     this.#runner.apply(this.#sent.changesTo(structuredClone(this.#state)))
-    this.#runner.update({ index: this.#index, fence: this.#fence, degraded: this.#degraded })
+    if (!this.#isLeaving) this.#runner.update({ index: this.#index, fence: this.#fence, degraded: this.#degraded })
   }
 
   #changeMembers(input: MembershipRequest): MembershipAnswer {

@@ -257,9 +257,9 @@ class RoleMain {
   }
 
   async #revoke({ reason, after, isNodeRemoved }: FromAgent & { type: 'revoke' }): Promise<void> {
-    await this.#runner?.revoke(reason, after, isNodeRemoved)
+    const failure = await this.#runner?.revoke(reason, after, isNodeRemoved)
     await nextTurn() // The agent may kill this process at `revoked`, so the outcomes of its last calls go first.
-    this.#send({ type: 'revoked' })
+    this.#send({ type: 'revoked', problem: failure?.problem })
   }
 }
 

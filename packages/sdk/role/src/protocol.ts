@@ -32,7 +32,7 @@ export { BATCH_MAX, BATCH_REQUEST, type BatchAnswer, CHECK_REQUEST } from './con
 export { receiveAsk } from './definition/asks.ts'
 export type { CommandField, RoleCommand } from './definition/commands.ts'
 export { type Disagreement, disagreementsIn } from './definition/disagreements.ts'
-export type { ReleaseReason, ResourceVerdict, ResourceWrite } from './definition/hooks.ts'
+export { type ReleaseReason, type ResourceVerdict, type ResourceWrite, TEARDOWN_MS } from './definition/hooks.ts'
 export { LOSSES_ASK, LOSSES_CHANGES_MAX, type ProposedChange } from './definition/losses.ts'
 export { LAST_RUN_KIND } from './definition/timed-work.ts'
 export { errorOf as roleErrorOf, errors as roleErrors, RootNeededError } from './errors.ts'

@@ -28,6 +28,7 @@ const CONSUMES = 'its consumers apply events, and continue after a restart'
 const STOPS = 'it stops when its signal is aborted'
 const STOPS_WRITING = 'it writes nothing after its fence is revoked'
 const NEEDS_QUORUM = 'it works without a quorum only if it declares that'
+const TEARS_DOWN = 'its teardown succeeds, and can be repeated'
 /** When `reconcile` does not succeed, the other checks would only wait for it again. */
 const NEED_NO_SUCCESS: readonly string[] = [STOPS, STOPS_WRITING, NEEDS_QUORUM]
 
@@ -113,6 +114,14 @@ const CHECKS: Readonly<Record<string, Check>> = {
       return lastFailure(cluster, 'it declares that it works without a quorum, but fails')
     }),
 
+  [TEARS_DOWN]: async (role, sample, timeoutMs) =>
+    await withHarness(role, sample, async cluster => {
+      cluster.apply(sample.state).grant()
+      if (!(await finishesWithin(cluster.settled(), timeoutMs))) return 'it does not settle'
+      const tearingDown = cluster.leave().then(async () => await cluster.restart().leave())
+      return (await finishesWithin(tearingDown, timeoutMs)) ? null : 'it does not return in time'
+    }),
+
   [CONSUMES]: async (role, sample, timeoutMs) =>
     await withHarness(role, sample, async cluster => {
       const checking = consumersFlaw(cluster.apply(sample.state).grant(), role, sample)
@@ -135,6 +144,7 @@ function checksFor(role: Role, { events = [] }: Sample): Array<[string, Check]> 
     [STOPS]: works || release !== undefined,
     [STOPS_WRITING]: works || release !== undefined,
     [NEEDS_QUORUM]: works,
+    [TEARS_DOWN]: role.manifest.prepares === true && release !== undefined,
     [CONSUMES]: events.length > 0 // Consumers write to real stores, so we never make up events.
   }
   return Object.entries(CHECKS).filter(([check]) => applies[check])

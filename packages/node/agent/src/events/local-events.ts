@@ -183,8 +183,8 @@ class Scan {
     })
     const found = eventIn(envelope)
     if (found !== null) return this.#types.has(found.event) ? [logged(found.event, found.payload)] : []
-    return nodeEventsIn(envelope).flatMap(({ type, id, name }) =>
-      this.#types.has(type) ? logged(type, { id, name }) : []
+    return nodeEventsIn(envelope).flatMap(({ type, id, name, addresses, tags }) =>
+      this.#types.has(type) ? logged(type, { id, name, ...(addresses && { addresses }), ...(tags && { tags }) }) : []
     )
   }
 }

@@ -2,6 +2,7 @@
 import { LIMITS, type NodeId } from '@hivemind/base'
 import { OUTAGES, type Served, SHIPPED_ROLES, type ShippedRole } from '@hivemind/catalogue'
 import {
+  awaitedRoles,
   type Control,
   dataOn,
   holdersOf,
@@ -15,7 +16,10 @@ import {
   type Role,
   resourcesOfKind,
   runsOn,
-  workingHolders
+  TEARDOWN_KIND,
+  type UnfinishedTeardown,
+  workingHolders,
+  worksOn
 } from '@hivemind/control'
 import { type BrokenLink, obstacleToHolding } from '@hivemind/kernel'
 import { consumersOf, versionsOf } from '../events/type-users.ts'
@@ -40,6 +44,8 @@ export const clusterFindings = (
 ): readonly Finding[] => [
   ...unreachableNodes(control, lastWords),
   ...shutOutNodes(control),
+  ...nodesOutOfService(control),
+  ...unfinishedTeardowns(control),
   ...unfinishedRotation(control),
   ...(isOnHold(control) ? [finding('work-on-hold', 'cluster', namesOfHeld(heldWork(control)))] : []),
   ...unsupportedSize(control),
@@ -79,6 +85,32 @@ function shutOutNodes(control: Control): readonly Finding[] {
     })
 }
 
+/** An unreachable node has a problem of its own. */
+function nodesOutOfService(control: Control): readonly Finding[] {
+  return [...control.members.values()].flatMap(member => {
+    const { id, name: node, setup, departure } = member
+    if ((setup ?? departure) === undefined || isUnreachable(control, id)) return []
+    if (departure === undefined) {
+      const roles = awaitedRoles(control, member)
+      return finding('node-preparing', `node/${node}`, { node, roles }, { dependsOn: roles.map(role => `role/${role}`) })
+    }
+    const { failed = [] } = departure.report ?? {}
+    const leaving = { node, failed, isVoter: control.voters.includes(id) }
+    return finding('node-leaving', `node/${node}`, leaving, { afterMs: failed.length > 0 ? 0 : undefined })
+  })
+}
+
+/** An admin may have written such a resource by hand. */
+function unfinishedTeardowns(control: Control): readonly Finding[] {
+  const texts = (value: unknown): readonly string[] => (Array.isArray(value) ? value.map(String) : [])
+  return resourcesOfKind(control, TEARDOWN_KIND).map(({ name, definition, createdAt }) => {
+    const { name: node, roles, addresses } = definition as Partial<Record<keyof UnfinishedTeardown, unknown>>
+    const record = `${TEARDOWN_KIND}/${name}` as const
+    const left = { record, node: String(node), roles: texts(roles), addresses: texts(addresses) }
+    return finding('not-torn-down', record, left, { since: createdAt })
+  })
+}
+
 const absentNode = (control: Control, id: NodeId) => ({
   node: nameOf(control, id),
   isVoter: control.voters.includes(id),
@@ -114,7 +146,7 @@ function unfinishedRotation(control: Control): readonly Finding[] {
   return old === 0 ? [] : [finding('rotation-unfinished', 'secrets', { old, size })]
 }
 
-/** A role whose tags no node has waits for one, such as a machine of a pool: that alone is no problem. */
+/** A role whose tags no serving node has waits for one, such as a machine of a pool: that alone is no problem. */
 function missingHolder(
   control: Control,
   role: Role,
@@ -123,8 +155,7 @@ function missingHolder(
 ): readonly Finding[] {
   if (workingHolders(control, role, cutOff).length > 0) return []
   const matching = [...control.members.keys()].filter(id => runsOn(control, role, id))
-  const isOrphan = matching.length === 0 && role.selector === undefined
-  if (matching.length === 0 && !isOrphan) return []
+  if (role.selector !== undefined && !matching.some(id => worksOn(control, role, id))) return []
   const obstacleOf = (id: NodeId): string => obstacleToHolding(control, role, id, cutOff) ?? 'has not received it yet'
   const obstacles = matching.slice(0, NAMES_SHOWN).map(id => `${nameOf(control, id)} ${obstacleOf(id)}`)
   const others = matching.length - obstacles.length

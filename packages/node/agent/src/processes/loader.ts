@@ -24,6 +24,11 @@ export class ProcessLoader {
     this.#reconcile()
   }
 
+  /** Whether a managed process runs, or has not been looked for yet. */
+  get mayRun(): boolean {
+    return this.#processes?.runsAny ?? this.#isNeeded()
+  }
+
   /** The last lines of a process's output. @throws {HivemindError} HIVE_PROCESS_ELSEWHERE */
   output(id: string, lines: number): readonly string[] {
     if (this.#processes !== null) return this.#processes.outputLines(id, lines)

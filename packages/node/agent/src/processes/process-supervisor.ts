@@ -112,7 +112,8 @@ export class ProcessSupervisor {
   }
 
   update(process: SupervisedProcess): void {
-    if (process.resource === this.#process.resource) return
+    const { resource, definition } = this.#process
+    if (process.resource === resource && process.definition.wanted === definition.wanted) return
     this.#process = process
     this.#input({ type: 'desired', desired: desiredStateOf(process, this.#options) })
   }
@@ -133,6 +134,11 @@ export class ProcessSupervisor {
     if (this.#identity !== null && this.#child === null && !isAlive(this.#identity)) this.#handleExit('it exited')
     if (isRunning(this.#lifecycle)) rotateOutputLog(this.#options.home)
     this.#input({ type: 'tick' })
+  }
+
+  /** Whether the process runs. One that cannot be stopped does not count, so that nothing waits for it for ever. */
+  get isActive(): boolean {
+    return isRunning(this.#lifecycle) && this.#lifecycle.phase !== 'stuck'
   }
 
   /** Whether the process exited by itself, and waits for a restart or is not started again. */

@@ -1,7 +1,7 @@
 /** The processes of this node: one supervisor for each that the log lists, and their status on the node's feed. */
 import { isAbsolute, join } from 'node:path'
 import { HivemindError, type NodeId } from '@hivemind/base'
-import { type Control, type Process, processesOf } from '@hivemind/control'
+import { type Control, isInService, type Process, processesOf } from '@hivemind/control'
 import type { Publication } from '@hivemind/feed'
 import { errorOf } from '../errors.ts'
 import type { Logger } from '../os/logging.ts'
@@ -21,6 +21,10 @@ interface ProcessesOptions {
 
 /** Interval of checks on processes that an earlier agent started. Exits of our own children are known at once. */
 const TICK_MS = 250
+
+/** A node that is preparing or leaving runs no process, whatever state the log wants for it. */
+const keptOffline = (process: Process): Process =>
+  process.definition.wanted === 'online' ? { ...process, definition: { ...process.definition, wanted: 'offline' } } : process
 
 export class Processes {
   readonly #options: ProcessesOptions
@@ -42,7 +46,9 @@ export class Processes {
     const { self, control } = this.#options
     // Without the state of its cluster, a node does not know which processes it should run.
     if (this.#stopped || !control().members.has(self)) return
-    const wanted = new Map(processesOf(control(), self).map(process => [process.resource.id, process]))
+    const listed = processesOf(control(), self)
+    const permitted = isInService(control(), self) ? listed : listed.map(keptOffline)
+    const wanted = new Map(permitted.map(process => [process.resource.id, process]))
     for (const [id, process] of wanted) {
       const supervisor = this.#supervisors.get(id)
       if (supervisor === undefined) this.#supervisors.set(id, this.#supervisor(id, process))
@@ -52,6 +58,10 @@ export class Processes {
       if (!wanted.has(id) && supervisor.release()) this.#supervisors.delete(id)
     }
     this.#publish()
+  }
+
+  get runsAny(): boolean {
+    return this.#supervisors.values().some(supervisor => supervisor.isActive)
   }
 
   /** The last lines of a process's output. @throws {HivemindError} HIVE_PROCESS_ELSEWHERE */

@@ -12,7 +12,7 @@ import { spawnChild } from '../processes/spawn.ts'
 /** packages/tools/lab/src/role-dev/dev-agent.ts reads these. */
 type Notice = { readonly role: string } & (
   | { readonly type: 'message'; readonly message: RoleMessage }
-  | { readonly type: 'reconciled'; readonly revision: number }
+  | { readonly type: 'reconciled'; readonly revision: number; readonly isPrepared?: boolean }
   | { readonly type: 'failed' }
   | { readonly type: 'report'; readonly text: string }
 )
@@ -57,9 +57,9 @@ export class Development {
     tell({ type: 'message', role, message })
   }
 
-  received(role: string, revision: number, message: FromRole): void {
+  received({ id: role, prepares }: Pick<Role, 'id' | 'prepares'>, revision: number, message: FromRole): void {
     if (message.type === 'reconciled') {
-      tell({ type: 'reconciled', role, revision })
+      tell({ type: 'reconciled', role, revision, ...(prepares && { isPrepared: message.ready }) })
       this.#startDue?.()
     }
     if (message.type === 'failed') tell({ type: 'failed', role })

@@ -5,6 +5,7 @@
 
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { isLeaving } from '@hivemind/control'
 import { factsOf, type Publication } from '@hivemind/feed'
 import { type Answer, hasLostQuorum, isDegraded, isRoleBlocked, type Kernel, type Request } from '@hivemind/kernel'
 import type { ResourceRow } from '@hivemind/role/protocol'
@@ -72,7 +73,8 @@ function hasCode(dataDirectory: string): boolean {
 
 interface RoleLoaderOptions
   extends AgentContext,
-    Pick<NodeServices, 'storage' | 'events' | 'problems' | 'backup' | 'behindNat' | 'stateAge' | 'development'> {
+    Pick<NodeServices, 'storage' | 'events' | 'problems' | 'backup' | 'behindNat' | 'stateAge' | 'development'>,
+    Pick<NodeServices, 'saveApplied' | 'runsProcesses'> {
   readonly secrets: { readonly askVoter: AskVoter; readonly audit: RolesOptions['audit'] }
   readonly broadcasts: Broadcasts
 }
@@ -129,6 +131,8 @@ export class RoleLoader {
       degraded: () => isDegraded(kernel),
       votersShortOfSpace: spaceReader({ kernel, runtime }),
       stateAge: rest.stateAge,
+      saveApplied: rest.saveApplied,
+      runsProcesses: rest.runsProcesses,
       behindNat: rest.behindNat,
       development,
       events: rest.events,
@@ -210,10 +214,11 @@ export class RoleLoader {
     else if (!this.#stopping.signal.aborted && this.#isNeeded()) void this.#load()
   }
 
-  /** Tasks that started before their role was disabled must still be reported, and such roles must clean up. */
+  /** Tasks and cleanups outlast a disabled role, and a leaving node reports its teardown even without roles. */
   #isNeeded(): boolean {
-    const { roles, pending } = this.#node.control()
-    return roles.size > 0 || pending.size > 0 || this.#hasFootprint
+    const { self, control } = this.#node
+    const { roles, pending } = control()
+    return roles.size > 0 || pending.size > 0 || this.#hasFootprint || isLeaving(control(), self.id)
   }
 
   /** Status of a role on this node; null when it does not run here. */

@@ -6,7 +6,7 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { HivemindError, type Index, type NodeId } from '@hivemind/base'
-import { type Control, consumerAt, fenceOf, needsLease, type Role, runsOn } from '@hivemind/control'
+import { type Control, consumerAt, fenceOf, isLeaving, needsLease, type Role, worksOn } from '@hivemind/control'
 import {
   bootMs,
   CHECK_REQUEST,
@@ -28,6 +28,7 @@ import { ResourceChecks } from './inspection/resource-checks.ts'
 import { RoleInspection } from './inspection/role-inspection.ts'
 import type { CheckTerms } from './inspection/shipped-kinds.ts'
 import { StandbyProcesses } from './inspection/standby-process.ts'
+import { NodePhases, type RemainingRole } from './node-phases.ts'
 import type { LocalRoleStatus } from './process/local-status.ts'
 import { type NodeServices, roleDirectory } from './process/node-services.ts'
 import { withholding } from './process/withheld-errors.ts'
@@ -76,6 +77,7 @@ export class Roles {
   readonly #hostNames: HostNames
   readonly #standby: StandbyProcesses
   readonly #footprint: RoleFootprint
+  readonly #phases: NodePhases
   readonly #requests: RoleRequests
   readonly #secrets: RoleSecrets
   readonly #sources: RoleSources
@@ -158,6 +160,7 @@ export class Roles {
     this.#checks = new ResourceChecks(control, this.#supervisors, this.#standby)
     this.#checkedWrites = new CheckedWrites({ ...node, checkResource: this.checkResource.bind(this) })
     this.#footprint = new RoleFootprint(node, role => this.#supervisorOptions(role))
+    this.#phases = this.#newPhases()
     this.#requests = new RoleRequests({
       ...reads,
       ...this.#secrets.handlers,
@@ -201,9 +204,11 @@ export class Roles {
       } else if (!this.#stopping.has(role.id) && !this.#node.isBlocked(role.id))
         this.#supervisors.set(role.id, new RoleSupervisor(this.#node, this.#supervisorOptions(role.id), desired))
     }
+    this.#phases.update()
+    const holdsBack = this.#phases.holdsBackTeardown || control.tombstones.has(self.id)
     for (const name of new Set([...this.#supervisors.keys(), ...this.#footprint.roles])) {
-      if (fenceOf(control, name, self.id) === null && !this.#stopping.has(name))
-        this.#beginRemoval(name, lossReason(control, name, self.id))
+      const isLost = fenceOf(control, name, self.id) === null && !this.#stopping.has(name)
+      if (isLost && !(holdsBack && this.#prepares(name))) this.#beginRemoval(name, lossReason(control, name, self.id))
     }
     this.#held.publishEnded(
       (role, fence) =>
@@ -217,6 +222,29 @@ export class Roles {
     this.#rollingUpdate.reconcile(control.roles.values(), role => this.#supervisors.get(role))
   }
 
+  #newPhases(): NodePhases {
+    return new NodePhases(this.#node, {
+      isReady: role => this.#supervisors.get(role)?.presentSettings != null,
+      remaining: () => this.#remainingRoles(),
+      retryCleanups: () => this.#footprint.retryCleanups()
+    })
+  }
+
+  #remainingRoles(): readonly RemainingRole[] | null {
+    const worked = this.#footprint.workedRoles?.map(({ id }) => id)
+    if (worked === undefined) return null
+    const names = new Set([...this.#supervisors.keys(), ...this.#stopping.keys(), ...this.#footprint.roles, ...worked])
+    return [...names].map(id => ({ holders: 0, ...this.#versionOf(id), id, hasFailed: this.cleanupProblem(id) !== '' }))
+  }
+
+  #versionOf(name: string): Role | undefined {
+    return this.#node.control().roles.get(name) ?? this.#footprint.workedAs(name)
+  }
+
+  #prepares(name: string): boolean {
+    return this.#versionOf(name)?.prepares === true
+  }
+
   #beginRemoval(name: string, reason: ReleaseReason): void {
     const removal = this.#remove(name, reason).finally(() => this.#removals.delete(removal))
     this.#removals.add(removal)
@@ -228,10 +256,11 @@ export class Roles {
     if (!this.#node.control().roles.has(name)) supervisor?.forget()
     this.#secrets.forget(name)
     this.#supervisors.delete(name)
-    this.#stopping.set(name, performance.now())
+    const beganMs = performance.now()
+    this.#stopping.set(name, beganMs)
     this.#footprint.withdraw(name)
     await supervisor?.stop(reason)
-    await this.#footprint.remove(name, reason, supervisor?.releasedFor ?? null)
+    await this.#footprint.remove(name, reason, supervisor, beganMs)
     this.#stopping.delete(name)
   }
 
@@ -318,9 +347,12 @@ export class Roles {
   /** A node that was away learns of its removal from a refusal, while its state still grants it the roles. */
   async #removeAll(): Promise<void> {
     this.#isNodeRemoved = true
-    for (const name of new Set([...this.#supervisors.keys(), ...this.#footprint.allRoles]))
-      if (!this.#stopping.has(name)) this.#beginRemoval(name, 'removed')
-    await Promise.all(this.#removals)
+    const names = [...new Set([...this.#supervisors.keys(), ...this.#footprint.allRoles])]
+    const { first = [], last = [] } = Object.groupBy(names, name => (this.#prepares(name) ? 'last' : 'first'))
+    for (const group of [first, last]) {
+      for (const name of group) if (!this.#stopping.has(name)) this.#beginRemoval(name, 'removed')
+      await Promise.all(this.#removals)
+    }
   }
 
   /**
@@ -369,7 +401,7 @@ export class Roles {
       votersShortOfSpace: this.#node.votersShortOfSpace,
       checkedWrites: this.#checkedWrites,
       answer: this.#requests.answer,
-      isNodeRemoved: () => this.#isNodeRemoved || this.#node.control().tombstones.has(self.id),
+      isNodeRemoved: () => this.#isNodeRemoved || control().tombstones.has(self.id) || isLeaving(control(), self.id),
       begins: (role: Role, fence: Index) => this.#footprint.begin(role, fence),
       publish: (topic: string, facts: Readonly<Record<string, unknown>>) => this.#footprint.publish(role, topic, facts),
       main: this.#main,
@@ -386,6 +418,6 @@ export class Roles {
 /** Why a node does not hold a role any more. */
 export function lossReason(control: Pick<Control, 'roles' | 'members'>, name: string, self: NodeId): ReleaseReason {
   const role = control.roles.get(name)
-  const isEnabled = role !== undefined && control.members.has(self) && runsOn(control, role, self)
+  const isEnabled = role !== undefined && control.members.has(self) && worksOn(control, role, self)
   return isEnabled ? 'moved' : 'removed'
 }

@@ -10,7 +10,7 @@ import {
   type Control,
   errorFromCode as controlErrorFrom,
   type EntryBodies,
-  fenceOf,
+  writingFenceOf,
   isForVoters,
   placingFields,
   precheck,
@@ -188,7 +188,7 @@ export class Secrets {
           : `role ${role} may not read ${name}: hivemind secret set ${name} --keep-value --add-roles ${role}`
       )
     }
-    if (fenceOf(state, role, from) === null) throw denied(`${from} does not hold role ${role}`)
+    if (writingFenceOf(state, role, from) === null) throw denied(`${from} does not hold role ${role}`)
     return { value: (await this.#open(secret)).toString('base64'), index: secret.changedIndex }
   }
 
@@ -200,7 +200,7 @@ export class Secrets {
     const { control, self } = this.#options
     const check = (): void => {
       if (!name.startsWith(`${role}.`)) throw denied(`role ${role} may not write ${name}`)
-      if (fenceOf(control(), role, from) !== fence) throw denied(`${from} does not hold role ${role}`)
+      if (writingFenceOf(control(), role, from) !== fence) throw denied(`${from} does not hold role ${role}`)
     }
     const nameOf = (node: NodeId): string => control().members.get(node)?.name ?? node
     const writer = `role:${role}@${nameOf(from)}`

@@ -63,6 +63,14 @@ function nodeClause(entry: Entry, who: string, node: string): string | null {
       return `${who} readmitted ${node}, which had been shut out`
     case 'member-drained':
       return `${who} ${entry.body.draining ? 'drained' : 'ended the drain of'} ${node}`
+    case 'member-prepared':
+      return `role ${entry.body.role} prepared ${node}`
+    case 'member-leaving':
+      return `${who} began the teardown of ${node}`
+    case 'member-torn-down':
+      return entry.body.failed.length === 0
+        ? `${node} was torn down`
+        : `the teardown of ${entry.body.failed.join(', ')} failed on ${node}`
     case 'member-renamed':
       return `${who} renamed a node to ${entry.body.name}`
     case 'member-tagged':

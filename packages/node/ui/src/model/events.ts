@@ -98,6 +98,14 @@ function phraseOf(type: string, body: unknown, { object = '', member }: Entry, n
       return at(body, 'draining') === false
         ? { object: node, text: 'gets work again' }
         : { object: node, text: 'is draining', tone: 'warning' }
+    case 'member-prepared':
+      return { object: node, text: `was prepared by ${String(at(body, 'role'))}`, tone: 'good' }
+    case 'member-leaving':
+      return { object: node, text: 'is leaving', tone: 'warning' }
+    case 'member-torn-down':
+      return Object(at(body, 'failed')).length > 0
+        ? { object: node, text: 'could not be torn down', tone: 'bad' }
+        : { object: node, text: 'was torn down' }
     case 'member-left':
       return { object: node, text: 'has left' }
     case 'member-removed':

@@ -44,6 +44,7 @@ const STATES: Readonly<Record<Exclude<Tone, 'idle'>, readonly string[]>> = {
   warning: [
     'suspect',
     'draining',
+    'preparing',
     'rolling-back',
     'incomplete',
     'restarting',
@@ -85,10 +86,12 @@ const TONES = new Map(Object.entries(STATES).flatMap(([tone, states]) => states.
 /** A state may go on with a reason, as in `paused: load test`. */
 export const toneOf = (state: string): Tone => TONES.get(state.split(':')[0] ?? '') ?? 'idle'
 
-export function nodeState(node: Pick<Member, 'condition' | 'stopped' | 'draining'>): string {
-  const { condition, stopped, draining } = node
+export function nodeState(node: Pick<Member, 'condition' | 'stopped' | 'draining' | 'preparing' | 'leaving'>): string {
+  const { condition, stopped, draining, preparing, leaving } = node
   if (condition === 'unreachable') return stopped ? 'stopped' : condition
   if (condition === 'suspect') return condition
+  if (leaving === true) return 'leaving'
+  if (preparing !== undefined) return 'preparing'
   // An agent probes only a few of many nodes. One that the leader has not declared unreachable is a working member.
   return draining === true ? 'draining' : 'alive'
 }

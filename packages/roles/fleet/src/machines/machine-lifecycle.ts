@@ -19,6 +19,8 @@ export interface Observation {
   readonly node: 'reachable' | 'unreachable' | null
   /** Connections in its newest report, and when that arrived; null without a current report. */
   readonly report: { readonly active: number; readonly at: number } | null
+  /** Its node has not been set up, so it has never served. */
+  readonly isPreparing?: boolean
   /** Why its node is not ready: roles that are not. Null when all are, undefined while it was not asked. */
   readonly unready?: string | null
   /**
@@ -103,6 +105,7 @@ function stepInState(machine: Machine, seen: Observation, now: number): Step {
       if (joined && report !== null && unready === null) return enter('ready', 'its roles are ready')
       if (now < since + bootMs) return { type: 'wait' }
       if (state === 'booting') return enter('failed', 'its node did not join in time')
+      if (seen.isPreparing) return enter('failed', `its node was not set up in time: ${unready ?? 'it does not answer'}`)
       // Once its node has joined, people may use it, whether it reports that or not, and also while it is unreachable.
       return joined && report?.active === 0 && typeof unready === 'string'
         ? enter('failed', `its roles were not ready in time: ${unready}`)

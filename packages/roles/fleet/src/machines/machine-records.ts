@@ -101,21 +101,24 @@ export async function unreadyRoles({ name }: MachineRow, { view, membership }: F
   const unready = roles
     .filter(({ state }) => state !== 'ready')
     .map(({ role, state, problem }) => `${role} is ${state ?? 'unknown'}${problem === '' ? '' : ` (${problem})`}`)
-  return unready.length === 0 ? null : unready.join('; ').slice(0, 400)
+  if (unready.length > 0) return unready.join('; ').slice(0, 400)
+  return node?.isPreparing ? 'its node is preparing' : null
 }
 
 /** Errors with which a node stays in the cluster, because an operator wants that, or must decide. */
 const KEPT = ['HIVE_MEMBER_KEPT', 'HIVE_MEMBER_IS_VOTER', 'HIVE_MEMBER_DATA']
+/** Errors with which a node cannot be retired yet, so that its machine must stay too. */
+const NOT_YET = ['HIVE_MEMBER_DATA', 'HIVE_MEMBER_REACHABLE', 'HIVE_MEMBER_LEAVING', 'HIVE_MEMBER_STAYS']
 
 /**
- * Remove the node of a drained machine while it still answers, so that the cluster never sees it fail.
+ * Tear down and remove the node of a machine while it still answers, so that the cluster never sees it fail.
  *
  * @returns whether the machine may be deleted now
  */
-export async function retireNode({ name, state, reason, row }: MachineRow, context: FleetContext): Promise<boolean> {
+export async function retireNode({ name, reason, row }: MachineRow, context: FleetContext): Promise<boolean> {
   const { view, membership } = context
   const node = view.nodes.find(node => node.name === name)
-  if (!view.retiresNodes || state !== 'deleting' || node?.reachable !== true) return true
+  if (!view.retiresNodes || node?.reachable !== true) return true
   await context.confirm()
   try {
     await membership.removeNode(node, `its machine is being deleted: ${reason}`, {
@@ -125,7 +128,7 @@ export async function retireNode({ name, state, reason, row }: MachineRow, conte
     return true
   } catch (error) {
     const { code = '' } = error as { readonly code?: string }
-    if (code === 'HIVE_MEMBER_DATA' || code === 'HIVE_MEMBER_REACHABLE') return false
+    if (NOT_YET.includes(code)) return false
     if (KEPT.includes(code)) return true // `removeNode` reports it when the machine is gone.
     throw error
   }

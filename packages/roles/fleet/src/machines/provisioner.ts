@@ -174,11 +174,14 @@ export class Provisioner {
     const instance = instances.find(({ machine }) => machine === name)?.id
     const node = view.nodes.find(node => node.name === name)
     const settings = view.pools.find(({ name }) => name === pool)
+    // Such a node runs no role that could take or report connections.
+    const isIdle = node?.isPreparing === true || node?.isLeaving === true
     return {
       // A list from before the present state, or before the deletion, does not show that a machine is absent.
       instance: instance ?? (at > since && !this.#hidden.has(name) && !deleted.includes(name) ? null : undefined),
       node: node === undefined ? null : node.reachable ? 'reachable' : 'unreachable',
-      report: this.#reports.current(name, this.#now()),
+      report: isIdle ? { active: 0, at: this.#now() } : this.#reports.current(name, this.#now()),
+      isPreparing: node?.isPreparing === true,
       drainMs: 1_000 * Number(drainSeconds),
       drainLimitMs: 1_000 * Number(drainLimitSeconds),
       bootMs: bootMsOf(settings),

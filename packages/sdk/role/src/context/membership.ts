@@ -18,8 +18,9 @@ export interface JoinTokenOptions extends WriteOptions {
 
 export interface RemoveNodeOptions extends WriteOptions {
   /**
-   * Also remove its processes, and accept a reachable node if the `machine` resource of its name is `deleting`. Such a
-   * node leaves without a `node:failed` event. Agents before 0.1.8 refuse this option.
+   * Also remove its processes, and accept a reachable node if the `machine` resource of its name is `deleting` or
+   * `failed`. Such a node is torn down first, and leaves without a `node:failed` event. If that takes more than a few
+   * seconds, the call throws HIVE_MEMBER_LEAVING and must be repeated, for at most ten minutes.
    */
   readonly retire?: boolean
 }

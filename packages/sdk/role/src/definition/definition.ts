@@ -40,6 +40,7 @@ import {
   type Action,
   type AnyAction,
   manifestAction,
+  persistently,
   type Release,
   type ReleaseDetails,
   type ReleaseReason,
@@ -138,7 +139,7 @@ export interface RoleDefinition<
   /**
    * Clean up when this node stops working for the role. It is called when `reconcile` and all actions have ended, or,
    * if the process or the agent was down, in a process that is started for it. Writes are refused if another node holds
-   * the role, or none.
+   * the role, or none, except while the node is leaving. With `removed`, it is called again until it does not throw.
    */
   readonly release?: (
     reason: ReleaseReason,
@@ -378,7 +379,7 @@ export function defineRole<
     ...broadcastsOf(broadcasts, receives, { ...(asks as Role['asks']), ...ownAsks }),
     readConfig: configReader(manifest.name, schema),
     ...checks,
-    ...reconcileLoopOf({ select, track, reconcile, ready, health }, stateReader(kinds)),
+    ...reconcileLoopOf({ select, track, reconcile, ready, health }, stateReader(kinds), manifest),
     ...(pending !== undefined && { pending }),
     ...(endsChildren === true && { endsChildren }),
     ...stallLimitOf(stallMs),
@@ -435,9 +436,11 @@ type LoopHook = 'select' | 'track' | 'reconcile' | 'ready' | 'health'
 /** The hooks that lead from the state to a ready and healthy role, with defaults for those that the author left out. */
 function reconcileLoopOf(
   hooks: Readonly<Record<LoopHook, unknown>>,
-  readState: (state: RoleState) => RoleState
+  readState: (state: RoleState) => RoleState,
+  { prepares }: Manifest
 ): Pick<Role, LoopHook | 'omitted'> {
   const { select, track, reconcile, ready, health } = hooks as { readonly [Name in LoopHook]?: NonNullable<Role[Name]> }
+  const isReady: Role['ready'] = async context => ready === undefined || (await ready(context))
   return {
     omitted: (Object.keys(hooks) as LoopHook[]).filter(name => hooks[name] === undefined),
     select: (state, config) => select?.(readState(state), config) ?? null,
@@ -445,7 +448,7 @@ function reconcileLoopOf(
     reconcile: async (view, context) => {
       await reconcile?.(view, context)
     },
-    ready: async context => ready === undefined || (await ready(context)),
+    ready: prepares ? persistently(isReady) : isReady,
     health: health === undefined ? null : async context => await health(context)
   }
 }
@@ -516,6 +519,9 @@ interface Parts {
   readonly track?: unknown
   readonly reconcile?: unknown
   readonly watches?: unknown
+  readonly prepares?: unknown
+  readonly holders?: unknown
+  readonly ready?: unknown
   readonly events?: unknown
   readonly asks?: Readonly<Record<string, Parameters<typeof permissionProblem>[0]>>
 }
@@ -526,7 +532,9 @@ function checkDefinition(definition: Parts | undefined): void {
   if (problem !== null) throw new HivemindError(manifestError(problem))
 }
 
-function problemOf({ config, select, track, reconcile, watches, asks = {} }: Parts): string | null {
+function problemOf({ config, select, track, reconcile, watches, prepares, holders, ready, asks = {} }: Parts): string | null {
+  if (prepares === true && holders !== 'every') return "prepares: expected holders: 'every'"
+  if (prepares === true && typeof ready !== 'function') return 'ready: expected a function in a role that prepares nodes'
   if (config !== undefined && typeof Object(config).safeParse !== 'function')
     return 'config: expected a zod schema, such as z.object({ port: z.int() })'
   if (reconcile !== undefined && typeof reconcile !== 'function') return 'reconcile: expected a function'

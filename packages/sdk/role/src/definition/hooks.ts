@@ -76,9 +76,11 @@ export const releaseReason = z.enum(RELEASE_REASONS)
 /** Default and highest time limit of `release`. systemd ends an agent that needs longer than 30 s to stop. */
 const RELEASE_MS = 5_000
 const RELEASE_MS_MAX = 20_000
+/** The time limit for the teardown of a role that prepares nodes. */
+export const TEARDOWN_MS = 300_000
 
 export interface ReleaseDetails {
-  /** Whether the node has left the cluster or was removed from it. The reason is then `removed`. */
+  /** Whether the node is leaving the cluster, or was removed from it. The reason is then `removed`. */
   readonly isNodeRemoved: boolean
 }
 
@@ -103,6 +105,20 @@ export function releaseOf<Config, View>(
     }
   }
 }
+
+/** Nothing else may prompt a preparing role to look again, and its node waits for it. */
+const NOT_READY_MS = 5_000
+
+type Ready = (context: Context<unknown>) => Promise<boolean>
+
+/** The readiness check of a preparing role, which reconciles again by itself while it is not ready. */
+export const persistently =
+  (ready: Ready): Ready =>
+  async context => {
+    const isReady = await ready(context)
+    if (!isReady) context.again(Date.now() + NOT_READY_MS)
+    return isReady
+  }
 
 /**
  * A role that declares `sleep` gives up its process, and so its memory, while it has nothing to do. It stays the

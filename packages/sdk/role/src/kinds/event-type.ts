@@ -38,7 +38,13 @@ export function defineEvent<Shape extends Fields, Type extends string = string>(
 export const isEventType = (value: unknown): value is EventType =>
   typeof Object(value).type === 'string' && typeof Object(value).schema?.safeParse === 'function'
 
-const node = { id: z.string(), name: z.string() }
+/** Events from before release 0.1.9 have no addresses and tags. */
+const node = {
+  id: z.string(),
+  name: z.string(),
+  addresses: z.array(z.string()).optional(),
+  tags: z.record(z.string(), z.string()).optional()
+}
 
 /** A node has become a member. A node that replaces another one has the same name, and a new ID. */
 export const NODE_JOINED = defineEvent('node:joined', node)

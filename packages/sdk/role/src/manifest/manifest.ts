@@ -34,6 +34,8 @@ export const manifest = z.strictObject({
   bootstrapRequires: capabilities,
   /** How many members hold the role at once. */
   holders: z.union([z.literal('one'), z.literal('every'), z.int().min(1).max(100)]),
+  /** Whether a new node serves only after this role has been ready there. Its `release` is the node's teardown. */
+  prepares: z.boolean().optional(),
   /** Whether it goes on working without a quorum. */
   degraded: z.enum(['continue', 'stop']).default('stop'),
   watches: z

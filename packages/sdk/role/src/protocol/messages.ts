@@ -70,6 +70,8 @@ const member = z.object({
   isVoter: z.boolean().optional(),
   joinedIndex: index.optional(),
   isDraining: z.boolean().optional(),
+  isPreparing: z.boolean().optional(),
+  isLeaving: z.boolean().optional(),
   drainedIndex: index.optional(),
   failedIndex: index.optional(),
   failedAt: z.number().optional(),
@@ -286,7 +288,10 @@ export const fromRole = z.discriminatedUnion('type', [
     fields: z.record(z.string(), z.unknown()),
     stack
   }),
-  z.object({ type: z.literal('revoked') }),
+  /** The teardown of a preparing role has begun, and may take `TEARDOWN_MS`. */
+  z.object({ type: z.literal('tearing-down') }),
+  /** `problem`: what `release` has thrown. */
+  z.object({ type: z.literal('revoked'), problem: text.optional() }),
   z.object({ type: z.literal('consumed'), consumer: id, outcome: consumerOutcome }),
   /** A long call of a consumer has got further. */
   z.object({ type: z.literal('consuming'), consumer: id }),

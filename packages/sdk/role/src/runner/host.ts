@@ -36,6 +36,8 @@ export type RunnerEvent =
   /** An ask that changes something begins. */
   | (Origin & { readonly type: 'asked'; readonly ask: string; readonly about: string })
   | { readonly type: 'report'; readonly text: string }
+  /** The teardown of a preparing role begins, which may take longer than any other `release`. */
+  | { readonly type: 'tearing-down' }
   | LogEvent
 
 type RequestTerms = [fence: number, origin?: Origin]

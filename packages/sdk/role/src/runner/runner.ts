@@ -13,7 +13,7 @@ import type { Role } from '../definition/definition.ts'
 import type { ReleaseReason, ResourceVerdict, ResourceWrite } from '../definition/hooks.ts'
 import type { DueTimes } from '../definition/timed-work.ts'
 import { roleError } from '../errors.ts'
-import { errorReport, traceOf } from '../failures/error-report.ts'
+import { traceOf } from '../failures/error-report.ts'
 import { failureEvent } from '../failures/log-entry.ts'
 import { defaultsOf, type WithDefaults } from '../kinds/defaults.ts'
 import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
@@ -21,13 +21,12 @@ import {
   type CheckedProblem,
   type ProblemReport,
   readProblems,
-  reportProblems,
-  sdkProblem
+  reportProblems
 } from '../monitoring/problems.ts'
 import type { ConsumerCall, ConsumerOutcome } from '../protocol/consumers.ts'
 import type { SleepConsent } from '../protocol/messages.ts'
 import type { Activity, ViewProgress } from '../protocol/progress.ts'
-import { isProgrammingError, locatedMessage, messageOf } from '../source-location.ts'
+import { isProgrammingError, messageOf } from '../source-location.ts'
 import type { ResourceRow, StateChanges } from '../state/state.ts'
 import { SelectingTracker, type StateTracker, viewIfAny } from '../state/state-tracker.ts'
 import { type ActionRequest, type ActionResult, interrupted, runAction } from './actions.ts'
@@ -46,6 +45,8 @@ import {
 } from './host.ts'
 import { type EnabledKinds, hasRetiredFields, refusalByKinds } from './kind-checks.ts'
 import { answerUnlessLosing, requireAccepted } from './loss-check.ts'
+import { type ReleaseFailure, runRelease } from './release.ts'
+import { checkHealth, findFaults } from './reports.ts'
 import { Alarm, Timetable } from './timers/timetable.ts'
 
 const RETRY_MS = 100
@@ -206,8 +207,9 @@ export class Runner {
    *
    * @param reason - null to let nothing clean up
    * @param after - the fence under which an earlier process has worked, which did not clean up
+   * @returns how `release` has failed; null if it has not
    */
-  async revoke(reason: ReleaseReason | null = 'stopping', after?: number, isNodeRemoved = false): Promise<void> {
+  async revoke(reason: ReleaseReason | null = 'stopping', after?: number, isNodeRemoved = false): Promise<ReleaseFailure | null> {
     if (after !== undefined)
       this.#worked ??= {
         input: { index: 0, fence: after, degraded: false },
@@ -218,21 +220,19 @@ export class Runner {
     this.#view = null
     await Promise.all([...this.#running, this.#timetable.ended])
     while (this.#reconciling !== null) await this.#reconciling
-    if (reason !== null) await this.#release(reason, isNodeRemoved)
+    return reason === null ? null : await this.#release(reason, isNodeRemoved)
   }
 
-  /** After `degraded` it may be called again, with a reason that is final. */
-  async #release(reason: ReleaseReason, isNodeRemoved: boolean): Promise<void> {
+  /** After `degraded`, and after a failed `removed`, it may be called again. */
+  async #release(reason: ReleaseReason, isNodeRemoved: boolean): Promise<ReleaseFailure | null> {
     const worked = this.#worked
-    const { release } = this.#role
     if (reason !== 'degraded') this.#worked = null
-    if (worked === null || release === undefined) return
-    const context = this.#context(worked.input, AbortSignal.timeout(release.timeoutMs), { view: worked.view })
-    try {
-      await release.run(reason, context, { isNodeRemoved })
-    } catch (error) {
-      this.#host.emit(failureEvent(`release (${reason}) failed: ${locatedMessage(error)}`.slice(0, 2_000), error))
-    }
+    if (worked === null) return null
+    const failure = await runRelease(this.#role, this.#host, { reason, isNodeRemoved }, signal =>
+      this.#context(worked.input, signal, { view: worked.view })
+    )
+    if (failure !== null && reason === 'removed') this.#worked ??= worked
+    return failure
   }
 
   /**
@@ -476,18 +476,9 @@ export class Runner {
     ])
   }
 
-  /** The problems by which an update is judged: all but the intended ones, and a failure of the health check. */
+  /** As `problems`, for judging an update. */
   async faults(): Promise<readonly CheckedProblem[] | null> {
-    const {
-      problems,
-      health,
-      manifest: { name }
-    } = this.#role
-    return await this.#collect(async context => {
-      const [found = [], cause] = await Promise.all([problems?.(context), health?.(context).catch(locatedMessage)])
-      const failures = cause ? [sdkProblem('role-failing', `role/${name}`, cause)] : []
-      return readProblems(name, [...failures, ...found.filter(one => one.followsSettings !== true)])
-    })
+    return await this.#collect(async context => await findFaults(this.#role, context))
   }
 
   /** As `problems`. */
@@ -516,12 +507,9 @@ export class Runner {
     if (this.#input === null || this.#role.health === null) return
     const { signal } = this.#abortController
     this.#unansweredChecks++
-    const found = await this.#role.health(this.#context(this.#input, signal)).then(
-      problem => ({ problem }),
-      (error: unknown) => ({ problem: locatedMessage(error).slice(0, 2_000), stack: errorReport(error) })
-    )
+    const found = await checkHealth(this.#role.health, this.#context(this.#input, signal))
     this.#unansweredChecks = 0
-    if (!signal.aborted && this.#selectFailure === null) this.#host.emit({ type: 'health', ...found })
+    if (!signal.aborted && this.#selectFailure === null) this.#host.emit(found)
   }
 
   /** Timed runs share a context while nothing changes, because making one costs more than most of them do. */

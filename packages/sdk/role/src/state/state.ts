@@ -18,6 +18,9 @@ export interface MemberRow {
   readonly joinedIndex?: number | undefined
   /** Whether `hivemind node drain` has drained it. */
   readonly isDraining?: boolean | undefined
+  /** Whether it waits for its setup, or is being torn down. It serves nothing then. Absent if not. */
+  readonly isPreparing?: boolean | undefined
+  readonly isLeaving?: boolean | undefined
   /** While it is drained, or unreachable: the entry that says so, as the `cause` of what follows from that. */
   readonly drainedIndex?: number | undefined
   readonly failedIndex?: number | undefined

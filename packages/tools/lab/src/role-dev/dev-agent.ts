@@ -15,7 +15,7 @@ import { startLab } from '../cluster/start.ts'
 
 export type Notice = { readonly role: string } & (
   | { readonly type: 'message'; readonly message: RoleMessage }
-  | { readonly type: 'reconciled'; readonly revision: number }
+  | { readonly type: 'reconciled'; readonly revision: number; readonly isPrepared?: boolean }
   | { readonly type: 'failed' }
   | { readonly type: 'report'; readonly text: string }
 )

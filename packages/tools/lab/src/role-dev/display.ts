@@ -31,6 +31,7 @@ export class Display {
   /** The last revision of each role that has reconciled, which the agent may tell before it answers the load. */
   readonly #reconciled = new Map<string, number>()
   readonly #reports = new Map<string, string>()
+  readonly #prepared = new Map<string, boolean>()
 
   constructor(context: Context) {
     this.#context = context
@@ -118,12 +119,22 @@ export class Display {
         return this.#showReport(role, this.#forThisCluster(notice.text))
       case 'failed':
         this.#reconciled.delete(role)
+        this.#prepared.delete(role)
         if (role === this.#loaded?.name) this.#awaited = { loaded: this.#loaded, sinceMs: null }
         return
       case 'reconciled':
         this.#reconciled.set(role, notice.revision)
-        return this.#showIfReconciled()
+        this.#showIfReconciled()
+        return this.#showPreparation(role, notice.isPrepared)
     }
+  }
+
+  /** The only node of this cluster counts as prepared, so nothing else shows what a new node would do. */
+  #showPreparation(role: string, isPrepared: boolean | undefined): void {
+    if (isPrepared === undefined || this.#prepared.get(role) === isPrepared) return
+    this.#prepared.set(role, isPrepared)
+    const text = isPrepared ? 'is ready, so a new node would serve' : 'is not ready, so a new node would wait'
+    this.#show({ kind: 'RolePrepared', item: { role, isPrepared }, text: () => printable(`${role} ${text}`) })
   }
 
   #showReport(role: string, report: string): void {

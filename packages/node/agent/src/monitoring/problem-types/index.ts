@@ -6,6 +6,7 @@ import { CLUSTER_TYPES } from './cluster.ts'
 import { CONSUMER_TYPES } from './consumers.ts'
 import { HOST_TYPES } from './host.ts'
 import { NODE_TYPES } from './node.ts'
+import { PHASE_TYPES } from './phases.ts'
 import { RETENTION_TYPES } from './retention.ts'
 import { ROLE_TYPES } from './roles.ts'
 import { TASK_TYPES } from './tasks.ts'
@@ -15,6 +16,7 @@ export const problemTypes = {
   ...CLUSTER_TYPES,
   ...HOST_TYPES,
   ...NODE_TYPES,
+  ...PHASE_TYPES,
   ...ROLE_TYPES,
   ...CONSUMER_TYPES,
   ...RETENTION_TYPES,

@@ -33,7 +33,8 @@ const PARTS = [
   'kinds',
   'protects',
   'consumes',
-  'events'
+  'events',
+  'prepares'
 ] as const
 
 /** The parts in which the code differs from the log. Its `config` includes the defaults that it fills in. */

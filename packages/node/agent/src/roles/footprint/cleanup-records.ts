@@ -13,9 +13,8 @@ export interface WorkedRole {
   readonly fence: Index
 }
 
-/** When cleaning up has failed, it is tried again after this time, then after twice as long. */
-const RETRY_MS = 10_000
-const RETRY_MS_MAX = 600_000
+/** The first and the longest pause after a failed cleanup. They are shorter while a departure waits for it. */
+const RETRY_MS = { usual: [10_000, 600_000], leaving: [2_000, 30_000] } as const
 
 interface Failure {
   readonly count: number
@@ -38,6 +37,7 @@ export class CleanupRecords {
   readonly #files: RecordDirectory
   readonly #worked = new Map<string, WorkedRole>()
   readonly #failures = new Map<string, Failure>()
+  #resetAtMs = -Infinity
 
   constructor(dataDirectory: string) {
     const directory = directoryOf(dataDirectory)
@@ -50,6 +50,10 @@ export class CleanupRecords {
 
   get(role: string): WorkedRole | null {
     return this.#worked.get(role) ?? null
+  }
+
+  get all(): readonly WorkedRole[] {
+    return [...this.#worked.values()]
   }
 
   /** Roles for which it is time to clean up, if this node does not hold them. */
@@ -78,10 +82,18 @@ export class CleanupRecords {
     this.#files.remove(role)
   }
 
+  /** Make all cleanups due. One that has begun already may have missed a repair, so its failure will not count. */
+  reset(): void {
+    this.#failures.clear()
+    this.#resetAtMs = performance.now()
+  }
+
   /** The role could not clean up. */
-  fail(role: string, problem: string): void {
+  fail(role: string, problem: string, { beganMs, isLeaving }: { readonly beganMs: number; readonly isLeaving: boolean }): void {
+    if (beganMs < this.#resetAtMs) return
     const count = (this.#failures.get(role)?.count ?? 0) + 1
-    const retryMs = performance.now() + backoffMs(count, RETRY_MS, RETRY_MS_MAX)
+    const [firstMs, longestMs] = isLeaving ? RETRY_MS.leaving : RETRY_MS.usual
+    const retryMs = performance.now() + backoffMs(count, firstMs, longestMs)
     this.#failures.set(role, { count, retryMs, problem })
   }
 }

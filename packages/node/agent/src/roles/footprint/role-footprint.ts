@@ -5,7 +5,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Index } from '@hivemind/base'
-import type { Role } from '@hivemind/control'
+import { isLeaving, type Role } from '@hivemind/control'
 import { isCompatible, type ReleaseReason } from '@hivemind/role/protocol'
 import { bootId } from '@hivemind/system'
 import { ObservationFeed } from '../../facts/observations.ts'
@@ -13,6 +13,7 @@ import { type NodeServices, roleDirectory } from '../process/node-services.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
 import { RoleProcess } from '../process/role-process.ts'
 import { type DesiredState, StateUpdates } from '../process/state-updates.ts'
+import { TEARDOWN_SUBJECT } from '../process/withheld-errors.ts'
 import type { RequestHandlers } from '../requests/role-requests.ts'
 import { RoleMessages, type RoleSupervisorOptions } from '../supervision/role-messages.ts'
 import type { RoleSupervisor } from '../supervision/role-supervisor.ts'
@@ -24,6 +25,8 @@ import { SavedInstances } from './saved-instances.ts'
 
 const CATCH_UP_MS = 5_000
 const CATCH_UP_AGAIN_MS = 1_000
+
+type LastRelease = Pick<RoleSupervisor, 'releasedFor' | 'releaseProblem'>
 
 export class RoleFootprint {
   readonly #node: NodeServices
@@ -72,6 +75,20 @@ export class RoleFootprint {
   /** The same, but empty until the node has caught up. */
   get roles(): readonly string[] {
     return this.#isCurrent ? this.allRoles : []
+  }
+
+  /** The roles that must clean up once they are lost, as they last worked here; null until the node has caught up. */
+  get workedRoles(): readonly Role[] | null {
+    return this.#isCurrent ? this.#cleanups.all.map(({ role }) => role) : null
+  }
+
+  /** As the role last worked here; undefined if it has nothing to clean up. */
+  workedAs(role: string): Role | undefined {
+    return this.#cleanups.get(role)?.role
+  }
+
+  retryCleanups(): void {
+    this.#cleanups.reset()
   }
 
   /** @returns which limit the observations exceed, or null */
@@ -133,20 +150,28 @@ export class RoleFootprint {
   /**
    * The node has lost a role, and its process has ended.
    *
-   * @param releasedFor - the reason for which that process last ran `release`
+   * @param last - how that process last ran `release`
+   * @param beganMs - when the role began to stop
    */
-  async remove(role: string, reason: ReleaseReason, releasedFor: ReleaseReason | null): Promise<void> {
-    const { control, log } = this.#node
+  async remove(role: string, reason: ReleaseReason, last: LastRelease | undefined, beganMs: number): Promise<void> {
+    const { self, control, log, keepError } = this.#node
     await this.#programs.release(role, reason) // Cleaning up may take longer than the lease.
-    const worked = this.#cleanups.get(role)
-    const isClean = releasedFor === reason || (releasedFor === 'degraded' && reason === 'moved')
-    const problem =
-      worked === null || isClean
-        ? null
-        : await cleanUp(this.#supervisorOptions(role), worked, reason, control()).catch(String)
+    const problem = last?.releaseProblem || (await this.#cleanUp(role, reason, last?.releasedFor).catch(String))
     if (problem === null) return this.#cleanups.forget(role)
-    this.#cleanups.fail(role, problem)
+    keepError(role, TEARDOWN_SUBJECT, problem)
+    this.#cleanups.fail(role, problem, { beganMs, isLeaving: isLeaving(control(), self.id) })
     log.warn({ role }, `the role was ${reason}, and could not clean up on this node: ${problem}`)
+  }
+
+  /** @returns why that failed; null on success, or if nothing is left to do */
+  async #cleanUp(name: string, reason: ReleaseReason, releasedFor?: ReleaseReason | null): Promise<string | null> {
+    const { self, control } = this.#node
+    const worked = this.#cleanups.get(name)
+    if (worked === null || releasedFor === reason || (releasedFor === 'degraded' && reason === 'moved')) return null
+    // An update of the role may be the repair of its teardown.
+    const role = isLeaving(control(), self.id) ? control().roles.get(name) : undefined
+    const latest = role?.holders === 0 ? { role, fence: role.changedIndex } : worked
+    return await cleanUp(this.#supervisorOptions(name), latest, reason, control())
   }
 
   /** The agent stops. */
@@ -189,7 +214,7 @@ export async function cleanUp(
         case 'unfit':
           return resolve(`${message.refusal.code}: ${message.refusal.message}`)
         case 'revoked':
-          return resolve(null)
+          return resolve((reason === 'removed' && process.releaseProblem) || null)
         case 'log':
         case 'propose':
         case 'request':

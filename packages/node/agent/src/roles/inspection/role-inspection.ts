@@ -186,7 +186,7 @@ function explainMissingImport({ type }: Role['source'], error: ErrorDetails): Er
 /** What is empty is left out, since members of an earlier release need the form without it. */
 export function descriptionOf({ manifest, config }: Hello): RoleDescription {
   const { name, version, holders, performs, requires, bootstrapRequires, degraded, watches, proposes } = manifest
-  const { publishes, feedKiB, observes, processes, kinds, consumes, events, sdk } = manifest
+  const { publishes, feedKiB, observes, processes, kinds, consumes, events, sdk, prepares } = manifest
   const { feeds, ...watched } = watches
   const actions = manifest.actions.map(({ needs, ...action }) => (needs === 'admin' ? { ...action, needs } : action))
   const protects = protectionsToLog(manifest.protects)
@@ -210,7 +210,8 @@ export function descriptionOf({ manifest, config }: Hello): RoleDescription {
     ...(protects === undefined ? {} : { protects }),
     ...(consumes === undefined ? {} : { consumes }),
     ...(events && { events }),
-    ...(sdk && { sdk })
+    ...(sdk && { sdk }),
+    ...(prepares && { prepares })
   }
 }
 

@@ -37,6 +37,10 @@ export interface NodeServices extends SpaceSource {
   readonly control: () => Readonly<Control>
   /** Whether the cluster lacks a quorum. */
   readonly degraded: () => boolean
+  /** Resolves when a restart without a quorum would begin with the state that is applied now. Never rejects. */
+  readonly saveApplied: () => Promise<void>
+  /** Whether a managed process of this node may be running. */
+  readonly runsProcesses: () => boolean
   readonly stateAge: () => StateAge
   /** Whether a role cannot start here yet, since a capability in its `bootstrapRequires` is missing. */
   readonly isBlocked: (role: string) => boolean

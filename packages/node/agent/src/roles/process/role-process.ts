@@ -24,7 +24,8 @@ import {
   type ProcessLimits,
   type ReleaseReason,
   ROLE_LINE_MAX,
-  readFromRole
+  readFromRole,
+  TEARDOWN_MS
 } from '@hivemind/role/protocol'
 import { hasOthersInGroup } from '@hivemind/system'
 import { applyLine } from '../../events/unparsed-events.ts'
@@ -123,6 +124,10 @@ export class RoleProcess {
   #releaseMs = 0
   #revokeTimer: NodeJS.Timeout | undefined
   #revokedFor: ReleaseReason | null = null
+  /** Whether the last revocation was for the teardown of the node, until the role begins that. */
+  #mayTearDown = false
+  /** Why its last `release` has failed; empty if it has not. */
+  releaseProblem = ''
   #leaseMs = Infinity
   #hasLapsed = false
   #isDismissed = false
@@ -237,18 +242,31 @@ export class RoleProcess {
    */
   revoke(reason: ReleaseReason, after?: number, isNodeRemoved = false): void {
     this.#revokedFor = reason
+    this.#mayTearDown = isNodeRemoved && reason === 'removed'
     this.send({
       type: 'revoke',
       reason,
       ...(after !== undefined && { after }),
-      ...(isNodeRemoved && { isNodeRemoved })
+      ...(this.#mayTearDown && { isNodeRemoved })
     })
     const timeoutMs = ROLE_TIMES.revokeMs + this.#releaseMs + (this.#options.hasConsumers ? EACH_GRACE_MS : 0)
     this.#revokeTimer = setTimeout(() => this.kill('it did not stop when it was revoked'), timeoutMs).unref()
   }
 
+  /** The role has stopped its work, and gets more time for the teardown of its node. */
+  #extendForTeardown(): void {
+    if (!this.#mayTearDown) return
+    this.#mayTearDown = false
+    clearTimeout(this.#revokeTimer)
+    this.#revokeTimer = setTimeout(() => {
+      this.releaseProblem = `its teardown did not end within ${TEARDOWN_MS / 60_000} minutes`
+      this.kill(this.releaseProblem)
+    }, TEARDOWN_MS + ROLE_TIMES.revokeMs).unref()
+  }
+
   /** A role that has stopped its work may wait for a quorum beyond its lease, unless it has left children running. */
-  #handleRevoked(): void {
+  #handleRevoked(problem: string | undefined): void {
+    this.releaseProblem = problem === undefined ? '' : problem || 'it threw an error'
     clearTimeout(this.#revokeTimer)
     if (this.#revokedFor === 'degraded' && this.#leaseMs !== Infinity && !hasOthersInGroup(this.pid))
       this.#watchdog?.renew(Infinity)
@@ -297,7 +315,8 @@ export class RoleProcess {
     if (message.type === 'answered') this.#messages-- // There are no more than the agent asked for.
     if (message.type === 'hello') this.#releaseMs = message.releaseMs ?? 0
     if (message.type === 'hello' && message.endsChildren === true) this.#startWatchdog()
-    if (message.type === 'revoked') this.#handleRevoked()
+    if (message.type === 'revoked') this.#handleRevoked(message.problem)
+    if (message.type === 'tearing-down') return this.#extendForTeardown()
     if (message.type === 'hello' || message.type === 'pong') this.missingPackages = message.missingPackages ?? []
     // The manifest of the previous version may still be in the pipe, and would be taken for that of the next one.
     if (message.type === 'hello' && this.#isDismissed) return

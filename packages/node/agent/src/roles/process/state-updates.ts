@@ -128,7 +128,7 @@ export class StateUpdates {
       const hasSameAddresses = before?.observedAddress === observedAddress && before?.ofName === ofName
       if (isSame && hasSameAddresses && before.publishes.join() === publishes.join()) continue
       sent.set(member.id, { member, failure, publishes, isOccupied, observedAddress, ofName })
-      const { id, name, addresses, wanted, joinedIndex, drainedIndex, tags } = member
+      const { id, name, addresses, wanted, joinedIndex, drainedIndex, tags, setup, departure } = member
       changes.put.push({
         id,
         name,
@@ -141,6 +141,8 @@ export class StateUpdates {
         ...(failure && { failedIndex: failure.index, failedAt: failure.at }),
         isDraining: drainedIndex !== undefined,
         ...(tags === undefined ? {} : { tags: { ...tags } }),
+        ...(setup && { isPreparing: true }),
+        ...(departure && { isLeaving: true }),
         ...(isOccupied ? { hasData: true } : {}),
         ...(failure?.stopped && { isStopped: true }),
         ...(member.shutOutEpoch && { isShutOut: true }),

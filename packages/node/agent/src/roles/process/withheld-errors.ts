@@ -26,6 +26,7 @@ export const withholding =
 
 export const taskSubject = (task: string, attempt: number): string => `task ${task} ${attempt}`
 export const updateSubject = (revision: number): string => `update ${revision}`
+export const TEARDOWN_SUBJECT = 'teardown'
 
 export const FAILED_ACTION = 'the action threw an error'
 export const STOPPED_ACTION = 'it was stopped while it ran'

@@ -7,7 +7,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { errorFactory, HivemindError, type NodeId, sharedErrors } from '@hivemind/base'
 import { enableCommandOf } from '@hivemind/catalogue'
-import { type Control, fenceOf, grantsOf, isUnreachable, type Role, runsOn } from '@hivemind/control'
+import { type Control, fenceOf, grantsOf, isUnreachable, type Role, worksOn } from '@hivemind/control'
 import { roleErrorOf } from '@hivemind/role/protocol'
 import { type AnswerPart, callNamed, type Input, type Output } from '../../calls/table.ts'
 import { shuffled } from '../../calls/voters.ts'
@@ -267,7 +267,7 @@ export class RoleReach {
 }
 
 const membersOf = (control: Readonly<Control>, role: Role): readonly NodeId[] =>
-  [...control.members.keys()].filter(id => runsOn(control, role, id))
+  [...control.members.keys()].filter(id => worksOn(control, role, id))
 
 /** Whether no role got the request. */
 const isElsewhere = (error: unknown): error is HivemindError =>

@@ -3,7 +3,7 @@
  * node's roles, and works out the packages and ports that a new node needs.
  */
 import { randomBytes } from 'node:crypto'
-import { HivemindError, type NodeId, nodeId, wallMs } from '@hivemind/base'
+import { HivemindError, type Index, type NodeId, nodeId, wallMs } from '@hivemind/base'
 import {
   type Control,
   checkDeparture,
@@ -16,6 +16,7 @@ import {
   type Member,
   mayRunOn,
   nameKey,
+  PREPARATION_SINCE,
   processesOf,
   type Resource,
   type Role
@@ -35,6 +36,7 @@ import { actorFor } from '../../audit/actors.ts'
 import { proposeDraft } from '../../calls/drafts.ts'
 import { newJoinToken } from '../../membership/new-join-token.ts'
 import { expectNoData } from '../../membership/node-data.ts'
+import { awaitTeardown, stillLeaving } from '../../membership/teardown-wait.ts'
 import type { LocalRoleStatus } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import type { RequestHandlers, RoleCaller } from './role-requests.ts'
@@ -45,6 +47,10 @@ interface MembershipOptions extends Pick<NodeServices, 'self' | 'control' | 'now
 
 const WRITE_MS = 10_000
 const STATUS_MS = 3_000
+/** The first request to retire a node waits so long for its teardown, which is enough for most. */
+const TEARDOWN_WAIT_MS = 3_000
+/** A machine costs money, so it is deleted after this time even if its teardown keeps failing. */
+const TEARDOWN_MS_MAX = 600_000
 
 export const membershipRequests = (options: MembershipOptions): RequestHandlers<'membership'> => ({
   async [MEMBERSHIP_REQUEST](caller, input) {
@@ -117,6 +123,7 @@ async function removeNode(
     throw new HivemindError(errorFromCode('HIVE_MEMBER_REACHABLE', `"${known.name}" is not unreachable`))
   const facts = failed === undefined ? options.hostFacts(member) : null
   expectNoData(control, known, facts && { facts })
+  if (failed === undefined) await tearDown(options, caller, known, { reason, cause })
   if (retire) expectRetirable(control, known)
   const processes = retire ? processesOf(control, member).map(({ resource }) => resource) : []
   // After the removal, nothing says which node they belonged to. But any other node may return, and then needs them.
@@ -129,10 +136,26 @@ async function removeNode(
   if (!isDoomed) await removeProcesses(options, caller, known, detached, cause)
 }
 
-/** A machine of a pool has the name of its node, and is `deleting` once its drain has ended. */
+/** @throws {HivemindError} HIVE_MEMBER_LEAVING until the node is torn down, or has had its time for that */
+async function tearDown(
+  options: MembershipOptions,
+  caller: RoleCaller,
+  node: Member,
+  grounds: Pick<Draft, 'reason' | 'cause'>
+): Promise<void> {
+  const { control, now } = options
+  const { id: member, name, departure } = node
+  if (!control().releases.has(PREPARATION_SINCE)) return
+  if (departure !== undefined && now() >= departure.at + TEARDOWN_MS_MAX) return
+  const since = departure?.index ?? (await write(options, caller, { type: 'member-leaving', body: { member }, ...grounds }))
+  const failed = await awaitTeardown(control, node, since, departure === undefined ? TEARDOWN_WAIT_MS : 0)
+  if (failed.length > 0) throw stillLeaving(`the teardown of ${failed.join(', ')} has failed on "${name}"`)
+}
+
+/** A machine of a pool has the name of its node. It is `deleting` once its drain has ended, or has `failed`. */
 function isBeingDeleted({ keys, resources }: Control, { name }: Member): boolean {
   const machine = resources.get(keys.get(nameKey('machine', name))?.resource ?? '')
-  return machine?.definition['state'] === 'deleting'
+  return ['deleting', 'failed'].includes(String(machine?.definition['state']))
 }
 
 /**
@@ -193,7 +216,7 @@ async function rolesOf(
   )
 }
 
-type WriteType = 'token-created' | 'token-revoked' | 'member-removed' | 'process-removed'
+type WriteType = 'token-created' | 'token-revoked' | 'member-leaving' | 'member-removed' | 'process-removed'
 type Write = {
   [Type in WriteType]: Pick<Draft, 'reason' | 'cause'> & { readonly type: Type; readonly body: EntryBodies[Type] }
 }[WriteType]
@@ -203,7 +226,7 @@ async function write(
   { self, request }: MembershipOptions,
   { role, author, reason = '' }: RoleCaller,
   entry: Write
-): Promise<void> {
+): Promise<Index> {
   const draft: Draft = {
     ...entry,
     version: 1,
@@ -216,6 +239,7 @@ async function write(
   }
   const result = await proposeDraft(request, draft, WRITE_MS)
   if (result.type === 'refused') throw new HivemindError(result.error)
+  return result.index
 }
 
 /** After that time, a role whose code could not be read is tried again. */

@@ -32,7 +32,7 @@ export interface RoleSupervisorOptions
   readonly limitsFile: string
   /** How long nothing must disturb a role before it may sleep; by default a minute. */
   readonly quietMs?: number | undefined
-  /** Whether this node is out of the cluster for good. */
+  /** Whether this node is leaving the cluster, or is out of it for good. */
   readonly isNodeRemoved?: () => boolean
   /** Called before a process of a role that cleans up begins to work. */
   readonly begins: (role: Role, fence: Index) => void

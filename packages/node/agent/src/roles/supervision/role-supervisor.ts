@@ -4,7 +4,6 @@
  *
  * It is level-triggered: each call compares the desired state with what is so, and takes the next step.
  */
-import { shippedRoleAt } from '@hivemind/catalogue'
 import type { Role, RoleSpec } from '@hivemind/control'
 import {
   type ActionResult,
@@ -26,11 +25,12 @@ import { failureFields } from '../process/failure-fields.ts'
 import { type LocalRoleStatus, type Phase, RoleProgress, stateOf } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import { PendingCalls, RunningActions } from '../process/pending-calls.ts'
-import { RoleProcess } from '../process/role-process.ts'
+import type { RoleProcess } from '../process/role-process.ts'
 import { type DesiredState, mayRun, mayWork, StateSender } from '../process/state-updates.ts'
 import { isOfTeam, withoutErrors } from '../process/withheld-errors.ts'
 import { BroadcastDelivery } from '../requests/broadcast-delivery.ts'
 import { ProgressWatch } from './progress-watch.ts'
+import { launchRole } from './role-launch.ts'
 import { RoleMessages, type RoleSupervisorOptions } from './role-messages.ts'
 import { RoleRestarts } from './role-restarts.ts'
 import { RoleSleep } from './role-sleep.ts'
@@ -71,6 +71,8 @@ export class RoleSupervisor {
   #stopReason: ReleaseReason | null = null
   /** The reason for which the process last ran `release`; null once it works again. */
   releasedFor: ReleaseReason | null = null
+  /** Why the process that has exited could not clean up for good; empty if it did not fail in that. */
+  releaseProblem = ''
   /** The manifest of the code that its process has loaded last. */
   manifest: RoleSpec | null = null
   readonly #actions = new RunningActions(message => this.#process?.send(message))
@@ -394,49 +396,33 @@ export class RoleSupervisor {
 
   #start(): void {
     if (this.#restarts.isWaiting || this.#onStopped !== null) return
-    const { main, directory, log, self, now, development } = this.#options
-    const {
-      role,
-      control: { cluster }
-    } = this.#desired
+    const { role } = this.#desired
     const launch = this.#launch.take(role)
     if (launch === undefined) return
     this.#phase = 'starting'
     this.#restarts.started()
     this.#revision = role.revision
+    const terms = {
+      stateAge: this.#stateAge,
+      limits: this.#limits.present,
+      drained: () => {
+        if (this.#process === started) this.#reconcile()
+      },
+      received: (message: FromRole) => {
+        if (this.#process === started) this.#receive(message)
+      },
+      exited: (reason: string) => {
+        if (this.#process === started) this.#handleExit(reason)
+      }
+    }
+    const start = { saved: this.#sleep.saved, ...this.settings.begin(role) }
     let started: RoleProcess
     try {
-      started = new RoleProcess({
-        role: role.id,
-        main,
-        directory,
-        account: launch.account,
-        log,
-        now,
-        stateAge: this.#stateAge,
-        limits: this.#limits.present,
-        isShipped: shippedRoleAt(role.source) !== undefined,
-        hasConsumers: role.consumes !== undefined,
-        inspectorPort: development?.inspectorPortOf(role) ?? null,
-        drained: () => {
-          if (this.#process === started) this.#reconcile()
-        },
-        received: message => {
-          if (this.#process === started) this.#receive(message)
-        },
-        exited: reason => {
-          if (this.#process === started) this.#handleExit(reason)
-        }
-      })
+      started = launchRole(this.#options, this.#desired, launch, terms, start)
     } catch (error) {
-      // The node may have no space for its directory, or no memory for another process.
       return this.#handleExit(`it could not be started: ${(error as Error).message}`)
     }
     this.#process = started
-    const { saved } = this.#sleep
-    const { path, strippedPath } = launch
-    const age = this.#stateAge()
-    started.send({ type: 'begin', path, strippedPath, self, cluster, saved, age, ...this.settings.begin(role) })
   }
 
   /** Send what is new. While the process lags nothing is sent; it continues when the process has read the rest. */
@@ -472,7 +458,7 @@ export class RoleSupervisor {
 
   #receive(message: FromRole): void {
     if (this.#phase === 'asleep') return
-    this.#options.development?.received(this.#desired.role.id, this.#revision, message)
+    this.#options.development?.received(this.#desired.role, this.#revision, message)
     if (message.type === 'reconciled' || message.type === 'failed') {
       this.#watch.ended(message.type)
       if (this.#sleep.isDormant) this.#sleep.end()
@@ -502,6 +488,7 @@ export class RoleSupervisor {
       case 'consuming':
         return this.#consumers.loaded?.receive(message)
       case 'pong':
+      case 'tearing-down':
         return
       default: {
         const process = this.#process
@@ -547,7 +534,8 @@ export class RoleSupervisor {
 
   #handleExit(reason: string): void {
     const { role } = this.#desired
-    const { hasLapsed = false, isDismissed = false, lastLines = [] } = this.#process ?? {}
+    const { hasLapsed = false, isDismissed = false, lastLines = [], revokedFor, releaseProblem = '' } = this.#process ?? {}
+    this.releaseProblem = revokedFor === 'removed' ? releaseProblem : ''
     ;[this.#process, this.#lastLines] = [null, lastLines]
     const isCrash = mayRun(this.#desired) && !hasLapsed && this.#revision === role.revision
     this.#consumers.endSession()

@@ -29,6 +29,7 @@ import {
   waitUntilAnswering
 } from '../../agent/first-start.ts'
 import { exitError, type StartedAgent } from '../../agent/start.ts'
+import { waitForSetup } from '../../cluster/preparation.ts'
 import { adviseRotation, waitForVoterChange } from '../../cluster/voters.ts'
 import { VERSION } from '../../version.ts'
 
@@ -40,8 +41,8 @@ export const join = defineCommand({
   details:
     'PEER can be any node of the cluster. With a token, the node joins immediately; without one, an admin must ' +
     'approve it with hivemind join-request approve. The command then waits until other nodes provide the ' +
-    'capabilities that the roles of this node need to start (bootstrapRequires). Exit code 8 means that --wait timed ' +
-    'out. Ctrl-C stops the wait; the agent keeps running in the background.',
+    'capabilities that the roles of this node need to start (bootstrapRequires), and until the roles that prepare ' +
+    'nodes have set it up. Exit code 8 means that --wait timed out. Ctrl-C stops the wait; the agent keeps running in the background.',
   examples: [
     'hivemind join 10.0.0.5:7400 --token hmj_...',
     'hivemind join 127.0.0.1:7400 --token-file t --name b --data-dir ./b --listen 127.0.0.1:7401 --voter',
@@ -96,10 +97,13 @@ export const join = defineCommand({
     try {
       const client = await waitUntilAnswering(context, dataDir, started, options.wait)
       if (options.detach) return showDetached(context, started, await client.status())
+      const beganMs = performance.now()
       const status = await followJoin(context, client, started, token, options.wait)
       tellOfNat(context, status, options.voter)
       if (options.voter) await waitForVoterChange(context, client, status, 'voter', options.wait)
       if (options.voter && replaces) adviseRotation(context, `the former ${status.name}, if it voted,`)
+      await waitForSetup(context, client, status, { waitMs: options.wait, untilMs: beganMs + options.wait })
+      context.progress.done(`ready in ${formatDuration(performance.now() - beganMs)}`)
       return showJoined(context, client, started, status)
     } catch (error) {
       const isUnreached = error instanceof HivemindError && error.code === 'HIVE_JOIN_UNREACHABLE'
@@ -300,7 +304,6 @@ type Step = (typeof STEPS)[number]
 export class JoinSteps {
   readonly #progress: Progress
   readonly #token: JoinTokenText | null
-  readonly #began = performance.now()
   #printedSteps = 0
   #request = ''
   #showedId = false
@@ -334,8 +337,7 @@ export class JoinSteps {
     const now = STEPS.indexOf(joining.step)
     while (this.#printedSteps < now) this.#printDone(STEPS[this.#printedSteps++] ?? 'ready', joining)
     if (joining.step === 'approval' && this.#token === null && this.#request !== '') this.#showId(id)
-    if (joining.step === 'ready') this.#progress.done(`ready in ${formatDuration(performance.now() - this.#began)}`)
-    else this.#progress.step(this.#stepText(joining.step, joining))
+    if (joining.step !== 'ready') this.#progress.step(this.#stepText(joining.step, joining))
   }
 
   /** Only the ID is proved to the cluster, so the admin compares it before approving the request. */

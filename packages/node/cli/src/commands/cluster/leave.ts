@@ -1,4 +1,4 @@
-/** `hivemind leave`: removes this node from its cluster. A voter first leaves the control plane. */
+/** `hivemind leave`: removes this node from its cluster. It is torn down first, and a voter gives up its vote. */
 import type { Client, Status } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { type Context, defineCommand, isLocal, pause } from '@hivemind/command'
@@ -7,6 +7,7 @@ import { lastError, runningPid } from '@hivemind/command/local-agent'
 import { reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
 import { checkNoData, explainRemoval } from '../../cluster/node-data.ts'
 import { adviseRotation, waitForVoterChange } from '../../cluster/voters.ts'
+import { acceptedSkips, checkDeparture, tearDown, willTearDown } from './node/teardown.ts'
 
 const POLL_MS = 50
 
@@ -15,19 +16,20 @@ export const leave = defineCommand({
   about: 'Remove this node from the cluster permanently.',
   details:
     'To stop the agent temporarily, use hivemind agent stop instead: the node remains a member. Leaving ' +
-    'requires a quorum. A voter first leaves the control plane, which fails if the quorum would be lost. The agent ' +
+    'requires a quorum. The node is drained, and its roles tear it down. If one of them fails, the node stays a ' +
+    'member that serves nothing. A voter then leaves the control plane, unless the quorum would be lost. The agent ' +
     'stops afterwards.',
   examples: ['hivemind leave --reason "replaced by px-14"', 'hivemind leave --yes'],
   operands: [],
   options: {
-    force: { kind: 'flag', about: 'Leave even if this node has guests. Their disks stay on it.' },
+    force: { kind: 'flag', about: 'Leave without waiting for the teardown, even if this node has guests. Their disks stay on it.' },
     reason: reasonOption,
     yes: yesOption,
     wait: {
       kind: 'duration',
       value: 'TIME',
-      default: '5m',
-      about: 'Maximum time to wait until a voter has left the control plane.'
+      default: '10m',
+      about: 'Maximum time for each step: the drain, the teardown, and leaving the control plane.'
     }
   },
   async run({ options }, context) {
@@ -39,9 +41,15 @@ export const leave = defineCommand({
     const cluster = self.cluster?.name ?? 'its cluster'
     if (member !== null) await explainRemoval(context, member)
     await confirm(context, options.yes, self.name, `permanently remove ${self.name} from ${cluster}`)
+    if (member !== null && willTearDown(member, options.force)) {
+      await checkDeparture(client, member)
+      await tearDown(context, client, member, { reason: options.reason, waitMs: options.wait })
+    }
+    const skips = member === null ? [] : acceptedSkips(context, member)
+    const accept = skips.length === 0 ? {} : { accept: [...skips] }
     await stopVoting(context, client, self, options.reason, options.wait)
     try {
-      const reply = await client.call('leave', { body: { ...reasonOf(options.reason), ...force } })
+      const reply = await client.call('leave', { body: { ...reasonOf(options.reason), ...force, ...accept } })
       showWritten(context, reply, `${reply.item.member.name} left`)
     } catch (error) {
       if (!(await endedByLeaving(context, error, options.wait))) throw error
@@ -74,6 +82,7 @@ async function endedByLeaving(context: Context, error: unknown, waitMs: number):
     io: { stop }
   } = context
   if (!(error instanceof HivemindError) || error.details.changed !== 'unknown' || !isLocal(location)) return false
+  if (error.details.status === 409) return false // The agent has answered.
   const until = performance.now() + waitMs
   while (runningPid(location.dataDir) !== null && performance.now() < until && !stop.aborted) await pause(POLL_MS, stop)
   return lastError(location.dataDir)?.code === 'HIVE_MEMBER_LEFT'

@@ -1,4 +1,4 @@
-/** The route for draining a member, which moves its roles to other members. */
+/** The routes that take a member out of service: a drain moves its roles, and a teardown prepares its departure. */
 import * as z from 'zod'
 import { one, place } from '../../schemas/envelope.ts'
 import { accept, byName, nodeId, reason } from '../../schemas/primitive.ts'
@@ -17,6 +17,13 @@ const drained = z
   })
   .meta({ id: 'MemberDrained' })
 
+const tornDown = z
+  .object({
+    member: drained.shape.member,
+    isTornDown: z.boolean().meta({ description: 'False in a dry run, and if the member cannot be torn down.' })
+  })
+  .meta({ id: 'MemberTornDown' })
+
 export const routes = {
   'member-drain': {
     about: 'Drain a member and move its roles, or cancel the drain.',
@@ -31,6 +38,17 @@ export const routes = {
       reason: reason.optional()
     }),
     response: one('MemberDrained', drained),
+    errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
+  },
+
+  'member-teardown': {
+    about: 'Tear down a member that is about to leave. It serves nothing afterwards, until its drain is cancelled.',
+    method: 'POST',
+    path: '/v1/members/{name}/teardown',
+    permission: 'admin',
+    params: byName,
+    body: z.strictObject({ dryRun: z.boolean().default(false), accept: accept.optional(), reason: reason.optional() }),
+    response: one('MemberTornDown', tornDown),
     errors: [...LOSS_ERRORS, 'HIVE_NOT_FOUND']
   }
 } as const satisfies Routes

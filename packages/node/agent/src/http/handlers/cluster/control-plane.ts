@@ -138,7 +138,7 @@ async function voterWarnings(
 }
 
 /** The error when too few of the other voters can be reached and store entries to have a quorum without this one. */
-function quorumError(member: MemberView, { members, degraded, stalled }: NodeView): ErrorDetails | null {
+export function quorumError(member: MemberView, { members, degraded, stalled }: NodeView): ErrorDetails | null {
   const others = members.filter(({ id, raft }) => raft === 'voter' && id !== member.id)
   const stuck = others.filter(one => isReached(one) && stalled.includes(one.id)).map(({ name }) => name)
   const lost = [...others.filter(one => !isReached(one)).map(({ name }) => name), ...stuck]

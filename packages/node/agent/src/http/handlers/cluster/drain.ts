@@ -1,13 +1,15 @@
-/** The handler for draining a member, which moves its roles to other members. */
+/** The handlers that take a member out of service: a drain moves its roles, and a teardown prepares its departure. */
 
-import type { NodeId } from '@hivemind/base'
+import { HivemindError, type NodeId } from '@hivemind/base'
 import { fenceOf, isDraining } from '@hivemind/control'
 import { obstacleToHolding } from '@hivemind/kernel'
 import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
+import { canTearDown, checkNoData, tearDown } from '../../call/departures.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
-import { checkDrainLosses } from '../../call/loss-checks.ts'
+import { checkDrainLosses, checkNodeLosses } from '../../call/loss-checks.ts'
 import { draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
+import { quorumError } from './control-plane.ts'
 
 function hasSuccessor({ node }: AnyCall, name: string, cutOff: readonly NodeId[]): boolean {
   const control = node.control()
@@ -35,5 +37,20 @@ export const handlers: HandlersOf<'drain'> = {
     const place = dryRun ? null : await proposeOne(call, fact)
     if (place !== null) await waitForApplied(call, place.index)
     return one(call, 'MemberDrained', { place, member: { id, name }, draining, roles: held, staying }, 'linearizable')
+  },
+
+  async 'member-teardown'(call) {
+    const { dryRun, accept, reason } = call.body
+    const member = await memberNamed(call, call.params.name)
+    const { id, name } = member
+    // A voter gives up its vote only after the teardown, which would be in vain if it could not.
+    const error =
+      call.node.precheck(draft(call, 'voter-unwanted', { member: id })) ?? quorumError(member, call.node.view())
+    if (error !== null) throw new HivemindError(error)
+    await checkNoData(call, member)
+    await checkNodeLosses(call, member, null, { accept })
+    if (!dryRun) await tearDown(call, member, { accept, reason })
+    const isTornDown = !dryRun && (await canTearDown(call, member))
+    return one(call, 'MemberTornDown', { member: { id, name }, isTornDown }, 'linearizable')
   }
 }

@@ -2,14 +2,15 @@
 
 import type { Member, MemberWhy, MemberWritten } from '@hivemind/api'
 import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
-import { type Accuser, processesOf } from '@hivemind/control'
+import { type Accuser, awaitedRoles, isLeaving, processesOf } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
 import { errorOf } from '../../../errors.ts'
 import { readHostFacts } from '../../../facts/host-facts.ts'
 import { rolesHeldBy } from '../../../membership/member-roles.ts'
-import { dataNames, expectNoData } from '../../../membership/node-data.ts'
+import { dataNames } from '../../../membership/node-data.ts'
 import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'
+import { canTearDown, checkNoData, tearDown } from '../../call/departures.ts'
 import { findMember, memberNamed, unknownMember } from '../../call/lookups.ts'
 import { checkNodeLosses } from '../../call/loss-checks.ts'
 import { observationsBy } from '../../call/observations.ts'
@@ -31,7 +32,8 @@ export const handlers: HandlersOf<'members'> = {
       ...memberOf(call)(found),
       facts: facts === null ? null : { ...facts, at: timeText(facts.at) },
       observed: observationsBy(call, published),
-      data: dataNames(call.node.control(), found.id, published)
+      data: dataNames(call.node.control(), found.id, published),
+      canTearDown: await canTearDown(call, found)
     })
   },
 
@@ -113,6 +115,7 @@ export const handlers: HandlersOf<'members'> = {
         accept,
         ...(force === 'true' && { isRepair: true, expelled: member.id })
       })
+    if (member.raft === 'none' && force !== 'true') await tearDown(call, member, { accept, reason })
     const written = await writeMember(call, 'member-removed', member, reason)
     return one(call, 'MemberRemoved', written, 'linearizable')
   },
@@ -124,6 +127,7 @@ export const handlers: HandlersOf<'members'> = {
     const { force = false, accept, reason } = call.body
     if (!force) await checkNoData(call, member)
     await checkNodeLosses(call, member, null, { accept, isRepair: force })
+    if (member.raft === 'none' && !force) await tearDown(call, member, { accept, reason })
     if (member.raft === 'voter') await call.node.handOverSecrets()
     return one(call, 'MemberLeft', await writeMember(call, 'member-left', member, reason), 'linearizable')
   }
@@ -138,11 +142,6 @@ function evidenceOf(
   nameOf: (id: NodeId) => string
 ): EvidenceRow {
   return { id, name: nameOf(id), missed, denied, silentMs: silentTicks * tickMs, connected }
-}
-
-async function checkNoData({ node, deadlineMs }: AnyCall, member: MemberView): Promise<void> {
-  const published = await node.hostFacts(member.id, deadlineMs)
-  expectNoData(node.control(), member, published)
 }
 
 /** Write an entry about one member. */
@@ -178,6 +177,7 @@ function memberOf({ node, tickMs }: Service): (member: MemberView) => Member {
       shutOut
     } = member
     const peer = peers.get(id)
+    const preparing = awaitedRoles(node.control(), node.control().members.get(id))
     const observedAddress = node.behindNat().get(id)
     return {
       id,
@@ -188,6 +188,8 @@ function memberOf({ node, tickMs }: Service): (member: MemberView) => Member {
       roles: rolesHeldBy(node.control(), id),
       ...(Object.keys(tags).length === 0 ? {} : { tags: { ...tags } }),
       ...(drainedIndex === undefined ? {} : { draining: true }),
+      ...(preparing.length > 0 && { preparing: [...preparing] }),
+      ...(isLeaving(node.control(), id) && { leaving: true }),
       wanted,
       raft,
       condition,

@@ -20,7 +20,9 @@ import {
   type RoleSpec,
   type RoleUpdate,
   runsOn,
-  workingHolders
+  PREPARATION_SINCE,
+  workingHolders,
+  worksOn
 } from '@hivemind/control'
 import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
@@ -32,7 +34,7 @@ import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed, unknownRole } from '../../call/lookups.ts'
-import { isUpgradeFinished } from '../../call/upgrade-gate.ts'
+import { checkUpgradeFinished, isUpgradeFinished } from '../../call/upgrade-gate.ts'
 import { catchUp, checkOne, draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { adoptKinds, asEnabled, kindsToAdopt, withKeptFields, withoutKinds } from './kind-adoption.ts'
 import { beginSuccessions, type ConsumerReview, reviewConsumers } from './role-changes/consumers.ts'
@@ -42,7 +44,8 @@ import { accountLosses, checkRoleLosses } from './role-changes/losses.ts'
 import { describeRollback, requestedPrevious } from './role-changes/rollback.ts'
 import { isSameValue } from './role-changes/settings.ts'
 import { requireCopies } from './role-code.ts'
-import { mayReadOutput, replyOfVoter, withUpdateError } from './role-errors.ts'
+import { mayReadOutput } from '../../call/kept-errors.ts'
+import { replyOfVoter, withUpdateError } from './role-errors.ts'
 import { hereOf } from './role-nodes.ts'
 
 /** Of a role that every member holds, this many holders are listed. */
@@ -234,6 +237,7 @@ async function writeVersion<Type extends 'role-enabled' | 'role-update-begun'>(
   fact: EntryBodies[Type]
 ) {
   const { dryRun, reason } = call.body
+  if (fact.prepares) await checkUpgradeFinished(call.node, PREPARATION_SINCE, 'a role can prepare nodes')
   if (dryRun !== true) await requireCopies(call, fact.source)
   const adopted = kindsToAdopt(call, fact)
   if (dryRun !== true) await beginSuccessions(call, fact)
@@ -350,7 +354,7 @@ function roleOf({ node, caller }: Pick<AnyCall, 'node' | 'caller'>, role: Role, 
   const holders =
     role.holders > 0
       ? grantsOf(control, name).map(({ member }) => member)
-      : [...control.members.keys()].filter(id => runsOn(control, role, id)).slice(0, HOLDERS_SHOWN)
+      : [...control.members.keys()].filter(id => worksOn(control, role, id)).slice(0, HOLDERS_SHOWN)
   const working = new Set(workingHolders(control, role, cutOff))
   const here = node.roleStatus(name, mayReadOutput(caller))
   return {

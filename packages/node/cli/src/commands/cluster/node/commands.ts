@@ -30,6 +30,7 @@ import {
   waitForProcesses,
   waitOptions
 } from '../../../cluster/processes.ts'
+import { waitForSetup } from '../../../cluster/preparation.ts'
 import { membershipText } from '../../../cluster/voters.ts'
 import { ROLE_CLIENTS } from '../../../generated/role-clients.ts'
 import { forecastNode, forecastRenaming } from '../../../roles/forecast.ts'
@@ -37,6 +38,7 @@ import { cancelledUpdate } from '../../../roles/losses.ts'
 import { rolesText } from '../../../terminal/roles-text.ts'
 import { announceDrain, drainLines, tiedLines, waitForDataToMove, waitForHandover, waitForStarts } from './drain.ts'
 import { checkUnmanaged, checkVoter, removalPlan, removeProcesses } from './removal.ts'
+import { acceptedSkips, checkDeparture, tearDown, willTearDown } from './teardown.ts'
 import { factRows, nodeState, nodeTable, seenRows, tagsText, treeText, withParents } from './text.ts'
 
 export const nodeList = defineCommand({
@@ -311,6 +313,9 @@ async function changeNodeProcesses(
       )
 }
 
+/** How long the end of a departure waits for the new setup, as `join` does by default. */
+const SETUP_MS = 300_000
+
 export const nodeDrain = defineCommand({
   name: 'node drain',
   about: 'Drain a node and move its roles and guests.',
@@ -325,7 +330,7 @@ export const nodeDrain = defineCommand({
   options: {
     undo: {
       kind: 'flag',
-      about: "Cancel the drain, once the node's balancer is ready. Roles that have moved do not return."
+      about: "Cancel the drain, once the node's balancer is ready. Roles that have moved do not return. A leaving node is set up again."
     },
     wait: { kind: 'duration', value: 'TIME', default: '5s', about: 'Maximum time to wait for roles to move.' },
     'wait-guests': {
@@ -334,7 +339,7 @@ export const nodeDrain = defineCommand({
       default: '10m',
       about: 'Maximum time to wait for guests after that.'
     },
-    detach: { kind: 'flag', about: 'Do not wait for guests to move or, with --undo, for the balancer.' },
+    detach: { kind: 'flag', about: 'Do not wait for guests to move or, with --undo, for the balancer and the setup.' },
     yes: yesOption,
     'dry-run': dryRunOption,
     reason: reasonOption
@@ -354,6 +359,8 @@ export const nodeDrain = defineCommand({
     const shown = { ...reply, item: { ...reply.item, ...forecast } }
     const lines = undo ? [`cancelled the drain of ${member.name}`] : drainLines(shown.item)
     context.output.show(resultOf(shown, style => [...lines, processPositionText(style, position)].join('\n')))
+    if (undo && position !== null && !options.detach)
+      await waitForSetup(context, client, member, { waitMs: SETUP_MS, untilMs: performance.now() + SETUP_MS })
     if (undo || position === null) return EXIT.ok
     const stay = await waitForHandover(context, client, member.id, roles, wait)
     if (stay.length > 0)
@@ -371,7 +378,8 @@ export const nodeRemove = defineCommand({
   name: 'node remove',
   about: 'Remove a node and its processes from the cluster permanently.',
   details:
-    'After confirmation, this stops and removes the processes of the node and releases their ports. Then it ' +
+    'After confirmation, this drains the node, lets its roles tear it down, and removes its processes. If the ' +
+    'teardown fails, the node stays a member that serves nothing. Otherwise the command ' +
     'removes the node, which is disconnected within a second and can only join again as a new node, after hivemind ' +
     'agent reset. If the command is interrupted, run it again to continue. Guests and unmanaged processes that may be ' +
     'running prevent removal unless you use --force with --reason. A voter must leave the control plane first: ' +
@@ -386,9 +394,9 @@ export const nodeRemove = defineCommand({
   options: {
     force: {
       kind: 'flag',
-      about: 'Remove it even if it has guests or unmanaged processes, or a role does not answer. Requires --reason.'
+      about: 'Remove it without waiting for the teardown, even if it has guests or unmanaged processes, or a role does not answer. Requires --reason.'
     },
-    wait: { kind: 'duration', value: 'TIME', default: '60s', about: 'Maximum time to wait for each process to stop.' },
+    wait: { kind: 'duration', value: 'TIME', default: '10m', about: 'Maximum time for each step: the drain, the teardown, and stopping processes.' },
     'dry-run': dryRunOption,
     reason: reasonOption,
     yes: yesOption
@@ -402,7 +410,8 @@ export const nodeRemove = defineCommand({
     checkVoter(member)
     if (!force) checkNoData(member, `node remove ${member.name}`)
     const { items: processes } = await client.call('process-list', { query: { node: member.id } })
-    const steps = removalPlan(member, processes)
+    const tearsDown = willTearDown(member, force)
+    const steps = removalPlan(member, processes, tearsDown)
     const plan = steps.map(({ about }, at) => `${at + 1}. ${about}`).join('\n')
     await checkUnmanaged(client, member, processes, { force })
     await explainRemoval(context, member, options['dry-run'])
@@ -414,6 +423,10 @@ export const nodeRemove = defineCommand({
     if (steps.length > 1) context.progress.print(plan)
     await confirm(context, yes, member.name, `permanently remove ${member.name} (${member.id})`)
     const more = { force, waitMs: wait, reason: reason ?? `node remove ${member.name}` }
+    if (tearsDown) {
+      await checkDeparture(client, member)
+      await tearDown(context, client, member, more)
+    }
     try {
       await removeProcesses(context, member, processes, more)
     } catch (error) {
@@ -422,7 +435,8 @@ export const nodeRemove = defineCommand({
       )
       throw error
     }
-    const query = { ...reasonOf(reason), ...(force && { force: 'true' as const }) }
+    const accept = acceptedSkips(context, member).join(',')
+    const query = { ...reasonOf(reason), ...(force && { force: 'true' as const }), ...(accept && { accept }) }
     const reply = await client.call('member-remove', { params: { name: member.id }, query })
     showWritten(context, reply, `removed ${reply.item.member.name}`)
     return EXIT.ok

@@ -8,7 +8,7 @@ import type { Context } from '@hivemind/command'
 import { waitForProcesses } from '../../../cluster/processes.ts'
 
 interface RemovalStep {
-  readonly do: 'drain' | 'stop' | 'wait' | 'remove-process' | 'remove-member'
+  readonly do: 'drain' | 'tear-down' | 'stop' | 'wait' | 'remove-process' | 'remove-member'
   /** Name of the process; empty for a step about the node. */
   readonly process: string
   readonly about: string
@@ -26,14 +26,15 @@ const needsStop = ({ managed, wanted }: Process): boolean => managed && wanted =
 const isUnreachable = ({ condition }: MemberShown): boolean => condition === 'unreachable'
 
 /** The remaining steps, in order. */
-export function removalPlan(member: MemberShown, processes: readonly Process[]): readonly RemovalStep[] {
+export function removalPlan(member: MemberShown, processes: readonly Process[], tearsDown: boolean): readonly RemovalStep[] {
   const { name } = member
   const running = isUnreachable(member) ? [] : processes.filter(process => !hasEnded(process) || needsStop(process))
   const keys = (process: Process): string => (process.keys.length === 0 ? '' : `, releasing ${process.keys.join(', ')}`)
   return [
-    ...(processes.length > 0 && member.draining !== true
+    ...((processes.length > 0 || tearsDown) && member.draining !== true
       ? [{ do: 'drain', process: '', about: `drain ${name}` } as const]
       : []),
+    ...(tearsDown ? [{ do: 'tear-down', process: '', about: `tear down ${name}` } as const] : []),
     ...running
       .filter(needsStop)
       .map(process => ({ do: 'stop', process: process.name, about: `stop ${process.name}` }) as const),
