@@ -16,7 +16,7 @@ const CASES: ReadonlyArray<readonly [title: string, stop: (agent: Node, site: Si
   [
     'is removed',
     async ({ name }, site) => {
-      await site.a.run('node remove', name, '--yes')
+      await site.a.run(`node remove ${name} --force --reason disk --yes`)
     }
   ],
   [

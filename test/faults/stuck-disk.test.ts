@@ -15,7 +15,7 @@ const CASES: ReadonlyArray<readonly [title: string, fault: string, act: (agent: 
     'is removed while its disk hangs',
     HANGS,
     async ({ name }) => {
-      await site.a.run('node remove', name, '--yes')
+      await site.a.run(`node remove ${name} --force --reason disk --yes`)
     }
   ],
   [

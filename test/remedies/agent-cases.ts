@@ -103,6 +103,25 @@ export const AGENT = casesOf('agent', [
       ...rollbackFindings('c', { names: ['volume.orders'], period: 'yesterday', record: 'rolled-back' })
     ]
   },
+  {
+    raises: ['node-preparing', 'node-leaving'],
+    options: dryRun('node remove', 'node drain'),
+    compute() {
+      const setup = { ready: [], inherited: [] }
+      const departure = { report: { failed: ['pages'] } }
+      const members = mapOf({ a: { id: 'a', name: 'a', setup }, c: { id: 'c', name: 'c', departure } })
+      const roles = mapOf({
+        pages: { id: 'pages', prepares: true, holders: 0, members: [], requires: [], watches: { resources: [] } }
+      })
+      return clusterFindings(controlWith({ members, roles }))
+    }
+  },
+  {
+    raises: ['not-torn-down'],
+    make: ['resource create hivemind-teardown d-9 -d {"name":"d","roles":["pages"]}'],
+    options: { 'resource remove': '--yes' },
+    ends: true
+  },
   { raises: ['open-files'], compute: () => openFileFindings('a', 3, 'Max open files 64') },
   {
     raises: ['cluster-size', 'log-forged'],

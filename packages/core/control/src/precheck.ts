@@ -10,7 +10,7 @@ import { checkClusterRecovered } from './cluster/recovery.ts'
 import { checkUnderstood, manifestsIn } from './compat.ts'
 import { checkCronAdded, checkCronExists, checkCronTicked } from './cron/jobs.ts'
 import type { CronBodies } from './entries/cron.ts'
-import type { Draft, KnownEnvelope } from './entries/envelope.ts'
+import { type AboutMember, type Draft, isAboutMember, type KnownEnvelope } from './entries/envelope.ts'
 import type { ProcessBodies } from './entries/processes.ts'
 import type { SecretBodies } from './entries/secrets.ts'
 import type { TaskBodies } from './entries/tasks.ts'
@@ -100,32 +100,10 @@ export function checkEntry(control: Control, entry: KnownEnvelope): ErrorDetails
     case 'join-approved':
     case 'join-denied':
       return checkDecision(control, entry.body.request)
-    case 'member-left':
-      return checkDeparture(control, entry.body.member)
-    case 'member-removed':
-      return checkMemberRemoved(control, entry.body)
-    case 'member-failed':
-      return checkMemberFailed(control, entry.body.member)
-    case 'member-returned':
-      return checkMemberReturned(control, entry.body)
-    case 'member-moved':
-      return checkMemberMoved(control, entry.body)
-    case 'member-renamed':
-      return checkMemberRenamed(control, entry.body)
-    case 'member-tagged':
-      return checkMemberTagged(control, entry.body)
-    case 'member-prepared':
-      return checkMemberPrepared(control, entry.body)
-    case 'member-leaving':
-      return checkMemberLeaving(control, entry.body)
-    case 'member-torn-down':
-      return checkMemberTornDown(control, entry.body)
     case 'setting-changed':
       return checkSettingChanged(entry.body)
     case 'epoch-bumped':
       return checkEpochBumped(control, entry.body)
-    case 'member-readmitted':
-      return checkMemberReadmitted(control, entry.body)
     case 'cluster-recovered':
       return checkClusterRecovered(control, entry.body)
     case 'resource-created':
@@ -161,11 +139,40 @@ export function checkEntry(control: Control, entry: KnownEnvelope): ErrorDetails
     case 'event-type-removed':
       return checkEventTypeRemoved(control, entry.body)
     default:
-      return checkWorkEntry(control, entry)
+      return isAboutMember(entry) ? checkMemberEntry(control, entry) : checkWorkEntry(control, entry)
   }
 }
 
-type Work = KnownEnvelope & {
+function checkMemberEntry(control: Control, entry: AboutMember): ErrorDetails | null {
+  switch (entry.type) {
+    case 'member-left':
+      return checkDeparture(control, entry.body.member)
+    case 'member-removed':
+      return checkMemberRemoved(control, entry.body)
+    case 'member-failed':
+      return checkMemberFailed(control, entry.body.member)
+    case 'member-returned':
+      return checkMemberReturned(control, entry.body)
+    case 'member-moved':
+      return checkMemberMoved(control, entry.body)
+    case 'member-renamed':
+      return checkMemberRenamed(control, entry.body)
+    case 'member-tagged':
+      return checkMemberTagged(control, entry.body)
+    case 'member-prepared':
+      return checkMemberPrepared(control, entry.body)
+    case 'member-leaving':
+      return checkMemberLeaving(control, entry.body)
+    case 'member-torn-down':
+      return checkMemberTornDown(control, entry.body)
+    case 'member-readmitted':
+      return checkMemberReadmitted(control, entry.body)
+    case 'member-drained':
+      return checkMemberDrained(control, entry.body)
+  }
+}
+
+type Work = Exclude<KnownEnvelope, AboutMember> & {
   readonly type:
     | keyof TaskBodies
     | keyof CronBodies
@@ -209,8 +216,6 @@ function checkWorkEntry(control: Control, entry: Work): ErrorDetails | null {
       return checkProcessUpdated(control, entry.body)
     case 'process-removed':
       return checkProcessRemoved(control, entry)
-    case 'member-drained':
-      return checkMemberDrained(control, entry.body)
     case 'secret-key-changed':
       return checkSecretKeyChanged(control, entry.body)
     case 'secret-set':

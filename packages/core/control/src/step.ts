@@ -12,7 +12,7 @@ import { applyCronAdded, applyCronPaused, applyCronRemoved, applyCronTicked } fr
 import type { Change, Outcome } from './effect.ts'
 import type { ConsumerBodies } from './entries/consumers.ts'
 import type { CronBodies } from './entries/cron.ts'
-import type { Envelope, KnownEnvelope } from './entries/envelope.ts'
+import { type AboutMember, type Envelope, isAboutMember, type KnownEnvelope } from './entries/envelope.ts'
 import type { ProcessBodies } from './entries/processes.ts'
 import type { SecretBodies } from './entries/secrets.ts'
 import type { TaskBodies } from './entries/tasks.ts'
@@ -203,10 +203,6 @@ function applyEntry(control: Control, entry: Exclude<KnownEnvelope, { type: 'joi
       return isAboutMember(entry) ? applyMemberEntry(control, entry, at) : applyWorkEntry(control, entry, at)
   }
 }
-
-type AboutMember = Extract<KnownEnvelope, { readonly type: `member-${string}` }>
-
-const isAboutMember = (entry: KnownEnvelope): entry is AboutMember => entry.type.startsWith('member-')
 
 function applyMemberEntry(control: Control, entry: AboutMember, at: Index): readonly Change[] {
   switch (entry.type) {

@@ -76,7 +76,7 @@ export const errors = defineErrors({
   },
   HIVE_MEMBER_LEAVING: {
     about: 'The node has stopped serving, and its teardown has not ended yet.',
-    hint: 'Repeat the request to wait longer. To keep the node: hivemind node drain NAME --undo.',
+    hint: 'Try again to wait longer, or add --force to go on without it. To keep the node: hivemind node drain NAME --undo.',
     exit: 8,
     status: 409,
     changed: 'unknown',

@@ -59,7 +59,8 @@ export interface Report {
 }
 
 /** A node of the cluster. That of a machine has its name. */
-export interface NodeRow extends Pick<MemberRow, 'id' | 'name' | 'reachable' | 'failedIndex' | 'isStopped' | 'isPreparing' | 'isLeaving'> {
+export interface NodeRow
+  extends Pick<MemberRow, 'id' | 'name' | 'reachable' | 'failedIndex' | 'isStopped' | 'isPreparing' | 'isLeaving'> {
   /** Whether one of its roles reports connections. */
   readonly hasConnections: boolean
   /** The data of users that it holds, in words; empty for none. */

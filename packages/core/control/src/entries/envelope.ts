@@ -330,6 +330,10 @@ export type EnvelopeOf<Type extends EntryType> = Envelope<Type, EntryBodies[Type
 
 export type KnownEnvelope = { [Type in EntryType]: EnvelopeOf<Type> }[EntryType]
 
+export type AboutMember = Extract<KnownEnvelope, { readonly type: `member-${string}` }>
+
+export const isAboutMember = (entry: KnownEnvelope): entry is AboutMember => entry.type.startsWith('member-')
+
 /** A proposal on its way to the leader, which sets `at`. */
 export type Draft = Omit<Envelope, 'at'>
 

@@ -40,7 +40,9 @@ export const numbering = either(
 )
 
 const details = { addresses: either(absent, shape.addresses), tags: either(absent, tags) }
-export const nodeEvents = listOf(shaped({ type: nodeType, id: shape.id, name: shape.label, ...details }, 'an event about a node'))
+export const nodeEvents = listOf(
+  shaped({ type: nodeType, id: shape.id, name: shape.label, ...details }, 'an event about a node')
+)
 
 export const storedType = shaped(
   {

@@ -66,7 +66,12 @@ export interface UnfinishedTeardown extends Pick<Member, 'id' | 'name' | 'addres
  * A member is about to be removed: record the roles that it has not torn down. Without its report, those are the
  * preparing ones. Other roles rarely leave anything behind that outlives a machine.
  */
-export function recordUnfinishedTeardown(control: Control, id: NodeId | undefined, entry: Envelope, index: Index): void {
+export function recordUnfinishedTeardown(
+  control: Control,
+  id: NodeId | undefined,
+  entry: Envelope,
+  index: Index
+): void {
   const member = id === undefined ? undefined : control.members.get(id)
   if (member === undefined) return
   const { name, addresses, tags = {}, departure } = member

@@ -124,7 +124,10 @@ export const checkManifest = (
   role: string,
   spec: RoleSpec
 ): ErrorDetails | null =>
-  checkConsumerHolders(role, spec) ?? checkPreparingHolders(role, spec) ?? checkRoleKinds(control, role, spec.kinds) ?? checkRoleEvents(control, role, spec)
+  checkConsumerHolders(role, spec) ??
+  checkPreparingHolders(role, spec) ??
+  checkRoleKinds(control, role, spec.kinds) ??
+  checkRoleEvents(control, role, spec)
 
 export function checkRoleEnabled(
   control: KindTables & EventTypeTables,

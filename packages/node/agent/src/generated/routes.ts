@@ -10,7 +10,7 @@ export interface RoutesByNoun {
   'broadcasts': 'broadcast-send' | 'broadcast-watch'
   'config': 'config-list' | 'config-set' | 'config-unset'
   'control-plane': 'control-plane-list' | 'control-plane-load' | 'control-plane-add' | 'control-plane-remove' | 'control-plane-replace' | 'control-plane-transfer'
-  'drain': 'member-drain'
+  'drain': 'member-drain' | 'member-teardown'
   'epoch': 'epoch-show' | 'epoch-bump'
   'joining': 'joining-show' | 'joining-follow'
   'joins': 'join-token-list' | 'join-token-create' | 'join-token-revoke' | 'join-request-list' | 'join-request-show' | 'join-request-approve' | 'join-request-deny'

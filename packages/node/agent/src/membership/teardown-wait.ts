@@ -1,20 +1,19 @@
 /** Waits for the teardown of a leaving member, which the member itself performs and reports in the log. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { HivemindError, type Index, type NodeId } from '@hivemind/base'
+import { HivemindError, type NodeId } from '@hivemind/base'
 import { type Control, isUnreachable, teardownFailures } from '@hivemind/control'
 import { errorOf } from '../errors.ts'
 
 const POLL_MS = 25
 
 /**
- * @param since - the entry that began the attempt, which this node may not have applied yet
+ * @param control - it must include the entry that began the attempt
  * @returns the roles whose teardown has failed; none if the member has become unreachable, or is gone
  * @throws {HivemindError} HIVE_MEMBER_LEAVING if the attempt has not ended in time, HIVE_MEMBER_STAYS
  */
 export async function awaitTeardown(
-  control: () => Pick<Control, 'members' | 'failures' | 'appliedIndex'>,
+  control: () => Pick<Control, 'members' | 'failures'>,
   { id, name }: { readonly id: NodeId; readonly name: string },
-  since: Index,
   waitMs: number
 ): Promise<readonly string[]> {
   const outcome = (): readonly string[] | null => {
@@ -24,7 +23,7 @@ export async function awaitTeardown(
     throw new HivemindError(errorOf('HIVE_MEMBER_STAYS', `the departure of "${name}" was cancelled`))
   }
   for (const endMs = performance.now() + waitMs; ; await pause(POLL_MS)) {
-    const failed = control().appliedIndex < since ? null : outcome()
+    const failed = outcome()
     if (failed !== null) return failed
     if (performance.now() >= endMs) throw stillLeaving(`"${name}" is still being torn down`)
   }

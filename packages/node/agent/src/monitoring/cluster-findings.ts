@@ -92,7 +92,12 @@ function nodesOutOfService(control: Control): readonly Finding[] {
     if ((setup ?? departure) === undefined || isUnreachable(control, id)) return []
     if (departure === undefined) {
       const roles = awaitedRoles(control, member)
-      return finding('node-preparing', `node/${node}`, { node, roles }, { dependsOn: roles.map(role => `role/${role}`) })
+      return finding(
+        'node-preparing',
+        `node/${node}`,
+        { node, roles },
+        { dependsOn: roles.map(role => `role/${role}`) }
+      )
     }
     const { failed = [] } = departure.report ?? {}
     const leaving = { node, failed, isVoter: control.voters.includes(id) }

@@ -24,7 +24,9 @@ const TICK_MS = 250
 
 /** A node that is preparing or leaving runs no process, whatever state the log wants for it. */
 const keptOffline = (process: Process): Process =>
-  process.definition.wanted === 'online' ? { ...process, definition: { ...process.definition, wanted: 'offline' } } : process
+  process.definition.wanted === 'online'
+    ? { ...process, definition: { ...process.definition, wanted: 'offline' } }
+    : process
 
 export class Processes {
   readonly #options: ProcessesOptions

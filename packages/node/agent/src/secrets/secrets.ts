@@ -10,7 +10,6 @@ import {
   type Control,
   errorFromCode as controlErrorFrom,
   type EntryBodies,
-  writingFenceOf,
   isForVoters,
   placingFields,
   precheck,
@@ -18,7 +17,8 @@ import {
   readableBy,
   rotationClaim,
   type Secret,
-  unseenKeyClaim
+  unseenKeyClaim,
+  writingFenceOf
 } from '@hivemind/control'
 import type { ProposeResult } from '@hivemind/kernel'
 import { actorFor } from '../audit/actors.ts'

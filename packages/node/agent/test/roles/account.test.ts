@@ -129,6 +129,8 @@ function runRole(t: Test, dataDirectory: string, over: Partial<Role>, code: stri
       recoveryKeys: () => []
     },
     audit: { admit() {}, record() {} },
+    saveApplied: async () => {},
+    runsProcesses: () => false,
     reach: async () => {
       throw new Error('there are no other nodes')
     },

@@ -52,4 +52,6 @@ async function stateOf(client: Client, role: string, on: string): Promise<string
 }
 
 const textOf = (here: RoleHere | null | undefined): string =>
-  here == null ? '' : here.problem || (here.crashes > 0 && [here.lastEnd, ...here.words.slice(-1)].join('; ')) || here.report
+  here == null
+    ? ''
+    : here.problem || (here.crashes > 0 && [here.lastEnd, ...here.words.slice(-1)].join('; ')) || here.report

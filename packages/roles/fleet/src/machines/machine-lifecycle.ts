@@ -105,7 +105,8 @@ function stepInState(machine: Machine, seen: Observation, now: number): Step {
       if (joined && report !== null && unready === null) return enter('ready', 'its roles are ready')
       if (now < since + bootMs) return { type: 'wait' }
       if (state === 'booting') return enter('failed', 'its node did not join in time')
-      if (seen.isPreparing) return enter('failed', `its node was not set up in time: ${unready ?? 'it does not answer'}`)
+      if (seen.isPreparing)
+        return enter('failed', `its node was not set up in time: ${unready ?? 'it does not answer'}`)
       // Once its node has joined, people may use it, whether it reports that or not, and also while it is unreachable.
       return joined && report?.active === 0 && typeof unready === 'string'
         ? enter('failed', `its roles were not ready in time: ${unready}`)

@@ -73,3 +73,11 @@ t.test('a drained machine waits until its replicas are replaced, for a limited t
   t.match(nextStep(draining, seen, PROVISION_MS), { state: 'deleting' })
   t.match(nextStep(draining, { ...seen, drainLimitMs: 5 }, 5), { state: 'deleting' })
 })
+
+t.test('a machine whose node was never set up is given up at the boot limit, even if it does not answer', async t => {
+  for (const seen of [{ unready: 'firewall is failing' }, { node: 'unreachable' as const }]) {
+    const preparing = { ...joined, ...seen, isPreparing: true }
+    t.same(nextStep(machine('joined'), preparing, PROVISION_MS - 1), { type: 'wait' })
+    t.match(nextStep(machine('joined'), preparing, PROVISION_MS), { state: 'failed', reason: 'not set up in time' })
+  }
+})

@@ -136,6 +136,7 @@ export const PATHS = {
   'role-backlogs': get('/v1/roles/{name}/backlogs'),
   'process-update': post('/v1/processes/{name}/update'),
   'backup-resume': post('/v1/backup/resume'),
+  'member-teardown': post('/v1/members/{name}/teardown'),
 } as const satisfies Record<string, RoutePath>
 
 export type RouteName = keyof typeof PATHS

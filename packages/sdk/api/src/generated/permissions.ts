@@ -71,6 +71,7 @@ export const PERMISSIONS = {
   'process-remove': 'operator',
   'process-lines': 'viewer',
   'member-drain': 'operator',
+  'member-teardown': 'admin',
   'secret-list': 'viewer',
   'secret-show': 'viewer',
   'secret-set': 'admin',

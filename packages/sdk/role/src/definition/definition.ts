@@ -532,9 +532,20 @@ function checkDefinition(definition: Parts | undefined): void {
   if (problem !== null) throw new HivemindError(manifestError(problem))
 }
 
-function problemOf({ config, select, track, reconcile, watches, prepares, holders, ready, asks = {} }: Parts): string | null {
+function problemOf({
+  config,
+  select,
+  track,
+  reconcile,
+  watches,
+  prepares,
+  holders,
+  ready,
+  asks = {}
+}: Parts): string | null {
   if (prepares === true && holders !== 'every') return "prepares: expected holders: 'every'"
-  if (prepares === true && typeof ready !== 'function') return 'ready: expected a function in a role that prepares nodes'
+  if (prepares === true && typeof ready !== 'function')
+    return 'ready: expected a function in a role that prepares nodes'
   if (config !== undefined && typeof Object(config).safeParse !== 'function')
     return 'config: expected a zod schema, such as z.object({ port: z.int() })'
   if (reconcile !== undefined && typeof reconcile !== 'function') return 'reconcile: expected a function'

@@ -170,7 +170,10 @@ export function answerMembership(
   }
   const found = members.find(({ id }) => id === request.member)
   const machine = resources.find(({ kind, name }) => kind === 'machine' && name === found?.name)
-  if (found?.reachable === true && !(request.retire && ['deleting', 'failed'].includes(String(machine?.definition['state']))))
+  if (
+    found?.reachable === true &&
+    !(request.retire && ['deleting', 'failed'].includes(String(machine?.definition['state'])))
+  )
     throw new HivemindError(errorFrom('HIVE_MEMBER_REACHABLE', `"${found.name}" is not unreachable`))
   if (request.retire && found?.isVoter === true)
     throw new HivemindError(errorFrom('HIVE_MEMBER_IS_VOTER', `"${found.name}" is a voter`))

@@ -17,7 +17,10 @@ export async function findFaults(
 }
 
 /** Run the health check. Never rejects. */
-export async function checkHealth(health: NonNullable<Role['health']>, context: Context<unknown>): Promise<RunnerEvent> {
+export async function checkHealth(
+  health: NonNullable<Role['health']>,
+  context: Context<unknown>
+): Promise<RunnerEvent> {
   try {
     return { type: 'health', problem: await health(context) }
   } catch (error) {

@@ -17,12 +17,7 @@ import { traceOf } from '../failures/error-report.ts'
 import { failureEvent } from '../failures/log-entry.ts'
 import { defaultsOf, type WithDefaults } from '../kinds/defaults.ts'
 import { type RoleMetrics, readMetrics } from '../monitoring/metrics.ts'
-import {
-  type CheckedProblem,
-  type ProblemReport,
-  readProblems,
-  reportProblems
-} from '../monitoring/problems.ts'
+import { type CheckedProblem, type ProblemReport, readProblems, reportProblems } from '../monitoring/problems.ts'
 import type { ConsumerCall, ConsumerOutcome } from '../protocol/consumers.ts'
 import type { SleepConsent } from '../protocol/messages.ts'
 import type { Activity, ViewProgress } from '../protocol/progress.ts'
@@ -209,7 +204,11 @@ export class Runner {
    * @param after - the fence under which an earlier process has worked, which did not clean up
    * @returns how `release` has failed; null if it has not
    */
-  async revoke(reason: ReleaseReason | null = 'stopping', after?: number, isNodeRemoved = false): Promise<ReleaseFailure | null> {
+  async revoke(
+    reason: ReleaseReason | null = 'stopping',
+    after?: number,
+    isNodeRemoved = false
+  ): Promise<ReleaseFailure | null> {
     if (after !== undefined)
       this.#worked ??= {
         input: { index: 0, fence: after, degraded: false },

@@ -47,9 +47,9 @@ export async function tearDown(
   const known = node.control().members.get(member.id)
   const isFailed = refusedOf(teardownFailures(known) ?? []).length > 0
   const leaving = draft(call, 'member-leaving', { member: member.id }, { reason: terms.reason })
-  const since =
-    known?.departure === undefined || isFailed ? (await proposeOne(call, leaving)).index : known.departure.index
-  const refused = refusedOf(await awaitTeardown(node.control, member, index(since), deadlineMs * WAIT_SHARE))
+  if (known?.departure === undefined || isFailed)
+    await node.waitForApplied(index((await proposeOne(call, leaving)).index), deadlineMs)
+  const refused = refusedOf(await awaitTeardown(node.control, member, deadlineMs * WAIT_SHARE))
   if (refused.length > 0) throw new HivemindError(await teardownRefusal(call, member, refused))
 }
 

@@ -33,4 +33,3 @@ export async function keptErrors(
 }
 
 const KEPT_ERRORS = roleMessage.pick({ text: true }).extend({ subject: roleMessage.shape.text }).array()
-

@@ -29,7 +29,10 @@ export const PHASE_TYPES = {
     cause: ({ node, roles }: { node: string; roles: readonly string[] }) =>
       `${node} serves nothing, because it still waits for its setup by ${rolesText(roles)}`,
     remedy: ({ node, roles: [role = 'ROLE'] }) => [
-      step('Repair what holds up the role, and the node will serve by itself: ', hivemind`role logs ${role} --on ${node}`)
+      step(
+        'Repair what holds up the role, and the node will serve by itself: ',
+        hivemind`role logs ${role} --on ${node}`
+      )
     ]
   }),
 
@@ -38,7 +41,8 @@ export const PHASE_TYPES = {
     reporter: 'voter',
     severity: 'warning',
     afterMs: 360_000, // A teardown may take five minutes.
-    meaning: 'A node serves nothing, but is still a member. Its [teardown](../how-to/nodes.md#if-the-teardown-fails) has failed, or its removal was interrupted.',
+    meaning:
+      'A node serves nothing, but is still a member. Its [teardown](../how-to/nodes.md#if-the-teardown-fails) has failed, or its removal was interrupted.',
     advice: 'Repair the role and remove the node again, or keep the node with `node drain --undo`.',
     cause: ({ node, failed }: LeavingNode) =>
       `${node} is leaving and serves nothing, but ` +
@@ -57,12 +61,17 @@ export const PHASE_TYPES = {
     reporter: 'voter',
     severity: 'warning',
     afterMs: 0,
-    meaning: 'A node is gone without a [complete teardown](../how-to/nodes.md#if-the-teardown-fails), so its setup may have left something behind.',
+    meaning:
+      'A node is gone without a [complete teardown](../how-to/nodes.md#if-the-teardown-fails), so its setup may have left something behind.',
     advice: 'Undo the setup yourself, and then remove the resource that records it.',
     cause: ({ node, roles, addresses: [address] }: FormerNode) =>
       `${node}${address === undefined ? '' : ` (${address})`} is no longer a member, but ${rolesText(roles)} did not tear it down`,
     remedy: ({ record }) => [
-      step("Undo the setup on the machine and in outside services. For the node's details: ", hivemind`resource show ${record}`, '.'),
+      step(
+        "Undo the setup on the machine and in outside services. For the node's details: ",
+        hivemind`resource show ${record}`,
+        '.'
+      ),
       step('Then: ', hivemind`resource remove ${record}`)
     ]
   })

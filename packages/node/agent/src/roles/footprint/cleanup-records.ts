@@ -89,7 +89,11 @@ export class CleanupRecords {
   }
 
   /** The role could not clean up. */
-  fail(role: string, problem: string, { beganMs, isLeaving }: { readonly beganMs: number; readonly isLeaving: boolean }): void {
+  fail(
+    role: string,
+    problem: string,
+    { beganMs, isLeaving }: { readonly beganMs: number; readonly isLeaving: boolean }
+  ): void {
     if (beganMs < this.#resetAtMs) return
     const count = (this.#failures.get(role)?.count ?? 0) + 1
     const [firstMs, longestMs] = isLeaving ? RETRY_MS.leaving : RETRY_MS.usual

@@ -3,7 +3,7 @@
  * node's roles, and works out the packages and ports that a new node needs.
  */
 import { randomBytes } from 'node:crypto'
-import { HivemindError, type Index, type NodeId, nodeId, wallMs } from '@hivemind/base'
+import { HivemindError, type NodeId, nodeId, wallMs } from '@hivemind/base'
 import {
   type Control,
   checkDeparture,
@@ -41,7 +41,8 @@ import type { LocalRoleStatus } from '../process/local-status.ts'
 import type { NodeServices } from '../process/node-services.ts'
 import type { RequestHandlers, RoleCaller } from './role-requests.ts'
 
-interface MembershipOptions extends Pick<NodeServices, 'self' | 'control' | 'now' | 'request' | 'calls' | 'hostFacts'> {
+interface MembershipOptions
+  extends Pick<NodeServices, 'self' | 'control' | 'now' | 'request' | 'calls' | 'hostFacts' | 'catchUp'> {
   readonly localStatus: (role: string) => LocalRoleStatus | null
 }
 
@@ -147,8 +148,11 @@ async function tearDown(
   const { id: member, name, departure } = node
   if (!control().releases.has(PREPARATION_SINCE)) return
   if (departure !== undefined && now() >= departure.at + TEARDOWN_MS_MAX) return
-  const since = departure?.index ?? (await write(options, caller, { type: 'member-leaving', body: { member }, ...grounds }))
-  const failed = await awaitTeardown(control, node, since, departure === undefined ? TEARDOWN_WAIT_MS : 0)
+  if (departure === undefined) {
+    await write(options, caller, { type: 'member-leaving', body: { member }, ...grounds })
+    if (!(await options.catchUp(WRITE_MS))) throw stillLeaving(`the teardown of "${name}" has begun`)
+  }
+  const failed = await awaitTeardown(control, node, departure === undefined ? TEARDOWN_WAIT_MS : 0)
   if (failed.length > 0) throw stillLeaving(`the teardown of ${failed.join(', ')} has failed on "${name}"`)
 }
 
@@ -226,7 +230,7 @@ async function write(
   { self, request }: MembershipOptions,
   { role, author, reason = '' }: RoleCaller,
   entry: Write
-): Promise<Index> {
+): Promise<void> {
   const draft: Draft = {
     ...entry,
     version: 1,
@@ -239,7 +243,6 @@ async function write(
   }
   const result = await proposeDraft(request, draft, WRITE_MS)
   if (result.type === 'refused') throw new HivemindError(result.error)
-  return result.index
 }
 
 /** After that time, a role whose code could not be read is tried again. */

@@ -534,7 +534,13 @@ export class RoleSupervisor {
 
   #handleExit(reason: string): void {
     const { role } = this.#desired
-    const { hasLapsed = false, isDismissed = false, lastLines = [], revokedFor, releaseProblem = '' } = this.#process ?? {}
+    const {
+      hasLapsed = false,
+      isDismissed = false,
+      lastLines = [],
+      revokedFor,
+      releaseProblem = ''
+    } = this.#process ?? {}
     this.releaseProblem = revokedFor === 'removed' ? releaseProblem : ''
     ;[this.#process, this.#lastLines] = [null, lastLines]
     const isCrash = mayRun(this.#desired) && !hasLapsed && this.#revision === role.revision

@@ -22,7 +22,10 @@ export const leave = defineCommand({
   examples: ['hivemind leave --reason "replaced by px-14"', 'hivemind leave --yes'],
   operands: [],
   options: {
-    force: { kind: 'flag', about: 'Leave without waiting for the teardown, even if this node has guests. Their disks stay on it.' },
+    force: {
+      kind: 'flag',
+      about: 'Leave without waiting for the teardown, even if this node has guests. Their disks stay on it.'
+    },
     reason: reasonOption,
     yes: yesOption,
     wait: {

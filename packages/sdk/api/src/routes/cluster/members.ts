@@ -18,7 +18,8 @@ import {
 } from '../../schemas/primitive.ts'
 import { LEADER_ERRORS, LOSS_ERRORS, type Routes } from '../../schemas/route.ts'
 
-const FORCE = 'Proceed even if the member has data, such as guests, or if a role cannot be asked. Do not wait for its teardown.'
+const FORCE =
+  'Proceed even if the member has data, such as guests, or if a role cannot be asked. Do not wait for its teardown.'
 export const condition = z.enum(['self', 'alive', 'suspect', 'unreachable', 'unknown'])
 
 const member = z
@@ -39,7 +40,10 @@ const member = z
       .optional()
       .meta({ description: 'Tags for selectors; absent if there are none.' }),
     draining: z.boolean().optional().meta({ description: 'Whether the member is draining; absent if not.' }),
-    preparing: z.array(z.string()).optional().meta({ description: 'The roles that must get ready before it serves; absent for none.' }),
+    preparing: z
+      .array(z.string())
+      .optional()
+      .meta({ description: 'The roles that must get ready before it serves; absent for none.' }),
     leaving: z.boolean().optional().meta({ description: 'Whether its teardown has begun; absent if not.' }),
     wanted: z.enum(['voter', 'member']).meta({ description: 'The desired membership.' }),
     raft: z.enum(['voter', 'learner', 'none']).meta({ description: 'The membership in the Raft configuration.' }),
@@ -81,7 +85,10 @@ const memberShown = member
     }),
     observed: z.array(seen).default([]).meta({ description: 'What its roles report about resources.' }),
     data: z.array(z.string()).optional().meta({ description: 'The resources whose data it stores, such as vm/db.' }),
-    canTearDown: z.boolean().optional().meta({ description: 'False while it is unreachable, or an upgrade from 0.1.8 is unfinished.' })
+    canTearDown: z
+      .boolean()
+      .optional()
+      .meta({ description: 'False while it is unreachable, or an upgrade from 0.1.8 is unfinished.' })
   })
   .meta({ id: 'MemberShown' })
 export type MemberShown = z.output<typeof memberShown>

@@ -155,7 +155,10 @@ const role = z
     requires: strings,
     observes: strings.default([]).meta({ description: 'Resource kinds that it observes.' }),
     bootstrapRequires: strings,
-    prepares: z.boolean().optional().meta({ description: 'True if a new node serves only after this role was ready there.' }),
+    prepares: z
+      .boolean()
+      .optional()
+      .meta({ description: 'True if a new node serves only after this role was ready there.' }),
     unmet: strings.meta({ description: 'Required capabilities that no reachable member provides.' }),
     degraded: z.enum(['continue', 'stop']),
     config: settings,

@@ -16,11 +16,11 @@ import {
   missingCapabilities,
   needsLease,
   type Placement,
+  PREPARATION_SINCE,
   type Role,
   type RoleSpec,
   type RoleUpdate,
   runsOn,
-  PREPARATION_SINCE,
   workingHolders,
   worksOn
 } from '@hivemind/control'
@@ -32,6 +32,7 @@ import { changedParts } from '../../../roles/code/manifest-changes.ts'
 import { requireOwnEvents, withoutEarlyEvents } from '../../../roles/code/shipped-events.ts'
 import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
 import { type AnyCall, type Call, type HandlersOf, list, one } from '../../call/call.ts'
+import { mayReadOutput } from '../../call/kept-errors.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed, unknownRole } from '../../call/lookups.ts'
 import { checkUpgradeFinished, isUpgradeFinished } from '../../call/upgrade-gate.ts'
@@ -44,7 +45,6 @@ import { accountLosses, checkRoleLosses } from './role-changes/losses.ts'
 import { describeRollback, requestedPrevious } from './role-changes/rollback.ts'
 import { isSameValue } from './role-changes/settings.ts'
 import { requireCopies } from './role-code.ts'
-import { mayReadOutput } from '../../call/kept-errors.ts'
 import { replyOfVoter, withUpdateError } from './role-errors.ts'
 import { hereOf } from './role-nodes.ts'
 

@@ -21,6 +21,7 @@ import {
 } from '@hivemind/command/output'
 import { checkedName } from '../../../agent/first-start.ts'
 import { checkNoData, explainRemoval } from '../../../cluster/node-data.ts'
+import { waitForSetup } from '../../../cluster/preparation.ts'
 import {
   hasSettled,
   processPositionText,
@@ -30,7 +31,6 @@ import {
   waitForProcesses,
   waitOptions
 } from '../../../cluster/processes.ts'
-import { waitForSetup } from '../../../cluster/preparation.ts'
 import { membershipText } from '../../../cluster/voters.ts'
 import { ROLE_CLIENTS } from '../../../generated/role-clients.ts'
 import { forecastNode, forecastRenaming } from '../../../roles/forecast.ts'
@@ -330,7 +330,8 @@ export const nodeDrain = defineCommand({
   options: {
     undo: {
       kind: 'flag',
-      about: "Cancel the drain, once the node's balancer is ready. Roles that have moved do not return. A leaving node is set up again."
+      about:
+        "Cancel the drain, once the node's balancer is ready. Roles that have moved do not return. A leaving node is set up again."
     },
     wait: { kind: 'duration', value: 'TIME', default: '5s', about: 'Maximum time to wait for roles to move.' },
     'wait-guests': {
@@ -394,9 +395,15 @@ export const nodeRemove = defineCommand({
   options: {
     force: {
       kind: 'flag',
-      about: 'Remove it without waiting for the teardown, even if it has guests or unmanaged processes, or a role does not answer. Requires --reason.'
+      about:
+        'Remove it without waiting for the teardown, even if it has guests or unmanaged processes, or a role does not answer. Requires --reason.'
     },
-    wait: { kind: 'duration', value: 'TIME', default: '10m', about: 'Maximum time for each step: the drain, the teardown, and stopping processes.' },
+    wait: {
+      kind: 'duration',
+      value: 'TIME',
+      default: '10m',
+      about: 'Maximum time for each step: the drain, the teardown, and stopping processes.'
+    },
     'dry-run': dryRunOption,
     reason: reasonOption,
     yes: yesOption

@@ -26,7 +26,11 @@ const needsStop = ({ managed, wanted }: Process): boolean => managed && wanted =
 const isUnreachable = ({ condition }: MemberShown): boolean => condition === 'unreachable'
 
 /** The remaining steps, in order. */
-export function removalPlan(member: MemberShown, processes: readonly Process[], tearsDown: boolean): readonly RemovalStep[] {
+export function removalPlan(
+  member: MemberShown,
+  processes: readonly Process[],
+  tearsDown: boolean
+): readonly RemovalStep[] {
   const { name } = member
   const running = isUnreachable(member) ? [] : processes.filter(process => !hasEnded(process) || needsStop(process))
   const keys = (process: Process): string => (process.keys.length === 0 ? '' : `, releasing ${process.keys.join(', ')}`)

@@ -35,7 +35,7 @@ export async function tearDown(
     for (const one of left) progress.failed(one)
     if (left.length > 0) progress.hint(`${name} stays drained until you run: ${undo}`)
   }
-  for (const untilMs = performance.now() + waitMs; ; ) {
+  for (const untilMs = performance.now() + waitMs; ;) {
     throwIfInterrupted(io.stop, `Run the command again, or keep the node: ${undo}`)
     progress.step(`tearing down ${name}`)
     try {

@@ -40,7 +40,14 @@ export const nodeTable = (members: readonly Member[], style: Style, selector?: s
   )
 
 /** The state of a node, such as `up` or `up, draining`. */
-export function nodeState({ condition, stopped, shutOut, draining, preparing, leaving }: Member): ReturnType<typeof conditionWord> {
+export function nodeState({
+  condition,
+  stopped,
+  shutOut,
+  draining,
+  preparing,
+  leaving
+}: Member): ReturnType<typeof conditionWord> {
   const word = conditionWord(condition, stopped, shutOut)
   const phases = leaving ? ['leaving'] : [...(preparing ? ['preparing'] : []), ...(draining ? ['draining'] : [])]
   return phases.length === 0 ? word : { text: [word.text, ...phases].join(', '), paint: 'yellow' }
