@@ -53,7 +53,9 @@ t.test('a machine whose setup always fails never serves, and is deleted', { skip
   for (const role of ['ssh-proxy', 'hypervisor'])
     await site.run(`role enable ${role} -l pool=px --config`, JSON.stringify(localSettings(role, port, site.directory)))
   await site.run('pool change px --minimum 1 --maximum 1')
-  const { name } = await until('a machine', async () => (await machinesOf(site)).find(({ state }) => state === 'joined'))
+  const { name } = await until('a machine', async () =>
+    (await machinesOf(site)).find(({ state }) => state === 'joined')
+  )
   let hasServed = false
   await until(
     'its deletion',
@@ -64,8 +66,13 @@ t.test('a machine whose setup always fails never serves, and is deleted', { skip
     300_000
   )
   t.strictSame([hasServed, setup.journal(name), cloud.created], [false, 'teardown', [name]])
-  t.strictSame((await site.a.client.members()).map(one => one.name), ['a'])
+  t.strictSame(
+    (await site.a.client.members()).map(one => one.name),
+    ['a']
+  )
   await until('the problem', async () =>
-    (await site.a.problems()).some(({ cause }) => /did not start: its node was not set up in time: host-setup/.test(cause))
+    (await site.a.problems()).some(({ cause }) =>
+      /did not start: its node was not set up in time: host-setup/.test(cause)
+    )
   )
 })

@@ -23,7 +23,10 @@ t.test('a node serves only between its setup and its teardown', { skip }, async 
   const setup = new HostSetup(site)
   const ports = { dns: await freePort(), nginx: await freePort(), 'ssh-proxy': await freePort() }
   for (const [role, port] of Object.entries({ ...ports, hypervisor: 0 })) {
-    const settings = { ...localSettings(role, port, site.directory), ...(role === 'nginx' && { httpsPort: await freePort() }) }
+    const settings = {
+      ...localSettings(role, port, site.directory),
+      ...(role === 'nginx' && { httpsPort: await freePort() })
+    }
     await site.a.run(`role enable ${role} -l edge --config`, JSON.stringify(settings))
   }
   for (const path of [setup.path, site.write('daemon.ts', DAEMON)]) await site.a.run(`role enable ${path} -l edge`)

@@ -46,7 +46,10 @@ t.test('a voter whose teardown fails stays, serves nothing after a crash, and le
 
   setup.repair('teardown')
   t.match(await b.try('leave --yes'), { code: 0, stdout: /^b left/ })
-  t.strictSame([setup.journal('b'), await memberOf('b'), await leftovers()], ['setup serve stop teardown', undefined, []])
+  t.strictSame(
+    [setup.journal('b'), await memberOf('b'), await leftovers()],
+    ['setup serve stop teardown', undefined, []]
+  )
   await until('the end of its agent', () => !isAlive(b.pid))
   b.pid = 0
 })

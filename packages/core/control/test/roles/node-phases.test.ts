@@ -46,7 +46,12 @@ const report = (control: Control, failed: readonly string[], since = control.mem
 const unfinished = (control: Control): unknown[] =>
   resourcesOfKind(control, TEARDOWN_KIND).map(({ definition }) => definition['roles'])
 const fail = (control: Control) =>
-  apply(control, 'member-failed', { member: b, incarnation: 0, observers: 1, accusers: [{ id: a, missed: 3, denied: 0, silentTicks: 9, connected: false }] })
+  apply(control, 'member-failed', {
+    member: b,
+    incarnation: 0,
+    observers: 1,
+    accusers: [{ id: a, missed: 3, denied: 0, silentTicks: 9, connected: false }]
+  })
 
 t.test('a new member holds only the preparing roles until each has been ready', async t => {
   const control = clusterWith({ disks: {}, firewall: {}, elsewhere: { selector: 'zone=ams' } })

@@ -43,6 +43,7 @@ function makeNode(events = ['token-created', 'member-removed']) {
     calls: new PeerCalls(),
     localStatus: () => null,
     hostFacts: () => null,
+    catchUp: async () => true,
     async request(request) {
       if (request.type === 'propose') drafts.push(...request.drafts)
       return { type: 'proposed', results: [{ type: 'applied', index: index(9) } as never] }
@@ -168,4 +169,21 @@ t.test('a voter, data and members.failed keep a node from being retired, and it 
 t.test('a role without the grant or the declaration is refused', async t => {
   await t.rejects(makeNode().send(TOKEN, 4), { code: 'HIVE_ROLE_FENCED' })
   await t.rejects(makeNode(['*']).send(TOKEN), { code: 'HIVE_ROLE_UNDECLARED' })
+})
+
+t.test('a node is retired when it is torn down, or after ten minutes of a failing teardown', async t => {
+  for (const [failed, ageMs, isRetired] of [
+    [null, 599_999, false],
+    [['firewall'], 599_999, false],
+    [['firewall'], 600_000, true],
+    [[], 0, true]
+  ] as const) {
+    const { control, drafts, send } = makeMachine('failed')
+    control.releases.set('0.1.9', {} as never)
+    const departure = { at: 1_000 - ageMs, index: 8, ...(failed && { report: { since: 8, failed } }) }
+    control.members.set(GONE, { ...control.members.get(GONE), departure } as never)
+    const outcome = await send(RETIREMENT).catch(({ code }) => code)
+    const expected = isRetired ? [null, 'member-removed'] : ['HIVE_MEMBER_LEAVING', undefined]
+    t.strictSame([outcome, drafts.at(-1)?.type], expected, `${failed} after ${ageMs} ms`)
+  }
 })
