@@ -80,3 +80,24 @@ t.test('when its agent is killed, it says so and ends the programs of the role',
   t.match(started.dev.command.written(), /HIVE_CLI_AGENT_DIED/)
   t.strictSame([started.pids.filter(isAlive), existsSync(directoryOf(started))], [[], false])
 })
+
+t.test('it shows whether a preparing role would let a node serve, and tears its node down at the end', async t => {
+  const save = (isReady: boolean) =>
+    desk.save(
+      'firewall/index.ts',
+      `
+import { writeFileSync } from 'node:fs'
+import { defineRole } from '@hivemind/role'
+export const role = defineRole({
+  name: 'firewall', version: '1.0.0', holders: 'every', prepares: true, ready: () => ${isReady},
+  release: (reason, _context, { isNodeRemoved }) => writeFileSync('${join(desk.home, 'firewall')}.last', reason + isNodeRemoved)
+})`
+    )
+  save(false)
+  const dev = desk.develop('firewall')
+  await dev.prints(/firewall is not ready, so a new node would wait/)
+  save(true)
+  await dev.prints(/firewall is ready, so a new node would serve/)
+  t.equal(await dev.end('SIGINT'), 0)
+  t.equal(readFileSync(join(desk.home, 'firewall.last'), 'utf8'), 'removedtrue')
+})
