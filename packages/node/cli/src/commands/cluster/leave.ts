@@ -10,6 +10,8 @@ import { adviseRotation, waitForVoterChange } from '../../cluster/voters.ts'
 import { acceptedSkips, checkDeparture, tearDown, willTearDown } from './node/teardown.ts'
 
 const POLL_MS = 50
+/** After these errors the node has changed, but its agent goes on. */
+const TEARDOWN_ERRORS = ['HIVE_LOSS_REFUSED', 'HIVE_MEMBER_LEAVING', 'HIVE_MEMBER_STAYS']
 
 export const leave = defineCommand({
   name: 'leave',
@@ -85,7 +87,7 @@ async function endedByLeaving(context: Context, error: unknown, waitMs: number):
     io: { stop }
   } = context
   if (!(error instanceof HivemindError) || error.details.changed !== 'unknown' || !isLocal(location)) return false
-  if (error.details.status === 409) return false // The agent has answered.
+  if (TEARDOWN_ERRORS.includes(error.code)) return false
   const until = performance.now() + waitMs
   while (runningPid(location.dataDir) !== null && performance.now() < until && !stop.aborted) await pause(POLL_MS, stop)
   return lastError(location.dataDir)?.code === 'HIVE_MEMBER_LEFT'
