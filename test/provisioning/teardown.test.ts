@@ -1,6 +1,6 @@
 /**
- * Goal: a node leaves only after its teardown, or else a problem says what is left. Method: real agents, and roles whose
- * `release` fails.
+ * Goal: a node leaves only after its teardown, or else a problem says what is left. Method: real agents, and roles
+ * whose `release` fails.
  */
 import t from 'tap'
 import { HostSetup } from '../rig/fixtures/roles/host-setup.ts'

@@ -1,6 +1,7 @@
 /**
  * Events about nodes. A consumer may read an entry when the state has long forgotten its node, so the leader writes the
- * ID, name, addresses and tags into the entry. It begins with that once all members run 0.1.7, so that every leader does.
+ * ID, name, addresses and tags into the entry. It begins with that once all members run 0.1.7, so that every leader
+ * does.
  *
  * Pure.
  */

@@ -89,7 +89,7 @@ export function fenceOf(
   return role.holders === 0 ? role.changedIndex : (control.grants.get(grantKey(name, member))?.fence ?? null)
 }
 
-/** As `fenceOf`. But a leaving member keeps the fences of its roles for their teardown, which may write and read secrets. */
+/** As `fenceOf`. But a leaving member keeps its fences, because a teardown may write, and read secrets. */
 export function writingFenceOf(
   control: Pick<Control, 'roles' | 'grants' | 'members'>,
   name: string,

@@ -49,7 +49,7 @@ export const COMMANDS: Readonly<Record<string, () => Promise<AnyCommand>>> = {
   'join-token list': async () => anyCommand((await import('./cluster/join-token.ts')).joinTokenList),
   'join-token revoke': async () => anyCommand((await import('./cluster/join-token.ts')).joinTokenRevoke),
   'join': async () => anyCommand((await import('./cluster/join.ts')).join),
-  'leave': async () => anyCommand((await import('./cluster/leave.ts')).leave),
+  'leave': async () => anyCommand((await import('./cluster/node/leave.ts')).leave),
   'member list': async () => anyCommand((await import('./cluster/member.ts')).memberList),
   'member why': async () => anyCommand((await import('./cluster/member.ts')).memberWhy),
   'node list': async () => anyCommand((await import('./cluster/node/commands.ts')).nodeList),

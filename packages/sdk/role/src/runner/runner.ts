@@ -29,6 +29,7 @@ import { ActivityCounter } from './activity.ts'
 import { askError, callerOf, checkAsk, needsCurrentView, staleViewError } from './ask-checks.ts'
 import { runConsumer } from './consumers.ts'
 import { type Call, makeContext } from './context-factory.ts'
+import { checkHealth, findFaults, type ReleaseFailure, runRelease } from './hook-calls.ts'
 import {
   type AskCaller,
   attributingHost,
@@ -40,8 +41,6 @@ import {
 } from './host.ts'
 import { type EnabledKinds, hasRetiredFields, refusalByKinds } from './kind-checks.ts'
 import { answerUnlessLosing, requireAccepted } from './loss-check.ts'
-import { type ReleaseFailure, runRelease } from './release.ts'
-import { checkHealth, findFaults } from './reports.ts'
 import { Alarm, Timetable } from './timers/timetable.ts'
 
 const RETRY_MS = 100

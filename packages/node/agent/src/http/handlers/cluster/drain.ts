@@ -4,12 +4,12 @@ import { HivemindError, type NodeId } from '@hivemind/base'
 import { fenceOf, isDraining } from '@hivemind/control'
 import { obstacleToHolding } from '@hivemind/kernel'
 import { type AnyCall, type HandlersOf, one } from '../../call/call.ts'
-import { canTearDown, checkNoData, tearDown } from '../../call/departures.ts'
 import { cutOffFromLeader } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
 import { checkDrainLosses, checkNodeLosses } from '../../call/loss-checks.ts'
 import { draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
 import { quorumError } from './control-plane.ts'
+import { canTearDown, checkNoData, tearDown } from './departures.ts'
 
 function hasSuccessor({ node }: AnyCall, name: string, cutOff: readonly NodeId[]): boolean {
   const control = node.control()

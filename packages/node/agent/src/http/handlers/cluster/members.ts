@@ -10,11 +10,11 @@ import { rolesHeldBy } from '../../../membership/member-roles.ts'
 import { dataNames } from '../../../membership/node-data.ts'
 import { timeText } from '../../../os/time.ts'
 import { type AnyCall, type HandlersOf, list, one, type Service } from '../../call/call.ts'
-import { canTearDown, checkNoData, tearDown } from '../../call/departures.ts'
 import { findMember, memberNamed, unknownMember } from '../../call/lookups.ts'
 import { checkNodeLosses } from '../../call/loss-checks.ts'
 import { observationsBy } from '../../call/observations.ts'
 import { draft, proposeOne, waitForApplied } from '../../call/write-commands.ts'
+import { canTearDown, checkNoData, tearDown } from './departures.ts'
 
 export const handlers: HandlersOf<'members'> = {
   'member-list'(call) {

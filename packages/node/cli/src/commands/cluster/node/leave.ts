@@ -5,9 +5,9 @@ import { type Context, defineCommand, isLocal, pause } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import { lastError, runningPid } from '@hivemind/command/local-agent'
 import { reasonOf, reasonOption, showWritten, yesOption } from '@hivemind/command/output'
-import { checkNoData, explainRemoval } from '../../cluster/node-data.ts'
-import { adviseRotation, waitForVoterChange } from '../../cluster/voters.ts'
-import { acceptedSkips, checkDeparture, tearDown, willTearDown } from './node/teardown.ts'
+import { checkNoData, explainRemoval } from '../../../cluster/node-data.ts'
+import { adviseRotation, waitForVoterChange } from '../../../cluster/voters.ts'
+import { acceptedSkips, checkDeparture, tearDown, willTearDown } from './teardown.ts'
 
 const POLL_MS = 50
 /** After these errors the node has changed, but its agent goes on. */
@@ -86,6 +86,7 @@ async function endedByLeaving(context: Context, error: unknown, waitMs: number):
     location,
     io: { stop }
   } = context
+  if (error instanceof HivemindError && error.code === 'HIVE_MEMBER_LEFT') return true
   if (!(error instanceof HivemindError) || error.details.changed !== 'unknown' || !isLocal(location)) return false
   if (TEARDOWN_ERRORS.includes(error.code)) return false
   const until = performance.now() + waitMs

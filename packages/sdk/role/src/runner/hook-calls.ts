@@ -1,10 +1,13 @@
-/** Runs the `release` of a role within its time limit, and logs its failure. */
+/** Calls the hooks of a role that run outside its reconcile loop, and turns what they throw into reports. */
+
 import type { Context } from '../context/context.ts'
 import type { Role } from '../definition/definition.ts'
 import { type ReleaseReason, TEARDOWN_MS } from '../definition/hooks.ts'
+import { errorReport } from '../failures/error-report.ts'
 import { failureEvent } from '../failures/log-entry.ts'
+import { type CheckedProblem, readProblems, sdkProblem } from '../monitoring/problems.ts'
 import { locatedMessage } from '../source-location.ts'
-import type { RunnerHost } from './host.ts'
+import type { RunnerEvent, RunnerHost } from './host.ts'
 
 export interface ReleaseFailure {
   /** What the role has thrown. */
@@ -15,7 +18,7 @@ export interface ReleaseFailure {
 
 const PROBLEM_MAX = 1_900
 
-/** @returns null on success */
+/** Run `release` within its time limit. @returns null on success */
 export async function runRelease(
   { release, manifest }: Role,
   host: Pick<RunnerHost, 'emit'>,
@@ -33,5 +36,27 @@ export async function runRelease(
     const problem = locatedMessage(error).slice(0, PROBLEM_MAX)
     host.emit(failureEvent(`release (${reason}) failed: ${problem}`, error))
     return { error, problem }
+  }
+}
+
+/** The problems by which an update is judged: all but the intended ones, and a failure of the health check. */
+export async function findFaults(
+  { problems, health, manifest: { name } }: Role,
+  context: Context<never, never>
+): Promise<readonly CheckedProblem[]> {
+  const [found = [], cause] = await Promise.all([problems?.(context), health?.(context).catch(locatedMessage)])
+  const failures = cause ? [sdkProblem('role-failing', `role/${name}`, cause)] : []
+  return readProblems(name, [...failures, ...found.filter(one => one.followsSettings !== true)])
+}
+
+/** Run the health check. Never rejects. */
+export async function checkHealth(
+  health: NonNullable<Role['health']>,
+  context: Context<unknown>
+): Promise<RunnerEvent> {
+  try {
+    return { type: 'health', problem: await health(context) }
+  } catch (error) {
+    return { type: 'health', problem: locatedMessage(error).slice(0, 2_000), stack: errorReport(error) }
   }
 }

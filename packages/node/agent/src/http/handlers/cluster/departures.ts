@@ -2,14 +2,14 @@
 import { type ErrorDetails, HivemindError, index, type Loss, lossRefusal, refusedLosses } from '@hivemind/base'
 import { everyoneRuns, isUnreachable, PREPARATION_SINCE, teardownFailures } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
-import { expectNoData } from '../../membership/node-data.ts'
-import { awaitTeardown } from '../../membership/teardown-wait.ts'
-import { TEARDOWN_SUBJECT } from '../../roles/process/withheld-errors.ts'
-import type { AnyCall } from './call.ts'
-import { keptErrors } from './kept-errors.ts'
-import { acceptedIn, type LossTerms } from './loss-checks.ts'
-import { isUpgradeFinished } from './upgrade-gate.ts'
-import { draft, proposeOne } from './write-commands.ts'
+import { expectNoData } from '../../../membership/node-data.ts'
+import { awaitTeardown } from '../../../membership/teardown-wait.ts'
+import { TEARDOWN_SUBJECT } from '../../../roles/process/withheld-errors.ts'
+import type { AnyCall } from '../../call/call.ts'
+import { keptErrors } from '../../call/kept-errors.ts'
+import { acceptedIn, type LossTerms } from '../../call/loss-checks.ts'
+import { isUpgradeFinished } from '../../call/upgrade-gate.ts'
+import { draft, proposeOne } from '../../call/write-commands.ts'
 
 /** A request waits for this share of its time, which leaves the rest for reading the errors and for the removal. */
 const WAIT_SHARE = 0.5
@@ -50,7 +50,7 @@ export async function tearDown(
   if (known?.departure === undefined || isFailed)
     await node.waitForApplied(index((await proposeOne(call, leaving)).index), deadlineMs)
   const refused = refusedOf(await awaitTeardown(node.control, member, deadlineMs * WAIT_SHARE))
-  if (refused.length > 0) throw new HivemindError(await teardownRefusal(call, member, refused))
+  if (refused.length > 0) throw new HivemindError(await teardownError(call, member, refused))
 }
 
 const skippedTeardown = (role: string, node: string): Loss => ({
@@ -61,7 +61,7 @@ const skippedTeardown = (role: string, node: string): Loss => ({
 })
 
 /** The errors of a team's role are not in the log, so the member is asked for them. */
-async function teardownRefusal(call: AnyCall, { id }: MemberView, refused: readonly Loss[]): Promise<ErrorDetails> {
+async function teardownError(call: AnyCall, { id }: MemberView, refused: readonly Loss[]): Promise<ErrorDetails> {
   const explained = refused.map(async loss => {
     const error = (await keptErrors(call, id, loss.name, [TEARDOWN_SUBJECT])).get(TEARDOWN_SUBJECT)
     return error === undefined ? loss : { ...loss, text: `${loss.text}: ${error}` }
