@@ -7,7 +7,7 @@ import { b, claim, declare, eventCluster } from '../fixtures/event-cluster.ts'
 type Entry = Parameters<typeof nodeEventsIn>[0]
 const textOf = (entry: Entry): string =>
   nodeEventsIn(entry)
-    .map(event => Object.values(event).join(' '))
+    .map(({ type, id, name }) => `${type} ${id} ${name}`)
     .join(', ')
 
 t.test('a replacement and a recovery name the nodes that leave, and then the new one', async t => {

@@ -1,14 +1,19 @@
 /** Gives the errors of tasks and updates to callers who may read them. The log has only their summaries. */
 import { errorOf, type LedgerRow, type Reply } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
-import type { Role } from '@hivemind/control'
+import { roleMessage } from '@hivemind/api/requests'
+import { HivemindError, type NodeId } from '@hivemind/base'
+import { isUnreachable, type Role } from '@hivemind/control'
 import { FAILED_ACTION, isOfTeam, taskSubject, updateSubject } from '../../../roles/process/withheld-errors.ts'
 import { askerOf } from '../../auth/authorisation.ts'
 import type { AnyCall, Call } from '../../call/call.ts'
-import { keptErrors, mayReadOutput } from '../../call/kept-errors.ts'
 
+/** An answer is worth more than its details, so a slow node is left out. */
+const NODE_MS = 2_000
 /** The nodes and roles that one call asks. */
 const QUERIES_MAX = 16
+
+export const mayReadOutput = ({ permission }: Pick<AnyCall['caller'], 'permission'>): boolean =>
+  permission === 'admin' || permission === 'operator'
 
 type RouteWithOutput = 'role-nodes' | 'role-show' | 'task-show' | 'ledger-list'
 
@@ -33,6 +38,30 @@ export async function replyOfVoter<Name extends RouteWithOutput>(
       () => null
     )
 }
+
+/** @returns the errors by subject; none if the caller may not read them, or the node does not give them */
+export async function keptErrors(
+  call: AnyCall,
+  node: NodeId | undefined,
+  role: string,
+  subjects: readonly string[]
+): Promise<ReadonlyMap<string, string>> {
+  if (node === undefined || !mayReadOutput(call.caller) || isUnreachable(call.node.control(), node)) return new Map()
+  const query = { role, subjects, count: subjects.length, sinceMs: 0 }
+  const reach = await call.node.roleReach()
+  try {
+    for await (const { part } of reach.askNode(node, 'role-messages', query, NODE_MS, call.stopping)) {
+      // A node of release 0.1.6 withholds nothing, and answers with messages that have no subject.
+      const kept = KEPT_ERRORS.safeParse(part).data ?? []
+      return new Map(kept.map(({ subject, text }) => [subject, text]))
+    }
+  } catch (error) {
+    if (!(error instanceof HivemindError) && !call.stopping.aborted) throw error
+  }
+  return new Map()
+}
+
+const KEPT_ERRORS = roleMessage.pick({ text: true }).extend({ subject: roleMessage.shape.text }).array()
 
 export const hasWithheldError = ({ problem }: LedgerRow): boolean => problem === FAILED_ACTION
 

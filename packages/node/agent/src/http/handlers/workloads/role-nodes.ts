@@ -9,10 +9,9 @@ import { timeText } from '../../../os/time.ts'
 import type { ConsumerStatus, LocalRoleStatus } from '../../../roles/process/local-status.ts'
 import type { FromNode } from '../../../roles/reach/role-reach.ts'
 import { type AnyCall, type Call, type HandlersOf, list } from '../../call/call.ts'
-import { mayReadOutput } from '../../call/kept-errors.ts'
 import { memberNamed, unknownRole } from '../../call/lookups.ts'
 import { catchUp } from '../../call/write-commands.ts'
-import { replyOfVoter } from './role-errors.ts'
+import { mayReadOutput, replyOfVoter } from './role-errors.ts'
 
 /** A list should not wait for a node that is slow. */
 const NODE_MS = 2_000
