@@ -42,7 +42,7 @@ t.test('a node serves only between its setup and its teardown', { skip }, async 
   const serving = async (): Promise<readonly string[]> => {
     const found = []
     for (const [role, port] of Object.entries(ports)) if (await isServed(`127.0.0.1:${port}`)) found.push(role)
-    if ((await site.a.json('hypervisor list')).items.length > 0) found.push('hypervisor')
+    if ((await site.a.json('vm nodes')).items.length > 0) found.push('hypervisor')
     const { items } = await d.client.call('process-list')
     return items.some(({ state }) => state === 'ONLINE') ? [...found, 'process'] : found
   }
@@ -62,7 +62,7 @@ t.test('a node serves only between its setup and its teardown', { skip }, async 
 
   setup.break('teardown')
   t.match(await d.try('leave --yes'), { code: 6, stderr: /skips:host-setup.*the teardown got a 503/ })
-  await until('the voter to know', async () => (await site.a.json('hypervisor list')).items.length === 0)
+  await until('the voter to know', async () => (await site.a.json('vm nodes')).items.length === 0)
   t.strictSame(await serving(), [])
 
   await site.a.run('node drain d --undo')

@@ -57,7 +57,7 @@ t.test('missing capabilities are shown, and when they become available', async t
   steps.update({ ...approval, step: 'ready', targetIndex: 7 }, 'id-1')
   progress.clear()
   t.match(lines.join(''), /dns\.records\/1 available/)
-  t.notMatch(lines.join(""), /ready in/, "the setup of the node is still to come")
+  t.notMatch(lines.join(''), /ready in/, 'the setup of the node is still to come')
 })
 
 t.test('a node without a token shows its ID once, for the operator who approves it', async t => {

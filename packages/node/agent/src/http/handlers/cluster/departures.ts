@@ -6,10 +6,10 @@ import { expectNoData } from '../../../membership/node-data.ts'
 import { awaitTeardown } from '../../../membership/teardown-wait.ts'
 import { TEARDOWN_SUBJECT } from '../../../roles/process/withheld-errors.ts'
 import type { AnyCall } from '../../call/call.ts'
-import { keptErrors } from '../workloads/role-errors.ts'
 import { acceptedIn, type LossTerms } from '../../call/loss-checks.ts'
 import { isUpgradeFinished } from '../../call/upgrade-gate.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'
+import { keptErrors } from '../workloads/role-errors.ts'
 
 /** A request waits for this share of its time, which leaves the rest for reading the errors and for the removal. */
 const WAIT_SHARE = 0.5
