@@ -37,7 +37,7 @@ t.test('setups and teardowns begin with upgrade finish', { skip }, async t => {
   for (const node of [site.b, site.c]) await upgrade(node)
   t.match(await site.a.try('role enable', setup.path), pending)
   await site.c.run('leave --yes')
-  t.notOk((await site.a.client.status()).neededReleases.some(({ version }) => version === '0.1.9'))
+  t.notOk((await site.a.client.status()).neededReleases?.some(({ version }) => version === '0.1.9'))
 
   await site.a.run('upgrade finish')
   await site.a.run('role enable', setup.path)
