@@ -205,7 +205,7 @@ t.test('node remove shows its plan, considers unmanaged processes, and continues
   const plan = ok(await site.a.try('node remove b --dry-run')).stdout
   t.match(
     plan,
-    /1\. drain b.*2\. stop b\.server-1\n3\. wait until b\.server-1.*remove b\.backup-1\n.*6\. remove b permanently/s
+    /1\. drain b\n2\. tear down b\n3\. stop b\.server-1\n4\. wait until b\.server-1.*remove b\.backup-1\n.*7\. remove b permanently/s
   )
   // Continues where an interrupted one stopped.
   ok(await site.a.try('node drain b'))

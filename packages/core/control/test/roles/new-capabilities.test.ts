@@ -10,6 +10,7 @@ for (const [capability, before, since] of [
   ['hypervisor.present-memory/1', '0.1.6', '0.1.7'],
   ['backup.needed-space/1', '0.1.6', '0.1.7'],
   ['fleet.retire-nodes/1', '0.1.7', '0.1.8'],
+  ['fleet.teardown/1', '0.1.8', '0.1.9'],
   ['hypervisor.long-arguments/1', '0.1.7', '0.1.8'],
   ['hypervisor.transient-memory/1', '0.1.7', '0.1.8'],
   ['hypervisor.kept-writes/1', '0.1.8', '0.1.9']
