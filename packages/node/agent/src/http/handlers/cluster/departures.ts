@@ -1,12 +1,12 @@
 /** The steps before a member leaves or is removed: the checks, and its teardown. */
 import { type ErrorDetails, HivemindError, index, type Loss, lossRefusal, refusedLosses } from '@hivemind/base'
-import { everyoneRuns, isUnreachable, PREPARATION_SINCE, teardownFailures } from '@hivemind/control'
+import { everyoneRuns, isDraining, isUnreachable, PREPARATION_SINCE, teardownFailures } from '@hivemind/control'
 import type { MemberView } from '@hivemind/kernel'
 import { expectNoData } from '../../../membership/node-data.ts'
 import { awaitTeardown } from '../../../membership/teardown-wait.ts'
 import { TEARDOWN_SUBJECT } from '../../../roles/process/withheld-errors.ts'
 import type { AnyCall } from '../../call/call.ts'
-import { acceptedIn, type LossTerms } from '../../call/loss-checks.ts'
+import { acceptedIn, checkDrainLosses, type LossTerms } from '../../call/loss-checks.ts'
 import { isUpgradeFinished } from '../../call/upgrade-gate.ts'
 import { draft, proposeOne } from '../../call/write-commands.ts'
 import { keptErrors } from '../workloads/role-errors.ts'
@@ -44,6 +44,7 @@ export async function tearDown(
       failed.map(role => skippedTeardown(role, member.name)),
       acceptedIn(terms)
     )
+  if (!isDraining(node.control(), member.id)) await checkDrainLosses(call, member, terms) // A teardown drains too.
   const known = node.control().members.get(member.id)
   const isFailed = refusedOf(teardownFailures(known) ?? []).length > 0
   const leaving = draft(call, 'member-leaving', { member: member.id }, { reason: terms.reason })
