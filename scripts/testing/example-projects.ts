@@ -10,7 +10,7 @@ const UNIT_TESTS = {
   accounting: ['examples/accounting/tests/ssh-billing.test.ts'],
   directory: ['test/torture/consumers/directory/tests/directory.test.ts'],
   metering: ['examples/metering/tests/billing.test.ts', 'examples/metering/tests/meter.test.ts'],
-  provisioning: ['examples/provisioning/tests/provisioning.test.ts'],
+  provisioning: ['examples/provisioning/tests/provisioning.test.ts', 'examples/provisioning/tests/node-setup.test.ts'],
   'user-sync': ['examples/user-sync/tests/sign-ups.test.ts']
 } as const
 type Example = keyof typeof UNIT_TESTS
