@@ -124,6 +124,7 @@ async function removeNode(
     throw new HivemindError(errorFromCode('HIVE_MEMBER_REACHABLE', `"${known.name}" is not unreachable`))
   const facts = failed === undefined ? options.hostFacts(member) : null
   expectNoData(control, known, facts && { facts })
+  // The machine is deleted even if its node has to stay a member, so the teardown comes before that check.
   if (failed === undefined) await tearDown(options, caller, known, { reason, cause })
   if (retire) expectRetirable(control, known)
   const processes = retire ? processesOf(control, member).map(({ resource }) => resource) : []
