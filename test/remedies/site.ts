@@ -38,7 +38,7 @@ services:
   report: { ${SERVICE}, ${onNode('web')}, command: [/bin/busybox, "false"], x-hivemind: { schedule: "0 0 29 2 *" } }
 volumes:
   data: { x-hivemind: { size: 64M, backup: daily } }
-  jobs: { x-hivemind: { size: 64M } }
+  jobs: { x-hivemind: { size: 64M, backup: none } }
 `,
   'blog.yaml': `name: blog\nservices:\n  web: { ${SERVICE}, ${onNode('web')} }\n`,
   'bad-blog.yaml': `name: blog\nservices:\n  web: { ${SERVICE}, ${onNode('web')}, command: [/bin/busybox, "false"] }\n`,
