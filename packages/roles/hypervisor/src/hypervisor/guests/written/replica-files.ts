@@ -21,6 +21,9 @@ import type { Guest, GuestPlace } from '../../own-driver.ts'
 import type { GuestFile } from '../record.ts'
 import type { NodeServices } from '../services.ts'
 
+/** How long to wait before a disk that could not be mounted is examined again. */
+const RETRY_MS = 30_000
+
 /** @param needs - the resources of its image and networks */
 function mountsOf(vm: Vm, needs: readonly SavedRow[]): ServiceMount[] {
   const { volumes } = needs.find(({ kind }) => kind === IMAGE_KIND)?.definition ?? {}
@@ -36,6 +39,7 @@ export class ReplicaFiles {
   #written: readonly string[] | null = null
   /** Whether the program has run since its stopped disk was last examined. */
   #hasRun = true
+  #retryAtMs = 0
   /** Whether the replica has stopped for good, and only its files are still being saved. */
   isSaving = false
 
@@ -67,12 +71,16 @@ export class ReplicaFiles {
     if (isRunning) {
       this.#written = find()
       this.#hasRun = true
-    } else if (!isKnown && mayMount) {
-      // A disk that cannot be mounted is reported by the next start.
-      this.#written = await withChanges(this.#guestOf(place), find).catch(() => this.#written)
-      this.#hasRun = false
+    } else if (!isKnown && mayMount && performance.now() >= this.#retryAtMs) {
+      try {
+        this.#written = await withChanges(this.#guestOf(place), find)
+        this.#hasRun = false
+      } catch {
+        this.#retryAtMs = performance.now() + RETRY_MS // The next start reports the cause.
+      }
     }
-    return reportWrites(all, this.#written ?? [])
+    // A disk that could never be examined may have data anywhere.
+    return reportWrites(all, this.#written ?? (mayMount ? this.#mounts.map(({ path }) => path) : []))
   }
 
   /** Whether `report` would now say something else about a running replica. */
@@ -123,15 +131,13 @@ export class ReplicaFiles {
     if (!isReplica(vm) || vm.run === 0) return
     const mounts = this.#mountsToSave(vm, mountsOf(vm, saved.needs))
     const { unsavedSince } = this.#file.present ?? {}
-    const { keepMs, keptFiles, log } = this.#node
+    const { keepMs, keptFiles } = this.#node
     if (mounts.length === 0 || earliestNow() >= (unsavedSince ?? earliestNow()) + keepMs()) return
     const place = { ...given, vm }
-    let hasData = false
     this.isSaving = true
     try {
       await withChanges(this.#guestOf(place), async () => {
-        hasData = findWritten(place, mounts).length > 0
-        if (!hasData) return
+        if (findWritten(place, mounts).length === 0) return
         const written = mounts.flatMap(mount => {
           const source = changesTo(place, mount)
           return source === null ? [] : { path: mount.path, source }
@@ -141,8 +147,7 @@ export class ReplicaFiles {
     } catch (cause) {
       this.#signal.throwIfAborted()
       const { message } = cause as Error
-      const mayHaveData = hasData || unsavedSince !== undefined || (this.#written?.length ?? 0) > 0
-      if (!mayHaveData) return log('warn', `${vm.name}: its disk could not be examined before its deletion: ${message}`)
+      // Even a replica that had no data at the last look may have written some while it shut down.
       if (unsavedSince === undefined) unlessFull(() => this.#file.write(vm, { unsavedSince: latestNow() }))
       throw new Error(`its disk stays, because what it has written outside volumes cannot be saved: ${message}`, {
         cause
