@@ -31,7 +31,9 @@ export function changesTo(place: GuestPlace, { kind, path, source }: ServiceMoun
   const changes = changesOf(place)
   const copiedRoot = copiedRootOf(place)
   if (kind === 'copy') return findInside(join(changes, 'project', copiedRoot === null ? 'upper' : ''), source)
-  return findInside(copiedRoot ?? join(changes, 'upper'), withoutLinks(place, path))
+  const root = copiedRoot ?? join(changes, 'upper')
+  const target = withoutLinks(place, path)
+  return target === '/' && existsSync(root) ? root : findInside(root, target)
 }
 
 /** An image may have a link at its `VOLUME`. The target is remembered, because a stopped container has no root. */
@@ -41,9 +43,18 @@ function withoutLinks(place: GuestPlace, path: string): string {
   const known: Record<string, string> = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {}
   const remembered = known[path] ?? path
   if (!existsSync(root)) return remembered
-  const target = resolveLinks(path, inner => linkAt(join(root, inner))) ?? path
+  const target = targetOf(root, path)
   if (target !== remembered) unlessFull(() => replaceFileSync(file, JSON.stringify({ ...known, [path]: target })))
   return target
+}
+
+/** A container can make a link that this node cannot follow. Its data may then be anywhere, so all its changes count. */
+function targetOf(root: string, path: string): string {
+  try {
+    return resolveLinks(path, inner => linkAt(join(root, inner))) ?? path
+  } catch {
+    return '/'
+  }
 }
 
 /** @returns the paths of those mounts that have data. The replica's disk must be mounted. */
