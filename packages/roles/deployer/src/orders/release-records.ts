@@ -47,7 +47,7 @@ export function recordsOf(drafted: Drafted, change: Change): Records {
   const written = application && new WrittenFiles(application, draft.services, snapshot)
   const record = fittedRelease({
     ...releaseRecord(drafted, number, caller, leftHomes(app, draft.services, snapshot)),
-    ...written?.fieldsOfRelease(guardsWrittenFiles(change))
+    ...written?.fieldsOfRelease(guardsWrittenFiles(change) && drafted.request.shadow?.promote !== false)
   })
   return { record, revisions, secrets: names.added, sourceHosts }
 }

@@ -60,10 +60,17 @@ async function running(report: object, replicas = 1): Promise<Deployer> {
   return deployer
 }
 
+/** The last release, with the names of replicas in the place of their IDs. */
+function lastRelease(deployer: Deployer): Record<string, unknown> {
+  const names = new Map(deployer.rows('vm').map(({ id, name }) => [id, name]))
+  return JSON.parse(JSON.stringify(deployer.rows(RELEASE.name).at(-1)?.definition), (_, one) => names.get(one) ?? one)
+}
+
 const WRITTEN = { writtenVolumes: ['/data'] }
 const CHANGED = { web: { ...WEB, environment: { A: '1' } } }
 const MOUNTED = { web: { ...WEB, volumes: [MOUNT] } }
-const LOST = { losses: ['deletes:shop/web:/data'], discards: ['web'] }
+const DISCARDED = { discards: { web: { replicas: ['shop.web.1.1'], paths: ['/data'] } } }
+const LOST = { losses: ['deletes:shop/web:/data'], ...DISCARDED }
 const FILLED = { fills: { web: 'shop.web.1.1' } }
 
 const CASES: ReadonlyArray<readonly [string, object, Services, object, number?]> = [
@@ -74,7 +81,7 @@ const CASES: ReadonlyArray<readonly [string, object, Services, object, number?]>
   ['an update on a node that does not report', { state: 'unknown' }, CHANGED, {}],
   ['the removal of the service', WRITTEN, { other: { job: true } }, LOST],
   ['a lower number of replicas', WRITTEN, { web: WEB }, {}, 2],
-  ['scratch at that path', WRITTEN, { web: SCRATCH }, { discards: ['web'] }],
+  ['scratch at that path', WRITTEN, { web: SCRATCH }, DISCARDED],
   ['a new volume at that path', WRITTEN, MOUNTED, FILLED],
   ['a new volume where only logs were seen', { writtenVolumes: [] }, MOUNTED, FILLED],
   ['a new volume for two replicas', WRITTEN, MOUNTED, { ...FILLED, losses: LOST.losses }, 2],
@@ -90,7 +97,7 @@ for (const [title, report, file, expected, replicas] of CASES) {
   t.test(`${title} leads to ${JSON.stringify(expected)}`, async t => {
     const deployer = await running(report, replicas)
     const losses = await lossesOf(async terms => await deployer.apply(file, {}, terms))
-    const { fills, discards } = deployer.rows(RELEASE.name).at(-1)?.definition ?? {}
+    const { fills, discards } = lastRelease(deployer)
     const found = {
       ...(losses.length > 0 && { losses }),
       ...(fills ? { fills } : {}),

@@ -38,6 +38,10 @@ export const MEMORY_ESTIMATE_MIB = 128
 
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/)
 
+/** What an order has given up: the files that the replicas with these IDs have written at these paths. */
+export const discardedFiles = z.object({ replicas: z.array(z.string()), paths: z.array(z.string()) })
+export type DiscardedFiles = z.output<typeof discardedFiles>
+
 export const replicaFields = z.object({
   application: z.string().max(128),
   service: z.string().max(128),
@@ -95,8 +99,8 @@ export const replicaFields = z.object({
     .optional(),
   /** Before its first start, its new volumes are filled from the stopped replica with this ID, on that one's node. */
   fillsFrom: z.object({ id: z.string().max(128), node: z.string().max(128) }).optional(),
-  /** The revision that it replaces, if the order has accepted the loss of what that has written outside volumes. */
-  discards: z.string().max(128).optional(),
+  /** The files of its predecessors that are not saved. */
+  discards: discardedFiles.optional(),
   /** What it writes outside volumes is not saved when it is removed, as in a pool or a preview. */
   keepsNothing: z.literal(true).optional(),
   /** Set in the clone for a shadow. What the replica writes to paths of its node then goes to its own disk. */

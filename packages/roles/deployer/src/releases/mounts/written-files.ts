@@ -3,6 +3,7 @@
  * path is filled from one replica. Any other such data is lost, unless the file now calls it scratch. Pure.
  */
 import {
+  type DiscardedFiles,
   GUEST_KINDS,
   hasDisks,
   isScratchPath,
@@ -23,6 +24,9 @@ import { presentServices } from '../../state/history.ts'
 import { sha256, volumeResource } from '../../state/names.ts'
 import type { Replica, Snapshot } from '../../state/snapshot.ts'
 import type { DraftedService } from '../draft.ts'
+
+/** `discards` must fit into the release and each new replica. Files that it has no room for are saved after all. */
+const DISCARDS_BYTES_MAX = 512
 
 /** A replica whose node tells where it has data. */
 interface Writer {
@@ -112,13 +116,16 @@ export class WrittenFiles {
   fieldsOfRelease(asks: boolean): Pick<Release, 'fills' | 'discards'> {
     if (!supportsKeptWrites(this.#snapshot.view)) return {}
     const fills: Record<string, string> = {}
-    const discards: string[] = []
+    const discards: Record<string, DiscardedFiles> = {}
     for (const [service, writers] of this.#replaced) {
       const fill = this.#fillOf(service)
       if (fill !== undefined) fills[service] = fill.source.replica.row.name
-      else if (asks && writers.some(({ written }) => written.length > 0)) discards.push(service)
+      const replicas = writers.flatMap(({ replica, written }) => (written.length > 0 ? replica.row.id : []))
+      if (fill !== undefined || !asks || replicas.length === 0) continue
+      const files = { replicas, paths: [...new Set(writers.flatMap(({ written }) => written.map(({ path }) => path)))] }
+      if (Buffer.byteLength(JSON.stringify({ ...discards, [service]: files })) <= DISCARDS_BYTES_MAX) discards[service] = files
     }
-    return { ...(Object.keys(fills).length > 0 && { fills }), ...(discards.length > 0 && { discards }) }
+    return { ...(Object.keys(fills).length > 0 && { fills }), ...(Object.keys(discards).length > 0 && { discards }) }
   }
 
   losses(): Loss[] {

@@ -15,7 +15,7 @@ import {
   supportsTransientMemory
 } from '../../compat.ts'
 import type { Run } from '../../kinds.ts'
-import type { ServiceVersion } from '../../state/applications.ts'
+import { ownValue, type ServiceVersion } from '../../state/applications.ts'
 import { diskGroupOf } from '../../state/disk-groups.ts'
 import { expectedUseMiB } from '../../state/free-memory.ts'
 import { networkName, TAGS, volumeName } from '../../state/names.ts'
@@ -128,11 +128,10 @@ function writtenFilesTerms(
   if (isClone || spec.job || rollout.target.get(name)?.revision !== version.revision || !rollout.isChanged(version))
     return own
   const source = snapshot.find(GUEST_KINDS.guest, rollout.fillSourceOf(name) ?? '')
-  const discards = application?.releases.get(rollout.release)?.discards?.includes(name) === true
   return {
     ...own,
     fillsFrom: source && { id: source.id, node: source.parent },
-    discards: discards ? rollout.fallback.get(name)?.revision : undefined
+    discards: ownValue(application?.releases.get(rollout.release)?.discards ?? {}, name)
   }
 }
 

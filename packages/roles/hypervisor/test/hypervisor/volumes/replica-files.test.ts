@@ -1,5 +1,5 @@
 /** Goal: a replica's disk is deleted only when its data outside volumes is saved, or was given up. */
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t, { type Test } from 'tap'
 import type { GuestPlace } from '../../../src/hypervisor/own-driver.ts'
@@ -52,3 +52,29 @@ t.test('a disk that cannot be mounted may have data, and stays', async t => {
   await t.rejects(replica.save(), /its disk stays/)
   t.strictSame(await replica.report(), { writtenVolumes: ['/data'] })
 })
+
+for (const [what, target] of [
+  ['that cannot be followed', 'x'.repeat(300)],
+  ['to the root', '/']
+] as const) {
+  t.test(`a link ${what} at a VOLUME counts every written file, and holds nothing up`, async t => {
+    const replica = replicaWith(t, ['/data'])
+    for (const path of ['image.json', 'files/row']) replica.write(path)
+    utimesSync(join(replica.disks, 'root/image.json'), 0, 0)
+    symlinkSync(target, join(replica.disks, 'root/files/data'))
+    t.strictSame(await replica.report(true), { writtenVolumes: ['/data'] })
+    t.strictSame(await replica.save(), ['/data'])
+  })
+}
+
+for (const [what, replicas, expected] of [
+  ['only the paths that were given up are not saved', ['R'], ['/other']],
+  ['a replica that the order did not know of is saved', ['S'], ['/data', '/other']]
+] as const) {
+  t.test(what, async t => {
+    const replica = replicaWith(t, ['/data', '/other'])
+    for (const path of ['upper/data/row', 'upper/other/row']) replica.write(path)
+    replica.successors.push({ discards: { replicas, paths: ['/data'] } })
+    t.strictSame(await replica.save(), expected)
+  })
+}

@@ -160,8 +160,8 @@ export class ReplicaFiles {
     const own = mounts.filter(isReplicaData)
     if (own.length === 0 || replica.keepsNothing) return []
     const successors = this.#node.clusterLog.liveReplicasOf(replica)
-    if (successors.some(({ discards }) => discards === replica.revision)) return []
+    const discarded = successors.flatMap(({ discards }) => (discards?.replicas.includes(id) ? discards.paths : []))
     const moved = successors.some(({ fillsFrom }) => fillsFrom?.id === id) ? this.#file.present?.handedOver : undefined
-    return own.filter(({ path }) => !moved?.includes(path))
+    return own.filter(({ path }) => !moved?.includes(path) && !discarded.includes(path))
   }
 }
