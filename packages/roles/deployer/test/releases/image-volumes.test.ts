@@ -66,7 +66,7 @@ function lastRelease(deployer: Deployer): Record<string, unknown> {
   return JSON.parse(JSON.stringify(deployer.rows(RELEASE.name).at(-1)?.definition), (_, one) => names.get(one) ?? one)
 }
 
-const WRITTEN = { writtenVolumes: ['/data'] }
+const WRITTEN = { writtenVolumes: [0] }
 const CHANGED = { web: { ...WEB, environment: { A: '1' } } }
 const MOUNTED = { web: { ...WEB, volumes: [MOUNT] } }
 const DISCARDED = { discards: { web: { replicas: ['shop.web.1.1'], paths: ['/data'] } } }

@@ -76,7 +76,7 @@ const reported = z.object({
   listeners: replicaListeners.optional(),
   lastCheck: testResult.optional(),
   writtenCopies: z.array(z.int()).optional(),
-  writtenVolumes: z.array(z.string()).optional()
+  writtenVolumes: z.array(z.int()).optional()
 })
 
 export interface ObservedReplica {
@@ -108,8 +108,8 @@ export interface ObservedReplica {
   readonly lastCheck?: TestResult | undefined
   /** The indexes of those `files` to which it has written. */
   readonly writtenCopies?: readonly number[] | undefined
-  /** The paths of those `VOLUME`s without a volume to which it has written. Absent up to release 0.1.8. */
-  readonly writtenVolumes?: readonly string[] | undefined
+  /** The indexes of those `VOLUME`s without a volume to which it has written. Absent up to release 0.1.8. */
+  readonly writtenVolumes?: readonly number[] | undefined
   /** The last end of its program since it was told to start, also if it runs again. */
   readonly exit?: ProgramExit | undefined
   /** How often it was started again by its node. Ten minutes without a crash reset it. */

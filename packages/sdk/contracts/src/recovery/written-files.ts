@@ -9,26 +9,28 @@ import type { ObservedReplica } from '../guests/replica-status.ts'
 
 export type WriteReport = Pick<ObservedReplica, 'writtenCopies' | 'writtenVolumes'>
 
+/** Mounts are reported by their index among those of their kind, because long paths would not fit into a fact. */
+const indexOf = (mount: ServiceMount, mounts: readonly ServiceMount[]): number =>
+  mounts.filter(({ kind }) => kind === mount.kind).indexOf(mount)
+
 /** What a node publishes about a replica. @param written - those of its mounts in which it has found data */
 export function reportWrites(mounts: readonly ServiceMount[], written: readonly string[]): WriteReport {
-  const copies = mounts.filter(({ kind }) => kind === 'copy')
-  const writtenCopies = copies.flatMap(({ path }, index) => (written.includes(path) ? index : []))
-  const volumes = mounts.filter(({ kind, hasData }) => kind === 'image-volume' && hasData).map(({ path }) => path)
+  const { copy = [], 'image-volume': volumes } = Object.groupBy(mounts.filter(isReplicaData), ({ kind }) => kind)
+  const indexesOf = (some: readonly ServiceMount[], paths: readonly string[]): number[] =>
+    some.filter(({ path }) => paths.includes(path)).map(one => indexOf(one, mounts))
+  const writtenCopies = indexesOf(copy, written)
   return {
     ...(writtenCopies.length > 0 && { writtenCopies }),
-    ...(volumes.length > 0 && { writtenVolumes: volumes.filter(path => written.includes(path)) })
+    ...(volumes && { writtenVolumes: indexesOf(volumes, written) })
   }
 }
 
 /** The mounts with data that would end with a replica. Release 0.1.8 does not examine `VOLUME`s, so they all count. */
 export function writtenMounts(mounts: readonly ServiceMount[], report: WriteReport): ServiceMount[] {
   const { writtenCopies = [], writtenVolumes } = report
-  const copies = mounts.filter(({ kind }) => kind === 'copy')
   return mounts
     .filter(isReplicaData)
-    .filter(one =>
-      one.kind === 'copy' ? writtenCopies.includes(copies.indexOf(one)) : (writtenVolumes?.includes(one.path) ?? true)
-    )
+    .filter(one => (one.kind === 'copy' ? writtenCopies : writtenVolumes)?.includes(indexOf(one, mounts)) ?? true)
 }
 
 /** The mount of an old replica from which a new volume at this path is filled. */

@@ -50,7 +50,7 @@ t.test('a disk that cannot be mounted may have data, and stays', async t => {
   rmSync(replica.disks, { recursive: true })
   writeFileSync(replica.disks, '')
   await t.rejects(replica.save(), /its disk stays/)
-  t.strictSame(await replica.report(), { writtenVolumes: ['/data'] })
+  t.strictSame(await replica.report(), { writtenVolumes: [0] })
 })
 
 for (const [what, target] of [
@@ -62,7 +62,7 @@ for (const [what, target] of [
     for (const path of ['image.json', 'files/row']) replica.write(path)
     utimesSync(join(replica.disks, 'root/image.json'), 0, 0)
     symlinkSync(target, join(replica.disks, 'root/files/data'))
-    t.strictSame(await replica.report(true), { writtenVolumes: ['/data'] })
+    t.strictSame(await replica.report(true), { writtenVolumes: [0] })
     t.strictSame(await replica.save(), ['/data'])
   })
 }
@@ -78,3 +78,10 @@ for (const [what, replicas, expected] of [
     t.strictSame(await replica.save(), expected)
   })
 }
+
+t.test('the report does not grow with the length of the paths', async t => {
+  const paths = Array.from({ length: 16 }, (_, index) => `/${index}${'\u0001'.repeat(200)}`)
+  const replica = replicaWith(t, ['/tmp', ...paths])
+  for (const path of paths.slice(1)) replica.write(`upper${path}/row`)
+  t.strictSame(await replica.report(true), { writtenVolumes: paths.slice(1).map((_, index) => index + 2) })
+})
