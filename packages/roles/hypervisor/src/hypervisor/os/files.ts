@@ -82,12 +82,20 @@ export const readFrom = (path: string, signal: AbortSignal, start = 0): ReadStre
 /** After this time, the size of a directory counts as unknown. */
 const MEASURE_MS = 30_000
 
+const duArguments = (directory: string): string[] => ['-s', '-x', '-k', '--', directory]
+
 /** What files take on the disk; 0 if that is unknown. Some may vanish meanwhile, which `du` complains about. */
 export async function usedBytes(directory: string): Promise<number> {
-  const { stdout = '' } = await run('du', ['-s', '-x', '-k', '--', directory], { timeoutMs: MEASURE_MS }).catch(
+  const { stdout = '' } = await run('du', duArguments(directory), { timeoutMs: MEASURE_MS }).catch(
     (error: ProgramError) => error
   )
   return (Number.parseInt(stdout, 10) || 0) * 1_024
+}
+
+/** The size of files that do not change, however long it takes to find. @throws if it is unknown */
+export async function exactBytes(directory: string, signal: AbortSignal): Promise<number> {
+  const { stdout } = await run('du', duArguments(directory), { signal })
+  return Number.parseInt(stdout, 10) * 1_024
 }
 
 const NO_WRITES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EROFS'])

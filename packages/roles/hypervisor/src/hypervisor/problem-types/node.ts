@@ -19,6 +19,8 @@ export interface KeptService extends ServiceName {
   /** Where they are on the node. */
   readonly directory: string
   readonly replicas: number
+  /** Whether the node keeps no more replicas of this service, and may have deleted the files of some. */
+  readonly isFull: boolean
   /** When the oldest of them are deleted. */
   readonly until: number
 }
@@ -106,10 +108,11 @@ export const nodeProblemTypes = {
       'A removed replica had written data [outside its volumes](compose.md#data-outside-volumes). Its node keeps ' +
       'those files for `keepRemovedDays`.',
     advice: 'Give the service a volume, copy back what you need, and delete the directory.',
-    cause: ({ service, paths, replicas, node, directory, until }: KeptService & { node: string }) =>
+    cause: ({ service, paths, replicas, isFull, node, directory, until }: KeptService & { node: string }) =>
       `${service} no longer has what ${replicas === 1 ? 'a removed replica' : `${replicas} removed replicas`} wrote ` +
       `to ${paths.slice(0, PATHS_SHOWN).join(', ')}${paths.length > PATHS_SHOWN ? ' and other paths' : ''}; ${node} ` +
-      `keeps those files in ${directory} until ${new Date(until).toISOString().slice(0, 10)}`,
+      `keeps those files in ${directory} until ${new Date(until).toISOString().slice(0, 10)}` +
+      (isFull ? '; that is its limit, so for each further replica it deletes the smallest folder' : ''),
     remedy: ({ application, service, paths: [path = '/'], node }) => [
       step(`Give ${service} a volume there, or mark the mount as scratch.`),
       step(

@@ -3,7 +3,9 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { hasData } from '../../../src/hypervisor/drivers/container/mounts/written-files.ts'
-import { KeptFiles } from '../../../src/hypervisor/guests/written/kept-files.ts'
+import * as keptFiles from '../../../src/hypervisor/guests/written/kept-files.ts'
+import { keptFilesProblem } from '../../../src/hypervisor/problems.ts'
+const { KeptFiles, checkFloor } = keptFiles
 
 const COPY = { kind: 'copy', path: '/app' } as const
 const CACHES = { __pycache__: { 'app.cpython-313.pyc.123': 'x' }, 'old.pyc': 'x', '.cache': { index: 'x' } }
@@ -71,5 +73,21 @@ t.test('a service that is replaced again and again keeps its largest folders', a
       signal
     )
   t.equal(kept.list()[0]?.replicas, 16)
+  t.match(kept.list().map(one => keptFilesProblem(one, 'a').cause)[0], /deletes the smallest folder$/)
   t.equal(globSync(join(root, 'kept/shop_web/*_R0')).length, 1)
+})
+
+t.test('nothing is copied while the size is unknown', async t => {
+  const root = t.testdir()
+  const kept = new KeptFiles(
+    () => join(root, 'kept'),
+    () => 60_000
+  )
+  await t.rejects(kept.add(replica('R'), [{ path: '/data', source: join(root, 'missing') }], signal), /\bdu\b/)
+})
+
+t.test('a copy leaves the floor of the disk free', async t => {
+  const disk = { bsize: 2 ** 30, blocks: 40, bavail: 5 }
+  t.doesNotThrow(() => checkFloor(disk, 2 ** 30))
+  t.throws(() => checkFloor(disk, 2 ** 30 + 1), /too little free space/)
 })

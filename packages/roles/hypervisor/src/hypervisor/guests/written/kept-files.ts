@@ -4,11 +4,13 @@
  * or mix with the one that had the data. The directory is the only record, so deleting it ends the problem.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs'
+import { statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { renameDurably, replaceFileSync, run, syncDirectory } from '@hivemind/system'
 import * as z from 'zod'
 import { earliestNow, latestNow } from '../../clock.ts'
-import { checkSpace, removeTree, usedBytes } from '../../os/files.ts'
+import { exactBytes, MIB, removeTree } from '../../os/files.ts'
+import { floorMiB, spaceAdvice } from '../../os/storages.ts'
 import { syncTree } from '../../os/tar.ts'
 import type { KeptService } from '../../problem-types/node.ts'
 import type { FileKeeper } from '../services.ts'
@@ -50,16 +52,30 @@ function readFolder(directory: string): Folder[] {
 
 const foldersIn = (set: string): Folder[] => namesIn(set).flatMap(name => readFolder(join(set, name)))
 
+/** @throws if a copy would take from the floor of the disk, which updates, images and the log need */
+export function checkFloor({ bavail, blocks, bsize }: Record<'bavail' | 'blocks' | 'bsize', number>, bytes: number): void {
+  const missingMiB = Math.ceil(floorMiB((blocks * bsize) / MIB) - (bavail * bsize - bytes) / MIB)
+  if (missingMiB > 0) throw new Error(`a copy would leave too little free space; ${spaceAdvice(missingMiB)}`)
+}
+
 export class KeptFiles implements FileKeeper {
   readonly #directory: () => string
   readonly #keepMs: () => number
+  #lastCopy = Promise.resolve()
 
   constructor(directory: () => string, keepMs: () => number) {
     this.#directory = directory
     this.#keepMs = keepMs
   }
 
-  async add(...[replica, written, signal]: Parameters<FileKeeper['add']>): Promise<void> {
+  /** Copies take turns, because each counts on the space that it has found free. */
+  async add(...request: Parameters<FileKeeper['add']>): Promise<void> {
+    const copy = this.#lastCopy.then(async () => await this.#copy(...request))
+    this.#lastCopy = copy.catch(() => {})
+    await copy
+  }
+
+  async #copy(...[replica, written, signal]: Parameters<FileKeeper['add']>): Promise<void> {
     const { application, service, id, name } = replica
     const set = join(this.#directory(), plainName(`${application}_${service}`))
     const folder = join(set, plainName(`${name}_${id}`))
@@ -69,8 +85,8 @@ export class KeptFiles implements FileKeeper {
     mkdirSync(this.#directory(), { recursive: true, mode: 0o700 })
     await removeTree(partial)
     let bytes = 0
-    for (const { source } of written) bytes += await usedBytes(source)
-    await checkSpace(partial, bytes)
+    for (const { source } of written) bytes += await exactBytes(source, signal)
+    checkFloor(await statfs(this.#directory()), bytes)
     try {
       mkdirSync(partial)
       // No copy is within another one, whose links could lead it elsewhere.
@@ -98,7 +114,9 @@ export class KeptFiles implements FileKeeper {
       if (oldest === undefined) return []
       const { application, service, at } = oldest
       const paths = [...new Set(folders.flatMap(one => one.paths))]
-      return { application, service, paths, directory, replicas: folders.length, until: at + this.#keepMs() }
+      const replicas = folders.length
+      const isFull = replicas >= REPLICAS_MAX
+      return { application, service, paths, directory, replicas, isFull, until: at + this.#keepMs() }
     })
   }
 

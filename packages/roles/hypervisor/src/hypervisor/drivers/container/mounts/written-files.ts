@@ -6,7 +6,7 @@ import { existsSync, lstatSync, opendirSync, readdirSync, readFileSync, statSync
 import { basename, dirname, join, relative } from 'node:path'
 import { mountToFillFrom, type ServiceMount } from '@hivemind/contracts'
 import { replaceFileSync } from '@hivemind/system'
-import { MIB, unlessFull, usedBytes } from '../../../os/files.ts'
+import { exactBytes, MIB, unlessFull } from '../../../os/files.ts'
 import type { Guest, GuestPlace } from '../../../own-driver.ts'
 import { contentOf } from '../../../volumes/driver.ts'
 import { bundleOf, findInside, linkAt, resolveLinks } from '../paths.ts'
@@ -136,7 +136,7 @@ export async function fillVolumes(guest: Guest, old: Guest, mounts: readonly Ser
         copy === undefined ? [files.path, path] : [dirname(copy), join('/', basename(copy), relative(mount.path, path))]
       const changed = changesTo(old, mount)
       // A volume cannot grow by itself while it is filled.
-      const neededMiB = changed === null ? 0 : Math.ceil((2 * (await usedBytes(changed))) / MIB)
+      const neededMiB = changed === null ? 0 : Math.ceil((2 * (await exactBytes(changed, guest.signal))) / MIB)
       const fill = async (point: string): Promise<void> => {
         if (readdirSync(contentOf(point)).length === 0) filled.push(path)
         await seedVolume(point, root, inner, guest.signal)
