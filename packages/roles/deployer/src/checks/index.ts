@@ -105,6 +105,8 @@ export const CHECKS: readonly Check[] = [
   { run: dataLoss.severalWriters, shownTo: 'anybody' },
   { run: hostPaths.crowdedHostPaths, shownTo: 'anybody' },
   { run: ofNewRelease(hostPaths.abandonedHostPaths), shownTo: 'anybody' },
+  { run: hostPaths.hostPathsOfOthers, shownTo: 'may-change' },
+  { run: ofNewRelease(hostPaths.routesWithoutHostPaths), shownTo: 'may-change' },
   { run: onlyFor(['apply'], hostPaths.hostPathsOfPools), shownTo: 'anybody' },
   { run: onlyFor(['remove'], dataLoss.volumesOfRemovedApplication), shownTo: 'anybody' },
   { run: dataLoss.filesOutsideVolumes, shownTo: 'anybody' }, // If replicas end or are replaced.

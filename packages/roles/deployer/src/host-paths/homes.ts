@@ -65,10 +65,23 @@ export function mayRunOn({ container: { nodeTags } }: ServiceSpec, node: HomeNod
   return member !== undefined && (!nodeTags || selects(parseSelector(nodeTags), member.tags ?? {}))
 }
 
-/** The nodes to which a service is tied: those of its own home, or else those of related homes that it may use. */
-export function homeNodesOf(service: NamedSpec, homes: readonly Home[], snapshot: Snapshot): readonly HomeNode[] {
-  if (tiedPathsOf(service.spec).length === 0) return []
+export const allHomes = (snapshot: Snapshot): Home[] => snapshot.possibleHomeOwners.flatMap(app => homesOf(app, snapshot))
+
+/**
+ * The nodes to which a service is tied: those of its own home, or else those of the most closely related homes that it
+ * may use. The homes of other applications count too, because under Docker it would find their files.
+ */
+export function homeNodesOf(app: string, service: NamedSpec, snapshot: Snapshot): readonly HomeNode[] {
+  const paths = tiedPathsOf(service.spec)
+  if (paths.length === 0) return []
+  const homes = homesOf(app, snapshot)
   const own = homes.find(home => home.service === service.name)
-  const related = relatedHomes(service, homes).flatMap(({ nodes }) => nodes)
-  return own?.nodes ?? distinct(related).filter(node => mayRunOn(service.spec, node, snapshot))
+  if (own !== undefined) return own.nodes
+  const others = allHomes(snapshot).filter(home => home.app !== app && pathsOverlap(home.paths, paths))
+  const same = others.filter(home => home.paths.some(path => paths.includes(path)))
+  // The files of a removed application are older than those of one that has moved away from them since.
+  const present = same.filter(home => snapshot.applications.has(home.app))
+  const usableNodes = (some: readonly Home[]): HomeNode[] =>
+    distinct(some.flatMap(({ nodes }) => nodes)).filter(node => mayRunOn(service.spec, node, snapshot))
+  return [relatedHomes(service, homes), present, same, others].map(usableNodes).find(nodes => nodes.length > 0) ?? []
 }

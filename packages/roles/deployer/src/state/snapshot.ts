@@ -370,6 +370,11 @@ export class Snapshot {
     return this.#resources.releaseSnapshots.get(app) ?? []
   }
 
+  /** The applications, and the removed ones whose homes are still recorded. */
+  get possibleHomeOwners(): readonly string[] {
+    return [...new Set([...this.applications.keys(), ...this.#resources.homes.keys()])]
+  }
+
   recordedHomesOf(app: string): readonly RecordedHome[] {
     return this.#resources.homes.get(app) ?? []
   }

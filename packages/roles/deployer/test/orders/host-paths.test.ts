@@ -1,8 +1,9 @@
 /** Which orders part a service from its data in a host path, or would give that data a second writer. */
+import { KEPT_WRITES } from '@hivemind/contracts'
 import t from 'tap'
 import { HOME, RELEASE } from '../../src/kinds.ts'
-import { upgraded } from '../checks/states.ts'
-import { ADMIN, type Deployer, lossesOf, type Services } from '../deployer.ts'
+import { addRoute, CAPABILITIES, patchApp, SITE, upgraded } from '../checks/states.ts'
+import { ADMIN, compiled, type Deployer, lossesOf, type Services } from '../deployer.ts'
 
 const writing = (more = {}) => ({
   rights: { hostPaths: [{ source: '/srv/pg', path: '/data', readOnly: false }] },
@@ -70,5 +71,51 @@ for (const [what, replicas, nodes, count, isRefused] of SCALES) {
       refusals.map(text => refusal.test(text)),
       isRefused ? [true] : []
     )
+  })
+}
+
+const CONCURRENT = writing({ runtime: { mountOptions: { '/data': { concurrent: true } } } })
+const at = (source: string) => ({ rights: { hostPaths: [{ source, path: '/data', readOnly: false }] } })
+
+for (const [what, db, isRefused] of [
+  ['the same path', writing(), true],
+  ['the same path as a concurrent mount', CONCURRENT, false],
+  ['the same path on another node', inZone('b'), false],
+  ['a folder above it', at('/srv'), false]
+] as const) {
+  t.test(`another application that writes to ${what} is ${isRefused ? 'refused' : 'accepted'}`, async t => {
+    const deployer = await serving({ db: writing() })
+    deployer.role.apply({ capabilities: [...CAPABILITIES, KEPT_WRITES] })
+    const { refusals } = await deployer.plan({ db }, ADMIN, 'store')
+    t.strictSame(
+      refusals.map(text => text.startsWith('service db: db of shop already writes to /srv/pg.')),
+      isRefused ? [true] : []
+    )
+  })
+}
+
+t.test('a stopped application gives way, and cannot start beside its successor', async t => {
+  const deployer = await serving({ db: writing() })
+  deployer.role.apply({ capabilities: [...CAPABILITIES, KEPT_WRITES] })
+  patchApp(deployer, { stopped: ['db'] })
+  await deployer.deploy({ db: writing() }, ADMIN, 'store')
+  const { refusals } = await deployer.order('start', { services: [] }, { ...ADMIN, dryRun: true })
+  t.match(String(refusals), /db of store already writes/)
+  patchApp(deployer, { stopped: [] })
+  t.strictSame((await deployer.plan({ db: inZone('a') }, ADMIN)).refusals, [], 'what runs that way is left alone')
+})
+
+for (const [what, db, expected] of [
+  ['the same folder', writing(), []],
+  ['another node', inZone('b'), ['skips:shop/db:/srv/pg']],
+  ['another folder', at('/srv/store'), ['skips:shop/db:/srv/pg']]
+] as const) {
+  t.test(`routes that move to ${what} ${expected.length > 0 ? 'need' : 'need no'} consent`, async t => {
+    const deployer = await serving({ db: writing(SITE) })
+    addRoute(deployer, 'shop')
+    patchApp(deployer, { stopped: ['db'] })
+    const input = { application: compiled({ db: { ...db, ...SITE } }, 'store'), takeFrom: 'shop' }
+    const order = async (terms: object) => await deployer.role.ask('app-apply', input, { ...terms, dryRun: true })
+    t.strictSame(await lossesOf(order, ADMIN), expected)
   })
 }

@@ -135,3 +135,11 @@ t.test('a single worker comes back after a release that fails, without an overla
   await rollOut(model, { db: { image: 'crashes' } })
   t.strictSame(model.events, [...STOPS_FIRST, 'end shop.db.2.1', 'start shop.db.1.1'])
 })
+
+t.test('a new service runs where a removed application has left files in its host path', async t => {
+  const model = new Model()
+  const nodes = [{ id: 'b', name: 'b' }]
+  model.log.create(HOME.name, 'store.db', { app: 'store', service: 'db', paths: ['/srv/pg'], nodes })
+  await rollOut(model, { db: writing() })
+  t.strictSame(model.running, ['shop.db.1 on b'])
+})

@@ -37,7 +37,7 @@ export function requiredNodes(version: ServiceVersion, rollout: RolloutState): r
   if (isClone || tiedPathsOf(version.spec).length === 0) return []
   const isTarget = target.get(version.name)?.revision === version.revision
   const left = isTarget ? nodesLeftIn(application, release, version.name) : []
-  return homeNodesOf(version, homesOf(app, snapshot), snapshot).filter(({ id }) => !left.includes(id))
+  return homeNodesOf(app, version, snapshot).filter(({ id }) => !left.includes(id))
 }
 
 /** The IDs of the required nodes for the new replicas of a revision, each time that with the fewest replicas. */
