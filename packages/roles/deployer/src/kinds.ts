@@ -127,7 +127,7 @@ export const APP = defineKind(RELEASE_KINDS.app, {
   sourceHosts: z
     .array(z.string())
     .optional()
-    .describe('For a copy: some of its hosts that previously belonged to the source.'),
+    .describe('For a copy: some of its hosts that previously belonged to the source, or that it has taken over.'),
   limited: z.boolean().optional().describe('Whether default limits apply, because a deployer submitted a release.'),
   scheduledSince: z
     .record(z.string(), z.int())

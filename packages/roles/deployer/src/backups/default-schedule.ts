@@ -12,7 +12,9 @@ import type { Snapshot } from '../state/snapshot.ts'
 export const DEFAULT_SCHEDULE = 'daily'
 
 /** What decides about the backups of an application, before or after an order. */
-export interface BackupTerms extends Pick<App, 'preview' | 'copyOf'> {
+export interface BackupTerms extends Pick<App, 'preview'> {
+  /** Whether it is a copy that has not taken the place of its source, or of another application. */
+  readonly isTestCopy: boolean
   readonly services: readonly NamedSpec[]
   readonly backups?: Readonly<Record<string, string>> | undefined
   readonly unsaved?: readonly string[] | undefined
@@ -23,7 +25,8 @@ export function backupTermsOf(
   { backups, unsaved }: Pick<BackupTerms, 'backups' | 'unsaved'>,
   services: readonly NamedSpec[]
 ): BackupTerms {
-  return { backups, unsaved, services, preview: application?.app.preview, copyOf: application?.app.copyOf }
+  const isTestCopy = application?.hasSource === true && application.app.sourceHosts === undefined
+  return { backups, unsaved, services, preview: application?.app.preview, isTestCopy }
 }
 
 export const termsOf = (application: Application, release: number): BackupTerms =>
@@ -36,9 +39,9 @@ export function isDefaultOn({ clusterRepository }: Snapshot, setting: boolean | 
 
 export const hasDefault = (snapshot: Snapshot): boolean => isDefaultOn(snapshot, snapshot.view.dailyBackups)
 
-/** Previews and copies have no data of their own to lose. */
-export const isExempt = ({ preview, copyOf, services }: BackupTerms): boolean =>
-  preview !== undefined || copyOf !== undefined || services.some(({ spec }) => spec.copy !== undefined)
+/** Previews, test copies, and copies that have got no file yet have no data of their own to lose. */
+export const isExempt = ({ preview, isTestCopy, services }: BackupTerms): boolean =>
+  preview !== undefined || isTestCopy || services.some(({ spec }) => spec.copy !== undefined)
 
 export const takesDefault = (terms: BackupTerms): boolean =>
   !isExempt(terms) && Object.keys(terms.backups ?? {}).length === 0

@@ -43,7 +43,7 @@ export function recordsOf(drafted: Drafted, change: Change): Records {
       images: one.images,
       ...names.of(one.private)
     }))
-  const sourceHosts = application === undefined ? [] : sourceHostsOf(application, draft, inventory)
+  const sourceHosts = application === undefined ? [] : sourceHostsOf(application, drafted, inventory)
   const written = application && new WrittenFiles(application, draft.services, snapshot)
   const record = fittedRelease({
     ...releaseRecord(drafted, number, caller, leftHomes(app, draft.services, snapshot)),
@@ -53,9 +53,10 @@ export function recordsOf(drafted: Drafted, change: Change): Records {
 }
 
 /** The earlier revisions count too, because a rollback brings their hosts back. */
-function sourceHostsOf(copy: Application, draft: Draft, inventory: Inventory): string[] {
+function sourceHostsOf(copy: Application, { draft, takeover }: Drafted, inventory: Inventory): string[] {
+  if (copy.app.copyOf === undefined) return []
   const hosts = hostsOf([...draft.services, ...copy.revisions.values()])
-  return hostsFromSource(hosts, copy, inventory).slice(0, SOURCE_HOSTS_MAX)
+  return [...new Set([...hostsFromSource(hosts, copy, inventory), ...takeover.hosts])].slice(0, SOURCE_HOSTS_MAX)
 }
 
 function releaseRecord(drafted: Drafted, number: number, caller: Caller, left: readonly LeftHome[]): Release {

@@ -84,6 +84,10 @@ export class Takeover {
     return this.#taken.map(({ route }) => route)
   }
 
+  get hosts(): string[] {
+    return this.#taken.map(({ match }) => match.host)
+  }
+
   /** The routes that a repeated release names and leaves to their new owner. An applied file claims all its routes. */
   get ceded(): string[] {
     return this.#request.origin === 'apply' ? [] : cededBy(this.#request.app, this.#snapshot)

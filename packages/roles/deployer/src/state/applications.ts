@@ -20,6 +20,8 @@ export interface Application {
   readonly revisions: ReadonlyMap<string, Revision>
   /** Revisions with a lower number are left over from a removed application of the same name. */
   readonly firstNumber: number
+  /** For a copy: whether the application that it was copied from still exists. */
+  readonly hasSource?: boolean
 }
 
 /** A service as one release has it: a revision, and a number of replicas. */
@@ -49,12 +51,13 @@ const lists = ({ wanted, past }: App, { number }: Release): boolean =>
 
 /** @returns the applications by name */
 export function readApplications(rows: readonly ResourceRow[]): ReadonlyMap<string, Application> {
+  const ids = new Set(rows.filter(({ kind }) => kind === APP.name).map(({ id }) => id))
   const found = new Map(
     rows.flatMap(row => {
       const app = readRow(APP, row)
       if (app === undefined) return []
       const parts = { releases: new Map<number, Release>(), revisions: new Map<string, Revision>(), firstNumber: 0 }
-      const application = { row, app, ...parts }
+      const application = { row, app, ...parts, hasSource: ids.has(app.copyOf ?? '') }
       return [[row.name, application] as const]
     })
   )

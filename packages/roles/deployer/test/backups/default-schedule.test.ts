@@ -154,9 +154,25 @@ for (const fields of [{ preview: { seconds: 600, expiresAt: 600_000 } }, { copyO
   t.test(`an application with ${Object.keys(fields)} is exempt`, async t => {
     const cluster = new Cluster()
     await rollOut(cluster, SHOP)
-    cluster.client.order(fields)
+    // Any application that exists will do as the source.
+    cluster.client.order('copyOf' in fields ? { copyOf: cluster.client.row?.id } : fields)
     cluster.enableBackups()
     await cluster.wait(CONVERSION_MS)
     t.strictSame([cluster.schedules, cluster.causes], [['data none', 'uploads none'], []])
+  })
+}
+
+for (const [what, fields] of [
+  ['serves the hosts of its source', { copyOf: 'R1', sourceHosts: ['shop.test'] }],
+  ['has outlived its source', { copyOf: 'removed' }]
+] satisfies Array<[string, object]>) {
+  t.test(`a copy that ${what} gets the default`, async t => {
+    const cluster = new Cluster()
+    await rollOut(cluster, SHOP)
+    const copyOf = fields.copyOf === 'removed' ? 'removed' : cluster.client.row?.id
+    cluster.client.order({ ...fields, copyOf })
+    cluster.enableBackups()
+    await cluster.wait(4 * CONVERSION_MS)
+    t.strictSame([cluster.schedules, cluster.causes], [['data daily', 'uploads daily'], []])
   })
 }
