@@ -28,6 +28,7 @@ import { UserSecrets } from './orders/user-secrets.ts'
 import { TOKEN_KIND } from './releases/scope/tokens.ts'
 import { Reconciler } from './rollout/reconciler.ts'
 import { READ_KINDS, READ_TOPICS, Snapshot, WRITTEN_KINDS } from './state/snapshot.ts'
+import { homeLosses } from './host-paths/left-homes.ts'
 import { unattendedApplications } from './unattended.ts'
 import { trackState } from './view.ts'
 
@@ -59,10 +60,11 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler(), u
     config,
     initialConfig,
     track: trackState,
-    losses: (change, view) =>
-      change.type === 'settings'
-        ? settingImpacts(change.config, new Snapshot(view))
-        : unattendedApplications(change, view),
+    losses(change, view) {
+      if (change.type === 'settings') return settingImpacts(change.config, new Snapshot(view))
+      if (change.type === 'node' && change.tags === null) return homeLosses(change, new Snapshot(view))
+      return unattendedApplications(change, view)
+    },
     async reconcile(_, context) {
       await users.write(context)
       await reconciler.reconcile(context)

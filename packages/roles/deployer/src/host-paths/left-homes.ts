@@ -1,7 +1,9 @@
-/** Finds the nodes whose data in host paths a release gives up. Pure. */
+/** Finds the nodes whose data in host paths a release gives up, and what leaves with a node. Pure. */
+import { pathLossName } from '@hivemind/contracts'
+import type { Loss } from '@hivemind/role'
 import type { NamedSpec } from '../state/applications.ts'
 import type { Snapshot } from '../state/snapshot.ts'
-import { type HomeNode, homesOf, isMember, mayRunOn, relatedHomes, tiedPathsOf } from './homes.ts'
+import { allHomes, type HomeNode, homesOf, isMember, mayRunOn, relatedHomes, tiedPathsOf } from './homes.ts'
 
 interface DraftedService extends NamedSpec {
   /** Undefined if it gets a new revision. */
@@ -28,3 +30,17 @@ export function leftHomes(app: string, services: readonly DraftedService[], snap
     return nodes.length === 0 ? [] : { name, spec, nodes }
   })
 }
+
+/** The host paths that the cluster loses with a node, whether their services run, are stopped or were removed. */
+export const homeLosses = (node: HomeNode, snapshot: Snapshot): Loss[] =>
+  allHomes(snapshot)
+    .filter(({ nodes }) => nodes.some(({ id }) => id === node.id))
+    .flatMap(({ app, service, paths }) =>
+      paths.map(path => ({
+        kind: 'deletes' as const,
+        name: pathLossName(app, service, path),
+        group: app,
+        text: `gives up the files that ${service} of ${app} has in ${path} on ${node.name}`,
+        remedy: 'To keep a host path, copy it to another node, and give its service a constraint for that node.'
+      }))
+    )

@@ -1,9 +1,10 @@
 /** Which orders part a service from its data in a host path, or would give that data a second writer. */
 import { KEPT_WRITES } from '@hivemind/contracts'
+import type { Loss } from '@hivemind/role'
 import t from 'tap'
 import { HOME, RELEASE } from '../../src/kinds.ts'
 import { addRoute, CAPABILITIES, patchApp, SITE, upgraded } from '../checks/states.ts'
-import { ADMIN, compiled, type Deployer, lossesOf, type Services } from '../deployer.ts'
+import { ADMIN, compiled, type Deployer, idOf, lossesOf, type Services } from '../deployer.ts'
 
 const writing = (more = {}) => ({
   rights: { hostPaths: [{ source: '/srv/pg', path: '/data', readOnly: false }] },
@@ -119,3 +120,15 @@ for (const [what, db, expected] of [
     t.strictSame(await lossesOf(order, ADMIN), expected)
   })
 }
+
+t.test('a node that leaves takes the host paths of stopped and removed applications along', async t => {
+  const deployer = await serving({ db: writing() })
+  patchApp(deployer, { stopped: ['db'] })
+  deployer.put(HOME.name, 'old.db', { app: 'old', service: 'db', paths: ['/old'], nodes: [{ id: 'a', name: 'a' }] })
+  async function lossesOfNode(id: string, tags: object | null): Promise<string[]> {
+    const input = { changes: [{ type: 'node', id, name: id, tags }], named: true }
+    return ((await deployer.role.ask('hivemind-losses', input, ADMIN)) as Loss[]).map(idOf)
+  }
+  t.strictSame(await lossesOfNode('a', null), [LOSS, 'deletes:old/db:/old'])
+  t.strictSame([await lossesOfNode('b', null), await lossesOfNode('a', {})], [[], []])
+})

@@ -133,6 +133,7 @@ export class Hypervisor {
   readonly #offer: Offer = new Offer({
     view: () => this.#context.view,
     workers: () => this.#guests?.all ?? [],
+    keptFiles: () => (this.#run === null ? [] : this.#keptFiles.lossNames()),
     storages: this.#storages,
     drivers: this.#drivers,
     runc: this.#runc,

@@ -42,7 +42,7 @@ import { consoleAsks, consoleCommands, programAsks, programCommands } from './co
 import { queryAsks, queryCommands } from './commands/queries.ts'
 import { checkConfig, config } from './config.ts'
 import { readListed } from './kept/discard-advice.ts'
-import { drainLosses, nodeLosses } from './losses/nodes.ts'
+import { drainLosses, keptFilesLosses, nodeLosses } from './losses/nodes.ts'
 import { resourceLosses } from './losses/resources.ts'
 import { placementMetrics } from './metrics.ts'
 import { Placement } from './placement.ts'
@@ -122,7 +122,8 @@ export const role = defineRole({
   losses(change, view) {
     if (change.type === 'resource') return resourceLosses(change, view)
     if (change.type !== 'node') return []
-    return change.drains ? drainLosses(change.id, view) : nodeLosses(change, view)
+    if (change.drains) return drainLosses(change.id, view)
+    return [...nodeLosses(change, view), ...(change.tags === null ? keptFilesLosses(change.id, view) : [])]
   },
   reconcile: async (view, context) => await placement.reconcile(view, context),
   metrics: ({ view }) => placementMetrics(view, standbyAges(view, steadyNow())),

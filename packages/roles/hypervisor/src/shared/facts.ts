@@ -135,6 +135,8 @@ export const hypervisorFact = z.object({
   ports: nodePorts.optional(),
   /** Number of guests whose disks it keeps beside those in the log. Absent in release 0.1.1. */
   keptDisks: z.int().min(0).optional(),
+  /** What it keeps of the files of removed replicas, by the names of their losses. Absent up to release 0.1.8. */
+  keptFiles: z.array(z.string()).readonly().optional(),
   /** Whether the node has a replica that should run. A shrinking pool waits until such a replica is replaced. */
   runsReplicas: z.boolean().optional(),
   /** Whether it has been drained within the last day, and so has had its maintenance. Absent up to release 0.1.5. */

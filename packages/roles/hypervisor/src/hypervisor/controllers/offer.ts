@@ -43,6 +43,7 @@ export const offeredMiB = (config: Config): number => Math.max(0, totalMiB() - r
 export interface OfferSources {
   readonly view: () => View
   readonly workers: () => Iterable<GuestWorker>
+  readonly keptFiles: () => readonly string[]
   readonly storages: NodeStorages
   readonly drivers: Drivers
   readonly runc: RuncProgram
@@ -55,6 +56,7 @@ export class Offer {
   #storageProblems: ReadonlyMap<string, string> = new Map()
   #storages: HypervisorFact['storages'] = {}
   #keptCount = 0
+  #keptFiles: readonly string[] = []
   #runsReplicas = false
   #isDraining = false
   #tunnels: NodeTunnels
@@ -83,9 +85,10 @@ export class Offer {
     else this.followSpace(context)
   }
 
-  /** Releases are refused by the free space in the offer, so it must not lag. */
+  /** Releases are refused by the free space in the offer, and removals by its kept files, so neither may lag. */
   followSpace(context: Context<Config, View>): void {
-    if (!isDeepStrictEqual(this.#node.storages.measure().storages, this.#storages)) this.publish(context)
+    const { storages, keptFiles } = this.#node
+    if (!isDeepStrictEqual([storages.measure().storages, keptFiles()], [this.#storages, this.#keptFiles])) this.publish(context)
   }
 
   publish({ config, publish, self }: Context<Config, View>): void {
@@ -94,6 +97,7 @@ export class Offer {
     this.#storages = storages
     this.#storageProblems = failures
     this.#keptCount = countKept(workers(), view())
+    this.#keptFiles = this.#node.keptFiles()
     this.#runsReplicas = runsReplicas(view())
     this.#tunnels = networks.node.tunnel.probes.fact
     this.#isDraining = isDraining(view(), self.id)
@@ -117,6 +121,7 @@ export class Offer {
       runc: runc.fact,
       keepRemovedDays: config.keepRemovedDays,
       keptDisks: this.#keptCount,
+      ...(this.#keptFiles.length > 0 && { keptFiles: this.#keptFiles }),
       runsReplicas: this.#runsReplicas,
       wasDrained: wasDrained(directory, Date.now()),
       receipts: [...images.receipts]

@@ -54,3 +54,14 @@ export function drainLosses(node: string, { hosts, vms, images }: PlacementView)
       )
     })
 }
+
+/** The files of removed replicas, which no drain moves. */
+export function keptFilesLosses(node: string, { hosts }: PlacementView): readonly Loss[] {
+  const { name: host, offer } = hosts.get(node) ?? {}
+  return (offer?.keptFiles ?? []).map(name => ({
+    kind: 'deletes',
+    name,
+    text: `gives up the files of removed replicas that ${host} keeps`,
+    remedy: 'Copy what you need from the directory that the files-kept problem shows, and delete that directory.'
+  }))
+}

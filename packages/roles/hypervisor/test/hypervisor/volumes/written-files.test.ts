@@ -50,6 +50,7 @@ t.test('the files of a later replica do not replace those of an earlier one, and
     await kept.add(replica(id), [{ path: '/data', source: join(root, id) }], signal)
   await kept.prune()
   t.match(kept.list(), { length: 1, 0: { paths: ['/data'], replicas: 2, directory: join(root, 'kept/shop_web') } })
+  t.strictSame(kept.lossNames(), ['shop/web:/data'])
   const files = globSync(join(root, 'kept/shop_web/*/1_data/db')).sort()
   t.strictSame(
     files.map(path => readFileSync(path, 'utf8')),

@@ -2,7 +2,7 @@
 import type { ResourceRow, Tags } from '@hivemind/role'
 import t from 'tap'
 import { abandonedGuests } from '../../../src/hypervisor/controllers/abandoned-guests.ts'
-import { drainLosses, nodeLosses } from '../../../src/placement/losses/nodes.ts'
+import { drainLosses, keptFilesLosses, nodeLosses } from '../../../src/placement/losses/nodes.ts'
 import { trackPlacement } from '../../../src/placement/view.ts'
 import { GUESTS, HYPERVISORS } from '../../../src/shared/facts.ts'
 import { replicaOf } from '../replica-order.ts'
@@ -104,4 +104,17 @@ t.test('a node that loses its hypervisor is named if it has guests', async t => 
   t.strictSame(abandonedGuests({ type: 'disabled', nodes: ['a', 'b'], isLast: false }, view), [
     'leaves shop.web.1 on a without a hypervisor; to move them first: hivemind node drain a'
   ])
+})
+
+t.test('a node that leaves takes its kept files along', async t => {
+  const tracker = trackPlacement()
+  const node = { cpus: 1, memoryMiB: 1, storages: {}, drivers: [], keptFiles: ['shop/web:/uploads'] }
+  const feed = { topic: HYPERVISORS, origin: 'a', boot: 1, seq: 1, at: 0, facts: { node } }
+  const members = { put: [member('a', {}), member('b', {})], drop: [] }
+  tracker.apply({ members, resources: { put: [], drop: [] }, feeds: { put: [feed], drop: [] } })
+  const view = tracker.view({ self: { id: 'a', name: 'a' }, degraded: false })
+  t.strictSame(
+    ['a', 'b'].map(id => keptFilesLosses(id, view).map(({ kind, name }) => `${kind}:${name}`)),
+    [['deletes:shop/web:/uploads'], []]
+  )
 })

@@ -6,6 +6,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 import { join } from 'node:path'
+import { pathLossName } from '@hivemind/contracts'
 import { renameDurably, replaceFileSync, run, syncDirectory } from '@hivemind/system'
 import * as z from 'zod'
 import { earliestNow, latestNow } from '../../clock.ts'
@@ -18,6 +19,9 @@ import type { FileKeeper } from '../services.ts'
 const RECORD = 'kept.json'
 /** A service that is replaced again and again must not fill the node. Beyond this, its smallest folder is deleted. */
 const REPLICAS_MAX = 16
+
+/** The names of the kept files are part of the node's offer, which has little room. */
+const NAMES_BYTES_MAX = 1_024
 
 const record = z.object({
   application: z.string(),
@@ -118,6 +122,12 @@ export class KeptFiles implements FileKeeper {
       const isFull = replicas >= REPLICAS_MAX
       return { application, service, paths, directory, replicas, isFull, until: at + this.#keepMs() }
     })
+  }
+
+  /** The same names as in the refusal of a drain, so that the removal of a node needs only one consent. */
+  lossNames(): string[] {
+    const names = this.list().flatMap(one => one.paths.map(path => pathLossName(one.application, one.service, path)))
+    return Buffer.byteLength(JSON.stringify(names)) <= NAMES_BYTES_MAX ? names : ['kept-files']
   }
 
   async prune(): Promise<void> {
