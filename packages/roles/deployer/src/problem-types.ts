@@ -132,6 +132,22 @@ export const problemTypes = {
     ]
   }),
 
+  'volume-unmounted': defineProblem({
+    about: ['app'],
+    severity: 'warning',
+    meaning:
+      'A release failed after its new volume was [filled](compose.md#data-outside-volumes). The service has returned ' +
+      'to its earlier files, and what it wrote during that release is only in the volume.',
+    advice: 'Apply a file that mounts the volume, or remove the volume.',
+    cause: ({ volume, path, release }: OfService & { volume: string; path: string; release: number }) =>
+      `it has returned to its earlier files at ${path}; what it wrote there during the failed release ${release} is ` +
+      `only in the volume ${volume}`,
+    remedy: ({ app, service, volume, path }) => [
+      step('Copy the present files (', hivemind`app cp ${app} ${`${service}:${path}`} FOLDER`, '), and apply a file that mounts the volume again.'),
+      step('If its data is not needed: ', hivemind`volume remove ${volume}`)
+    ]
+  }),
+
   'dependency-stopped': defineProblem({
     about: ['app'],
     severity: 'critical',

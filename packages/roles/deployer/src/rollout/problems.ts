@@ -17,6 +17,7 @@ import { type ServiceVersion, servicesOf } from '../state/applications.ts'
 import { colocatedGroups } from '../state/colocation.ts'
 import { sourcesOf } from '../state/data-sources.ts'
 import { ingressesOf, volumeResource } from '../state/names.ts'
+import { abandonedFills } from '../releases/mounts/written-files.ts'
 import type { Replica } from '../state/snapshot.ts'
 import { LIMITS_MS } from './model/clock.ts'
 import { requiredNodes } from './model/homes.ts'
@@ -41,6 +42,7 @@ export function problemsOf(
     ...(refusal === undefined ? [] : [problem('app-write-refused', `app/${app}`, refusal)]),
     ...releaseFailed(rollout),
     ...releaseStopped(rollout),
+    ...unmountedVolumes(rollout),
     ...stoppedServices(rollout),
     ...snapshotProblems(rollout),
     ...backupProblems(rollout.application, rollout.snapshot),
@@ -88,6 +90,14 @@ function releaseStopped({ name, application, isRemoving }: RolloutState): readon
   if (rollout?.outcome !== 'shadowed' || rollout.release !== wanted || shadow?.promote !== true || isRemoving) return []
   const stop = { app: name, release: rollout.release, serving, reason: rollout.shadow?.reason ?? '' }
   return [problem('release-stopped', `app/${name}`, stop, { since: rollout.since })]
+}
+
+function unmountedVolumes({ name: app, application, snapshot, isRemoving }: RolloutState): readonly Problem[] {
+  const found = application === undefined || isRemoving ? [] : abandonedFills(application, snapshot)
+  // An object has only one problem of a type.
+  return [...new Map(found.map(one => [one.service, one])).values()].map(one =>
+    problem('volume-unmounted', `app/${app}/${one.service}`, { ...one, app })
+  )
 }
 
 /** A pool deletes its machines whenever the load falls, so nothing can save what their replicas have written. */

@@ -2,6 +2,13 @@
 import { KEPT_WRITES, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { RELEASE, REVISION } from '../../src/kinds.ts'
+import { Clock } from '../../src/rollout/model/clock.ts'
+import { RolloutState } from '../../src/rollout/model/rollout-state.ts'
+import { planApplication } from '../../src/rollout/planner.ts'
+import { problemsOf } from '../../src/rollout/problems.ts'
+import { Snapshot } from '../../src/state/snapshot.ts'
+import { config } from '../../src/config.ts'
+import { trackState } from '../../src/view.ts'
 import { TAGS } from '../../src/state/names.ts'
 import { CAPABILITIES, OWN, placeGuests } from '../checks/states.ts'
 import { ADMIN, Deployer, imageOf, lossesOf, type Services } from '../deployer.ts'
@@ -119,4 +126,26 @@ t.test('several replicas of a database cannot share a host path', async t => {
   const hostPaths = [{ source: '/srv/pg', path: '/var/lib/postgresql/data', readOnly: false }]
   const { refusals } = await deployerWithVolumesAt().plan({ db: { ...WEB, replicas: 2, rights: { hostPaths } } }, ADMIN)
   t.match(refusals, [/would all write to the database in \/srv\/pg/])
+})
+
+t.test('the volume that a failed release has filled is named until it is mounted again', async t => {
+  const deployer = await running(WRITTEN)
+  function problems() {
+    const tracker = trackState(config.parse({}))
+    const none = { put: [], drop: [] }
+    tracker.apply({ members: none, feeds: none, resources: { put: deployer.role.resources, drop: [] } })
+    const snapshot = new Snapshot(tracker.view({ self: { id: 'a', name: 'a' }, degraded: false }))
+    const plan = planApplication(new RolloutState('shop', snapshot, new Clock(0)))
+    return problemsOf(plan, undefined).filter(({ type }) => type === 'volume-unmounted')
+  }
+  await deployer.apply(MOUNTED)
+  deployer.put('vm', 'volume.shop_data', volumeDefinition(), OWN)
+  placeGuests(deployer, WRITTEN)
+  t.strictSame(problems(), [])
+  deployer.end('rolled-back')
+  t.match(problems(), { length: 1, 0: { cause: /failed release 2 is only in the volume shop_data$/ } })
+  const refusal = await deployer.apply(MOUNTED).catch((error: unknown) => error)
+  t.match(refusal, { details: { hint: /shop_data exists, and may have newer data/ } })
+  await lossesOf(async terms => await deployer.apply(MOUNTED, {}, terms))
+  t.strictSame(problems(), [])
 })

@@ -21,7 +21,7 @@ import { supportsKeptWrites } from '../../compat.ts'
 import type { Release } from '../../kinds.ts'
 import { type Application, type ServiceVersion, servicesOf } from '../../state/applications.ts'
 import { presentServices } from '../../state/history.ts'
-import { sha256, volumeResource } from '../../state/names.ts'
+import { sha256, volumeName, volumeResource } from '../../state/names.ts'
 import type { Replica, Snapshot } from '../../state/snapshot.ts'
 import type { DraftedService } from '../draft.ts'
 
@@ -54,6 +54,12 @@ export function writersOf(application: Application, snapshot: Snapshot): Writer[
   })
 }
 
+/** The node of a volume that has a disk. */
+function diskNodeOf(app: string, volume: Pick<Volume, 'name' | 'external'>, snapshot: Snapshot): string | undefined {
+  const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume))
+  return row !== undefined && hasDisks(lifeOf(row)) ? row.parent : undefined
+}
+
 export class WrittenFiles {
   readonly #application: Application
   readonly #wanted: readonly Next[]
@@ -79,10 +85,8 @@ export class WrittenFiles {
     return this.#wanted.find(({ name }) => name === service)
   }
 
-  /** The node of a volume that has a disk. */
   #nodeOf(volume: Pick<Volume, 'name' | 'external'>): string | undefined {
-    const row = this.#snapshot.find(GUEST_KINDS.guest, volumeResource(this.#app, volume))
-    return row !== undefined && hasDisks(lifeOf(row)) ? row.parent : undefined
+    return diskNodeOf(this.#app, volume, this.#snapshot)
   }
 
   /** Another service could start first, and create the volume on any node. */
@@ -153,10 +157,33 @@ export class WrittenFiles {
       return `A volume is filled from one replica, so first run: hivemind app scale ${this.#app} ${service}=1. ${volumeAdvice(service, path)}`
     const volume = next.spec.volumes.find(one => one.path === path)
     const other = volume && this.#otherUserOf(volume, service)
-    if (this.#nodeOf(volume ?? { name: volumeNameAt(service, path, sha256) }) !== undefined)
-      return `Only a new volume is filled with the present files, so mount a volume with an unused name at ${path}.`
+    const { name, external } = volume ?? { name: volumeNameAt(service, path, sha256), external: undefined }
+    if (this.#nodeOf({ name, external }) !== undefined)
+      return (
+        `The volume ${external ? name : volumeName(this.#app, name)} exists, and may have newer data from a failed ` +
+        `release. To use that data, mount it and accept this loss, but ${copyOut} Only a new volume is filled with the ` +
+        `present files, so to use those instead, mount a volume with an unused name at ${path}.`
+      )
     if (other !== undefined)
       return `A new volume is filled only if one service mounts it, so apply the file once without that volume in ${other}.`
     return volume === undefined ? volumeAdvice(service, path) : `The volume at ${path} cannot be filled, so ${copyOut}`
   }
+}
+
+/** The volumes that a failed release has filled, and that no service mounts now. Its replicas may have written there. */
+export function abandonedFills(application: Application, snapshot: Snapshot) {
+  const { row, app, releases } = application
+  const hasFailed = (number: number): boolean =>
+    number > app.serving || app.past.some(one => one.release === number && one.outcome !== 'served')
+  const failed = [...releases.values()].filter(({ fills, number }) => fills !== undefined && hasFailed(number))
+  if (failed.length === 0) return []
+  const mounted = new Set(presentServices(application).flatMap(({ spec }) => spec.volumes.map(({ name }) => name)))
+  return failed.flatMap(({ number, fills = {} }) =>
+    servicesOf(application, number)
+      .filter(({ name }) => Object.hasOwn(fills, name))
+      .flatMap(({ name, spec }) => spec.volumes.map(volume => ({ ...volume, service: name })))
+      .filter(({ name, external }) => !external && !mounted.has(name))
+      .filter(volume => diskNodeOf(row.name, volume, snapshot) !== undefined)
+      .map(({ service, name, path }) => ({ service, path, volume: volumeName(row.name, name), release: number }))
+  )
 }
