@@ -149,3 +149,15 @@ t.test('the volume that a failed release has filled is named until it is mounted
   await lossesOf(async terms => await deployer.apply(MOUNTED, {}, terms))
   t.strictSame(problems(), [])
 })
+
+t.test('a volume in the place of a written single file is refused, with advice that needs none there', async t => {
+  const deployer = deployerWithVolumesAt()
+  await deployer.deploy({ web: { ...WEB, filesImage: imageOf('v1'), files: [{ source: 'mount-1', path: '/data' }] } })
+  const tags = { ...OWN, [TAGS.service]: 'web', [TAGS.revision]: 'shop.web.1' }
+  deployer.put('vm', 'shop.web.1.1', { replica: {}, wanted: 'running', run: 1, ready: true }, tags)
+  placeGuests(deployer, { writtenCopies: [0], singleFiles: [0] })
+  for (const file of [CHANGED, MOUNTED]) {
+    const refusal = await deployer.apply(file).catch((error: unknown) => error)
+    t.match(refusal, { details: { hint: /^A volume cannot replace the single file \/data, so copy it first/ } })
+  }
+})

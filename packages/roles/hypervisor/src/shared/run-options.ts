@@ -118,6 +118,8 @@ export const programFacts = z.object({
   lastCheck: testResult.optional(),
   /** The indexes of those `files` of a replica to which it has written. */
   writtenCopies: z.array(z.int()).readonly().optional(),
+  /** Those of them that are no folder. */
+  singleFiles: z.array(z.int()).readonly().optional(),
   /** The indexes of those `VOLUME`s without a volume to which it has written. Absent up to release 0.1.8. */
   writtenVolumes: z.array(z.int()).readonly().optional(),
   /** How the program last ended on this node. It stays set after a restart. */

@@ -76,6 +76,7 @@ const reported = z.object({
   listeners: replicaListeners.optional(),
   lastCheck: testResult.optional(),
   writtenCopies: z.array(z.int()).optional(),
+  singleFiles: z.array(z.int()).optional(),
   writtenVolumes: z.array(z.int()).optional()
 })
 
@@ -108,6 +109,8 @@ export interface ObservedReplica {
   readonly lastCheck?: TestResult | undefined
   /** The indexes of those `files` to which it has written. */
   readonly writtenCopies?: readonly number[] | undefined
+  /** Those of them that are no folder. */
+  readonly singleFiles?: readonly number[] | undefined
   /** The indexes of those `VOLUME`s without a volume to which it has written. Absent up to release 0.1.8. */
   readonly writtenVolumes?: readonly number[] | undefined
   /** The last end of its program since it was told to start, also if it runs again. */
@@ -143,6 +146,7 @@ export function replicaStatus(row: Row, facts: Readonly<Record<string, unknown>>
     ...(fact?.listeners && { listeners: fact.listeners }),
     ...(fact?.lastCheck && { lastCheck: fact.lastCheck }),
     ...(fact?.writtenCopies && { writtenCopies: fact.writtenCopies }),
+    ...(fact?.singleFiles && { singleFiles: fact.singleFiles }),
     ...(fact?.writtenVolumes && { writtenVolumes: fact.writtenVolumes })
   }
 }

@@ -9,7 +9,7 @@ import {
   isScratchPath,
   lifeOf,
   mountToFillFrom,
-  type ServiceMount,
+  type WrittenMount,
   type ServiceSpec,
   volumeAdvice,
   volumeNameAt,
@@ -32,7 +32,7 @@ const DISCARDS_BYTES_MAX = 512
 interface Writer {
   readonly replica: Replica
   readonly version: ServiceVersion
-  readonly written: readonly ServiceMount[]
+  readonly written: readonly WrittenMount[]
 }
 
 type Volume = ServiceSpec['volumes'][number]
@@ -103,7 +103,9 @@ export class WrittenFiles {
     const { volumes } = next.spec
     const served = servicesOf(this.#application, this.#application.app.serving).find(({ name }) => name === service)
     const mounts = served === undefined ? [] : this.#snapshot.mountsOf(served.spec)
+    const files = (this.#replaced.get(service) ?? []).flatMap(({ written }) => written.filter(({ isFile }) => isFile))
     const paths = volumes
+      .filter(one => files.every(({ path }) => path !== one.path))
       .filter(one => !one.readOnly && !one.external && this.#nodeOf(one) === undefined)
       .filter(one => this.#otherUserOf(one, service) === undefined && mountToFillFrom(mounts, one.path) !== undefined)
       .map(({ path }) => path)

@@ -85,3 +85,10 @@ t.test('the report does not grow with the length of the paths', async t => {
   for (const path of paths.slice(1)) replica.write(`upper${path}/row`)
   t.strictSame(await replica.report(true), { writtenVolumes: paths.slice(1).map((_, index) => index + 2) })
 })
+
+t.test('a written copy that is a single file is reported as such', async t => {
+  const files = ['/uploads', '/app.db'].map((path, index) => ({ source: `mount-${index}`, path }))
+  const replica = replicaWith(t, [], { filesImage: 'files', files })
+  for (const path of ['mount-0/photo', 'mount-1']) replica.write(`project/upper/${path}`)
+  t.strictSame(await replica.report(true), { writtenCopies: [0, 1], singleFiles: [1] })
+})

@@ -15,7 +15,7 @@ import type { SavedGuest, SavedRow } from '../../../shared/kept.ts'
 import { isReplica, isServiceReplica, type Replica, restoreVm, type Vm } from '../../../shared/vm.ts'
 import { earliestNow, latestNow } from '../../clock.ts'
 import { WaitingError } from '../../driver.ts'
-import { changesTo, fillVolumes, findWritten, withChanges } from '../../drivers/container/mounts/written-files.ts'
+import { changesTo, fillVolumes, findWritten, isSingleFile, withChanges } from '../../drivers/container/mounts/written-files.ts'
 import { unlessFull } from '../../os/files.ts'
 import type { Guest, GuestPlace } from '../../own-driver.ts'
 import type { GuestFile } from '../record.ts'
@@ -37,6 +37,8 @@ export class ReplicaFiles {
   #mounts: readonly ServiceMount[] = []
   /** The paths with data; null until the disk was examined. */
   #written: readonly string[] | null = null
+  /** Those of them that are no folder. */
+  #singleFiles: readonly string[] = []
   /** Whether the program has run since its stopped disk was last examined. */
   #hasRun = true
   #retryAtMs = 0
@@ -64,23 +66,27 @@ export class ReplicaFiles {
     const all = mountsOf(vm, this.#node.clusterLog.rowsOf(vm))
     this.#mounts = all.filter(isReplicaData)
     if (this.#mounts.length === 0) return {}
-    const find = (): string[] => findWritten(place, this.#mounts)
+    const examine = (): void => {
+      const written = findWritten(place, this.#mounts)
+      this.#written = written
+      this.#singleFiles = this.#mounts.flatMap(one => (written.includes(one.path) && isSingleFile(place, one) ? one.path : []))
+    }
     // An ordered shutdown was watched until its end, and an update must not wait for another mount.
     const isKnown = !this.#hasRun || (vm.wanted === 'stopped' && this.#written !== null)
     const mayMount = this.#isInstalled && vm.run > 0 && vm.parent === this.#node.self && !isMoving(vm)
     if (isRunning) {
-      this.#written = find()
+      examine()
       this.#hasRun = true
     } else if (!isKnown && mayMount && performance.now() >= this.#retryAtMs) {
       try {
-        this.#written = await withChanges(this.#guestOf(place), find)
+        await withChanges(this.#guestOf(place), examine)
         this.#hasRun = false
       } catch {
         this.#retryAtMs = performance.now() + RETRY_MS // The next start reports the cause.
       }
     }
     // A disk that could never be examined may have data anywhere.
-    return reportWrites(all, this.#written ?? (mayMount ? this.#mounts.map(({ path }) => path) : []))
+    return reportWrites(all, this.#written ?? (mayMount ? this.#mounts.map(({ path }) => path) : []), this.#singleFiles)
   }
 
   /** Whether `report` would now say something else about a running replica. */

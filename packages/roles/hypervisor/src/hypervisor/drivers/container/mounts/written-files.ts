@@ -69,6 +69,12 @@ export function findWritten(place: GuestPlace, mounts: readonly ServiceMount[]):
     .map(({ path }) => path)
 }
 
+/** Whether a mount with changes is a single file. The replica's disk must be mounted. */
+export function isSingleFile(place: GuestPlace, mount: ServiceMount): boolean {
+  const changed = mount.kind === 'copy' ? changesTo(place, mount) : null
+  return changed !== null && lstatSync(changed, { throwIfNoEntry: false })?.isFile() === true
+}
+
 /** Empty files and directories do not count, because runc creates them for the mounts within a copy. */
 export function hasData(root: string, mount: Pick<ServiceMount, 'kind' | 'path'>, sinceMs = -Infinity): boolean {
   const paths = [root]
