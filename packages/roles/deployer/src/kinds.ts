@@ -5,9 +5,10 @@
  * names a *revision* of each service, and shares it with other releases for as long as that service does not change. A
  * *run* is one execution of a scheduled job or of `app run`.
  */
-import { discardedFiles,
+import {
   type DefinitionOf,
   defineKind,
+  discardedFiles,
   type Kind,
   RELEASE_KINDS,
   RELEASE_SNAPSHOT,
@@ -171,7 +172,9 @@ export const RELEASE = defineKind(RELEASE_KINDS.release, {
   discards: z
     .record(z.string(), discardedFiles)
     .optional()
-    .describe('By service, the replicas and paths whose data outside volumes is not saved, because the order gave it up.'),
+    .describe(
+      'By service, the replicas and paths whose data outside volumes is not saved, because the order gave it up.'
+    ),
   backups: z.record(z.string(), z.string()).optional().describe('Backup schedule of each volume.'),
   standbys: z.record(z.string(), z.int()).optional().describe('Seconds between standby transfers for each volume.'),
   unsaved: z

@@ -143,7 +143,11 @@ export const problemTypes = {
       `it has returned to its earlier files at ${path}; what it wrote there during the failed release ${release} is ` +
       `only in the volume ${volume}`,
     remedy: ({ app, service, volume, path }) => [
-      step('Copy the present files (', hivemind`app cp ${app} ${`${service}:${path}`} FOLDER`, '), and apply a file that mounts the volume again.'),
+      step(
+        'Copy the present files (',
+        hivemind`app cp ${app} ${`${service}:${path}`} FOLDER`,
+        '), and apply a file that mounts the volume again.'
+      ),
       step('If its data is not needed: ', hivemind`volume remove ${volume}`)
     ]
   }),

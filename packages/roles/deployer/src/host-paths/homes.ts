@@ -65,7 +65,8 @@ export function mayRunOn({ container: { nodeTags } }: ServiceSpec, node: HomeNod
   return member !== undefined && (!nodeTags || selects(parseSelector(nodeTags), member.tags ?? {}))
 }
 
-export const allHomes = (snapshot: Snapshot): Home[] => snapshot.possibleHomeOwners.flatMap(app => homesOf(app, snapshot))
+export const allHomes = (snapshot: Snapshot): Home[] =>
+  snapshot.possibleHomeOwners.flatMap(app => homesOf(app, snapshot))
 
 /**
  * The nodes to which a service is tied: those of its own home, or else those of the most closely related homes that it

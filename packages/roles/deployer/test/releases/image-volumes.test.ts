@@ -1,15 +1,15 @@
 /** Goal: what a service writes at a `VOLUME` of its image, or into a copied folder, outlives its next release. */
 import { KEPT_WRITES, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
+import { config } from '../../src/config.ts'
 import { RELEASE, REVISION } from '../../src/kinds.ts'
 import { Clock } from '../../src/rollout/model/clock.ts'
 import { RolloutState } from '../../src/rollout/model/rollout-state.ts'
 import { planApplication } from '../../src/rollout/planner.ts'
 import { problemsOf } from '../../src/rollout/problems.ts'
-import { Snapshot } from '../../src/state/snapshot.ts'
-import { config } from '../../src/config.ts'
-import { trackState } from '../../src/view.ts'
 import { TAGS } from '../../src/state/names.ts'
+import { Snapshot } from '../../src/state/snapshot.ts'
+import { trackState } from '../../src/view.ts'
 import { CAPABILITIES, OWN, placeGuests } from '../checks/states.ts'
 import { ADMIN, Deployer, imageOf, lossesOf, type Services } from '../deployer.ts'
 

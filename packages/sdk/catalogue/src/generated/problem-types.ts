@@ -93,6 +93,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   'hivemind-deployer replicas-missing': {"about":["app"]},
   'hivemind-deployer service-stopped': {"about":["app"]},
   'hivemind-deployer data-unkept': {"about":["app"]},
+  'hivemind-deployer volume-unmounted': {"about":["app"]},
   'hivemind-deployer dependency-stopped': {"about":["app"]},
   'hivemind-deployer dependent-fails': {"about":["app"]},
   'hivemind-deployer replica-restarts': {"about":["app"]},

@@ -24,7 +24,11 @@ const indexOf = (mount: ServiceMount, mounts: readonly ServiceMount[]): number =
  * @param written - the paths of those mounts in which it has found data
  * @param files - those of them that are no folder
  */
-export function reportWrites(mounts: readonly ServiceMount[], written: readonly string[], files: readonly string[]): WriteReport {
+export function reportWrites(
+  mounts: readonly ServiceMount[],
+  written: readonly string[],
+  files: readonly string[]
+): WriteReport {
   const { copy = [], 'image-volume': volumes } = Object.groupBy(mounts.filter(isReplicaData), ({ kind }) => kind)
   const indexesOf = (some: readonly ServiceMount[], paths: readonly string[]): number[] =>
     some.filter(({ path }) => paths.includes(path)).map(one => indexOf(one, mounts))

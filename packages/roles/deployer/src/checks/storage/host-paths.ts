@@ -1,6 +1,14 @@
 /** Checks whether a change parts a service from its data in host paths, or gives that data a second writer. Pure. */
 
-import { type Consequence, isHostData, needsSoleWriter, pathsOverlap, type ServiceMount, serviceMounts, tiesToNode } from '@hivemind/contracts'
+import {
+  type Consequence,
+  isHostData,
+  needsSoleWriter,
+  pathsOverlap,
+  type ServiceMount,
+  serviceMounts,
+  tiesToNode
+} from '@hivemind/contracts'
 import { supportsKeptWrites } from '../../compat.ts'
 import { homeNodesOf, homesOf, isMember, mayRunOn, relatedHomes, tiedPathsOf } from '../../host-paths/homes.ts'
 import { type LeftHome, leftHomes } from '../../host-paths/left-homes.ts'
@@ -8,7 +16,15 @@ import { someOf } from '../../lists.ts'
 import { type NamedSpec, ownValue, servicesOf } from '../../state/applications.ts'
 import { currentRelease } from '../../state/history.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
-import { asRunning, type Change, type ChangeWith, isOnlyShadow, type Wanted, wantedOf, writesRelease } from '../change.ts'
+import {
+  asRunning,
+  type Change,
+  type ChangeWith,
+  isOnlyShadow,
+  type Wanted,
+  wantedOf,
+  writesRelease
+} from '../change.ts'
 import { refuse, requireConsent } from '../check.ts'
 
 const mountKeyAdvice = (key: string): string => `give the mount "x-hivemind: { ${key}: true }"`
@@ -86,7 +102,12 @@ const otherWriters = ({ app, snapshot }: Change) =>
     .flatMap(([name, application]) => [
       ...runningServices(wantedOf(application))
         .filter(one => !one.spec.job && hostDataOf(one).length > 0)
-        .map(one => ({ app: name, service: one.name, mounts: hostDataOf(one), nodes: possibleNodes(name, one, snapshot) })),
+        .map(one => ({
+          app: name,
+          service: one.name,
+          mounts: hostDataOf(one),
+          nodes: possibleNodes(name, one, snapshot)
+        })),
       ...snapshot
         .replicasOf(name)
         .filter(({ isJob, hasRun, phase }) => !isJob && hasRun && !['stopped', 'ended', 'lost'].includes(phase))

@@ -9,10 +9,10 @@ import {
   isScratchPath,
   lifeOf,
   mountToFillFrom,
-  type WrittenMount,
   type ServiceSpec,
   volumeAdvice,
   volumeNameAt,
+  type WrittenMount,
   writtenFilesLoss,
   writtenMounts
 } from '@hivemind/contracts'
@@ -129,7 +129,8 @@ export class WrittenFiles {
       const replicas = writers.flatMap(({ replica, written }) => (written.length > 0 ? replica.row.id : []))
       if (fill !== undefined || !asks || replicas.length === 0) continue
       const files = { replicas, paths: [...new Set(writers.flatMap(({ written }) => written.map(({ path }) => path)))] }
-      if (Buffer.byteLength(JSON.stringify({ ...discards, [service]: files })) <= DISCARDS_BYTES_MAX) discards[service] = files
+      if (Buffer.byteLength(JSON.stringify({ ...discards, [service]: files })) <= DISCARDS_BYTES_MAX)
+        discards[service] = files
     }
     return { ...(Object.keys(fills).length > 0 && { fills }), ...(Object.keys(discards).length > 0 && { discards }) }
   }

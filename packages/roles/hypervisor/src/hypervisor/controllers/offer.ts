@@ -88,7 +88,8 @@ export class Offer {
   /** Releases are refused by the free space in the offer, and removals by its kept files, so neither may lag. */
   followSpace(context: Context<Config, View>): void {
     const { storages, keptFiles } = this.#node
-    if (!isDeepStrictEqual([storages.measure().storages, keptFiles()], [this.#storages, this.#keptFiles])) this.publish(context)
+    if (!isDeepStrictEqual([storages.measure().storages, keptFiles()], [this.#storages, this.#keptFiles]))
+      this.publish(context)
   }
 
   publish({ config, publish, self }: Context<Config, View>): void {

@@ -3,9 +3,8 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { hasData } from '../../../src/hypervisor/drivers/container/mounts/written-files.ts'
-import * as keptFiles from '../../../src/hypervisor/guests/written/kept-files.ts'
+import { checkFloor, KeptFiles } from '../../../src/hypervisor/guests/written/kept-files.ts'
 import { keptFilesProblem } from '../../../src/hypervisor/problems.ts'
-const { KeptFiles, checkFloor } = keptFiles
 
 const COPY = { kind: 'copy', path: '/app' } as const
 const CACHES = { __pycache__: { 'app.cpython-313.pyc.123': 'x' }, 'old.pyc': 'x', '.cache': { index: 'x' } }

@@ -57,7 +57,10 @@ function readFolder(directory: string): Folder[] {
 const foldersIn = (set: string): Folder[] => namesIn(set).flatMap(name => readFolder(join(set, name)))
 
 /** @throws if a copy would take from the floor of the disk, which updates, images and the log need */
-export function checkFloor({ bavail, blocks, bsize }: Record<'bavail' | 'blocks' | 'bsize', number>, bytes: number): void {
+export function checkFloor(
+  { bavail, blocks, bsize }: Record<'bavail' | 'blocks' | 'bsize', number>,
+  bytes: number
+): void {
   const missingMiB = Math.ceil(floorMiB((blocks * bsize) / MIB) - (bavail * bsize - bytes) / MIB)
   if (missingMiB > 0) throw new Error(`a copy would leave too little free space; ${spaceAdvice(missingMiB)}`)
 }

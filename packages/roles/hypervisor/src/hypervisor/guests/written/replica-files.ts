@@ -15,7 +15,13 @@ import type { SavedGuest, SavedRow } from '../../../shared/kept.ts'
 import { isReplica, isServiceReplica, type Replica, restoreVm, type Vm } from '../../../shared/vm.ts'
 import { earliestNow, latestNow } from '../../clock.ts'
 import { WaitingError } from '../../driver.ts'
-import { changesTo, fillVolumes, findWritten, isSingleFile, withChanges } from '../../drivers/container/mounts/written-files.ts'
+import {
+  changesTo,
+  fillVolumes,
+  findWritten,
+  isSingleFile,
+  withChanges
+} from '../../drivers/container/mounts/written-files.ts'
 import { unlessFull } from '../../os/files.ts'
 import type { Guest, GuestPlace } from '../../own-driver.ts'
 import type { GuestFile } from '../record.ts'
@@ -69,7 +75,9 @@ export class ReplicaFiles {
     const examine = (): void => {
       const written = findWritten(place, this.#mounts)
       this.#written = written
-      this.#singleFiles = this.#mounts.flatMap(one => (written.includes(one.path) && isSingleFile(place, one) ? one.path : []))
+      this.#singleFiles = this.#mounts.flatMap(one =>
+        written.includes(one.path) && isSingleFile(place, one) ? one.path : []
+      )
     }
     // An ordered shutdown was watched until its end, and an update must not wait for another mount.
     const isKnown = !this.#hasRun || (vm.wanted === 'stopped' && this.#written !== null)
