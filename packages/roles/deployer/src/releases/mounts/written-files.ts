@@ -54,12 +54,6 @@ export function writersOf(application: Application, snapshot: Snapshot): Writer[
   })
 }
 
-/** The node of a volume that has a disk. */
-function diskNodeOf(app: string, volume: Pick<Volume, 'name' | 'external'>, snapshot: Snapshot): string | undefined {
-  const row = snapshot.find(GUEST_KINDS.guest, volumeResource(app, volume))
-  return row !== undefined && hasDisks(lifeOf(row)) ? row.parent : undefined
-}
-
 export class WrittenFiles {
   readonly #application: Application
   readonly #wanted: readonly Next[]
@@ -85,8 +79,10 @@ export class WrittenFiles {
     return this.#wanted.find(({ name }) => name === service)
   }
 
+  /** The node of a volume that has a disk. */
   #nodeOf(volume: Pick<Volume, 'name' | 'external'>): string | undefined {
-    return diskNodeOf(this.#app, volume, this.#snapshot)
+    const row = this.#snapshot.find(GUEST_KINDS.guest, volumeResource(this.#app, volume))
+    return row !== undefined && hasDisks(lifeOf(row)) ? row.parent : undefined
   }
 
   /** Another service could start first, and create the volume on any node. */
@@ -171,22 +167,4 @@ export class WrittenFiles {
       return `A new volume is filled only if one service mounts it, so apply the file once without that volume in ${other}.`
     return volume === undefined ? volumeAdvice(service, path) : `The volume at ${path} cannot be filled, so ${copyOut}`
   }
-}
-
-/** The volumes that a failed release has filled, and that no service mounts now. Its replicas may have written there. */
-export function abandonedFills(application: Application, snapshot: Snapshot) {
-  const { row, app, releases } = application
-  const hasFailed = (number: number): boolean =>
-    number > app.serving || app.past.some(one => one.release === number && one.outcome !== 'served')
-  const failed = [...releases.values()].filter(({ fills, number }) => fills !== undefined && hasFailed(number))
-  if (failed.length === 0) return []
-  const mounted = new Set(presentServices(application).flatMap(({ spec }) => spec.volumes.map(({ name }) => name)))
-  return failed.flatMap(({ number, fills = {} }) =>
-    servicesOf(application, number)
-      .filter(({ name }) => Object.hasOwn(fills, name))
-      .flatMap(({ name, spec }) => spec.volumes.map(volume => ({ ...volume, service: name })))
-      .filter(({ name, external }) => !external && !mounted.has(name))
-      .filter(volume => diskNodeOf(row.name, volume, snapshot) !== undefined)
-      .map(({ service, name, path }) => ({ service, path, volume: volumeName(row.name, name), release: number }))
-  )
 }

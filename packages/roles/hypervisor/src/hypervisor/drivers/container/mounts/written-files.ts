@@ -48,7 +48,7 @@ function withoutLinks(place: GuestPlace, path: string): string {
   return target
 }
 
-/** A container can make a link that this node cannot follow. Its data may then be anywhere, so all its changes count. */
+/** A container can make a link that this node cannot follow. Its data may be anywhere, so all its changes count. */
 function targetOf(root: string, path: string): string {
   try {
     return resolveLinks(path, inner => linkAt(join(root, inner))) ?? path
