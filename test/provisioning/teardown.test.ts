@@ -86,3 +86,12 @@ t.test('neither --force nor an unreachable node waits, and the remedy ends their
   for (const { object } of await site.a.problems('not-torn-down')) await site.a.run(`resource remove ${object} --yes`)
   t.strictSame(await leftovers(), [])
 })
+
+t.test('a failed teardown must be accepted even after the agent has stopped', async t => {
+  const f = await serving('f')
+  t.match(await site.a.try('node remove f --yes'), { code: 6, stderr: 'skips:host-setup' })
+  await f.kill()
+  await until('its failure', async () => (await memberOf('f'))?.condition === 'unreachable')
+  t.match(await site.a.try('node remove f --yes'), { code: 6, stderr: 'skips:host-setup' })
+  await site.a.run('node remove f --yes --accept skips:witness,skips:host-setup')
+})

@@ -4,6 +4,7 @@ import { type Context, defineRole } from '@hivemind/role'
 import { z } from 'zod'
 
 const config = z.object({ registry: z.url().describe('The service with which nodes are registered.') })
+type Config = z.output<typeof config>
 
 const ACCOUNT = 'deploy'
 /** It tells our account from one that the machine already had, which we must not delete. */
@@ -17,7 +18,7 @@ const TABLE = `table inet node_setup {
 const run = (program: string, words: string[], input = ''): unknown => execFileSync(program, words, { input })
 const accountEntry = (): string => spawnSync('getent', ['passwd', ACCOUNT], { encoding: 'utf8' }).stdout
 
-async function tellRegistry(method: 'PUT' | 'DELETE', { config, self, signal }: Context<z.output<typeof config>>) {
+async function tellRegistry(method: 'PUT' | 'DELETE', { config, self, signal }: Context<Config>): Promise<void> {
   const url = new URL(`nodes/${self.id}`, config.registry)
   const { ok, status } = await fetch(url, { method, body: self.name, signal })
   if (!ok && !(method === 'DELETE' && status === 404)) throw new Error(`the registry has answered with ${status}`)

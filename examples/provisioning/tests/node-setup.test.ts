@@ -1,4 +1,4 @@
-/** The setup and the teardown, against the registry. Scripts stand in for the programs that would change this machine. */
+/** The setup and the teardown, against the registry. Scripts stand in for the programs that change a machine. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'

@@ -68,7 +68,7 @@ export interface InputIssue {
 /** Declare a table of errors with literal keys. */
 export const defineErrors = <const Table extends Record<ErrorCode, ErrorDefinition>>(table: Table): Table => table
 
-type Overrides = Pick<ErrorDetails, 'hint' | 'changed' | 'issue' | 'losses'>
+type Overrides = Pick<ErrorDetails, 'hint' | 'changed' | 'retry' | 'issue' | 'losses'>
 
 /**
  * Make the function that turns a row of a table into an error.

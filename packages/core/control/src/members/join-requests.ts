@@ -13,7 +13,7 @@ import type { Control, JoinRequest, Member } from '../state.ts'
 import { drop, put } from '../state-hash.ts'
 import { admittingToken, checkToken, decisionOf, returnUse, useToken } from './join-tokens.ts'
 import { addMember, checkName } from './members.ts'
-import { checkReplacement, removeReplaced, replacedMember } from './replacement.ts'
+import { checkReplacement, removeReplaced, replacedMember, tagsOfNewcomer } from './replacement.ts'
 import { rolesInheritedFrom, withSetup } from './setup.ts'
 import { isShutOut } from './shut-out.ts'
 import { recordUnfinishedTeardown } from './teardown.ts'
@@ -169,6 +169,8 @@ function admit(
   if (neverReady === true && goes !== undefined) returnUse(control, goes)
   const inherited = rolesInheritedFrom(control, goes)
   recordUnfinishedTeardown(control, goes, entry, at)
+  const ofToken = by === 'token' ? control.tokens.get(request.token?.id ?? '')?.tags : undefined
+  const tags = tagsOfNewcomer(control, ofToken, goes)
   const gone = removeReplaced(control, request, at)
   const token = by === 'token' ? useToken(control, request) : undefined
   const admitted: Member = {
@@ -178,7 +180,7 @@ function admit(
     joinedIndex: at,
     joinedEpoch: control.epoch,
     joinedAt,
-    ...(token?.tags !== undefined && { tags: token.tags })
+    ...(tags !== undefined && { tags })
   }
   const member = withSetup(control, admitted, at, inherited)
   addMember(control, member)

@@ -10,7 +10,7 @@ import type { Draft, EntryBodies } from '../entries/envelope.ts'
 import type { NodeEvent, WithNodeEvents } from '../entries/events.ts'
 import { nodeEvents } from '../events/shape.ts'
 import type { Control, Member } from '../state.ts'
-import { replacedMember } from './replacement.ts'
+import { replacedMember, tagsOfNewcomer } from './replacement.ts'
 
 type Content = Pick<Draft, 'type' | 'body'>
 
@@ -63,8 +63,10 @@ function eventsOf(control: Control, { type, body }: Content, previous?: Content)
     control.requests.get(id) ??
     (previous?.type === 'join-requested' ? (previous.body as EntryBodies['join-requested']) : undefined)
   if (request === undefined) return NONE
-  const { tags = {} } = (by === 'token' ? control.tokens.get(request.token?.id ?? '') : undefined) ?? {}
-  return [...aboutMember(control, 'node:left', replacedMember(control, request)), joined({ ...request.claim, tags })]
+  const replaced = replacedMember(control, request)
+  const ofToken = by === 'token' ? control.tokens.get(request.token?.id ?? '')?.tags : undefined
+  const tags = tagsOfNewcomer(control, ofToken, replaced) ?? {}
+  return [...aboutMember(control, 'node:left', replaced), joined({ ...request.claim, tags })]
 }
 
 type Node = Pick<Member, 'id' | 'name' | 'addresses' | 'tags'>

@@ -8,8 +8,9 @@ import type { ErrorDetails, Index, NodeId } from '@hivemind/base'
 import type { Change } from '../effect.ts'
 import { errorOf } from '../errors.ts'
 import { checkFailedPolicy } from '../settings.ts'
-import { type Control, isUnreachable, type JoinRequest } from '../state.ts'
+import { type Control, isUnreachable, type JoinRequest, type Member } from '../state.ts'
 import { removeMember } from './members.ts'
+import { PREPARATION_SINCE } from './setup.ts'
 
 type Newcomer = Pick<JoinRequest, 'claim' | 'voter'>
 
@@ -20,6 +21,19 @@ export function replacedMember(
 ): NodeId | undefined {
   const holder = replaces === true ? control.names.get(claim.name) : undefined
   return holder === claim.id ? undefined : holder
+}
+
+/**
+ * The tags with which a node joins: those of its token, or else those of the member that it replaces. Without them, it
+ * would lose the roles that select by tags, and with them perhaps its setup. Release 0.1.8 takes only the token's.
+ */
+export function tagsOfNewcomer(
+  control: Control,
+  ofToken: Member['tags'],
+  replaced: NodeId | undefined
+): Member['tags'] {
+  const inherits = replaced !== undefined && control.releases.has(PREPARATION_SINCE)
+  return ofToken ?? (inherits ? control.members.get(replaced)?.tags : undefined)
 }
 
 export function checkReplacement(control: Control, { claim: { id, name }, voter }: Newcomer): ErrorDetails | null {

@@ -32,6 +32,7 @@ export interface ReportingRole {
 }
 
 interface ReportOptions extends ConsumedLog {
+  readonly failedCleanups?: () => readonly string[]
   /** Write to the log of a role. */
   readonly warn: (role: string, message: string) => void
 }
@@ -72,7 +73,10 @@ export class RoleReports {
   }
 
   async findings(): Promise<readonly Finding[]> {
-    return (await Promise.all([...this.#roles].map(async ([name, role]) => await this.#findingsOf(name, role)))).flat()
+    const held = await Promise.all([...this.#roles].map(async ([name, role]) => await this.#findingsOf(name, role)))
+    const node = this.#node
+    const roles = this.#options.failedCleanups?.() ?? []
+    return [...held.flat(), ...(roles.length === 0 ? [] : [finding('cleanup-fails', `node/${node}`, { node, roles })])]
   }
 
   async #findingsOf(name: string, role: ReportingRole): Promise<readonly Finding[]> {

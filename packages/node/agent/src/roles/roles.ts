@@ -116,6 +116,7 @@ export class Roles {
     this.#secrets = new RoleSecrets(node)
     this.reports = new RoleReports(self.name, this.#supervisors, control, role => this.#footprint.crashLoopOf(role), {
       warn: (role, message) => log.warn({ role }, message),
+      failedCleanups: () => this.#footprint.failedCleanups,
       isOnHold: name => isRoleOnHold(control(), control().roles.get(name)),
       movedIndex(name, consumer) {
         const role = control().roles.get(name)
@@ -257,11 +258,14 @@ export class Roles {
     this.#secrets.forget(name)
     this.#supervisors.delete(name)
     const beganMs = performance.now()
+    const prepares = this.#prepares(name)
     this.#stopping.set(name, beganMs)
     this.#footprint.withdraw(name)
     await supervisor?.stop(reason)
     await this.#footprint.remove(name, reason, supervisor, beganMs)
     this.#stopping.delete(name)
+    // It may have undone what its successor under another name has set up.
+    for (const [other, running] of prepares ? this.#supervisors : []) if (this.#prepares(other)) running.again()
   }
 
   localStatus(name: string, withErrors = false): LocalRoleStatus | null {

@@ -34,7 +34,7 @@ export async function waitForSetup(
     throwIfInterrupted(stop, hint)
     if (performance.now() > untilMs) {
       const message = `${name} is not set up after ${formatDuration(waitMs)}, so it serves nothing. Role ${states}`
-      throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint }))
+      throw new HivemindError(errorOf('HIVE_CLI_WAIT_OVER', message, { hint, retry: 'no' }))
     }
     progress.step(`waiting for ${states}`)
   }

@@ -43,6 +43,7 @@ export const PROBLEM_TYPES: Readonly<Record<string, DeclaredProblem>> = {
   ' process-failed': {"about":["process"],"reporter":"own-node"},
   ' node-preparing': {"about":["node"],"reporter":"voter"},
   ' node-leaving': {"about":["node"],"reporter":"voter"},
+  ' cleanup-fails': {"about":["node"],"reporter":"own-node"},
   ' not-torn-down': {"about":["hivemind-teardown"],"reporter":"voter"},
   ' unserved': {"about":["role"],"reporter":"voter","impact":"outage","hidesOthers":true},
   ' unattended': {"about":["role"],"reporter":"voter","impact":"aside","hidesOthers":true},

@@ -56,6 +56,20 @@ export const PHASE_TYPES = {
     ]
   }),
 
+  'cleanup-fails': defineProblem({
+    about: ['node'],
+    reporter: 'own-node',
+    severity: 'warning',
+    afterMs: 0,
+    meaning: 'A role no longer runs on a node, and its `release` keeps failing there.',
+    advice: "Read the error in the agent's log, and repair its cause. The agent tries again by itself.",
+    cause: ({ node, roles }: { node: string; roles: readonly string[] }) =>
+      `${rolesText(roles)} could not clean up on ${node} after being removed from it`,
+    remedy: ({ node }) => [
+      step(`Repair the cause that the agent's log on ${node} shows. The agent tries again at least every ten minutes.`)
+    ]
+  }),
+
   'not-torn-down': defineProblem({
     about: ['hivemind-teardown'],
     reporter: 'voter',
@@ -68,7 +82,8 @@ export const PHASE_TYPES = {
       `${node}${address === undefined ? '' : ` (${address})`} is no longer a member, but ${rolesText(roles)} did not tear it down`,
     remedy: ({ record }) => [
       step(
-        "Undo the setup on the machine and in outside services. For the node's details: ",
+        'Undo the setup on the machine and in outside services, except for what a newer node with that name or ' +
+          "address uses. For the old node's details: ",
         hivemind`resource show ${record}`,
         '.'
       ),

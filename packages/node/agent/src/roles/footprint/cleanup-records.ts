@@ -67,6 +67,10 @@ export class CleanupRecords {
     return this.#failures.get(role)?.problem ?? ''
   }
 
+  get failed(): readonly string[] {
+    return [...this.#failures.keys()]
+  }
+
   /** The role begins to work. */
   record(worked: WorkedRole): void {
     const { id } = worked.role

@@ -87,6 +87,11 @@ export class RoleFootprint {
     return this.#cleanups.get(role)?.role
   }
 
+  /** The lost roles whose cleanup fails. Those of a leaving node are reported in the log instead. */
+  get failedCleanups(): readonly string[] {
+    return isLeaving(this.#node.control(), this.#node.self.id) ? [] : this.#cleanups.failed
+  }
+
   retryCleanups(): void {
     this.#cleanups.reset()
   }

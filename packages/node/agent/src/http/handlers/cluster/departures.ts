@@ -37,13 +37,18 @@ export async function tearDown(
   member: MemberView,
   terms: LossTerms & { readonly reason: string | undefined }
 ): Promise<void> {
-  if (!(await canTearDown(call, member))) return
   const { node, deadlineMs } = call
   const refusedOf = (failed: readonly string[]): readonly Loss[] =>
     refusedLosses(
       failed.map(role => skippedTeardown(role, member.name)),
       acceptedIn(terms)
     )
+  if (!(await canTearDown(call, member))) {
+    // Stopping its agent does not end a failure that the member has reported.
+    const unaccepted = refusedOf(node.control().members.get(member.id)?.departure?.report?.failed ?? [])
+    if (unaccepted.length > 0) throw new HivemindError(lossRefusal(unaccepted))
+    return
+  }
   if (!isDraining(node.control(), member.id)) await checkDrainLosses(call, member, terms) // A teardown drains too.
   const known = node.control().members.get(member.id)
   const isFailed = refusedOf(teardownFailures(known) ?? []).length > 0

@@ -58,6 +58,7 @@ export const leave = defineCommand({
       showWritten(context, reply, `${reply.item.member.name} left`)
     } catch (error) {
       if (!(await endedByLeaving(context, error, options.wait))) throw error
+      context.calls.skipWait() // No agent is left to ask.
       const { id, name } = self
       context.output.show({ kind: 'MemberLeft', item: { member: { id, name } }, text: () => `${name} left` })
     }

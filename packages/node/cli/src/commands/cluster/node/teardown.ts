@@ -40,7 +40,8 @@ export async function tearDown(
     progress.step(`tearing down ${name}`)
     try {
       const { item } = await client.call('member-teardown', { params, body: reasonOf(reason) })
-      return progress.done(item.isTornDown ? `the teardown of ${name} has ended` : `${name} has become unreachable`)
+      if (item.isTornDown) return progress.done(`the teardown of ${name} has ended`)
+      return progress.print(`warning: ${name} is unreachable, so it is not torn down`)
     } catch (error) {
       const isUnderWay = error instanceof HivemindError && error.code === 'HIVE_MEMBER_LEAVING'
       if (!isUnderWay || performance.now() >= untilMs) throw error

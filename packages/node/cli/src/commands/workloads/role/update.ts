@@ -83,8 +83,10 @@ export async function previousOf(
   throw new HivemindError(
     errorOf('HIVE_CLI_USAGE', problem, {
       hint:
-        `Specify its directory: hivemind role update ${name} DIR. For settings, try a node that has been a ` +
-        'member longer.'
+        role.update == null
+          ? `Specify its directory: hivemind role update ${name} DIR. For settings, try a node that has been a ` +
+            'member longer.'
+          : `To take back the update that is underway: hivemind role update ${name} --abort`
     })
   )
 }
