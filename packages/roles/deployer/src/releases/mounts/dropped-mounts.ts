@@ -60,11 +60,12 @@ export function droppedMounts(
           )
         )
     }
+    const moved = mounts.find(one => isSame(one, mount))
+    const isSwapped = moved !== undefined && atPath !== undefined && exists(service, atPath)
     // Other checks refuse a new volume or a copy in the place of a volume.
-    if (mount.kind === 'volume' && (atPath?.kind === 'volume' || atPath?.kind === 'copy')) return []
+    if (mount.kind === 'volume' && !isSwapped && (atPath?.kind === 'volume' || atPath?.kind === 'copy')) return []
     const hasTmpfs = spec.container.tmpfs?.some(one => one.path === path) === true
     if (isScratchPath(spec, path) || (hasTmpfs && volumeAt(old, path)?.ofImage)) return []
-    const moved = mounts.find(one => isSame(one, mount))
     // A new service follows all removed ones, but is a renamed one only if it has the same image or the same data.
     if (old.name !== name && moved === undefined && old.spec.imageSource !== spec.imageSource) return []
     const fate = moved === undefined ? 'which keeps its files' : `which is now at ${moved.path}`
