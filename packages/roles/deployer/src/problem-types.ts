@@ -1,4 +1,5 @@
 /** The types of problems that the role reports. Pure. */
+import { SCRATCH_ADVICE, volumeAdvice } from '@hivemind/contracts'
 import { type CommandWords, defineProblem, hivemind, problemFactory, type Step, step } from '@hivemind/role'
 import { someOf } from './lists.ts'
 
@@ -75,10 +76,11 @@ interface StalledStart extends OfApp {
   readonly recovery: Recovery
 }
 
-/** A volume or a host path that has no backup, by the reason for that. */
+/** A volume, a host path or a service's written files that have no backup, by the reason for that. */
 export type UnsavedData = { readonly name: string } & (
   | { readonly type: 'unscheduled' | 'default-off' | 'external' | 'host-path' }
   | { readonly type: 'unconverted'; readonly why: string }
+  | { readonly type: 'written'; readonly service: string; readonly isFile: boolean }
 )
 
 export const problemTypes = {
@@ -272,7 +274,9 @@ export const problemTypes = {
     about: ['app'],
     severity: 'warning',
     impact: 'aside',
-    meaning: 'The cluster has a backup repository, but a volume or a writable host path has no backup.',
+    meaning:
+      'The cluster has a backup repository, but no backup covers a volume, a writable host path, or ' +
+      '[data outside volumes](compose.md#data-outside-volumes).',
     advice: 'Give the volume a schedule, or [say that it needs none](../how-to/backups.md#choose-what-is-backed-up).',
     cause: ({ unsaved }: { unsaved: readonly UnsavedData[] }) => `no backup covers ${someOf(unsaved.map(unsavedText))}`,
     remedy: ({ unsaved }) =>
@@ -419,14 +423,22 @@ function unfitNodeSteps({ node, volume, architecture, standbyNode }: UnfitNode, 
   ]
 }
 
-const unsavedText = (gap: UnsavedData): string =>
-  `the ${gap.type === 'host-path' ? 'host path' : 'volume'} ${gap.name}${'why' in gap ? ` (${gap.why})` : ''}`
+function unsavedText(gap: UnsavedData): string {
+  if (gap.type === 'written') return `what ${gap.service} has written to ${gap.name}`
+  return `the ${gap.type === 'host-path' ? 'host path' : 'volume'} ${gap.name}${'why' in gap ? ` (${gap.why})` : ''}`
+}
 
-function unsavedSteps({ type, name }: UnsavedData): readonly Step[] {
+function unsavedSteps(gap: UnsavedData): readonly Step[] {
+  const { name } = gap
   const entry = (schedule: string): string => `"${name}: { x-hivemind: { backup: ${schedule} } }"`
   const declineVolume = `If it needs no backup, write ${entry('none')} under "volumes" at the top of the file.`
   const declineMount = 'If it needs no backup, give its mount "x-hivemind: { backup: none }".'
-  switch (type) {
+  switch (gap.type) {
+    case 'written':
+      return [
+        step(gap.isFile ? `Keep the file ${name} in a folder with a volume.` : volumeAdvice(gap.service, name)),
+        step(SCRATCH_ADVICE)
+      ]
     case 'unscheduled':
       return [step(`Write ${entry('daily')} under "volumes" at the top of the file, or "none" if it needs no backup.`)]
     case 'default-off':

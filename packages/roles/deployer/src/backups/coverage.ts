@@ -14,6 +14,7 @@ import type { MemberRow, ResourceRow } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import type { UnsavedData } from '../problem-types.ts'
+import { writersOf } from '../releases/mounts/written-files.ts'
 import type { Application } from '../state/applications.ts'
 import { currentRelease, isUnderway } from '../state/history.ts'
 import { volumeResource } from '../state/names.ts'
@@ -103,7 +104,15 @@ export function coverageOf(application: Application, snapshot: Snapshot, isOn = 
   }
   const paths = terms.services.flatMap(({ spec }) => serviceMounts(spec).filter(isHostData)).map(backupKeyOf)
   for (const name of new Set(paths)) if (!terms.unsaved?.includes(name)) unsaved.push({ type: 'host-path', name })
+  unsaved.push(...dataOutsideVolumes(application, snapshot))
   return { takesDefault: isOn && takesDefault(terms), hasSchedules: scheduled > 0, pending, unsaved }
+}
+
+function dataOutsideVolumes(application: Application, snapshot: Snapshot): readonly UnsavedData[] {
+  const found = writersOf(application, snapshot).flatMap(({ replica: { service }, written }) =>
+    written.map(({ path, isFile }) => ({ type: 'written' as const, name: path, service, isFile }))
+  )
+  return [...new Map(found.map(one => [`${one.service}:${one.name}`, one])).values()]
 }
 
 interface Situation {

@@ -1,5 +1,5 @@
 /** Goal: what a service writes at a `VOLUME` of its image, or into a copied folder, outlives its next release. */
-import { KEPT_WRITES, volumeDefinition } from '@hivemind/contracts'
+import { type BackupCoverage, KEPT_WRITES, volumeDefinition } from '@hivemind/contracts'
 import t from 'tap'
 import { config } from '../../src/config.ts'
 import { RELEASE, REVISION } from '../../src/kinds.ts'
@@ -126,6 +126,34 @@ t.test('several replicas of a database cannot share a host path', async t => {
   const hostPaths = [{ source: '/srv/pg', path: '/var/lib/postgresql/data', readOnly: false }]
   const { refusals } = await deployerWithVolumesAt().plan({ db: { ...WEB, replicas: 2, rights: { hostPaths } } }, ADMIN)
   t.match(refusals, [/would all write to the database in \/srv\/pg/])
+})
+
+t.test('written data outside volumes counts as left out of backups', async t => {
+  const deployer = await running({ writtenVolumes: [] })
+  const coverage = async () => (await deployer.role.ask('backup-gaps', {}, true)) as BackupCoverage
+  t.equal((await coverage()).applications[0]?.problem, undefined)
+  placeGuests(deployer, WRITTEN)
+  t.match((await coverage()).applications[0]?.problem, {
+    cause: 'no backup covers what web has written to /data',
+    remedy: /add "- \/data"/
+  })
+})
+
+t.test('two volumes that swap their paths are refused', async t => {
+  const deployer = deployerWithVolumesAt()
+  const mounting = (first: string, second: string): Services => ({
+    web: {
+      ...WEB,
+      volumes: [
+        { name: first, path: '/data' },
+        { name: second, path: '/files' }
+      ]
+    }
+  })
+  await deployer.deploy(mounting('data', 'files'))
+  for (const name of ['data', 'files']) deployer.put('vm', `volume.shop_${name}`, volumeDefinition(), OWN)
+  const refusal = await deployer.apply(mounting('files', 'data')).catch((error: unknown) => error)
+  t.match(refusal, { details: { losses: [{ name: 'shop/web:/data' }, { name: 'shop/web:/files' }] } })
 })
 
 t.test('the volume that a failed release has filled is named until it is mounted again', async t => {

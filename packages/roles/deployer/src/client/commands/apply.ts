@@ -85,7 +85,7 @@ export const applyCommand = (core: CoreServices) =>
       yes: {
         kind: 'flag',
         short: 'y',
-        about: 'Skip confirmation: enable roles, interrupt services, delete data outside volumes, and prune.'
+        about: 'Skip confirmation: enable roles, interrupt services, and prune.'
       },
       'agree-terms': { kind: 'flag', about: "Enable certificates for HTTPS, and accept the terms of Let's Encrypt." },
       ...followOptions,
