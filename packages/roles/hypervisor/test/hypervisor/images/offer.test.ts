@@ -10,6 +10,7 @@ function offerWith(directory: string, failing: number): { readonly node: Hypervi
   const offer = new Offer({
     view: () => ({ here: new Map(), net: { members: [], isUpgraded: true } }),
     workers: () => [],
+    keptFiles: () => [],
     storages: { directory, measure: () => ({ storages: {}, failures }) },
     drivers: { working: [], features: [], problems: {} },
     runc: {},
