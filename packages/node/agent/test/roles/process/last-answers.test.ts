@@ -11,6 +11,7 @@ import { RoleProcess } from '../../../src/roles/process/role-process.ts'
 const SOURCE = `
 import { once } from 'node:events'
 import { defineEvent, defineRole } from '@hivemind/role'
+import { z } from 'zod'
 let stopped
 async function work(_input, { report }) {
   report('working')
@@ -19,7 +20,7 @@ async function work(_input, { report }) {
 export const role = defineRole({
   name: 'mailer', version: '1.0.0', holders: 'every',
   reconcile(_view, { signal }) { stopped = once(signal, 'abort') },
-  actions: { send: work },
+  actions: { send: { input: z.object({}), run: work } },
   consumes: { welcome: { events: [defineEvent('signed-up', {})], each: work } }
 })`
 
