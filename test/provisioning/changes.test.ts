@@ -1,6 +1,6 @@
 /**
- * Goal: a node stays set up when it is replaced, and when its preparing role is renamed. Method: real agents, and a role
- * that is selected by a tag and keeps one file for each node.
+ * Goal: a node stays set up when it is replaced, and when its preparing role is renamed. Method: real agents, and a
+ * role that is selected by a tag and keeps one file for each node.
  */
 import { existsSync, rmSync } from 'node:fs'
 import t from 'tap'

@@ -14,12 +14,12 @@ import type { MemberRow, ResourceRow } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
 import type { UnsavedData } from '../problem-types.ts'
-import { writersOf } from '../releases/mounts/written-files.ts'
 import type { Application } from '../state/applications.ts'
 import { currentRelease, isUnderway } from '../state/history.ts'
 import { volumeResource } from '../state/names.ts'
 import { listOf, type Snapshot } from '../state/snapshot.ts'
 import { awaitsFirstStart } from '../state/stops.ts'
+import { writersOf } from '../state/writers.ts'
 import {
   type BackupTerms,
   hasDefault,

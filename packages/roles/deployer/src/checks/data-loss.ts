@@ -8,7 +8,7 @@ import { comesFromElsewhere, keptTraits, replacedProject, traitsOf } from '../re
 import { imageVolumeRefusals, sharedDatabaseRefusals } from '../releases/image-volumes.ts'
 import { dataFindings } from '../releases/lost-data.ts'
 import { droppedMounts } from '../releases/mounts/dropped-mounts.ts'
-import { WrittenFiles, writersOf } from '../releases/mounts/written-files.ts'
+import { WrittenFiles } from '../releases/mounts/written-files.ts'
 import { ownMountsOf } from '../releases/protection.ts'
 import { VolumeIdentity } from '../releases/volume-identity.ts'
 import { isDown } from '../rollout/services/lifecycle.ts'
@@ -18,6 +18,7 @@ import { currentRelease, presentServices } from '../state/history.ts'
 import { volumeName, volumeResource } from '../state/names.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { copiesInTheWay, describeCopy, incompleteCopies, isStopped, presentRelease } from '../state/stops.ts'
+import { writersOf } from '../state/writers.ts'
 import {
   asRunning,
   type Change,

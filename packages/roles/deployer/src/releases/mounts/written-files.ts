@@ -12,47 +12,22 @@ import {
   type ServiceSpec,
   volumeAdvice,
   volumeNameAt,
-  type WrittenMount,
-  writtenFilesLoss,
-  writtenMounts
+  writtenFilesLoss
 } from '@hivemind/contracts'
 import type { Loss } from '@hivemind/role'
 import { supportsKeptWrites } from '../../compat.ts'
 import type { Release } from '../../kinds.ts'
-import { type Application, type ServiceVersion, servicesOf } from '../../state/applications.ts'
-import { presentServices } from '../../state/history.ts'
+import { type Application, servicesOf } from '../../state/applications.ts'
 import { sha256, volumeName, volumeResource } from '../../state/names.ts'
-import type { Replica, Snapshot } from '../../state/snapshot.ts'
+import type { Snapshot } from '../../state/snapshot.ts'
+import { type Writer, writersOf } from '../../state/writers.ts'
 import type { DraftedService } from '../draft.ts'
 
 /** `discards` must fit into the release and each new replica. Files that it has no room for are saved after all. */
 const DISCARDS_BYTES_MAX = 512
 
-/** A replica whose node tells where it has data. */
-interface Writer {
-  readonly replica: Replica
-  readonly version: ServiceVersion
-  readonly written: readonly WrittenMount[]
-}
-
 type Volume = ServiceSpec['volumes'][number]
 type Next = Pick<DraftedService, 'name' | 'spec' | 'keeps' | 'replicas'>
-
-/**
- * The replicas that serve, or would if they had not crashed. One whose node is away is left out: it is replaced
- * whatever anybody orders, and its node saves its files when it returns.
- */
-export function writersOf(application: Application, snapshot: Snapshot): Writer[] {
-  const versions = new Map(presentServices(application).map(one => [one.revision, one]))
-  const serving = new Set(servicesOf(application, application.app.serving).map(({ revision }) => revision))
-  return snapshot.replicasOf(application.row.name).flatMap(replica => {
-    const { revision, isJob, isLive, hasRun, phase } = replica
-    const version = versions.get(revision)
-    if (version === undefined || isJob || !hasRun || phase === 'unknown' || phase === 'lost') return []
-    if (!isLive && !serving.has(revision)) return []
-    return { replica, version, written: writtenMounts(snapshot.mountsOf(version.spec), replica) }
-  })
-}
 
 export class WrittenFiles {
   readonly #application: Application
