@@ -19,7 +19,7 @@ import { currentRelease, isUnderway } from '../state/history.ts'
 import { volumeResource } from '../state/names.ts'
 import { listOf, type Snapshot } from '../state/snapshot.ts'
 import { awaitsFirstStart } from '../state/stops.ts'
-import { writersOf } from '../state/writers.ts'
+import { writersOf } from '../written-files/writers.ts'
 import {
   type BackupTerms,
   hasDefault,

@@ -18,7 +18,7 @@ import { currentRelease, presentServices } from '../state/history.ts'
 import { volumeName, volumeResource } from '../state/names.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { copiesInTheWay, describeCopy, incompleteCopies, isStopped, presentRelease } from '../state/stops.ts'
-import { writersOf } from '../state/writers.ts'
+import { writersOf } from '../written-files/writers.ts'
 import {
   asRunning,
   type Change,

@@ -20,7 +20,7 @@ import type { Release } from '../../kinds.ts'
 import { type Application, servicesOf } from '../../state/applications.ts'
 import { sha256, volumeName, volumeResource } from '../../state/names.ts'
 import type { Snapshot } from '../../state/snapshot.ts'
-import { type Writer, writersOf } from '../../state/writers.ts'
+import { type Writer, writersOf } from '../../written-files/writers.ts'
 import type { DraftedService } from '../draft.ts'
 
 /** `discards` must fit into the release and each new replica. Files that it has no room for are saved after all. */

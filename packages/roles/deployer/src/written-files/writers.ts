@@ -1,8 +1,8 @@
 /** Finds the replicas of an application, with the data that they have written outside volumes. Pure. */
 import { type WrittenMount, writtenMounts } from '@hivemind/contracts'
-import { type Application, type ServiceVersion, servicesOf } from './applications.ts'
-import { presentServices } from './history.ts'
-import type { Replica, Snapshot } from './snapshot.ts'
+import { type Application, type ServiceVersion, servicesOf } from '../state/applications.ts'
+import { presentServices } from '../state/history.ts'
+import type { Replica, Snapshot } from '../state/snapshot.ts'
 
 /** A replica whose node tells where it has data. */
 export interface Writer {
