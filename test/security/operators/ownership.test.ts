@@ -43,8 +43,10 @@ t.test('an application that becomes admin-only keeps its volume, with one warnin
 
 t.test('a release that needs no admin opens only the volumes that it mounts', async t => {
   const cluster = await serving(closed(mounting('data', 'keys')))
-  await t.rejects(cluster.deploy(open()), /lets operators read vm\/volume.shop_data, because/)
-  await cluster.deploy(open(), { ...ADMIN, accept: ['opens:shop'] })
+  const dropsKeys = 'deletes:shop/db:/keys'
+  const refused = cluster.deploy(open(), { ...ADMIN, accept: [dropsKeys] })
+  await t.rejects(refused, /lets operators read vm\/volume.shop_data, because/)
+  await cluster.deploy(open(), { ...ADMIN, accept: [dropsKeys, 'opens:shop'] })
   await t.resolves(cluster.deploy(open(version(2)), OPERATOR))
   await t.rejects(cluster.apply(open(mounting('data', 'keys')), OPERATOR), /only an admin .*shop_keys/)
 })
