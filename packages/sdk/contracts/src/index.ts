@@ -5,12 +5,17 @@
 export {
   claimantOfAsk,
   closedTagIn,
+  type DeclaredImpact,
   isTokenActor,
   RELEASE_REASONS,
   SharedLimit,
   STORED_SHARE,
   type Stock,
-  stockRefusal
+  stockRefusal,
+  type Warning,
+  type WarningTypes,
+  warningFactory,
+  warningLine
 } from '@hivemind/base'
 export * from './address-range.ts'
 export * from './applications/application.ts'

@@ -50,7 +50,7 @@ export const lossId = ({ kind, name }: Pick<Loss, 'kind' | 'name'>): string => `
 
 export const lossesIn = (impacts: readonly Impact[]): Loss[] => impacts.filter(impact => typeof impact !== 'string')
 
-export const announcementsIn = (impacts: readonly Impact[]): string[] =>
+export const announcementsIn = <Text extends string>(impacts: ReadonlyArray<Text | Loss>): Text[] =>
   impacts.filter(impact => typeof impact === 'string')
 
 /** Put the losses that have no group into this one. */

@@ -1,5 +1,5 @@
 /** Messages on stderr: progress, hints and errors. Without a terminal, a long step is repeated every ten seconds. */
-import { type ErrorDetails, type Loss, lossId } from '@hivemind/base'
+import { type ErrorDetails, type Loss, lossId, type Warning, warningLine } from '@hivemind/base'
 import { API_VERSION, type Form } from './output.ts'
 import { paint, printable, type Sink, type Style, sign, spinner, terminalText } from './style.ts'
 import { formatDuration } from './units.ts'
@@ -53,6 +53,10 @@ export class Progress {
   print(line: string): void {
     this.#clear()
     this.#sink.write(`${terminalText(line)}\n`)
+  }
+
+  warn(warning: Warning): void {
+    this.print(warningLine(warning))
   }
 
   hint(line: string): void {
