@@ -9,7 +9,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { newRecoveryKey } from '@hivemind/api'
 import { BACKUP_ROLE, type BackupEntry } from '@hivemind/contracts'
-import { clusterAccess, listSnapshots, type ResticAccess, restic } from '@hivemind/system/restic'
+import { clusterAccess, keyIdOf, listSnapshots, type ResticAccess, restic } from '@hivemind/system/restic'
 import t from 'tap'
 import { get } from '../rig/clients/load.ts'
 import { APP, DB, migrationsAt, Shop } from '../rig/fixtures/shop.ts'
@@ -88,7 +88,26 @@ t.test('no hypervisor may read a password while it has no job, and no log has a 
   for (const key of [recoveryKey, S3_KEYS.AWS_SECRET_ACCESS_KEY]) t.notOk(logs.includes(key))
 })
 
-t.test('after a rotation and the loss of all, two commands bring the site back on new machines', async t => {
+const passwordsIn = async (access: ResticAccess) =>
+  JSON.parse(await restic(access, ['dump', 'latest', '/passwords.json']))
+let firstBackup = ''
+
+t.test('after a rotation, the old key opens no new backup', async t => {
+  firstBackup = (await site.json('app backup', APP)).item.name
+  const old = { ...ofCluster(), keys: S3_KEYS }
+  const { [`app/${APP}`]: password } = await passwordsIn(old)
+  const oldFolder = { repository: `${s3.repository}/app/${APP}`, password, keys: S3_KEYS }
+  const before = await Promise.all([old, oldFolder].map(async one => await listSnapshots(one)))
+  await rotate()
+  await get(network.ip('a'), DB, '/cgi-bin/migrations?rotated')
+  await site.run('app backup', APP)
+  t.same(await Promise.all([old, oldFolder].map(async one => await listSnapshots(one))), before)
+  for (const repository of [`${oldFolder.repository}@${keyIdOf(recoveryKey)}`, ofCluster().repository])
+    for (const known of [password, old.password])
+      await t.rejects(listSnapshots({ repository, password: known, keys: S3_KEYS }), /password does not open/)
+})
+
+t.test('after another rotation and the loss of all, two commands bring the site back on new machines', async t => {
   await site.a.run('app env set bank KEY', { input: 'kept' })
   await rotate()
   await loseNode(site, 'a')
@@ -112,7 +131,9 @@ t.test('after a rotation and the loss of all, two commands bring the site back o
   t.equal(site.b.adoptAgent().pid, pid, 'the service has taken over')
   await site.join('c', 'b')
   await site.run('app restore', APP, '--yes')
-  t.same(await until('the site', async () => await migrationsAt(network.ip('b'))), ['1', 'kept'])
+  t.same(await until('the site', async () => await migrationsAt(network.ip('b'))), ['1', 'kept', 'rotated'])
+  await site.run('app restore', APP, '--at', firstBackup, '--yes')
+  t.same(await until('the site', async () => await migrationsAt(network.ip('b'))), ['1', 'kept'], 'of the first key')
   const bank = 'services: { web: { image: bank, environment: [KEY] } }'
   t.match(
     await site.b.try('plan -p bank -f -', { input: bank }),
@@ -129,9 +150,9 @@ t.test('after the confirmation backups go on, and plain restic reads them with t
   expectOk(await enable(newKeysFile, ['--yes']))
   await get(network.ip('b'), DB, '/cgi-bin/migrations?later')
   await site.run('app backup', APP)
-  const { [`app/${APP}`]: password } = JSON.parse(await restic(ofCluster(), ['dump', 'latest', '/passwords.json']))
+  const [{ folder, password }] = (await passwordsIn(ofCluster())).folders[`app/${APP}`]
   const out = site.path('out')
-  await restic({ repository: `${s3.repository}/app/${APP}`, password, keys: NEW_KEYS }, [
+  await restic({ repository: `${s3.repository}/${folder}`, password, keys: NEW_KEYS }, [
     'restore',
     'latest',
     '--host',

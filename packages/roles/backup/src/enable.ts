@@ -1,12 +1,12 @@
 /** `backup enable`: checks a target, and then lets the cluster use it. */
 import { isDeepStrictEqual } from 'node:util'
 import { backupLocation, repositoryAccess } from '@hivemind/contracts'
-import { accessProblem, folderOf, isDamaged, isMissing } from '@hivemind/system/restic'
+import { accessProblem, isDamaged, isMissing } from '@hivemind/system/restic'
 import * as z from 'zod'
 import { damageOf, newHealth, showsDamage, writeHealth } from './health/damage.ts'
-import { generationOf, healthOf, presentAccess, presentBackups } from './health/generations.ts'
+import { backupsIn, formerPlaces, healthOf, presentAccess, presentBackups } from './health/generations.ts'
 import { type Holder, readTarget } from './holder.ts'
-import { accessTo, derive, secretOf, TARGET_SECRET, type Target } from './target.ts'
+import { accessTo, seedOf, TARGET_SECRET, type Target } from './target.ts'
 import { type Backup, type BackupView, CLUSTER, emptySubject, isWhole, type Subject, storedBytes } from './view.ts'
 import type { BackupContext } from './worker.ts'
 
@@ -51,7 +51,7 @@ export async function enable(holder: Holder, input: EnableInput, context: Backup
   const findings = readOnly ? [] : await inspect(holder, target, recoveryKey, context)
   const lost = readOnly
     ? []
-    : [...findings.flatMap(one => one.lost), ...(await lostBeforeRepairs(holder, target, context))]
+    : [...findings.flatMap(one => one.lost), ...(await lostFromFormerFolders(holder, target, context))]
   if (lost.length > 0 && !forgetMissing) {
     throw new Error(
       `${target.location} is missing ${lost.length} of the listed backups; copy them there, or add ` +
@@ -72,7 +72,8 @@ export async function enable(holder: Holder, input: EnableInput, context: Backup
       if (!isDamaged(error)) throw error
     })
   await holder.interrupt(async () => {
-    await context.writeSecret(TARGET_SECRET, JSON.stringify({ ...target, confirmedAt: holder.now() }))
+    const { laterSeeds } = (await readTarget(context)) ?? {} // The key may have been rotated during the checks.
+    await context.writeSecret(TARGET_SECRET, JSON.stringify({ ...target, laterSeeds, confirmedAt: holder.now() }))
     for (const backup of lost) await context.resources.remove(backup, { reason: 'the repository lacks it' })
     for (const { subject, damage, lost } of context.view.keepsHealth ? findings : []) {
       const health =
@@ -96,10 +97,11 @@ function targetOf(input: EnableInput, before: Target | null, { lineage, knowsDef
   const hypervisorKeys = ownKeys ?? keys
   const [problem] = [keys, hypervisorKeys].flatMap(keys => accessProblem({ repository: location, keys }) ?? [])
   if (problem !== undefined) throw new Error(problem)
-  const seed = before?.seed ?? derive(recoveryKey, 'passwords of repositories')
+  const seed = before?.seed ?? seedOf(recoveryKey)
+  const laterSeeds = before?.laterSeeds
   const savesByDefault = before === null ? knowsDefault && !readOnly : before.savesByDefault
   const writer = readOnly ? null : lineage
-  return { location, keys, hypervisorKeys, borrowsKeys, savesByDefault, seed, writer, confirmedAt: 0 }
+  return { location, keys, hypervisorKeys, borrowsKeys, savesByDefault, seed, laterSeeds, writer, confirmedAt: 0 }
 }
 
 interface Finding {
@@ -136,18 +138,18 @@ async function inspect(
   return findings
 }
 
-/** Which recorded backups of earlier generations a target lacks. These are known to be damaged, so it only lists. */
-async function lostBeforeRepairs(
+/** Which recorded backups of former repositories a target lacks. These may be known to be damaged, so it only lists. */
+async function lostFromFormerFolders(
   { openStore }: Holder,
   target: Target,
   { view, signal }: BackupContext
 ): Promise<readonly Backup[]> {
   const lost: Backup[] = []
   for (const subject of Object.values(view.subjects)) {
-    for (let generation = 1; generation < generationOf(subject); generation++) {
-      const backups = subject.backups.filter(({ secret }) => secret === secretOf(folderOf(subject.name, generation)))
+    for (const place of formerPlaces(subject)) {
+      const backups = backupsIn(subject, place)
       if (backups.length === 0) continue
-      const access = accessTo(target, subject.name, generation)
+      const access = accessTo(target, subject.name, place)
       try {
         const found = await openStore(access, signal).snapshotIds()
         lost.push(...backups.filter(backup => !isWhole(backup, found)))

@@ -21,9 +21,9 @@ export interface Handover {
 
 const TAGS = { requestedAt: 'requested-at', failing: 'failing', missing: 'missing', place: 'faults-in' } as const
 
-/** `backup enable` and `backup repair` check or replace the repository, so its earlier faults no longer count. */
+/** Once a repository was checked by `backup enable` or replaced, its earlier faults no longer count. */
 const placeOf = ({ repository }: Subject, { confirmedAt, writer }: Target): string =>
-  digestOf(`${writer} ${confirmedAt} ${repository?.health?.generation ?? 1}`)
+  digestOf(`${writer} ${confirmedAt} ${repository?.health?.generation ?? 1}${repository?.keyId ?? ''}`)
 
 const countIn = (text = ''): number => (/^\d{1,15}$/.test(text) ? Number(text) : 0)
 

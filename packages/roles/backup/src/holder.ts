@@ -1,4 +1,5 @@
 /** The holder: keeps a worker for each subject, and limits how many of them run restic at once. */
+import { withSeedOf } from './rotation.ts'
 import type { Step } from './steps.ts'
 import type { OpenStore } from './store.ts'
 import { TARGET_SECRET, type Target, target } from './target.ts'
@@ -6,7 +7,7 @@ import { type BackupContext, mayWrite, type Session, Worker } from './worker.ts'
 
 /** The limit is low because the holder is a voter, and each start of restic uses half a second of CPU for its key. */
 const RUNNING_MAX = 3
-const LOG_ONLY: ReadonlyArray<Step['type']> = ['grant', 'end', 'expire']
+const LOG_ONLY: ReadonlyArray<Step['type']> = ['grant', 'change-folder', 'forget-folders', 'end', 'expire']
 
 /** @returns null before `backup enable` */
 export async function readTarget(context: BackupContext): Promise<Target | null> {
@@ -41,7 +42,7 @@ export class Holder {
       if (context.signal.aborted) return
       try {
         if (this.session === undefined) this.session = await this.#begin(context)
-        if (this.session !== null) this.#startSteps(this.session, (await context.backup.recoveryKeys()).at(-1) ?? '')
+        if (this.session !== null) this.#startSteps(this.session, await this.#adoptKey(this.session))
         this.obstacle = null
       } catch (error) {
         this.obstacle = (error as Error).message
@@ -78,6 +79,16 @@ export class Holder {
     this.#stop = new AbortController()
     const signal = AbortSignal.any([context.signal, this.#stop.signal])
     return target && { context, target, signal, now: this.now, openStore: this.openStore }
+  }
+
+  /** Store the seed of a new recovery key, before any repository depends on it. @returns the present key */
+  async #adoptKey(session: Session): Promise<string> {
+    const { context } = session
+    const recoveryKey = (await context.backup.recoveryKeys()).at(-1) ?? ''
+    const target = withSeedOf(recoveryKey, session.target, context.view)
+    if (target !== session.target) await context.writeSecret(TARGET_SECRET, JSON.stringify(target))
+    session.target = target
+    return recoveryKey
   }
 
   #startSteps(session: Session, recoveryKey: string): void {

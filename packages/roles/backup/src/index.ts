@@ -12,6 +12,7 @@ import {
   READ_BACK,
   RELEASE_SNAPSHOT_SUPPORT,
   REPLICA_SECRET_FIELD,
+  ROTATED_FOLDERS,
   SAVED_HOST_NAMES
 } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
@@ -36,7 +37,14 @@ export const role = defineRole({
   holders: 'one',
   degraded: 'stop',
   stallMs: 600_000,
-  performs: [READ_BACK, RELEASE_SNAPSHOT_SUPPORT.uploads, SAVED_HOST_NAMES, NEEDED_SPACE, DEFAULT_BACKUPS],
+  performs: [
+    READ_BACK,
+    RELEASE_SNAPSHOT_SUPPORT.uploads,
+    SAVED_HOST_NAMES,
+    NEEDED_SPACE,
+    DEFAULT_BACKUPS,
+    ROTATED_FOLDERS
+  ],
   watches: { members: true, resources: [...names, ...READ_KINDS], feeds: READ_TOPICS },
   proposes: { resources: names },
   // A job gives its node a password, and a record decides what a restore brings back.

@@ -7,6 +7,7 @@ import type { Config } from './config.ts'
 import { presentBackups, presentSecret } from './health/generations.ts'
 import { awaitingUpload, type Moment, momentOf, uploadedBy, uploadOrders } from './release-snapshots.ts'
 import { DAY_MS, expiredBackups, HOUR_MS, MINUTE_MS } from './retention.ts'
+import { emptiedFolders } from './rotation.ts'
 import { type Backup, type BackupView, CLUSTER, isRegular, type Job, newestWith, type Subject } from './view.ts'
 
 /** Each activity has its own failures and its own backoff, so that one does not hold up the others. */
@@ -19,6 +20,8 @@ export type Order = { readonly node: string } & Partial<
 
 export type Step = { readonly activity: Activity } & (
   | { readonly type: 'grant' | 'save-cluster' | 'prune' }
+  | { readonly type: 'change-folder'; readonly keyId: string }
+  | { readonly type: 'forget-folders'; readonly folders: readonly string[] }
   | { readonly type: 'order'; readonly orders: readonly Order[] }
   | { readonly type: 'record'; readonly run: Run; readonly moment: Moment; readonly parts: readonly BackupPart[] }
   | { readonly type: 'end'; readonly jobs: readonly Job[]; readonly failure?: string }
@@ -38,6 +41,8 @@ export interface SubjectState {
   readonly mayPrune: boolean
   /** Snapshots before releases then stay on their nodes, which would delete the only good copy after an upload. */
   readonly isDamaged: boolean
+  /** The recovery key to whose folder the subject must move first. */
+  readonly dueKeyId: string | undefined
   /** The digest that the secret for hypervisors should have. */
   readonly granted: string
   /** The folder of the cluster's backups for the present recovery key. */
@@ -67,10 +72,11 @@ function activityOf({ guests, from, images }: Job): Activity {
 
 /** All steps that are possible now, the most urgent first. */
 export function* stepsFor(state: SubjectState): Generator<Step, void, void> {
-  const { subject, mayWrite } = state
+  const { subject, mayWrite, dueKeyId: keyId } = state
   const { name, sources, backups, jobs, images, repository } = subject
   const isEmpty = [sources, backups, images.serving, awaitingUpload(subject)].every(({ length }) => length === 0)
   if (name !== CLUSTER && repository === undefined && isEmpty) return
+  if (mayWrite && keyId !== undefined) return yield { type: 'change-folder', activity: 'backup', keyId }
   if (repository?.granted !== state.granted) return yield { type: 'grant', activity: 'backup' }
   for (const [first, ...others] of Map.groupBy(jobs, ({ run }) => run.name).values())
     if (first !== undefined) yield* follow([first, ...others], state)
@@ -79,6 +85,8 @@ export function* stepsFor(state: SubjectState): Generator<Step, void, void> {
   if (!mayWrite) return
   const expired = expiredBackups(subject, state.config)
   if (expired.length > 0) yield { type: 'expire', activity: 'prune', backups: expired }
+  const folders = emptiedFolders(subject)
+  if (folders.length > 0 && jobs.length === 0) yield { type: 'forget-folders', activity: 'prune', folders }
   if (name === CLUSTER && isClusterDue(state)) yield { type: 'save-cluster', activity: 'backup' }
   // One run with data at a time, so that `momentOf` knows every backup that has begun earlier.
   if (isIdle('backup') && isIdle('upload-snapshot')) {
@@ -98,7 +106,7 @@ function* follow(jobs: Run, state: SubjectState): Generator<Step, void, void> {
   // A holder has crashed while it created or removed these jobs, or they came with a restored log.
   if (jobs.length < run.jobs || state.subject.backups.some(({ name }) => name === run.name)) return yield end
   if (jobs.some(({ node }) => node === '') || !(state.mayWrite || isFetch)) return yield end
-  if (!isFetch && jobs[0].secret !== presentSecret(state.subject)) return yield end // A repair has overtaken the run.
+  if (!isFetch && jobs[0].secret !== presentSecret(state.subject)) return yield end // The folder has changed.
   const snapshot = uploadedBy(jobs[0], state.subject)
   const done = jobs.flatMap(({ fact }) => (fact?.state === 'done' ? [fact] : []))
   // An upload that was complete when its snapshot was dropped still counts.
@@ -162,12 +170,12 @@ export const newestAt = (subject: Subject, part: string, now: number): number | 
     .filter(isRegular)
     .find(({ at, parts }) => !isMisdated(at, now) && parts.some(({ name }) => name === part))?.at
 
-/** After a repair, everything is owed again. The cluster needs no filter, since its part is named after its folder. */
-const sinceRepair = (subject: Subject): Subject =>
+/** In a new folder, everything is owed again. The cluster needs no filter, since its part is named after its folder. */
+const inPresentFolder = (subject: Subject): Subject =>
   subject.name === CLUSTER ? subject : { ...subject, backups: presentBackups(subject) }
 
 function isDue({ subject, now, requestedAt }: SubjectState, part: string, intervalMs: number): boolean {
-  const last = newestAt(sinceRepair(subject), part, now)
+  const last = newestAt(inPresentFolder(subject), part, now)
   return last === undefined || last < requestedAt || now - last >= intervalMs
 }
 
@@ -232,7 +240,7 @@ function* uploadSnapshot({ subject, view: { nodes } }: SubjectState): Generator<
 }
 
 export const unsavedImages = (subject: Subject): string[] =>
-  [...new Set(subject.images.serving)].filter(image => newestWith(sinceRepair(subject), image) === undefined)
+  [...new Set(subject.images.serving)].filter(image => newestWith(inPresentFolder(subject), image) === undefined)
 
 export const workingHosts = ({ hosts }: Subject, { nodes }: BackupView): string[] =>
   hosts.filter(id => nodes[id]?.reachable === true && nodes[id].images !== null)

@@ -11,8 +11,8 @@ import { DAY_MS, HOUR_MS, MINUTE_MS } from './retention.ts'
 
 export interface ClusterContent {
   readonly write: (file: string) => Promise<void>
-  /** By subject, for people who have only restic and the recovery key. */
-  readonly passwords: Readonly<Record<string, string>>
+  /** The content of `passwords.json`, for people who have only restic and the recovery key. */
+  readonly passwords: object
   readonly tags: readonly string[]
 }
 

@@ -35,6 +35,7 @@ import {
   READ_BACK,
   RELEASE_SNAPSHOT,
   type ReleaseSnapshot,
+  ROTATED_FOLDERS,
   readFacts,
   readRows,
   restoredFrom,
@@ -141,6 +142,8 @@ export interface BackupView {
   readonly keepsNeededSpace: boolean
   /** Whether the log takes `savesByDefault`, and restores expect that a backup may lack a volume. */
   readonly knowsDefault: boolean
+  /** Whether backups go to new folders after `secret rotate`. A holder of release 0.1.8 would use the old ones. */
+  readonly changesFolders: boolean
   /** Where hypervisors say that they have met damage, each with the id of its node. */
   readonly sightings: ReadonlyArray<{ readonly node: string; readonly secret: string; readonly at: number }>
   readonly subjects: Readonly<Record<string, Subject>>
@@ -226,6 +229,7 @@ export function selectView({ resources, members, feeds, lineage = '', capabiliti
     keepsHostNames: capabilities.includes(SAVED_HOST_NAMES),
     keepsNeededSpace: capabilities.includes(NEEDED_SPACE),
     knowsDefault: capabilities.includes(DEFAULT_BACKUPS),
+    changesFolders: capabilities.includes(ROTATED_FOLDERS),
     sightings: [...readFacts(DAMAGE_SIGHTINGS, feeds)].flatMap(([id, { facts }]) =>
       facts.sightings.map(one => ({ ...one, node: id }))
     ),

@@ -7,21 +7,23 @@
  * - the log has the backup that it owes and the faults that it reports (`handover.ts`);
  * - what else it keeps in memory only delays or repeats work when it is lost, or leaves a snapshot too many.
  */
-import { BACKUP_JOB, BACKUP_RECORD, BACKUP_REPOSITORY, type BackupRecord } from '@hivemind/contracts'
+import { BACKUP_JOB, BACKUP_RECORD, type BackupRecord } from '@hivemind/contracts'
 import type { Context } from '@hivemind/role'
 import { backoffMs } from '@hivemind/system'
-import { folderOf, isMissing, type Snapshot } from '@hivemind/system/restic'
+import { isMissing, type Snapshot } from '@hivemind/system/restic'
 import { indexTag, writerTag } from './cluster-snapshots.ts'
 import type { Config } from './config.ts'
+import { Grants, grantDigest, passwordsOf } from './grants.ts'
 import { type Handover, readHandover, writeHandover } from './handover.ts'
 import { showsDamage } from './health/damage.ts'
 import { generationOf, presentAccess, presentBackups, presentFolder, presentSecret } from './health/generations.ts'
 import { Reader } from './health/reader.ts'
 import type { Moment } from './release-snapshots.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from './retention.ts'
+import { dueKeyId } from './rotation.ts'
 import { type Activity, isSourceDue, type Order, type Step, type SubjectState, stepsFor } from './steps.ts'
 import type { OpenStore, Store } from './store.ts'
-import { accessTo, digestOf, grantOf, secretOf, type Target } from './target.ts'
+import { digestOf, type Target } from './target.ts'
 import {
   type Backup,
   type BackupView,
@@ -42,7 +44,8 @@ export type BackupContext = Pick<
 /** What the workers of one holder share, until it loses the role or an admin changes the target. */
 export interface Session {
   readonly context: BackupContext
-  readonly target: Target
+  /** A new recovery key adds its seed. */
+  target: Target
   readonly signal: AbortSignal
   readonly now: () => number
   readonly openStore: OpenStore
@@ -72,6 +75,7 @@ export const mayWrite = ({ target, context }: Session): boolean => target.writer
 export class Worker {
   readonly #name: string
   readonly #session: Session
+  readonly #grants: Grants
   readonly reader: Reader
   readonly failures = new Map<Activity, Failure>()
   /** Names of the backups that the repository lacked when it was last listed; their number if another holder did so. */
@@ -97,6 +101,7 @@ export class Worker {
   constructor(name: string, session: Session) {
     this.#name = name
     this.#session = session
+    this.#grants = new Grants(() => this.subject, session)
     this.reader = new Reader(() => this.subject, session)
     this.since = session.now()
     if (mayWrite(session)) this.#takeOver(readHandover(this.subject, session.target))
@@ -171,7 +176,8 @@ export class Worker {
       mayWrite: mayWrite(this.#session),
       mayPrune: this.reader.running?.step.type !== 'read' && this.reader.health?.damage === undefined,
       isDamaged: this.reader.damage !== undefined,
-      granted: digestOf(grantOf(target, this.#name, generationOf(subject))),
+      dueKeyId: dueKeyId(subject, target),
+      granted: grantDigest(target, subject),
       clusterFolder: presentFolder(subject, recoveryKey),
       requestedAt: this.requestedAt,
       recordedAt: this.#recordedAt,
@@ -258,7 +264,11 @@ export class Worker {
     const store = openStore(presentAccess(target, this.subject, this.#recoveryKey), signal)
     switch (step.type) {
       case 'grant':
-        return await this.#grant()
+        return await this.#grants.write()
+      case 'change-folder':
+        return await this.#changeFolder(step.keyId)
+      case 'forget-folders':
+        return await this.#grants.forgetFolders(step.folders)
       case 'order':
         if (step.activity !== 'fetch-images') await this.#open(store)
         return await this.#order(step.activity, step.orders)
@@ -282,29 +292,15 @@ export class Worker {
     }
   }
 
-  async #grant(): Promise<void> {
-    const { context, target } = this.#session
-    const present = generationOf(this.subject)
-    // The digest is cleared first, since after a crash it would vouch for a value that the secret no longer has.
-    await this.#note({ granted: '' })
-    // Earlier generations get new keys too, because their backups can still be restored.
-    for (let generation = 1; generation <= present && this.#name !== CLUSTER; generation++)
-      await context.writeSecret(secretOf(folderOf(this.#name, generation)), grantOf(target, this.#name, generation))
-    await this.#note({ granted: digestOf(grantOf(target, this.#name, present)) })
-  }
-
-  async #note(fields: { readonly granted?: string; readonly prunedAt?: number }): Promise<void> {
-    const {
-      context: { resources },
-      target: { savesByDefault },
-      now
-    } = this.#session
-    const { name: subject, repository } = this.subject
-    const { granted = '', prunedAt = now() } = { ...repository, ...fields }
-    const definition = { subject, granted, prunedAt, ...(subject === CLUSTER && savesByDefault && { savesByDefault }) }
-    const why = { reason: 'prunedAt' in fields ? 'it was pruned' : 'its hypervisors need the keys' }
-    if (repository === undefined) await resources.create(BACKUP_REPOSITORY.name, digestOf(subject), { definition }, why)
-    else await resources.change(repository, row => ({ definition: { ...row.definition, ...definition } }), why)
+  /** What this worker knows about the old folder says nothing about the new one. */
+  async #changeFolder(keyId: string): Promise<void> {
+    await this.#grants.changeFolder(keyId, this.reader.damage !== undefined)
+    this.reader.running?.stop.abort()
+    this.reader.suspicion = undefined
+    this.#isOpen = false
+    this.lost = []
+    this.failures.clear()
+    this.#notBefore.clear()
   }
 
   async #open(store: Store): Promise<void> {
@@ -395,12 +391,8 @@ export class Worker {
     await this.#open(store)
     const at = now()
     await context.refresh()
-    const { subjects, lastChangeIndex: throughIndex } = context.view
-    const passwords = Object.fromEntries(
-      Object.values(subjects)
-        .filter(({ name, repository }) => name !== CLUSTER && repository !== undefined)
-        .map(({ name }) => [name, accessTo(target, name).password])
-    )
+    const throughIndex = context.view.lastChangeIndex
+    const passwords = passwordsOf(target, context.view)
     const write = async (file: string): Promise<void> => {
       await context.backup.save(file)
       await checkKey() // The key that opens the repository must also open the secrets in it.
@@ -456,16 +448,8 @@ export class Worker {
     this.failures.delete('prune')
     const isUsed = backups.length + sources.length + images.kept.length > 0 || old.length < unused.length
     // A later subject of this name must not go back to a damaged generation.
-    if (isUsed || this.#name === CLUSTER || generationOf(this.subject) > 1) return await this.#note({ prunedAt: now() })
-    await this.#retire()
-  }
-
-  /** Remove the secret of a subject of which nothing is left, because a cluster has room for only 1,000 secrets. */
-  async #retire(): Promise<void> {
-    const { context } = this.#session
-    await this.#note({ granted: '' })
-    await context.removeSecret(secretOf(this.#name))
-    const { repository } = this.subject
-    if (repository !== undefined) await context.resources.remove(repository, { reason: 'it has no backups' })
+    if (isUsed || this.#name === CLUSTER || generationOf(this.subject) > 1)
+      return await this.#grants.note({ prunedAt: now() }, 'it was pruned')
+    await this.#grants.retire()
   }
 }

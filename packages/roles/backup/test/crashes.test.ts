@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import * as fc from 'fast-check'
 import t from 'tap'
+import { presentFolder } from '../src/health/generations.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../src/retention.ts'
 import { hasData } from '../src/view.ts'
 import { FAULTS, NODE_MOODS, World } from './model.ts'
@@ -47,8 +48,9 @@ t.test(`in ${RUNS} runs with faults the last good backup stays whole, and all he
         assert.equal(state, 'saved')
         assert.ok(!isPinned || world.shop.backups.some(one => one.beforeRelease === release), 'the pinned backup stays')
       }
+      assert.ok(world.isRestorable, 'each listed backup has its password')
       const leftovers = world.repositories
-        .get('/bucket/app/shop')
+        .get(`/bucket/${presentFolder(world.shop)}`)
         ?.snapshots.filter(({ id, at }) => !world.recorded.includes(id) && world.now - at > DAY_MS)
       assert.deepEqual(leftovers, [])
     }),

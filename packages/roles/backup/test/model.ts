@@ -13,6 +13,7 @@ import {
   READ_BACK,
   RELEASE_SNAPSHOT,
   type RepositoryAccess,
+  ROTATED_FOLDERS,
   VOLUME_DRIVER
 } from '@hivemind/contracts'
 import type { NewResource, ResourceChange, ResourceRow } from '@hivemind/role'
@@ -25,7 +26,7 @@ import { Holder } from '../src/holder.ts'
 import { problemsOf } from '../src/monitoring/problems.ts'
 import { MINUTE_MS } from '../src/retention.ts'
 import type { Store } from '../src/store.ts'
-import { type BackupView, hasData, type Job, type Subject, selectView } from '../src/view.ts'
+import { type BackupView, hasData, isWhole, type Job, type Subject, selectView } from '../src/view.ts'
 import type { BackupContext } from '../src/worker.ts'
 
 export const FAULTS = ['refused', 'answer-lost', 'crash-before', 'crash-after'] as const
@@ -45,7 +46,7 @@ export class World {
   pruneError: Error | null = null
   now = Date.UTC(2030, 0, 1)
   lineage = '0'
-  capabilities = [READ_BACK]
+  capabilities = [READ_BACK, ROTATED_FOLDERS]
   /** By repository, the part of 30 that has a wrong byte, and for how many reads. */
   readonly damage = new Map<string, { readonly part: number; reads: number }>()
   /** The parts of the application's first repository that were read back, such as `3/30`. */
@@ -67,6 +68,8 @@ export class World {
   readonly repositories = new Map<string, Repository>()
   rows = new Map<string, ResourceRow>()
   secrets = new Map<string, string>()
+  /** The content of `passwords.json` in the last backup of the cluster. */
+  passwords: object = {}
   /** What the holder and the nodes have done to repositories. */
   writes = 0
   /** Off while a test itself takes snapshots away. */
@@ -134,6 +137,15 @@ export class World {
 
   get recorded(): string[] {
     return this.shop.backups.flatMap(({ parts }) => parts.map(({ snapshot }) => snapshot))
+  }
+
+  /** Whether each listed backup of the application can be read with the secret that its record names. */
+  get isRestorable(): boolean {
+    return this.shop.backups.every(backup => {
+      const { repository, password } = JSON.parse(this.secrets.get(backup.secret) ?? '{}')
+      const found = this.repositories.get(repository)
+      return found !== undefined && found.password === password && isWhole(backup, found.snapshots)
+    })
   }
 
   put(kind: string, name: string, fields: NewResource): void {
@@ -361,13 +373,14 @@ export class World {
         await unlock()
         if (this.pruneError !== null && access.repository.endsWith(SHOP)) throw this.pruneError
       },
-      saveCluster: async ({ write, tags }) => {
+      saveCluster: async ({ write, tags, passwords }) => {
         await write('')
         const newest = this.view.subjects[SHOP]?.backups.find(hasData)?.parts.map(({ snapshot }) => snapshot) ?? []
         const state = { rows: new Map(this.rows), secrets: new Map(this.secrets), newest }
         return await effect(() => {
           const saved = this.#save(this.#open(access), tags)
           this.#saved = state
+          this.passwords = passwords
           return saved
         })
       }

@@ -100,11 +100,12 @@ export const isMissing = (error: unknown): boolean => error instanceof ResticErr
 export const isDamaged = (error: unknown): boolean => error instanceof ResticError && error.reason === 'damaged'
 
 /**
- * The cluster has one repository for each recovery key. A new password for the same repository would keep restic's
- * master key, with which a stolen recovery key would open later backups too.
+ * Each recovery key has its own repositories, whose folders contain this ID. A new password for the same repository
+ * would keep restic's master key, with which a stolen recovery key would open later backups too.
  */
-export const clusterFolder = (recoveryKey: string): string =>
-  `cluster/${hash('sha256', recoveryKey, 'hex').slice(0, 16)}`
+export const keyIdOf = (recoveryKey: string): string => hash('sha256', recoveryKey, 'hex').slice(0, 16)
+
+export const clusterFolder = (recoveryKey: string): string => `cluster/${keyIdOf(recoveryKey)}`
 
 /** A repair begins the next generation of a repository beside the damaged one. No name of a subject has an `@`. */
 export const folderOf = (first: string, generation: number): string =>

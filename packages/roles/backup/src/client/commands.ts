@@ -8,7 +8,7 @@ import { BACKUP_ROLE, type BackupEntry, conversionPauses } from '@hivemind/contr
 import { requireFinishedUpgrade } from './compat.ts'
 import { awaitSchedules, fetchCoverage, reportGaps } from './coverage.ts'
 import { keysFileOption, readExactRecoveryKey, readRepository } from './repository.ts'
-import { askBackupRole, followBackup, hasBackupRole, READY_MS } from './requests.ts'
+import { followBackup, hasBackupRole, listBackups, READY_MS } from './requests.ts'
 
 export const backupEnable = defineCommand({
   name: 'backup enable',
@@ -111,8 +111,7 @@ export const backupList = defineCommand({
   watches: true,
   async run({ operands: [name] }, context) {
     return await showOrWatch(context, async () => {
-      const answer = await askBackupRole(context, { ask: 'backup-list', input: { name }, reads: true })
-      const items = (answer.type === 'reply' ? answer.reply.item.answer : []) as unknown as readonly BackupEntry[]
+      const items = await listBackups(context, name)
       return {
         kind: 'BackupList',
         items,

@@ -12,6 +12,6 @@ export const client: RoleClient = {
     doctor: async () => (await import('./doctor.ts')).doctor,
     'backup restore': async () => (await import('./restore.ts')).openBackupSource,
     'backup verify --read-back': async () => (await import('./health.ts')).readBack,
-    'secret rotate': async () => (await import('./requests.ts')).backUpCluster
+    'secret rotate': async () => (await import('./rotation.ts')).backUpWithNewKey
   }
 }

@@ -39,13 +39,8 @@ export async function followBackup(context: Context, request: Request): Promise<
   return backup
 }
 
-/** Make a backup that the new recovery key opens, since the admin may discard the old key after `secret rotate`. */
-export async function backUpCluster(context: Context): Promise<void> {
-  try {
-    if (await hasBackupRole(context)) await followBackup(context, { ask: 'app-backup', input: { name: 'cluster' } })
-  } catch (error) {
-    context.progress.print(
-      `warning: keep the old key, since no backup can be opened with the new one yet: ${(error as Error).message}`
-    )
-  }
+/** @param name - of a subject; by default all */
+export async function listBackups(context: Context, name?: string): Promise<readonly BackupEntry[]> {
+  const answer = await askBackupRole(context, { ask: 'backup-list', input: { name }, reads: true })
+  return (answer.type === 'reply' ? answer.reply.item.answer : []) as unknown as readonly BackupEntry[]
 }

@@ -36,7 +36,7 @@ export interface Extensions {
   /** Find what a revoked token or a removed person has left in use, in the order in which to remove it. */
   readonly 'access-token revoke': (client: Client, revoked: RevokedActor) => Promise<readonly Leftover[]>
   /** Do what must be done before the admin discards the old recovery key. */
-  readonly 'secret rotate': (context: Context) => Promise<void>
+  readonly 'secret rotate': (context: Context) => Promise<ExitCode>
   /** Test the newest backup of an application, and show the result. */
   readonly 'backup verify --app': (context: Context, app: string) => Promise<ExitCode>
   /** Read all data of one repository or of all, and show the result. */

@@ -7,10 +7,13 @@ import { backupSubject } from './backup.ts'
 /** The capability of the backup role that knows `health`. The log lists it once `upgrade finish` has run. */
 export const READ_BACK = 'backup.read-back/1'
 
+/** The capability of the backup role that knows `keyId` and `earlier`. */
+export const ROTATED_FOLDERS = 'backup.rotated-folders/1'
+
 export const DAMAGE_CAUSE_MAX = 400
 
 const repositoryHealth = z.object({
-  /** The folder of the first generation. That of the cluster changes with the recovery key. */
+  /** The folder of the first generation. It changes with the recovery key. */
   firstFolder: z.string().max(160),
   /** Each repair begins another one. */
   generation: z.int().min(1),
@@ -25,6 +28,8 @@ const repositoryHealth = z.object({
 })
 export type RepositoryHealth = z.output<typeof repositoryHealth>
 
+const keyId = z.string().max(16)
+
 export const BACKUP_REPOSITORY = defineKind('hivemind-backup-repository', {
   subject: backupSubject.describe('Whose backups it holds.'),
   granted: z.string().max(32).describe('Digest of the secret that was last written for hypervisors.'),
@@ -33,6 +38,11 @@ export const BACKUP_REPOSITORY = defineKind('hivemind-backup-repository', {
     .boolean()
     .optional()
     .describe('For the cluster: whether its first `backup enable` turned on the default schedule of volumes.'),
+  keyId: keyId.optional().describe('The recovery key of its folder, unless that is the key of the first backup.'),
+  earlier: z
+    .array(z.object({ folder: z.string().max(200), keyId: keyId.optional(), isDamaged: z.boolean() }))
+    .optional()
+    .describe('The folders of earlier recovery keys that still have backups, the newest first.'),
   health: repositoryHealth.optional().describe('Its generation, the time of its last integrity check, and any damage.')
 })
 

@@ -192,7 +192,7 @@ export const secretRotate = defineCommand({
   about: 'Encrypt all secrets with a new key, and show a new recovery key.',
   details:
     'Do this after a voter was removed, or when a recovery key is lost. The values stay the same: if somebody ' +
-    'may have read them, set new ones too. Older backups still need the older recovery key. The key is shown ' +
+    'may have read them, set new ones too. Older backup files still need the older recovery key. The key is shown ' +
     'or saved first; if the rotation is interrupted, the leader finishes it.',
   examples: ['hivemind secret rotate', 'hivemind secret rotate --recovery-key-file recovery.key'],
   operands: [],
@@ -224,7 +224,10 @@ export const secretRotate = defineCommand({
     const next = own === null ? 'Run the command again' : 'The leader goes on'
     if (left.length > 0) context.progress.hint(`${next}; these still need the old key: ${left.join(', ')}`)
     if (left.length > 0) return EXIT.failure
-    for (const afterRotation of await ROLE_CLIENTS.extensionsOf('secret rotate')) await afterRotation(context)
+    for (const afterRotation of await ROLE_CLIENTS.extensionsOf('secret rotate')) {
+      const code = await afterRotation(context)
+      if (code !== EXIT.ok) return code
+    }
     return EXIT.ok
   }
 })
