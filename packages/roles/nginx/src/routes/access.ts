@@ -1,8 +1,8 @@
 /** Who may use a route: clients from some networks, and those with a password. Pure. */
-import { APPLICATION_USERS_PREFIX, expectNetworks, type RouteDefinition } from '@hivemind/contracts'
+import { APPLICATION_USERS_PREFIX, bySpecificity, expectNetworks, type RouteDefinition } from '@hivemind/contracts'
 import { FILES } from '../files.ts'
 import type { Directive } from './directive.ts'
-import { depthOf } from './match.ts'
+import { depthOf, prefixPattern } from './match.ts'
 
 /** The role may read secrets that begin with its name, and the users of applications. */
 const SECRET = new RegExp(`^(nginx\\.|${APPLICATION_USERS_PREFIX.replace('.', '\\.')})[a-z0-9][a-z0-9._-]*$`)
@@ -71,10 +71,29 @@ export const dotSegmentLines = (routes: readonly Access[]): string =>
 /** A segment with an encoded slash, which nginx counts as two, or an empty one or a dot, which it does not count. */
 const AMBIGUOUS_SEGMENT = String.raw`/([^/?]*%2f|(\.|%2e)?/)`
 
+/** What may stand for a slash: also a backslash, and the parameters of a segment before or after it. */
+const ANY_SEPARATOR = String.raw`(;[^/]*+)?+([/\x5c](\.?;[^/]*+)?+)++`
+
+/** Matches what an application may take for this path, or for one below it. Use it without regard to case. */
+function lookAlikePattern(path: string): string {
+  const segments = path.split('/').slice(1)
+  const patterns = segments.map(one => (one === '*' ? String.raw`[^/\x5c;]++` : prefixPattern(one)))
+  // `(?1)` repeats the separator, so that the longest path stays within the 4 KiB that nginx allows for a word.
+  return String.raw`^(${ANY_SEPARATOR})${patterns.join('(?1)')}([/\x5c;]|$)`
+}
+
+/** Whether the first path is more specific, and takes some requests away from the second. */
+function overrides(one: Pick<RouteDefinition, 'path'>, other: Pick<RouteDefinition, 'path'>): boolean {
+  const ones = one.path.split('/')
+  const overlaps = (segment: string, index: number): boolean =>
+    ['', '*', ones[index] ?? segment].includes(segment) || ones[index] === '*'
+  return bySpecificity(one, other) < 0 && other.path.split('/').every(overlaps)
+}
+
 /**
  * Lines for the locations of a route, which refuse a request that an application could take for one of a protected
  * route: `/open%2Fx` is not below `/open`, and `a%2Fb` is one segment where a protected path has a `*`. Later segments
- * choose no route, so they pass.
+ * choose no route, so they pass. Express reads `/ADMIN` as `/admin`, and Tomcat does so with `/admin;x`.
  *
  * @param routes - those of its host
  */
@@ -83,14 +102,12 @@ export function ambiguousPathLines<Route extends Access & Pick<RouteDefinition, 
 ): (route: Route) => string {
   const guarded = routes.filter(isProtected)
   return route => {
-    const depth = Math.max(
-      0,
-      ...guarded
-        .filter(other => other !== route)
-        .flatMap(({ path }) => [depthOf(route), path.split('/').lastIndexOf('*')])
-    )
-    return depth === 0
-      ? ''
-      : `      if ($request_uri ~* "^(/[^/?]*){0,${depth - 1}}${AMBIGUOUS_SEGMENT}") { return 400; }\n`
+    const others = guarded.filter(other => other !== route)
+    const depth = Math.max(0, ...others.flatMap(({ path }) => [depthOf(route), path.split('/').lastIndexOf('*')]))
+    const conditions = [
+      ...(depth === 0 ? [] : [`$request_uri ~* "^(/[^/?]*){0,${depth - 1}}${AMBIGUOUS_SEGMENT}"`]),
+      ...others.filter(other => overrides(other, route)).map(({ path }) => `$uri ~* "${lookAlikePattern(path)}"`)
+    ]
+    return conditions.map(condition => `      if (${condition}) { return 400; }\n`).join('')
   }
 }

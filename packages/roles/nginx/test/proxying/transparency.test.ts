@@ -43,6 +43,8 @@ await nginx.start([
   ...Object.entries(GUARDS).flatMap(([name, guard]) => [
     route(`${name}.test`, '/', 'service:app'),
     route(`${name}.test`, '/admin', 'service:app', guard),
+    route(`${name}.test`, '/*'.repeat(256), 'service:app', guard),
+    route(`${name}.test`, '/admin/public', 'service:app'),
     route(`${name}.test`, '/users/*/orders', 'service:app', guard),
     route(`all.${name}.test`, '/', 'service:app', guard),
     route(`all.${name}.test`, '/open', 'service:app'),
@@ -133,7 +135,8 @@ await t.test('a stream after an interim answer arrives at once, and ends when it
 await t.test('no spelling of a path gets past allow or auth', async t => {
   const paths = {
     '': String.raw`/admin%2Fx /%61dmin //admin /./admin /x/../admin /x/..%2Fadmin /admin/..%2fx /admin/%2e%2E/x
-      /%2Fadmin /x/..;/admin /x\..\admin /x/..%5Cadmin /admin/..# /users/a%2Fb/orders /users//orders /users/%2e/orders`,
+      /%2Fadmin /x/..;/admin /x\..\admin /x/..%5Cadmin /admin/..# /users/a%2Fb/orders /users//orders /users/%2e/orders
+      /ADMIN /Admin/x /%41dmin /admin;x /admin%3Bx/y /;x/admin /.;/admin /admin\x /\admin /Users/1/ORDERS /users;a/1;b/orders;c`,
     'all.': String.raw`/open%2Fx //open/x /%2Fopen /./open /x/..%2Fopen /open/..;/x /open/..\x /app/..%2Fapp/x
       /app/.%2e`
   }
@@ -145,6 +148,9 @@ await t.test('no spelling of a path gets past allow or auth', async t => {
           if (![400, 401, 403].includes((await send(`${host}${guard}.test`, { path })).status)) passed.push(path)
       t.same(passed, [], `${guard}, ${version}`)
       t.equal(urlSeen(await send(`all.${guard}.test`, { path: '/app/a%2Fb//c' })), '/open/a%2Fb//c')
+      for (const path of ['/Administrator', '/x;admin', '/x/ADMIN', '/USERS/1', '/?/ADMIN'])
+        t.equal(urlSeen(await send(`${guard}.test`, { path })), path)
+      t.equal(urlSeen(await send(`${guard}.test`, { path: '/admin/public/X;y' })), '/admin/public/X;y')
     }
 })
 
