@@ -1,41 +1,14 @@
 /**
  * Keeps passwords out of exported files and plans, and puts them back when such a file is applied.
  *
- * Secrets are never exported, but somebody may have typed a password into a setting or a header. Nothing marks such a
- * value, so it is recognised by the name of its field or by the text around it. Pure.
+ * Secrets are never exported, but somebody may have typed a password into a setting or a header. Pure.
  */
+import { maskSecrets, mayBeSecretField, mayBeSecretOption } from '@hivemind/base'
 import { isSame, type Spec } from '@hivemind/command/configuration'
 
 export const HIDDEN = '(hidden)'
 
 type Value = Spec[string]
-
-const PASSWORD = 'password|passwd|passphrase|pwd'
-const WORDS = `${PASSWORD}|secret|token|credential|authorization|hash`
-/** Matches the name of a confidential field, after that was converted to kebab-case. */
-const FIELD = new RegExp(
-  `(${WORDS}|(^|-)pass|(^|api|access|auth|encryption|license|master|private|secret|signing)-?key(-base)?)s?$`
-)
-/** Fields in which even a number is confidential. Other numbers, such as maxTokens, are counts. */
-const NUMBER_FIELD = new RegExp(`(${PASSWORD}|(^|-)(pass|pin))$`)
-const HEADER = `[\\w-]{0,40}(?:${WORDS}|key)[\\w-]{0,40}|(?:set-)?cookie(?=.*=)`
-const OPTIONS = `-P|--[\\w-]{0,40}(?:${WORDS}|-key)s?`
-/** Passwords inside a longer text. The first group of each pattern is the text before the password, which stays. */
-const FORMS = [
-  // An HTTP header, but neither "keycloak:443" nor "Access-Control-Allow-Credentials: true".
-  new RegExp(`^((?:${HEADER}):\\s*)(?!(?:\\d{1,5}|\\*|true|false)$)\\S.*`, 'gis'),
-  new RegExp(`(_header\\s+"?(?:${HEADER})"?\\s+)[^$\\s].*`, 'gis'),
-  new RegExp(`((?:${WORDS}|key|(?:\\b|_)pass)s?=)(?:"[^"]*"|'[^']*'|[^\\s&;]+)`, 'gi'),
-  // In a command for a shell, and in JSON.
-  new RegExp(`(\\s(?:${OPTIONS})\\s+|\\b[Bb]earer\\s+(?!\\$))(?:"[^"]*"|'[^']*'|[^\\s"']+)`, 'g'),
-  new RegExp(`((?:${WORDS}|key)"\\s*:\\s*")(?:[^"\\\\]|\\\\.)+`, 'gi'),
-  /(:\/\/[^\s/:@]{0,256}:)[^\s/]+(?=@)/g,
-  // The path of a webhook is its password.
-  /(https:\/\/(?:hooks\.[\w.-]{1,253}|[\w.-]{1,253}\/(?:api\/)?(?:web)?hook(?:s|b2))\/)[^\s"']{16,}/gi,
-  /()-----BEGIN [A-Z ]*PRIVATE KEY-----.*/gs
-]
-/** An option of a command line whose next word is a password. */
-const OPTION = new RegExp(`^(${OPTIONS})$`)
 
 const isObject = (value: unknown): value is Spec => typeof value === 'object' && value !== null && !Array.isArray(value)
 
@@ -44,19 +17,18 @@ function hideValue(value: Value, isSecret: boolean): Value {
   if (Array.isArray(value)) {
     // Hide the whole list: if a file dropped one of several hidden items, nobody could tell which.
     if (isSecret && value.length > 0) return HIDDEN
-    return value.map((one, at) => hideValue(one, OPTION.test(String(value[at - 1]))))
+    return value.map((one, at) => hideValue(one, mayBeSecretOption(value[at - 1])))
   }
   if (typeof value !== 'string' || value === '') return value
-  return isSecret ? HIDDEN : FORMS.reduce((text, form) => text.replace(form, `$1${HIDDEN}`), value)
+  return isSecret ? HIDDEN : maskSecrets(value, HIDDEN)
 }
 
 /** Replace each password by `HIDDEN`. @param isSecret - whether every text in the object is confidential */
 export const hide = (spec: Spec, isSecret = false): Spec =>
   Object.fromEntries(
     Object.entries(spec).map(([name, value]) => {
-      const words = name.replace(/(?<=[a-z\d])(?=[A-Z])|[_.]/g, '-').toLowerCase()
-      const isPin = typeof value === 'number' && NUMBER_FIELD.test(words)
-      return [name, isPin ? HIDDEN : hideValue(value, isSecret || FIELD.test(words))]
+      const isSecretField = mayBeSecretField(name, value)
+      return [name, isSecretField && typeof value === 'number' ? HIDDEN : hideValue(value, isSecret || isSecretField)]
     })
   )
 
