@@ -15,6 +15,7 @@ import { isTest, type Source } from '../tidy/source.ts'
 import { workspaceAt } from '../workspaces.ts'
 import { apiPage } from './api-page.ts'
 import { readProblemTypes } from './code/problem-table.ts'
+import { warningsPage } from './code/warnings-page.ts'
 import { COMPOSE_PAGE, withDockerDifferences } from './docker-page.ts'
 import { type ErrorTable, errorsPage } from './errors.ts'
 import { EVENTS_PAGE, eventsPage } from './events-page.ts'
@@ -73,7 +74,7 @@ export type GeneratedPage =
 
 /** Generated pages by path. */
 export async function generatedPages(
-  { root, tables, pages }: Documents,
+  { root, tables, pages, paths }: Documents,
   roles: readonly ShippedRole[]
 ): Promise<Map<string, GeneratedPage>> {
   const made = new Map<string, GeneratedPage>([
@@ -81,6 +82,7 @@ export async function generatedPages(
     ['docs/reference/role-settings.md', { type: 'page', text: rolesPage(roles) }],
     ['docs/reference/kinds.md', { type: 'page', text: kindsPage(roles) }],
     ['docs/reference/problems.md', { type: 'page', text: problemsPage(roles, await readProblemTypes(roles)) }],
+    ['docs/reference/warnings.md', { type: 'page', text: await warningsPage(root, paths) }],
     ['docs/reference/metrics.md', { type: 'page', text: await metricsPage() }],
     ['docs/reference/api.md', { type: 'page', text: apiPage() }],
     [COMPOSE_PAGE, { type: 'page', text: withDockerDifferences(pages.get(COMPOSE_PAGE) ?? '') }],

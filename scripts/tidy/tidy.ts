@@ -20,6 +20,7 @@ import { sharedCodeProblems } from './shared-code.ts'
 import { largeFolders, wideComments } from './sizes.ts'
 import type { Problem } from './source.ts'
 import { nameProblems } from './vague-names.ts'
+import { warningProblems } from './warnings.ts'
 import { weakAssertions } from './weak-assertions.ts'
 
 /** All problems, sorted by path and line. */
@@ -39,6 +40,7 @@ export function tidy({ sources, manifests, started }: Repository): Problem[] {
       ...leakProblems(source),
       ...sharedCodeProblems(source),
       ...durabilityProblems(source),
+      ...warningProblems(source),
       ...weakAssertions(source),
       ...wideComments(source)
     ]),

@@ -87,7 +87,7 @@ const FILL = `cd "$0"; mkdir -m 2750 photos; mkdir -m 555 closed
   echo d > tagged; setfattr -n user.origin -v scanner tagged
   chown -hR 5:6 .; find . -exec touch -h -d 2020-02-02 {} +`
 const DROPPED = /not copied: payroll \(ACL\), photos \(default ACL\), tagged \(attribute user.origin\)\n/
-const OUTWARD = /^warning: these links point outside the copy, .*: away -> \/etc\/hosts\n$/
+const OUTWARD = /^these links point outside the copy, .*: away -> \/etc\/hosts\n$/
 
 t.test('a tree differs after its way in and out only by the ACLs and attributes that were named', async t => {
   runSystem('sh', '-ec', FILL, `${home}/tree`)
@@ -95,7 +95,7 @@ t.test('a tree differs after its way in and out only by the ACLs and attributes 
   mkdirSync(`${home}/payroll`)
   t.match(await copy(`${home}/payroll`, 'web:/files/payroll'), {
     code: 0,
-    stderr: /warning: .* the copy is in \/files\/payroll\/payroll\. /
+    stderr: /the destination exists, so the copy is in \/files\/payroll\/payroll\. /
   })
   t.match(await copy('--delete', `${home}/tree/.`, 'web:/files'), { code: 10, stdout: DROPPED })
   t.match(await copy('web:/files', `${home}/back`), { code: 0, stderr: OUTWARD })

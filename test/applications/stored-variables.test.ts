@@ -85,7 +85,7 @@ t.test('variables are stored on a new cluster, and a checkout without .env deplo
   expectOk(await ci(`context add ci ${url}/#${pin}`))
   t.match(await ci(`apply -f ${file} --builder buildah`, '', { PASSWORD: `${MARK}-laptop` }), {
     code: 0,
-    stdout: /^note: these variables are stored, and override the shell and \.env: KEY, PASSWORD$/m
+    stdout: /^these variables are stored, and override the shell and \.env: KEY, PASSWORD$/m
   })
   t.equal(await served(), `${MARK} $1`)
 })
@@ -119,6 +119,7 @@ t.test('the previous value returns if the release fails, although the deployer i
 t.test('no value is in an output, an error, a log, an export or a command line', async t => {
   t.equal((await ci(`app env set shop KEY=${MARK}`)).code, 2)
   t.equal((await ci('app env set shop --file -', `KEY="${MARK}`)).code, 2)
+  t.match(await ci('app env set shop --file -', 'KEY=pa$sword'), { code: 2, stderr: /an unset variable: KEY/ })
   t.match(await ci('app env set shop --file -', 'URL=db://$PASSWORD'), { code: 2, stderr: /a stored variable.*: URL/ })
   t.match(await ci('app env set bank KEY', MARK), { stderr: /only for the applications shop/ })
   const [agent = '', audit = ''] = ['agent.log', 'audit.log'].map(name =>

@@ -109,7 +109,10 @@ t.test('a change of a role warns once, and so do its plan and role show', async 
     /warning: this adds shop\/sold to the consumer all/
   )
   t.equal(await warnings('role update audit --rollback --dry-run'), 1)
-  t.match((await site.a.try('role update shop --on a,b --dry-run')).stderr, /warning: this lets root on b append/)
+  t.match(await site.a.try('role update shop --on a,b'), {
+    code: 6,
+    stderr: /opens:event-type.* this lets root on b append/
+  })
 })
 
 t.test('an empty store cannot take over a consumer', async t => {

@@ -92,7 +92,8 @@ t.test('the approver of a replacement is told that it ends the old node', async 
   t.match((await site.a.try('join-request list')).stdout, 'd (replaces the present one)')
   t.match((await site.a.try('join-request show', id)).stdout, told)
   t.match(await ran(['join-request', 'approve', id, '--data-dir', dataDir], { typed: 'no\n' }), { exit: 6, err: told })
-  t.match(await site.a.try('join-request approve', id), { code: 0, stderr: told })
+  t.match(await site.a.try('join-request approve', id), { code: 6, stderr: told })
+  t.match(await site.a.try('join-request approve', id, '--yes'), { code: 0, stderr: told })
   expectOk((await joined).result)
 })
 

@@ -107,7 +107,7 @@ await t.test('planned work', { skip }, async t => {
 
   const { node: first } = await replicaOf('db')
   const [, preferred = ''] =
-    /note: the service db of shop would move to (\w), which has not been drained/.exec(
+    /warning: the service db of shop would move to (\w), which has not been drained/.exec(
       expectOk(await site.try(`node drain ${first} --dry-run`)).stderr
     ) ?? []
   const patched = HOSTS.find(node => node !== first && node !== preferred) ?? ''
@@ -150,7 +150,7 @@ await t.test('planned work', { skip }, async t => {
     await inDatabase('touch /data/slow')
     const visitor = setInterval(() => void visit(patched).catch(() => null), 200)
     t.teardown(() => clearInterval(visitor))
-    t.notMatch(expectOk(await site.try(`node drain ${first} --detach`)).stderr, /note:/)
+    t.notMatch(expectOk(await site.try(`node drain ${first} --detach`)).stderr, /would move to/)
     const cause = `the drain of ${first} has interrupted the service db of shop, and since then: `
     const alert = await alertOf('server-errors', 'route/shop.test')
     t.match(alert.cause, new RegExp(`^${cause}`))

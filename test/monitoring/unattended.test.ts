@@ -71,7 +71,7 @@ t.test('a failing job shows in problems, in its lists and in why', async t => {
   t.match(await site.a.run('cron history sums'), /failed +.*no space \(on a\)/)
   t.match(await site.a.run('why sums'), /no space.*added the cron job sums/s)
   rmSync(broken)
-  await site.a.run('cron run sums')
+  await site.a.run('cron run sums --accept repeats:cron/sums')
   await until('the end of the problem', async () => (await find('cron-failed')) === undefined)
 })
 

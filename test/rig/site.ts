@@ -260,7 +260,10 @@ export class Site<Kind extends Node = Node> implements AsyncDisposable {
 
   #startWith(node: Node, command: readonly string[], more: readonly string[]): Promise<CommandResult> {
     const { name, dataDir, address, hivemind, prefix } = node
-    const own = ['--name', name, '--data-dir', dataDir, '--listen', address]
+    const defaults = { '--name': name, '--data-dir': dataDir, '--listen': address }
+    const own = Object.entries(defaults)
+      .filter(([option]) => !more.includes(option))
+      .flat()
     return run([...command, ...own, ...more], hivemind, { prefix, env: this.env })
   }
 

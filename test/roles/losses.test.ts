@@ -104,7 +104,10 @@ t.test('each command that takes a role from its last node says so', async t => {
 })
 
 t.test('renaming a node and removing a secret name the role that suffers', async t => {
-  t.match(await outcome('node rename b c', 'n\n'), [6, /^detaches the setting bell\.b of doors/])
+  t.match(await site.a.try('node rename b c --yes'), {
+    code: 6,
+    stderr: /deletes:doors\/bell +this detaches the setting bell\.b/
+  })
   await site.a.run(`secret set code --file ${file} --roles doors`)
   t.match(await outcome('secret remove code --yes'), [0, /^removes the secret code from the doors role/])
 })

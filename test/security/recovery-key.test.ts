@@ -87,6 +87,16 @@ t.test('init saves the key in a new file, which typing the line again does not h
   t.equal(await verify(site, 'a', readFileSync(second, 'utf8')), 0)
 })
 
+t.test('init shows a key that it cannot save, and exits with 10', async t => {
+  const site = new Site({ t })
+  const { address } = await site.add('a')
+  // The name is allowed, but the longer name of its temporary file is not.
+  const file = site.path('k'.repeat(250))
+  const result = await site.a.try('init --name a --listen', address, '--recovery-key-file', file)
+  site.a.adoptAgent()
+  t.match(result, { code: 10, stdout: /hmr_/, stderr: 'the recovery key is not in' })
+})
+
 t.test('the first secret shows the key after init --foreground, which shows none', async t => {
   const site = new Site({ t })
   const { address, client } = await site.add('a')

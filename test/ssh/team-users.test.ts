@@ -155,7 +155,8 @@ t.test('the remedies bring back accounts and its usage events, and keep the sett
   await follow('unattended')
   t.same((await configOf('ssh-proxy')).targets, ['db:5432'])
   t.equal((await configOf('accounts')).usageEvents, '5m')
-  await site.a.run('role update accounts --unset usageEvents')
+  t.match(await site.a.try('role update accounts --unset usageEvents'), { code: 6, stderr: 'bill will get no more' })
+  await site.a.run('role update accounts --unset usageEvents --accept skips:event-type/hivemind.ssh-usage')
   await follow('events-off')
   t.equal((await configOf('accounts')).usageEvents, '1h')
 })
@@ -163,7 +164,7 @@ t.test('the remedies bring back accounts and its usage events, and keep the sett
 t.test('a token warns of a type that nobody declares, and its name can be taken', async t => {
   const create = async () => (await site.a.try('access-token create web --events signed-up,typo')).stderr
   t.same(
-    (await create()).match(/warning: .*/g)?.map(line => /"(.*?)"/.exec(line)?.[1]),
+    (await create()).match(/no role declares .*/g)?.map(line => /"(.*?)"/.exec(line)?.[1]),
     ['typo']
   )
   const refusal = await create()

@@ -18,7 +18,7 @@ const NAMINGS: ReadonlyArray<readonly [line: RegExp, object: string]> = [
 ]
 
 /** A line of progress comes too late to be an announcement. */
-const ANNOUNCEMENT = /^(?:warning|note): .*\b(?:stops?|interrupts|restarts|ends|gives up)\b.*/gm
+const ANNOUNCEMENT = /^warning: .*\b(?:stops?|interrupts|restarts|ends|gives up)\b.*/gm
 
 const mentions = (text: string, object: string): boolean =>
   new RegExp(`\\b${object.replaceAll('.', '\\.')}\\b`).test(text)

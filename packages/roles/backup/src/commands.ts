@@ -1,6 +1,13 @@
 /** The asks behind the commands `backup` and `app backup`, and the warnings of `apply`. */
+
 import { setTimeout as delay } from 'node:timers/promises'
-import { applicationName, type BackupEntry, type BackupProgress, newestBackupFirst } from '@hivemind/contracts'
+import {
+  applicationName,
+  type BackupEntry,
+  type BackupProgress,
+  newestBackupFirst,
+  warningLine
+} from '@hivemind/contracts'
 import { type Ask, type AskContext, coversApp, defineAsk, incomplete, notFound } from '@hivemind/role'
 import { formatSize } from '@hivemind/system'
 import * as z from 'zod'
@@ -10,6 +17,7 @@ import { filesInput, sendFiles } from './files/request.ts'
 import { ONLY_DAMAGED, repairStep } from './health/advice.ts'
 import { hasOnlyDamagedBackups, presentBackups } from './health/generations.ts'
 import { readWhole, repair } from './health/orders.ts'
+import { warningOf } from './health/warning-types.ts'
 import type { Holder } from './holder.ts'
 import { damageProblems, readOnlyProblem, roleProblems } from './monitoring/problems.ts'
 import { awaitingUpload } from './release-snapshots.ts'
@@ -146,7 +154,7 @@ async function* backUpWithCluster(holder: Holder, worker: Worker, context: Asked
   const { name } = worker.subject
   for (const { object, cause, remedy } of damageProblems(holder))
     if (name === CLUSTER || [name, CLUSTER].includes(object))
-      yield { text: `warning: ${cause}. ${remedy}`, isNote: true }
+      yield { text: warningLine(warningOf('damage', `${cause}. ${remedy}`)), isNote: true }
   const backup = yield* backUp(holder, worker, context)
   if (backup.subject !== CLUSTER) yield* backUp(holder, await workerOf(holder, CLUSTER, context), context)
   const missing = sourcesMissingFrom(backup, worker.subject).map(source => source.name)

@@ -4,7 +4,7 @@
  */
 
 import { existsSync } from 'node:fs'
-import { CERTIFICATE, logSchemas, NAME_SERVERS, ROUTE, ROUTES } from '@hivemind/contracts'
+import { CERTIFICATE, type DeclaredImpact, logSchemas, NAME_SERVERS, ROUTE, ROUTES } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { ACCOUNT_SECRET, EXTERNAL_ACCOUNT_SECRET, readCertificate } from './certificate.ts'
 import { LOOKUP_MS, NameWatch } from './challenges/name-watch.ts'
@@ -34,7 +34,7 @@ export const role = defineRole({
   checkConfig: ({ caFile }, { runsHere }) =>
     runsHere && caFile !== undefined && !existsSync(caFile) ? `the file ${caFile} does not exist on this node` : null,
   select: selectView,
-  losses: (change, view, config) => lossesOf(change, view, config, Date.now()),
+  losses: (change, view, config): readonly DeclaredImpact[] => lossesOf(change, view, config, Date.now()),
   checkResource(row) {
     const read = row.kind === CERTIFICATE.name ? readCertificate(row) : ''
     return typeof read === 'string' && read !== '' ? read : null

@@ -166,7 +166,11 @@ t.test('a certificate is not valid until it is imported with its chain', { skip 
   t.has(await cluster.ask('certificate-import', { file }), { state: 'chain missing' })
   const complete = file + readFileSync(join(cwd, 'ca.crt'), 'utf8')
   t.has(await cluster.ask('certificate-import', { file: complete }), { state: 'valid' })
-  t.same(await cluster.lossesOfAsk('certificate-import', { file }), [
-    'replaces the certificate shop.test with one whose chain is missing'
+  t.match(await cluster.lossesOfAsk('certificate-import', { file }), [
+    {
+      kind: 'unprotects',
+      name: 'shop.test',
+      text: 'replaces the certificate shop.test with one whose chain is missing'
+    }
   ])
 })

@@ -2,10 +2,12 @@
  * The role `hivemind-deployer`: rolls out applications, and keeps their replicas running. See
  * docs/how-to/applications.md.
  */
+
 import {
   BACKUP_RECORD,
   BACKUP_REPOSITORY,
   DEPLOYER,
+  type DeclaredImpact,
   GUEST_KINDS,
   JOBS,
   RELEASE_SNAPSHOT_SUPPORT,
@@ -31,6 +33,7 @@ import { Reconciler } from './rollout/reconciler.ts'
 import { READ_KINDS, READ_TOPICS, Snapshot, WRITTEN_KINDS } from './state/snapshot.ts'
 import { unattendedApplications } from './unattended.ts'
 import { trackState } from './view.ts'
+import { warningOf } from './warning-types.ts'
 
 /** The reference manual describes the fields of these kinds. */
 export const kinds = KINDS
@@ -60,10 +63,10 @@ export const deployerRole = (queue: OrderQueue, reconciler = new Reconciler(), u
     config,
     initialConfig,
     track: trackState,
-    losses(change, view) {
+    losses(change, view): readonly DeclaredImpact[] {
       if (change.type === 'settings') return settingImpacts(change.config, new Snapshot(view))
       if (change.type === 'node' && change.tags === null) return homeLosses(change, new Snapshot(view))
-      return unattendedApplications(change, view)
+      return warningOf('service-stops', unattendedApplications(change, view))
     },
     async reconcile(_, context) {
       await users.write(context)

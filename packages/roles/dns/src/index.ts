@@ -2,7 +2,7 @@
  * The role `dns`: an authoritative name server for service discovery. It answers for nodes, for services whose health
  * check passes, and for static records. See README.md.
  */
-import { CERTIFICATE, DNS_RECORD, GUEST_NETWORKS, MACHINE } from '@hivemind/contracts'
+import { CERTIFICATE, type DeclaredImpact, DNS_RECORD, GUEST_NETWORKS, MACHINE } from '@hivemind/contracts'
 import { defineRole, type Sample, SERVICES } from '@hivemind/role'
 import { LagGuard, SelfCheck } from '@hivemind/system'
 import { asksOf } from './commands.ts'
@@ -63,7 +63,8 @@ export const role = defineRole({
   track: config => new Directory(config),
   checkResource: (row, { directory }) =>
     row.kind === DNS_RECORD.name ? directory.problemOf(row, holder.isServing) : null,
-  losses: (change, { directory }, config) => lossesOf(change, config, directory.nodeAddresses),
+  losses: (change, { directory }, config): readonly DeclaredImpact[] =>
+    lossesOf(change, config, directory.nodeAddresses),
   reconcile: async ({ directory }, context) => await holder.reconcile(directory, context),
   release: async () => await holder.close(),
   ready: () => holder.isReady,

@@ -5,6 +5,7 @@
 import {
   BOOT_REPORTS,
   CONNECTIONS,
+  type DeclaredImpact,
   KEPT_DISKS,
   logSchemas,
   PACKAGE,
@@ -74,7 +75,7 @@ export const fleetRole = (holder: FleetHolder) =>
     config,
     checkConfig,
     select: selectView,
-    losses: fleetLosses,
+    losses: (change, view, config): readonly DeclaredImpact[] => fleetLosses(change, view, config),
     checkResource: (row, { pools, machines }, config) =>
       row.kind === POOLS.name
         ? (renameProblem(row, pools, machines) ?? providerProblem(row, config) ?? poolRowProblem(row, pools))

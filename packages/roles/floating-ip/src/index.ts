@@ -2,8 +2,9 @@
  * The role `floating-ip`: IP addresses that one node has at a time, and another one when it fails. See
  * docs/how-to/floating-ip.md.
  */
+
 import { TOKEN_SECRETS } from '@hivemind/clouds'
-import { logSchemas, MACHINE, ROUTES } from '@hivemind/contracts'
+import { type DeclaredImpact, logSchemas, MACHINE, ROUTES } from '@hivemind/contracts'
 import { defineRole } from '@hivemind/role'
 import { ADDRESSES } from './address.ts'
 import { AddressKeeper } from './address-keeper.ts'
@@ -14,6 +15,7 @@ import { addressMetrics } from './monitoring/metrics.ts'
 import { addressProblems } from './monitoring/problems.ts'
 import { ReadinessReports } from './readiness-reports.ts'
 import { READINESS, selectView, writeProblem } from './view.ts'
+import { warningOf } from './warning-types.ts'
 
 const readiness = new ReadinessReports()
 const keeper = new AddressKeeper(readiness)
@@ -36,10 +38,12 @@ export const role = defineRole({
   config,
   select: selectView,
   checkResource: writeProblem,
-  losses: (change, { addresses }) =>
+  losses: (change, { addresses }): readonly DeclaredImpact[] =>
     addresses
       .filter(({ holderName }) => change.type === 'stop' && change.withAgent && holderName === change.node)
-      .map(({ address, holderName }) => `takes the address ${address.ip} from ${holderName}, and ends its connections`),
+      .map(({ address, holderName }) =>
+        warningOf('address-moves', `takes the address ${address.ip} from ${holderName}, and ends its connections`)
+      ),
   reconcile: async (_view, context) => await keeper.run(context),
   every: {
     renewal: { ms: 100, run: async context => await keeper.run(context) },

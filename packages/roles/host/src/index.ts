@@ -2,6 +2,7 @@
  * The role `host`: service discovery. Each node registers its services, runs their health checks, and publishes the
  * results, which other roles such as `dns` use. It has no settings.
  */
+import type { DeclaredImpact } from '@hivemind/contracts'
 import { defineRole, SERVICES } from '@hivemind/role'
 import * as z from 'zod'
 import { asksOf } from './commands.ts'
@@ -11,6 +12,7 @@ import { problem } from './problem-types.ts'
 import { flappingProblems, serviceMetrics, serviceProblems } from './problems.ts'
 import { fullName, SERVICES_KIB } from './service.ts'
 import { RegistryHolder } from './service-registry.ts'
+import { warningOf } from './warning-types.ts'
 
 const holder = new RegistryHolder()
 const loopback = new LoopbackCheck()
@@ -26,9 +28,11 @@ export const role = defineRole({
   publishes: { [SERVICES]: { kiB: SERVICES_KIB } },
   config: z.strictObject({}),
   select: selectView,
-  losses: change =>
+  losses: (change): readonly DeclaredImpact[] =>
     change.type === 'stop' && change.withAgent
-      ? holder.services.map(({ service }) => `stops offering the service ${fullName(service)} of ${change.node} in DNS`)
+      ? holder.services.map(({ service }) =>
+          warningOf('instance-ends', `stops offering the service ${fullName(service)} of ${change.node} in DNS`)
+        )
       : [],
   reconcile: async (_view, context) => await holder.reconcile(context),
   problems: async ({ addresses, self, view }) => [

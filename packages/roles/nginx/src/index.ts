@@ -9,6 +9,7 @@ import {
   APPLICATION_USERS_PREFIX,
   CERTIFICATE,
   CERTIFICATE_KEY_PREFIX,
+  type DeclaredImpact,
   GUEST_KINDS,
   logSchemas,
   MACHINE,
@@ -44,6 +45,7 @@ import { BUCKET_KEYS } from './secrets/bucket-keys.ts'
 import { Shadows } from './shadow/shadows.ts'
 import { TapQueue } from './taps/tap-queue.ts'
 import { selectView, type View } from './view.ts'
+import { warningOf } from './warning-types.ts'
 
 /** The launcher must keep its path, because the agent restarts a program whose command has changed. */
 const LAUNCHER = fileURLToPath(
@@ -105,9 +107,12 @@ export const role = defineRole({
   ports: rolePorts,
   select: selectView,
   checkResource: (row, view, config, write) => checkResource(row, view, config, write, proxy.guard),
-  losses(change, view, config) {
-    if (change.type === 'resource') return [...routeLosses(change, view), ...shadowLosses(change, view)]
-    return change.type === 'settings' ? [...lostBySettings(config, change.config, view)] : []
+  losses(change, view, config): readonly DeclaredImpact[] {
+    if (change.type === 'resource')
+      return [...routeLosses(change, view), ...warningOf('serving-stops', shadowLosses(change, view))]
+    return change.type === 'settings'
+      ? warningOf('serving-stops', [...lostBySettings(config, change.config, view)])
+      : []
   },
   processes: {
     [PROGRAM]: {

@@ -3,6 +3,7 @@
 import {
   admitsMore,
   commonPath,
+  type DeclaredImpact,
   inheritanceIn,
   isRestricted,
   isStream,
@@ -17,7 +18,8 @@ import {
   servingRoute,
   widerListLosses
 } from '@hivemind/contracts'
-import type { Impact, Loss } from '@hivemind/role'
+import type { Loss } from '@hivemind/role'
+import { warningOf } from './warning-types.ts'
 
 /** @param others - the routes that stay as they are */
 export function openedBy(
@@ -99,12 +101,17 @@ export function writeImpacts(
   old: RouteEntry | undefined,
   next: RouteEntry | undefined,
   others: readonly RouteEntry[]
-): readonly Impact[] {
+): readonly DeclaredImpact[] {
   const losses = openedBy(old === undefined ? [] : [old], next === undefined ? [] : [next], others)
   if (losses.length > 0) return losses
-  if (old !== undefined) return next === undefined ? forgottenRules(old) : []
+  if (old !== undefined) return next === undefined ? warningOf('route-removed', forgottenRules(old)) : []
   return next !== undefined && isStream(next) && !isRestricted(next.access)
-    ? [`opens ${next.target} at ${next.host} to anyone who can reach a balancer; use "allow" to restrict clients`]
+    ? [
+        warningOf(
+          'stream-without-login',
+          `opens ${next.target} at ${next.host} to anyone who can reach a balancer; use "allow" to restrict clients`
+        )
+      ]
     : []
 }
 

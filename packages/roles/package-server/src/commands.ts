@@ -1,4 +1,5 @@
 /** The commands `hivemind package add` and `package list`. */
+
 import { isAbsolute } from 'node:path'
 import { PACKAGE, PACKAGE_NAME } from '@hivemind/contracts'
 import { type Ask, type AskContext, type CommandInput, defineAsk } from '@hivemind/role'
@@ -7,6 +8,7 @@ import type { Config } from './config.ts'
 import type { PackageHolder } from './holder.ts'
 import { readPackage } from './store.ts'
 import type { PackageView } from './view.ts'
+import { warningOf } from './warning-types.ts'
 
 type PackageContext = AskContext<Config, PackageView>
 
@@ -18,8 +20,11 @@ async function addPackage(file: string, holder: PackageHolder, context: PackageC
   const { sha256, bytes } = dryRun ? await readPackage(file) : await holder.store.add(file)
   if (view.isBehindNat) {
     context.announce(
-      `leaves new machines outside the network of ${self.name} without a package, because ${self.name} is behind ` +
-        'NAT; add it on a voter that is not behind NAT'
+      warningOf(
+        'behind-nat',
+        `leaves new machines outside the network of ${self.name} without a package, because ${self.name} is behind ` +
+          'NAT; add it on a voter that is not behind NAT'
+      )
     )
   }
   const definition = { sha256, bytes }

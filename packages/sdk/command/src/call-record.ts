@@ -4,9 +4,11 @@
  * And a user who tests a token on the agent's socket is warned if the command has
  * succeeded only through the rights of the local account.
  */
+
 import type { Client, NewEvent, RouteName, RoutePermission } from '@hivemind/api'
-import { type ErrorDetails, HivemindError } from '@hivemind/base'
+import { type ErrorDetails, HivemindError, type Warning } from '@hivemind/base'
 import { omitsTokenPermission } from './compat.ts'
+import { warningOf } from './warning-types.ts'
 
 type Access = Pick<typeof import('@hivemind/api'), 'permissionOf' | 'PATHS'>
 
@@ -141,13 +143,14 @@ export class CallRecord {
   }
 
   /** The warning for a command that has succeeded although its token may not permit it; otherwise null. */
-  get tokenWarning(): string | null {
+  get tokenWarning(): Warning | null {
     if (this.#socket === null) return null
     const { account, node, votes, rank } = this.#socket
     if (rank >= (votes ? RANKS.indexOf('admin') : this.#needed)) return null
-    return (
-      `warning: this is allowed regardless of the token, because ${account} may open the socket of ${node}. To test ` +
-      'a token, use it over HTTPS: hivemind context add.'
+    return warningOf(
+      'token-unused',
+      `this is allowed regardless of the token, because ${account} may open the socket of ${node}. To test ` +
+        'a token, use it over HTTPS: hivemind context add.'
     )
   }
 

@@ -8,8 +8,8 @@ import type { Loss } from './losses.ts'
 
 export interface WarningType {
   /**
-   * Why it is no refusal. `interruption`: something pauses or stops, and no data or protection is lost. `cost`: it takes
-   * money, time or space. `limit`: hivemind cannot know or change it.
+   * Why it is no refusal. `interruption`: something pauses or stops, and no data or protection is lost. `cost`: it
+   * takes money, time or space. `limit`: hivemind cannot know or change it.
    */
   readonly reason: 'interruption' | 'cost' | 'limit'
   /** For the reference, in Markdown. */

@@ -37,6 +37,10 @@ export class RecoveryKeyFile {
     return this.#path
   }
 
+  get isWritten(): boolean {
+    return !this.#isEmpty
+  }
+
   /** The key is on the disk when this returns. */
   write(recoveryKey: string): void {
     replaceFileSync(this.#path, `${recoveryKey}\n`, { mode: MODE, temporary: `${this.#path}.${randomUUID()}` })

@@ -42,7 +42,7 @@ export function saveRecoveryKey(context: Context, recoveryKey: string | null, fi
     return null
   } catch (error) {
     file.abandon(false)
-    context.progress.print(`warning: the recovery key is not in ${file.path}: ${(error as Error).message}`)
+    context.progress.failed(`the recovery key is not in ${file.path}: ${(error as Error).message}`)
     return recoveryKey
   }
 }

@@ -1,9 +1,11 @@
 /** Creates the data directory of a new cluster from a file, for `backup restore` and `state import`. */
+
 import { shellWord } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { readRecoveryKey } from '@hivemind/command/input'
 import { localActor, runOffline, waitingPid } from '@hivemind/command/local-agent'
 import { dryRunOption, fields, reasonOption } from '@hivemind/command/output'
+import { warningOf } from '../warning-types.ts'
 import { addressOptions, addressSettings } from './address-options.ts'
 import { checkedName, defaultName, waitUntilAnswering, waitUntilLeading } from './first-start.ts'
 import { startAgent, watchProcess } from './start.ts'
@@ -179,9 +181,12 @@ export function explainRevoked({ progress }: Pick<Context, 'progress'>, tokens: 
 
 export function warnOfCancelled({ progress }: Pick<Context, 'progress'>, tasks: readonly string[]): void {
   if (tasks.length === 0) return
-  progress.print(
-    `warning: this cancels the tasks ${tasks.join(', ')}. They may have run in the lost part of the ` +
-      'log, and are not repeatable, or are queued behind such a task. For each that has not run: hivemind task retry ID'
+  progress.warn(
+    warningOf(
+      'tasks-in-doubt',
+      `this cancels the tasks ${tasks.join(', ')}. They may have run in the lost part of the ` +
+        'log, and are not repeatable, or are queued behind such a task. For each that has not run: hivemind task retry ID'
+    )
   )
 }
 

@@ -1,4 +1,5 @@
 /** Sends the events of one `log append` to the agent: exactly once, or as a dry run. */
+
 import { randomBytes } from 'node:crypto'
 import {
   type AppendResult,
@@ -12,6 +13,7 @@ import { type ErrorDetails, HivemindError } from '@hivemind/base'
 import { type Context, throwIfInterrupted } from '@hivemind/command'
 import { errorFromProblem, printable, reasonOf } from '@hivemind/command/output'
 import { lacksField } from '../compat.ts'
+import { warningOf } from '../warning-types.ts'
 import { mistypedTypeCheck } from './event-mistakes.ts'
 
 const TRIES = 3
@@ -108,7 +110,9 @@ export class EventSender {
       throwIfInterrupted(this.#context.io.stop, 'No event was appended.')
       if (!(error instanceof HivemindError) || breaksDeclaration(error) || error.code === 'HIVE_LOW_SPACE') throw error
       const reason = lacksField(error) ? 'the agent is older than 0.1.7' : printable(error.message)
-      this.#context.progress.print(`warning: only the syntax and size of the events are checked: ${reason}`)
+      this.#context.progress.warn(
+        warningOf('not-checked', `only the syntax and size of the events are checked: ${reason}`)
+      )
       this.#checkedByCluster = false
       return []
     }

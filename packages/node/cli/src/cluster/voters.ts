@@ -1,8 +1,10 @@
 /** Waits until a node starts or stops voting, and describes how far that change has come. */
+
 import type { Client, Member } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Context, errorOf, pause, throwIfInterrupted } from '@hivemind/command'
 import { formatCount, formatDuration } from '@hivemind/command/output'
+import { warningOf } from '../warning-types.ts'
 
 const POLL_MS = 150
 
@@ -40,9 +42,12 @@ export async function waitForVoterChange(
 
 /** A former voter deletes its keys only if it is running and honest, and a copy of its disk keeps them anyway. */
 export function adviseRotation({ progress }: Context, formerVoter: string): void {
-  progress.print(
-    `note: ${formerVoter} may still have the encryption key for secrets. Create a new key, and save its recovery ` +
-      'key: hivemind secret rotate'
+  progress.warn(
+    warningOf(
+      'key-copied',
+      `${formerVoter} may still have the encryption key for secrets. Create a new key, and save its recovery ` +
+        'key: hivemind secret rotate'
+    )
   )
 }
 

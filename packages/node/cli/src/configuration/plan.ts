@@ -7,7 +7,7 @@
  *
  * If no reachable node has the role, its entries are skipped, and nothing is pruned from their section.
  */
-import { EXIT, HivemindError, type Impact } from '@hivemind/base'
+import { type DeclaredImpact, EXIT, HivemindError } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { errorOf } from '@hivemind/command'
 import {
@@ -31,7 +31,7 @@ export interface Step {
   state: 'planned' | 'unchecked' | 'waiting' | 'done' | 'failed'
   notes: readonly string[]
   /** What the change takes away. */
-  losses?: readonly Impact[]
+  losses?: readonly DeclaredImpact[]
 }
 
 export class Plan {
@@ -50,11 +50,11 @@ export class Plan {
   }
 
   /** What the changes that are ready to be written take away. The source of the file is the group of all losses. */
-  get losses(): readonly Impact[] {
+  get losses(): readonly DeclaredImpact[] {
     return this.#lossesOf(this.#changesIn('planned'))
   }
 
-  #lossesOf(changes: readonly Change[]): readonly Impact[] {
+  #lossesOf(changes: readonly Change[]): readonly DeclaredImpact[] {
     const { source } = this.#session
     return changes
       .flatMap(change => this.#steps.get(change)?.losses ?? [])
@@ -98,7 +98,7 @@ export class Plan {
    * @param announce - gets the losses of the changes that could be checked only after the roles were written
    * @throws {HivemindError} the steps tell what was done
    */
-  async write(announce: (losses: readonly Impact[]) => Promise<void>): Promise<void> {
+  async write(announce: (losses: readonly DeclaredImpact[]) => Promise<void>): Promise<void> {
     const session = { ...this.#session, isDryRun: false }
     const changedRoles = this.#roleChanges.filter(change => this.#steps.has(change))
     await this.#write(changedRoles)

@@ -1,8 +1,9 @@
 /** The end of every command that has changed something: it waits for the effect, and names what did not follow. */
+
 import { API_TIMES, type LaggingNode } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
-import { terminalText } from '@hivemind/command/output'
+import { warningOf } from '../warning-types.ts'
 
 const SHOWN_MAX = 5
 /** An agent of 0.1.3 lacks the route, a command may have revoked its own token, and a producer may not ask. */
@@ -30,7 +31,7 @@ const lagText = ({ node, role, cause }: LaggingNode): string =>
 export async function awaitConvergence({ client, io, progress }: Context, changedAtMs: number): Promise<void> {
   function warn(text: string): void {
     progress.clear()
-    io.stderr.write(terminalText(`warning: ${text}\n`))
+    progress.warn(warningOf('node-lags', text))
   }
   try {
     const query = { sinceMs: Math.ceil(performance.now() - changedAtMs) }

@@ -55,8 +55,8 @@ async function perform(argv: readonly string[], io: CommandIo): Promise<ExitCode
   )
   const spaced = spacedList(command, rest)
   checkOperands(command, operands, spaced)
-  // The rest of the list has become an optional operand. That may be meant, as in "--on b, ./pages".
-  if (spaced !== null) io.stderr.write(terminalText(`warning: ${spaced.cause}. ${spaced.hint}\n`))
+  // The rest of the list has become an optional operand.
+  if (spaced !== null) throw usageError(spaced.cause, spaced.hint)
   if (options.watch && command.watches !== true)
     throw usageError(`"${command.name}" does not support --watch`, 'Remove -w.')
   // A role of an earlier release may have an option with one of these names, which is then its own.
@@ -73,15 +73,15 @@ async function perform(argv: readonly string[], io: CommandIo): Promise<ExitCode
         'remote cluster',
       'Run it on the node itself. For an agent on this machine, add --data-dir DIR.'
     )
-  for (const name of overridden.filter(name => !(name in globalOptions)))
-    io.stderr.write(`warning: --${name} is given more than once; only its last value is used\n`)
+  const twice = overridden.find(name => !(name in globalOptions))
+  if (twice !== undefined) throw usageError(`--${twice} is given more than once, but takes one value`, 'Give it once.')
   try {
     const exit = await command.run({ options: options as never, operands }, context)
     const { changedAtMs } = context.calls
     const isDetached = 'detach' in options && options['detach'] === true
     if (changedAtMs !== null && !isDetached && (exit === EXIT.ok || exit === EXIT.partial))
       await (await import('./convergence.ts')).awaitConvergence(context, changedAtMs)
-    if (context.calls.tokenWarning !== null) context.progress.print(context.calls.tokenWarning)
+    if (context.calls.tokenWarning !== null) context.progress.warn(context.calls.tokenWarning)
     return exit
   } catch (cause) {
     const error = detailsOf(await explainUnreachable(cause, context.location, io.env), io)

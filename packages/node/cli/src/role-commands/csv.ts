@@ -1,7 +1,9 @@
 /** `-o csv`: the answer of a role as a table for spreadsheets, quoted as in RFC 4180. */
+
 import { type Context, globalOptions, type OptionTable, usageError } from '@hivemind/command'
 import { printable } from '@hivemind/command/output'
 import { type AnswerText, isRow, jsonText } from '@hivemind/command/roles'
+import { warningOf } from '../warning-types.ts'
 
 export const csvOptions: OptionTable = {
   output: {
@@ -43,7 +45,7 @@ export function csvText(
     whole(answer) {
       const rows = [answer].flat().filter(isRow)
       const sentences = notes === undefined ? [] : rows.flatMap(row => row[notes] ?? [])
-      for (const sentence of sentences) progress.print(`warning: ${jsonText.line(sentence)}`)
+      for (const sentence of sentences) progress.warn(warningOf('answer-incomplete', jsonText.line(sentence)))
       return csvOf(rows, columns)
     }
   }

@@ -2,14 +2,16 @@
  * The fields of an ask's input as options: `rateBy` is `--rate-by`, and `idleSeconds` is `--idle 90s`. The name of the
  * field works as well, unlisted.
  */
+
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { RoleCommands } from '@hivemind/api'
-import { HivemindError, parseDuration, parseSize } from '@hivemind/base'
+import { HivemindError, parseDuration, parseSize, warningLine } from '@hivemind/base'
 import { globalOptions, type OptionRow, type OptionTable, parsedBy, usageError } from '@hivemind/command'
 import { jsonArgument, parsePairs, readText, splitWords } from '@hivemind/command/input'
 import type { Sink } from '@hivemind/command/output'
 import { issueInMessage } from '../compat.ts'
+import { warningOf } from '../warning-types.ts'
 
 export type Field = RoleCommands['commands'][number]['fields'][number]
 type Given = Readonly<Record<string, unknown>>
@@ -223,8 +225,10 @@ function numberOf(text: string, unit: Unit | undefined, name: string, warnings: 
   const whole = Math.ceil(exact)
   if (exact > 0 && exact < 1)
     throw new SyntaxError(`at least 1${unit.sign}, since it counts whole ${unit.sign}; found "${text}"`)
-  if (whole !== exact)
-    warnings.write(`warning: ${name} counts whole ${unit.sign}, so ${text} is rounded up to ${whole}${unit.sign}\n`)
+  if (whole !== exact) {
+    const rounding = `${name} counts whole ${unit.sign}, so ${text} is rounded up to ${whole}${unit.sign}`
+    warnings.write(`${warningLine(warningOf('size-rounded', rounding))}\n`)
+  }
   return whole
 }
 

@@ -1,8 +1,10 @@
 /** Warns that the answer of a team's command may be out of date, because a consumer of its role is stuck. */
+
 import type { Role } from '@hivemind/api'
-import { HivemindError } from '@hivemind/base'
+import { HivemindError, warningLine } from '@hivemind/base'
 import type { AnyCommand, Context } from '@hivemind/command'
 import { printable } from '@hivemind/command/output'
+import { warningOf } from '../warning-types.ts'
 
 /** The answer is worth more than the warning, so a slow holder is left out. */
 const STATUS_MS = 500
@@ -37,7 +39,12 @@ async function warnIfStuck(context: Context, { name, holding, here }: Role, chos
         .filter(({ state }) => state !== 'running' && state !== 'starting')
         .map(({ name, state, entry, error }) => {
           const place = entry === null ? '' : ` at entry ${entry}`
-          return `warning: the consumer ${name} on ${node} is stuck${place}, so this answer may be out of date: ${error || state}`
+          return warningLine(
+            warningOf(
+              'answer-incomplete',
+              `the consumer ${name} on ${node} is stuck${place}, so this answer may be out of date: ${error || state}`
+            )
+          )
         })
     )
     if (lines.length > 0)

@@ -2,9 +2,11 @@
  * Finds the holders that lose a role when nodes or the role's placement change, and the settings that name a node.
  * Pure.
  */
+
 import type { Member, Role } from '@hivemind/api'
-import { hivemind, parseSelector, selects, shellLine } from '@hivemind/base'
+import { hivemind, type Loss, parseSelector, selects, shellLine, type Warning } from '@hivemind/base'
 import { isRow } from '@hivemind/command/roles'
+import { warningOf } from '../warning-types.ts'
 
 export type Node = Pick<Member, 'id' | 'name' | 'tags' | 'roles' | 'condition'>
 export interface Placement {
@@ -38,21 +40,21 @@ export function departureOf(role: string, before: readonly Node[], eligible: rea
   return nodes.length === 0 ? null : { nodes, isLast: eligible.every(({ condition }) => condition === 'unreachable') }
 }
 
-export const departureText = (role: string, { nodes, isLast }: Departure): string =>
-  `stops the role ${role} on ${nodes.join(', ')}${isLast ? ', and no reachable node is left to run it' : ''}`
+export const departureText = (role: string, { nodes, isLast }: Departure): Warning =>
+  warningOf(
+    'role-stops',
+    `stops the role ${role} on ${nodes.join(', ')}${isLast ? ', and no reachable node is left to run it' : ''}`
+  )
 
 /** Settings such as `listen` have a value for each node by name, which a renamed node no longer finds. */
-export const lostByRenaming = (
-  roles: ReadonlyArray<Pick<Role, 'name' | 'config'>>,
-  from: string,
-  to: string
-): string[] =>
+export const lostByRenaming = (roles: ReadonlyArray<Pick<Role, 'name' | 'config'>>, from: string, to: string): Loss[] =>
   roles.flatMap(({ name, config }) =>
     Object.entries(config)
       .filter(([, value]) => isRow(value) && Object.hasOwn(value, from) && !Object.hasOwn(value, to))
-      .map(
-        ([key]) =>
-          `detaches the setting ${key}.${from} of ${name} from the node; to keep it, first run: ` +
-          shellLine(hivemind`role update ${name} --set ${key}.${to}=VALUE`)
-      )
+      .map(([key]) => ({
+        kind: 'deletes' as const,
+        name: `${name}/${key}`,
+        text: `detaches the setting ${key}.${from} of ${name} from the node`,
+        remedy: `To keep it, first run: ${shellLine(hivemind`role update ${name} --set ${key}.${to}=VALUE`)}`
+      }))
   )

@@ -1,9 +1,11 @@
 /** Asks the roles what a change of a node, a role or a resource would take away. The lines are for `announce`. */
+
 import type { Member, Resource, Role } from '@hivemind/api'
-import { HivemindError, type Impact, type Tags } from '@hivemind/base'
+import { type DeclaredImpact, HivemindError, type Tags, type Warning } from '@hivemind/base'
 import { OUTAGES, outageLines, shippedRoleOf } from '@hivemind/catalogue'
 import type { Context } from '@hivemind/command'
 import { isOutdated, lossesOfRole, lossesOfWrite } from '@hivemind/command/roles'
+import { warningOf } from '../warning-types.ts'
 import { type Departure, departureOf, departureText, lostByRenaming, mayRunOn, type Node } from './departures.ts'
 
 /** If the agent does not answer, the command's own request reports that. */
@@ -21,7 +23,7 @@ const listNodes = async (context: Context): Promise<readonly Member[]> =>
 const findNode = (nodes: readonly Node[], text: string): Node | undefined =>
   nodes.find(({ id, name }) => id === text || name === text.toLowerCase())
 
-async function forecastOutage(context: Context, { name, source }: Role, { isLast }: Departure): Promise<string[]> {
+async function forecastOutage(context: Context, { name, source }: Role, { isLast }: Departure): Promise<Warning[]> {
   const outage = isLast && shippedRoleOf(name, source) !== undefined ? OUTAGES[name] : null
   if (outage == null) return []
   const { kind } = outage
@@ -29,10 +31,8 @@ async function forecastOutage(context: Context, { name, source }: Role, { isLast
     kind === undefined
       ? { items: [] }
       : await (await context.client()).call('resource-list', { query: { kind } }).catch(asEmpty)
-  return outageLines(
-    outage,
-    items.map(one => one.name)
-  )
+  const names = items.map(one => one.name)
+  return warningOf('role-stops', outageLines(outage, names))
 }
 
 /** @param tagsAfter - returns null for a node that leaves the cluster */
@@ -40,7 +40,7 @@ export async function forecastNode(
   context: Context,
   nameOrId: string,
   tagsAfter: (present: Tags) => Tags | null
-): Promise<readonly Impact[]> {
+): Promise<readonly DeclaredImpact[]> {
   const [roles, nodes] = await Promise.all([listRoles(context), listNodes(context)])
   const node = findNode(nodes, nameOrId)
   if (node === undefined) return []
@@ -65,19 +65,25 @@ export async function forecastNode(
   ).flat()
 }
 
-export async function forecastRenaming(context: Context, nameOrId: string, to: string): Promise<readonly Impact[]> {
+export async function forecastRenaming(
+  context: Context,
+  nameOrId: string,
+  to: string
+): Promise<readonly DeclaredImpact[]> {
   const [roles, nodes] = await Promise.all([listRoles(context), listNodes(context)])
   const node = findNode(nodes, nameOrId)
   return node === undefined ? [] : lostByRenaming(roles, node.name, to)
 }
 
 /** The time of `remove-after` also counts for nodes that are away already. */
-export const forecastAutomaticRemoval = async (context: Context): Promise<readonly Impact[]> =>
+export const forecastAutomaticRemoval = async (context: Context): Promise<readonly DeclaredImpact[]> =>
   (await listNodes(context))
     .filter(({ condition, raft }) => condition === 'unreachable' && raft === 'none')
-    .map(
-      ({ name }) =>
+    .map(({ name }) =>
+      warningOf(
+        'node-removed-later',
         `removes the unreachable node ${name} permanently once it has been down that long, unless it has data`
+      )
     )
 
 interface RoleChange {
@@ -92,7 +98,7 @@ export async function forecastRole(
   context: Context,
   role: Role,
   { isEligible, namesNodes = false, config }: RoleChange
-): Promise<readonly Impact[]> {
+): Promise<readonly DeclaredImpact[]> {
   const nodes = isEligible === undefined ? [] : await listNodes(context)
   const departure = departureOf(
     role.name,
@@ -106,13 +112,18 @@ export async function forecastRole(
     ...(departure === null ? [] : await lossesOfRole(context, role, [{ type: 'disabled', ...departure }])),
     ...(config === undefined ? [] : await lossesOfRole(context, role, [{ type: 'settings', config }])),
     ...(config !== undefined && (await awaitsUpgrade(context, role))
-      ? [`finishes the upgrade of ${role.name}, so that no node can go back to the previous release`]
+      ? [
+          warningOf(
+            'no-way-back',
+            `finishes the upgrade of ${role.name}, so that no node can go back to the previous release`
+          )
+        ]
       : [])
   ]
 }
 
 /** What the updates of roles interrupt, although their settings stay. */
-export const forecastUpdates = async (context: Context, roles: readonly Role[]): Promise<readonly Impact[]> =>
+export const forecastUpdates = async (context: Context, roles: readonly Role[]): Promise<readonly DeclaredImpact[]> =>
   (await Promise.all(roles.map(one => lossesOfRole(context, one, [{ type: 'settings', config: one.config }])))).flat()
 
 /** Whether the log still has the previous release's manifest of a shipped role, which any update replaces. */
@@ -133,14 +144,14 @@ export const forecastResource = async (
   context: Context,
   before: Resource | null,
   written: Partial<Resource> | null
-): Promise<readonly Impact[]> => await lossesOfWrite(context, await listRoles(context), before, written)
+): Promise<readonly DeclaredImpact[]> => await lossesOfWrite(context, await listRoles(context), before, written)
 
 /** @param readers - the roles that get a value which they may not have had */
 export async function forecastSecret(
   context: Context,
   name: string,
   readers: readonly string[]
-): Promise<readonly Impact[]> {
+): Promise<readonly DeclaredImpact[]> {
   if (readers.length === 0) return []
   const roles = (await listRoles(context)).filter(role => readers.includes(role.name))
   return (await Promise.all(roles.map(role => lossesOfRole(context, role, [{ type: 'secret', name }])))).flat()

@@ -1,9 +1,11 @@
 /** Announces what ends when the processes of roles stop on a node. These commands ask no question. */
+
 import type { Role } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { announce } from '@hivemind/command/input'
 import { lossesOfRole } from '@hivemind/command/roles'
+import { warningOf } from '../warning-types.ts'
 
 /** An agent may be stopped because it hangs. */
 const QUERY = { deadlineMs: 2_000 }
@@ -18,7 +20,11 @@ export async function announceAgentStop(context: Context): Promise<void> {
       .map(({ name }) => name)
       .join(', ')
     if (moving !== '')
-      await announce(context, [`interrupts these roles until a node runs them again: ${moving}`], { yes: true })
+      await announce(
+        context,
+        [warningOf('role-stops', `interrupts these roles until a node runs them again: ${moving}`)],
+        { yes: true }
+      )
     const ending = held.filter(({ holders, here }) => holders === 0 && here?.state === 'ready')
     if (ending.length > 0) await announceStop(context, ending, (await client.status(QUERY)).name, true)
   } catch (error) {

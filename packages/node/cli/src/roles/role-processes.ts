@@ -1,6 +1,9 @@
 /** What `role` commands say about the managed processes of a role, which they neither update nor stop. */
+
 import type { Client, Process } from '@hivemind/api'
+import type { Warning } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
+import { warningOf } from '../warning-types.ts'
 import { asEmpty } from './forecast.ts'
 
 async function processesOf(client: Client, role: string, node?: string): Promise<readonly Process[]> {
@@ -17,20 +20,20 @@ export async function reportOutdatedProcesses(context: Context, role: string): P
   const removed = byState.get('removed')
   if (outdated !== undefined)
     context.progress.print(
-      `note: processes with an outdated template: ${namesOf(outdated)}. ` +
+      `processes with an outdated template: ${namesOf(outdated)}. ` +
         `Update them with: hivemind process update --all --role ${role}`
     )
   if (removed !== undefined)
     context.progress.print(
-      `note: processes whose template ${role} no longer has: ${namesOf(removed)}. ` +
+      `processes whose template ${role} no longer has: ${namesOf(removed)}. ` +
         'They stay until you stop and remove them.'
     )
 }
 
 /** @returns lines for `announce` */
-export async function processesLeftRunning(client: Client, role: string, node: string | undefined): Promise<string[]> {
+export async function processesLeftRunning(client: Client, role: string, node: string | undefined): Promise<Warning[]> {
   const running = (await processesOf(client, role, node)).filter(({ wanted }) => wanted === 'online')
   if (running.length === 0) return []
   const stop = `hivemind process stop --all -l role=${role}${node === undefined ? '' : ` --on ${node}`}`
-  return [`leaves these processes running: ${namesOf(running)}. Stop them with: ${stop}`]
+  return [warningOf('processes-stay', `leaves these processes running: ${namesOf(running)}. Stop them with: ${stop}`)]
 }

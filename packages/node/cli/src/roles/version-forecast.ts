@@ -1,8 +1,10 @@
 /** What a role loses with another version of its code. The lines are for `announce`. */
+
 import type { Client, Role } from '@hivemind/api'
-import { canonical, type Impact, LIMITS } from '@hivemind/base'
+import { canonical, type DeclaredImpact, LIMITS, type Warning } from '@hivemind/base'
 import { isRow } from '@hivemind/command/roles'
 import { skipsOfOlderAgent } from '../compat.ts'
+import { warningOf } from '../warning-types.ts'
 import { jobsLosingAction } from './cron-forecast.ts'
 import { asEmpty } from './forecast.ts'
 
@@ -30,7 +32,7 @@ export const workLosingCode = async (
   client: Client,
   role: Role,
   { version, actions, consumers }: NextVersion
-): Promise<readonly Impact[]> => [
+): Promise<readonly DeclaredImpact[]> => [
   ...(actions === undefined ? [] : await jobsLosingAction(client, role.name, actions)),
   ...(actions === undefined ? [] : await tasksLosingAction(client, role, version, actions)),
   ...(consumers === undefined ? [] : await skipsOfOlderAgent(client, role, consumers))
@@ -41,7 +43,7 @@ async function tasksLosingAction(
   role: Role,
   version: string,
   actions: readonly string[]
-): Promise<readonly string[]> {
+): Promise<readonly Warning[]> {
   if (role.actions.every(({ name }) => actions.includes(name))) return []
   const query = { state: 'open', role: role.name, limit: LIMITS.tasksMax } as const
   const { items } = await client.call('task-list', { query }).catch(asEmpty)
@@ -51,7 +53,7 @@ async function tasksLosingAction(
   )
   return [...lost].map(([action, tasks]) => {
     const which = tasks.length === 1 ? `the open task ${tasks[0]?.id}` : `${tasks.length} open tasks`
-    return `breaks ${which}, because ${role.name} ${version} has no action ${action}`
+    return warningOf('work-stops', `breaks ${which}, because ${role.name} ${version} has no action ${action}`)
   })
 }
 
@@ -64,12 +66,15 @@ export function settingsLosingValue(
   { name, config }: Role,
   asked: Settings,
   { version, config: next }: NextVersion
-): string[] {
+): Warning[] {
   if (next === undefined) return []
   return lostValues([], config, asked, next).map(({ key, before, after }) =>
-    after === undefined
-      ? `drops the setting ${key}=${JSON.stringify(before)}, which ${name} ${version} will not have`
-      : `changes the setting ${key} of ${name} from ${JSON.stringify(before)} to ${JSON.stringify(after)}`
+    warningOf(
+      'setting-dropped',
+      after === undefined
+        ? `drops the setting ${key}=${JSON.stringify(before)}, which ${name} ${version} will not have`
+        : `changes the setting ${key} of ${name} from ${JSON.stringify(before)} to ${JSON.stringify(after)}`
+    )
   )
 }
 

@@ -1,6 +1,8 @@
 /** Connects a command to this process: its streams, signals and exit code. */
-import { NODE_REMEDY, nodeEndOfLife } from '@hivemind/base'
+
+import { NODE_REMEDY, nodeEndOfLife, warningLine } from '@hivemind/base'
 import type { CommandIo } from '@hivemind/command'
+import { warningOf } from '../warning-types.ts'
 
 /** The first Ctrl-C asks the command to stop. Another one, at least a second later, ends the process. */
 export function processIo(): CommandIo {
@@ -37,7 +39,7 @@ export function processIo(): CommandIo {
 /** Only on a terminal, because a script or a cron job may take any text on stderr for a failure. */
 export function warnOfOldNode(): void {
   const found = process.stderr.isTTY ? nodeEndOfLife(process.versions.node, new Date().toISOString()) : null
-  if (found !== null) process.stderr.write(`warning: ${found}. ${NODE_REMEDY}\n`)
+  if (found !== null) process.stderr.write(`${warningLine(warningOf('old-runtime', `${found}. ${NODE_REMEDY}`))}\n`)
 }
 
 /** Exit when all output is written. */

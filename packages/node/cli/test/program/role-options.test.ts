@@ -122,10 +122,10 @@ const pages = {
   'role-ask': () => ({ item: { role: 'pages', ask: 'remove', answer: { name: 'x' } } })
 }
 
-t.test('an option that takes one value says when it gets two', async t => {
+t.test('an option that takes one value is refused with two', async t => {
   const { exit, err, asked } = await withAgent(t, pages, ['pages', 'remove', 'x', '--keep', 'a', '--keep', 'b'])
-  t.match({ exit, err }, { exit: 0, err: /--keep is given more than once/ })
-  t.match(asked.at(-1), { body: { input: { keep: 'b' } } })
+  t.match({ exit, err }, { exit: 2, err: /--keep is given more than once/ })
+  t.notMatch(JSON.stringify(asked), '"keep"')
 })
 
 t.test('a removal asks on a terminal only', async t => {

@@ -1,4 +1,4 @@
-/** Commands say first what they do to cron jobs, and scripts go on. */
+/** Commands say first what they do to cron jobs. */
 import t from 'tap'
 import { type Answers, PLACE, problem, role } from '../answering.ts'
 import { answers, job, task } from '../route-answers.ts'
@@ -16,16 +16,17 @@ async function outcomeOf(line: string, more: Answers) {
   return [exit, ...err.split('\n').filter(text => text.includes(' job '))]
 }
 
-t.test('cron run warns of an overlap that the job does not allow', async t => {
-  const run = async (cause: string, over: object = {}) =>
-    await outcomeOf('cron run nightly --detach', {
+t.test('cron run refuses an overlap that the job does not allow', async t => {
+  const run = async (cause: string, over: object = {}, more = '') =>
+    await outcomeOf(`cron run nightly --detach${more}`, {
       'cron-list': () => ({ items: [{ ...job, ...over }] }),
       'task-list': ({ query }) => ({ items: query['state'] === 'open' ? [{ ...task, state: 'open', cause }] : [] })
     })
   t.same(await run('cron nightly'), [
-    0,
-    'warning: this starts nightly in parallel with its open run T1, although the job has no --overlap'
+    6,
+    '  repeats:cron/nightly  this starts nightly in parallel with its open run T1, although the job has no --overlap'
   ])
+  t.same(await run('cron nightly', {}, ' --accept repeats:cron/nightly'), [0])
   t.same(await run('cron other'), [0])
   t.same(await run('cron nightly', { overlaps: true }), [0])
   t.same(await run('cron nightly', { task: { ...job.task, queue: 'q' } }), [0])

@@ -40,7 +40,12 @@ t.test('a renamed node loses a setting that has only its old name', async t => {
   const roles = [{ name: 'dns', config: { zone: 'a', listen: { a: '10.0.0.1:53', x: '10.0.0.1:53' } } }]
   t.match(lostByRenaming(roles, 'a', 'y'), {
     length: 1,
-    0: /^detaches the setting listen\.a of dns .*--set listen\.y=/
+    0: {
+      kind: 'deletes',
+      name: 'dns/listen',
+      text: /^detaches the setting listen\.a of dns/,
+      remedy: /--set listen\.y=/
+    }
   })
   t.strictSame(lostByRenaming(roles, 'a', 'x'), [])
   t.strictSame(lostByRenaming(roles, 'b', 'y'), [])

@@ -23,7 +23,7 @@ t.test('role test names the files that look like tests and are not run', async t
   t.has(await ran(['role', 'test', path]), {
     exit: 0,
     err:
-      'warning: these files look like tests, but were not run: index.spec.ts, index.tests.ts, src/store.test.ts, test.ts\n' +
+      'these files look like tests, but were not run: index.spec.ts, index.tests.ts, src/store.test.ts, test.ts\n' +
       '  Tests must be named *.test.ts or *.test.js, and be directly in the directory that you give to role test.\n'
   })
 })

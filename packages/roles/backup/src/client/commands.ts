@@ -1,10 +1,12 @@
 /** `hivemind backup enable`, `backup list` and `app backup`. */
+
 import { EXIT, formatSize } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
 import { announce } from '@hivemind/command/input'
 import { formatCount, reasonOf, reasonOption, renderTable, showOrWatch } from '@hivemind/command/output'
 import { awaitReady, hasMoved, withRetries } from '@hivemind/command/roles'
 import { BACKUP_ROLE, type BackupEntry, conversionPauses } from '@hivemind/contracts'
+import { warningOf } from '../health/warning-types.ts'
 import { requireFinishedUpgrade } from './compat.ts'
 import { awaitSchedules, fetchCoverage, reportGaps } from './coverage.ts'
 import { keysFileOption, readExactRecoveryKey, readRepository } from './repository.ts'
@@ -59,7 +61,7 @@ export const backupEnable = defineCommand({
     }
     const coverage = readOnly ? null : await fetchCoverage(context)
     const isFirst = coverage?.hasRepository === false
-    if (isFirst) await announce(context, conversionPauses(coverage.applications), { yes })
+    if (isFirst) await announce(context, warningOf('conversion', conversionPauses(coverage.applications)), { yes })
     if (!(await hasBackupRole(context))) {
       const client = await context.client()
       await requireFinishedUpgrade(client)

@@ -2,10 +2,11 @@
  * The repository's part of `hivemind backup restore`. No cluster exists yet, so the client itself runs restic to fetch
  * the backup.
  */
+
 import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { EXIT, type ExitCode, HivemindError, shellWord } from '@hivemind/base'
+import { EXIT, type ExitCode, HivemindError, type Loss, shellWord } from '@hivemind/base'
 import { type Context, errorOf, throwIfInterrupted } from '@hivemind/command'
 import type { BackupSource, RepositoryOptions } from '@hivemind/command/clients'
 import { requireAccepted } from '@hivemind/command/input'
@@ -23,6 +24,7 @@ import {
 } from '@hivemind/system/restic'
 import { newestFirst } from '../cluster-snapshots.ts'
 import { showsDamage } from '../health/damage.ts'
+import { warningOf } from '../health/warning-types.ts'
 import { listClusterSnapshots, newerBackupTime } from './other-keys.ts'
 import { type Repository, readExactRecoveryKey, readRepository } from './repository.ts'
 import { followBackup, READY_MS } from './requests.ts'
@@ -47,33 +49,45 @@ const GAP_MAX = 10
 /** Snapshots share their data, so there is little hope for a generation in which this many are damaged. */
 const TRIES_MAX = 10
 
+interface Fetched {
+  readonly snapshot: Snapshot
+  /** Whether damage has hidden a backup that is or may be newer. */
+  readonly isFallback: boolean
+}
+
 /** Fetch the newest backup of the cluster that can be read, without writing to the repository. */
-export async function fetchNewest(
+async function fetchNewest(
   accessOf: (generation: number) => ResticAccess,
   file: string,
   signal: AbortSignal,
-  warn: (text: string) => void
-): Promise<Snapshot> {
+  report: (damage: string) => void
+): Promise<Fetched> {
   let failure = new Error('it has no backup for this recovery key')
   const skip = (error: Error, access: ResticAccess, what: string): void => {
     if (!showsDamage(error, access)) throw error
-    warn(`${what} is left out: ${error.message}`)
+    report(`${what} is left out: ${error.message}`)
     failure = error
   }
-  const candidates: Array<{ readonly access: ResticAccess; readonly snapshot: Snapshot }> = []
+  const candidates: Array<{ readonly access: ResticAccess; readonly snapshot: Snapshot; readonly generation: number }> =
+    []
+  let lastDamaged = 0
   for (let generation = 1, last = 0; generation <= last + GAP_MAX; generation++) {
     const access = accessOf(generation)
-    const onDamage = (error: Error): void => warn(`${access.repository}: ${error.message}`)
+    const onDamage = (error: Error): void => {
+      lastDamaged = generation
+      report(`${access.repository}: ${error.message}`)
+    }
     try {
       const snapshots = newestFirst(await listSnapshots(access, { signal, onDamage })).slice(0, TRIES_MAX)
-      candidates.unshift(...snapshots.map(snapshot => ({ access, snapshot })))
+      candidates.unshift(...snapshots.map(snapshot => ({ access, snapshot, generation })))
     } catch (error) {
       if (isMissing(error)) continue
       skip(error as Error, access, access.repository)
+      lastDamaged = generation
     }
     last = generation
   }
-  for (const { access, snapshot } of candidates) {
+  for (const [tries, { access, snapshot, generation }] of candidates.entries()) {
     try {
       await resticStream(
         access,
@@ -81,7 +95,7 @@ export async function fetchNewest(
         async output => await pipeline(output, createWriteStream(file, { mode: 0o600 })),
         { signal }
       )
-      return snapshot
+      return { snapshot, isFallback: tries > 0 || lastDamaged >= generation }
     } catch (error) {
       skip(error as Error, access, `the backup from ${new Date(snapshot.at).toISOString()}`)
     }
@@ -89,26 +103,40 @@ export async function fetchNewest(
   throw failure
 }
 
-async function download(context: Context, repository: Repository, recoveryKey: string, file: string): Promise<void> {
+const DAMAGED_BACKUPS: Loss = {
+  kind: 'skips',
+  name: 'damaged-backups',
+  text: 'falls back to an earlier backup, because newer ones are damaged',
+  remedy: 'If the repository has a copy, restore from that.'
+}
+
+export async function download(
+  context: Context,
+  repository: Repository,
+  recoveryKey: string,
+  file: string
+): Promise<void> {
   context.progress.step(`reading ${repository.location}`)
-  let newest: Snapshot
+  let fetched: Fetched
   try {
-    newest = await fetchNewest(
+    fetched = await fetchNewest(
       generation => clusterAccess(repository, recoveryKey, generation),
       file,
       context.io.stop,
-      text => context.progress.print(`warning: ${text}`)
+      damage => context.progress.warn(warningOf('damage', damage))
     )
+    const { at } = fetched.snapshot
     context.progress.print(
-      `the newest backup for this recovery key is from ${new Date(newest.at).toISOString()}, ` +
-        `${formatDuration(Math.max(0, Date.now() - newest.at))} ago`
+      `the newest backup for this recovery key is from ${new Date(at).toISOString()}, ` +
+        `${formatDuration(Math.max(0, Date.now() - at))} ago`
     )
   } catch (cause) {
     throwIfInterrupted(context.io.stop, 'Nothing was changed.')
     const message = `cannot restore from ${repository.location}: ${(cause as Error).message}`
     throw new HivemindError(errorOf('HIVE_CLI_REPOSITORY', message), { cause })
   }
-  await checkOtherKeys(context, repository, recoveryKey, newest)
+  if (fetched.isFallback) await requireAccepted(context, [DAMAGED_BACKUPS])
+  await checkOtherKeys(context, repository, recoveryKey, fetched.snapshot)
 }
 
 /** @throws {HivemindError} HIVE_LOSS_REFUSED if the key was rotated, and newer backups need its successor */

@@ -1,11 +1,13 @@
 /** What people are told about data without a backup: as a problem, by commands, and before a new setting. Pure. */
-import { type BackupCoverage, type BackupGaps, conversionPauses } from '@hivemind/contracts'
-import type { Impact, Problem } from '@hivemind/role'
+
+import { type BackupCoverage, type BackupGaps, conversionPauses, type DeclaredImpact } from '@hivemind/contracts'
+import type { Problem } from '@hivemind/role'
 import type { Config } from '../config.ts'
 import { problem } from '../problem-types.ts'
 import type { Application } from '../state/applications.ts'
 import { currentRelease } from '../state/history.ts'
 import type { Snapshot } from '../state/snapshot.ts'
+import { warningOf } from '../warning-types.ts'
 import { type Coverage, coverageOf } from './coverage.ts'
 import { hasDefault, isDefaultOn, savedByDefault, termsOf } from './default-schedule.ts'
 
@@ -41,11 +43,11 @@ export function backupCoverage(name: string | undefined, snapshot: Snapshot): Ba
 }
 
 /** What a new value of `dailyBackups` interrupts or takes away. */
-export function settingImpacts({ dailyBackups }: Config, snapshot: Snapshot): readonly Impact[] {
+export function settingImpacts({ dailyBackups }: Config, snapshot: Snapshot): readonly DeclaredImpact[] {
   const isOn = isDefaultOn(snapshot, dailyBackups)
   if (isOn === hasDefault(snapshot)) return []
   const applications = [...snapshot.applications.values()]
-  if (isOn) return conversionPauses(applications.map(one => gapsOf(one, snapshot, true)))
+  if (isOn) return warningOf('service-stops', conversionPauses(applications.map(one => gapsOf(one, snapshot, true))))
   return applications.flatMap(application => {
     const { name: app } = application.row
     return savedByDefault(app, termsOf(application, currentRelease(application.app)), snapshot).map(name => ({

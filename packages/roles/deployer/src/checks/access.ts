@@ -16,6 +16,7 @@ import { forecastAccess } from '../releases/consequences/access.ts'
 import { type NamedSpec, ownValue } from '../state/applications.ts'
 import { presentServices } from '../state/history.ts'
 import { adminReasons } from '../state/rights.ts'
+import { warningOf } from '../warning-types.ts'
 import { type Change, type ChangeWith, choosesAccess, isOnlyShadow, writesRelease } from './change.ts'
 import { announce, note, refuse, requireConsent, warn } from './check.ts'
 
@@ -24,7 +25,7 @@ export function volumesChangingHands(change: Change): Consequence[] {
   const { app, origin, after, snapshot } = change
   const opened = openedVolumes(app, after.services, snapshot)
   if (origin !== 'apply' || opened.length === 0 || isOnlyShadow(change))
-    return warn('opens', accessWarnings(app, after.services, snapshot))
+    return warn('opens', warningOf('earlier-writers', accessWarnings(app, after.services, snapshot)))
   return requireConsent({
     kind: 'opens',
     name: app,
@@ -39,7 +40,11 @@ export function backupWithOtherRights({ app, application, restore, inventory }: 
   if (application === undefined || backup?.subject !== `app/${app}`) return []
   const isClosed = adminReasons(application, inventory.running).length > 0
   if (isClosed === backup.isAdminOnly) return []
-  if (isClosed) return warn('opens', `${app} is admin-only, but operators could write the data of that backup`)
+  if (isClosed)
+    return warn(
+      'opens',
+      warningOf('earlier-writers', `${app} is admin-only, but operators could write the data of that backup`)
+    )
   return requireConsent({
     kind: 'opens',
     name: app,
@@ -60,9 +65,12 @@ export function routeRules(change: ChangeWith<'release'>): Consequence[] {
     ? requireConsent(losses)
     : announce(
         'opens',
-        losses.map(({ text }) => text)
+        warningOf(
+          'earlier-release',
+          losses.map(({ text }) => text)
+        )
       )
-  return [...openings, ...announce('interrupts', announcements), ...note(notes)]
+  return [...openings, ...announce('interrupts', warningOf('service-stops', announcements)), ...note(notes)]
 }
 
 const allowedBy = ({ spec }: NamedSpec): string[] => spec.routes.flatMap(({ settings }) => settings?.allow ?? [])

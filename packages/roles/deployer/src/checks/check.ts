@@ -1,6 +1,6 @@
 /** What a check is, how it words its findings, and how a list of checks is run. Pure. */
 
-import type { Consequence, WarningKind } from '@hivemind/contracts'
+import type { Consequence, Warning, WarningKind } from '@hivemind/contracts'
 import type { Loss } from '@hivemind/role'
 import { someOf } from '../lists.ts'
 import {
@@ -38,6 +38,7 @@ export interface PermissionCheck extends Check {
 }
 
 type Lines = string | readonly string[]
+type Warnings = Warning | readonly Warning[]
 
 const consequencesOf = (kind: Consequence['kind'], field: Consequence['field'], lines: Lines): Consequence[] =>
   [lines].flat().map(text => ({ kind, field, text }))
@@ -45,9 +46,10 @@ const consequencesOf = (kind: Consequence['kind'], field: Consequence['field'], 
 export const refuse = (lines: Lines): Consequence[] => consequencesOf('refusal', 'refusals', lines)
 export const requireAdmin = (reasons: Lines): Consequence[] => consequencesOf('needs-admin', 'needsAdmin', reasons)
 /** Each line completes "this deletes ...". */
-export const announceDeletion = (lines: Lines): Consequence[] => consequencesOf('deletes', 'losses', lines)
+export const announceDeletion = (lines: Warnings): Consequence[] => consequencesOf('deletes', 'losses', lines)
 /** Each line completes "this ...". */
-export const announce = (kind: WarningKind, lines: Lines): Consequence[] => consequencesOf(kind, 'announcements', lines)
+export const announce = (kind: WarningKind, lines: Warnings): Consequence[] =>
+  consequencesOf(kind, 'announcements', lines)
 /** The order is refused unless its request accepts each of these. */
 export const requireConsent = (losses: Loss | readonly Loss[]): Consequence[] =>
   [losses].flat().map(({ text, ...loss }) => ({
@@ -58,7 +60,7 @@ export const requireConsent = (losses: Loss | readonly Loss[]): Consequence[] =>
     loss
   }))
 /** Each line is a whole sentence. */
-export const warn = (kind: WarningKind, lines: Lines): Consequence[] => consequencesOf(kind, 'warnings', lines)
+export const warn = (kind: WarningKind, lines: Warnings): Consequence[] => consequencesOf(kind, 'warnings', lines)
 export const note = (lines: Lines): Consequence[] => consequencesOf('note', 'notes', lines)
 
 const hasPart = <Part extends keyof Change>(change: Change, part: Part): change is ChangeWith<Part> =>

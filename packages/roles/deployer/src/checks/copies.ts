@@ -29,6 +29,7 @@ import { isAdminOnly } from '../state/ownership.ts'
 import { isRestricted } from '../state/rights.ts'
 import { listOf } from '../state/snapshot.ts'
 import type { View } from '../view.ts'
+import { warningOf } from '../warning-types.ts'
 import { type Change, type ChangeWith, choosesAccess, isOnlyShadow } from './change.ts'
 import { announceDeletion, note, refuse, requireConsent, warn } from './check.ts'
 
@@ -77,7 +78,11 @@ export function sourceWithOtherRights({ app, restore, snapshot }: ChangeWith<'re
   // Only its release counts: a copy that is admin-only for a leftover replica opens when that replica ends.
   const isCopyClosed = services.some(isRestricted)
   if (isDataClosed === isCopyClosed) return []
-  if (isCopyClosed) return warn('opens', `${app} is admin-only, but operators could write the data of ${source}`)
+  if (isCopyClosed)
+    return warn(
+      'opens',
+      warningOf('earlier-writers', `${app} is admin-only, but operators could write the data of ${source}`)
+    )
   return refuse(
     `the data of ${source} is admin-only, but operators could read it in ${app}. Apply a file that makes ${app} ` +
       'admin-only too, or make a new copy'
@@ -121,11 +126,14 @@ export function widerReachOfData(change: ChangeWith<'release'>): Consequence[] {
 }
 
 function warnOfReach(app: string, source: string, { routes, outgoing, joined }: Reach): Consequence[] {
-  return warn('opens', [
-    ...listed(`anyone can access the data of ${source} through these open routes`, routes),
-    ...listed(`these services have egress, so they can send mail or call APIs with the data of ${source}`, outgoing),
-    ...listed(`${app} also reaches other applications through these networks`, joined)
-  ])
+  return warn(
+    'opens',
+    warningOf('copy-reach', [
+      ...listed(`anyone can access the data of ${source} through these open routes`, routes),
+      ...listed(`these services have egress, so they can send mail or call APIs with the data of ${source}`, outgoing),
+      ...listed(`${app} also reaches other applications through these networks`, joined)
+    ])
+  )
 }
 
 /** The rules of a route in the cluster override those that its file declares. */
@@ -160,7 +168,7 @@ export function disposableDisks({ restore: { selection } }: ChangeWith<'restore'
   const when = selection.volumes.some(({ draft }) => draft.discards?.services.length !== 0)
     ? 'once this refresh succeeds'
     : 'as soon as the new data is in place, since no service is running to test it'
-  return announceDeletion(listed(`the disks kept by earlier refreshes, ${when}`, disks))
+  return announceDeletion(warningOf('confirmed-effect', listed(`the disks kept by earlier refreshes, ${when}`, disks)))
 }
 
 /** Older nodes do not report the size of a kept disk, so that of the present volume stands in for it. */
@@ -177,7 +185,10 @@ export function keptParts({ app, restore, snapshot, now }: ChangeWith<'restore'>
     ...note(listed('the current data is kept for --undo, and uses disk space until the next refresh', sizes)),
     ...warn(
       'warning',
-      volumes.flatMap(({ name, ids, mib }) => keptDiskLines(name, ids, mib))
+      warningOf(
+        'disks-kept',
+        volumes.flatMap(({ name, ids, mib }) => keptDiskLines(name, ids, mib))
+      )
     )
   ]
 }

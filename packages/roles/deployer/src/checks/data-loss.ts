@@ -18,6 +18,7 @@ import { currentRelease, presentServices } from '../state/history.ts'
 import { volumeName, volumeResource } from '../state/names.ts'
 import { volumesAtRemoval } from '../state/preview-volumes.ts'
 import { copiesInTheWay, describeCopy, incompleteCopies, isStopped, presentRelease } from '../state/stops.ts'
+import { warningOf } from '../warning-types.ts'
 import { writersOf } from '../written-files/writers.ts'
 import {
   asRunning,
@@ -37,8 +38,9 @@ export function lostVolumes(change: Change): Consequence[] {
   const services = release === undefined ? growingServices(change) : after.services
   const { refusals, warnings } = dataFindings(app, services.map(withCountInSpec), snapshot, now)
   // An unchanged file makes nothing worse, but whoever applies it expects its services to run.
-  if (release?.draft.changed === false) return warn('warning', [...refusals, ...warnings])
-  return [...refuse(refusals), ...warn('warning', warnings)]
+  if (release?.draft.changed === false)
+    return warn('warning', warningOf('data-unavailable', [...refusals, ...warnings]))
+  return [...refuse(refusals), ...warn('warning', warningOf('data-unavailable', warnings))]
 }
 
 /** The snapshot comes only with the rollout, and a newer database upgrades the files that it finds at once. */
@@ -72,7 +74,7 @@ const writtenVolumesOf = (services: readonly NamedSpec[]): string[] => [
 export function incompleteFileCopies(change: Change): Consequence[] {
   const { app, origin, release, isForced, snapshot } = change
   const copies = copiesInTheWay(startingServices(change), snapshot.runsOf(app))
-  if (isForced) return warn('warning', copies.map(describeCopy))
+  if (isForced) return warn('warning', warningOf('confirmed-effect', copies.map(describeCopy)))
   return refuse(
     copies.map(run => {
       const found = describeCopy(run)
@@ -140,7 +142,10 @@ export function unfilledVolumes(change: Change): Consequence[] {
   })
   const names = [...new Set(unfilled.map(({ name }) => name))]
   if (filled.size === 0 || after.awaitsFirstStart)
-    return warn('unprotects', listed('app cp has not filled these volumes, so any new ones are empty', names))
+    return warn(
+      'unprotects',
+      warningOf('intent-unknown', listed('app cp has not filled these volumes, so any new ones are empty', names))
+    )
   return requireConsent(
     names.map(name => ({
       kind: 'skips',
@@ -188,8 +193,8 @@ export function volumesOfRemovedApplication({ app, snapshot }: Change): Conseque
   const copies = kept.length === 0 ? [] : incompleteCopies(snapshot.runsOf(app))
   const forgotten = copies.map(run => `forgets that ${describeCopy(run)}, so the next apply starts on incomplete data`)
   return [
-    ...announceDeletion(listed(`the volumes of the preview ${app}`, deleted)),
-    ...announce('unprotects', forgotten)
+    ...announceDeletion(warningOf('confirmed-effect', listed(`the volumes of the preview ${app}`, deleted))),
+    ...announce('unprotects', warningOf('confirmed-effect', forgotten))
   ]
 }
 
@@ -210,7 +215,10 @@ export function filesOutsideVolumes(change: Change): Consequence[] {
       const isSaved = supportsKeptWrites(snapshot.view) && spec.pool === undefined && !application.app.preview
       return written.map(mount => describeWrites(name, mount) + (isSaved ? '; its node keeps a copy for a time' : ''))
     })
-  return [...requireConsent(losses), ...announceDeletion(saved).map(one => ({ ...one, isReported: true }) as const)]
+  return [
+    ...requireConsent(losses),
+    ...announceDeletion(warningOf('files-set-aside', saved)).map(one => ({ ...one, isReported: true }) as const)
+  ]
 }
 
 function servicesLosingReplicas(change: Change): ServiceVersion[] {
@@ -249,7 +257,10 @@ export function movedVolumes(change: ChangeWith<'release'>): Consequence[] {
     ? requireConsent(losses)
     : announce(
         'unprotects',
-        losses.map(({ text }) => text)
+        warningOf(
+          'earlier-release',
+          losses.map(({ text }) => text)
+        )
       )
 }
 
@@ -262,7 +273,13 @@ export function otherProject(change: ChangeWith<'release'>): Consequence[] {
   if (kept === 'none') return requireConsent(replacedProject(app))
   return kept === 'hosts'
     ? []
-    : announce('unprotects', `${replacedProject(app).text}; if that is another project, give this file its own "name:"`)
+    : announce(
+        'unprotects',
+        warningOf(
+          'intent-unknown',
+          `${replacedProject(app).text}; if that is another project, give this file its own "name:"`
+        )
+      )
 }
 
 export function routesWithoutData({ release }: ChangeWith<'release'>): Consequence[] {

@@ -12,12 +12,13 @@ import {
 import { servicesOf } from '../state/applications.ts'
 import { presentServices } from '../state/history.ts'
 import { isReleaseJob, isStopped } from '../state/stops.ts'
+import { warningOf } from '../warning-types.ts'
 import { asRunning, type Change, type ChangeWith, isOnlyShadow } from './change.ts'
 import { announce, note } from './check.ts'
 
 const announceUpdates = ({ pauses, outages }: Interruptions): Consequence[] => [
-  ...announce('interrupts', pauses),
-  ...announce('unprotects', outages)
+  ...announce('interrupts', warningOf('service-stops', pauses)),
+  ...announce('unprotects', warningOf('service-stops', outages))
 ]
 
 export function abortedRollout({ app, application, after, endedRollout, snapshot }: Change): Consequence[] {
@@ -28,7 +29,10 @@ export function abortedRollout({ app, application, after, endedRollout, snapshot
   return [
     ...announce(
       'interrupts',
-      `ends the rollout of release ${release} of ${app}, so that release ${serving} serves again`
+      warningOf(
+        'service-stops',
+        `ends the rollout of release ${release} of ${app}, so that release ${serving} serves again`
+      )
     ),
     ...announceUpdates(switchInterruptions(scaled, release, serving, snapshot))
   ]
@@ -45,7 +49,10 @@ export function replacedReplicas(change: Change): Consequence[] {
 
 export function stoppedDependencies(change: Change): Consequence[] {
   if (isOnlyShadow(change)) return []
-  return announce('interrupts', stopInterruptions(change.app, asRunning(change.before), asRunning(change.after)))
+  return announce(
+    'interrupts',
+    warningOf('service-stops', stopInterruptions(change.app, asRunning(change.before), asRunning(change.after)))
+  )
 }
 
 export function endedJobs({ before, actions }: Change): Consequence[] {
@@ -53,9 +60,12 @@ export function endedJobs({ before, actions }: Change): Consequence[] {
   const ended = actions.filter(({ service, action }) => jobs.has(service) && action !== 'keep')
   return announce(
     'interrupts',
-    listed(
-      'ends these jobs, which fails their release',
-      ended.map(one => one.service)
+    warningOf(
+      'service-stops',
+      listed(
+        'ends these jobs, which fails their release',
+        ended.map(one => one.service)
+      )
     )
   )
 }
@@ -66,9 +76,12 @@ export function removedServices(change: ChangeWith<'release'>): Consequence[] {
   const removed = release.draft.removed.filter(({ spec, replicas }) => !spec.job && replicas > 0)
   return announce(
     'interrupts',
-    listed(
-      `stops and removes these services of ${app}`,
-      removed.map(({ name }) => name)
+    warningOf(
+      'service-stops',
+      listed(
+        `stops and removes these services of ${app}`,
+        removed.map(({ name }) => name)
+      )
     )
   )
 }
@@ -83,12 +96,18 @@ export function abandonedHosts({ application, origin, after }: Change): Conseque
     .filter(at => !kept.has(at))
   // The author of a file has taken them out, whereas the number of a release does not tell which hosts it had.
   if (origin === 'apply') return note(listed('this release gives up these hosts and ports', lost))
-  return announce('interrupts', listed('gives up these hosts and ports, until a file that lists them is applied', lost))
+  return announce(
+    'interrupts',
+    warningOf('service-stops', listed('gives up these hosts and ports, until a file that lists them is applied', lost))
+  )
 }
 
 /** Before the first rollout, a new release begins with all its services stopped. */
 export function endedEarlyStarts({ before }: Change): Consequence[] {
   if (!before.awaitsFirstStart) return []
   const started = before.services.filter(one => !one.isStopped).map(({ name }) => name)
-  return announce('interrupts', listed('stops these services until the next app start', started))
+  return announce(
+    'interrupts',
+    warningOf('service-stops', listed('stops these services until the next app start', started))
+  )
 }

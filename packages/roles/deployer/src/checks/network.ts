@@ -6,6 +6,7 @@ import { scaleTunnelRefusals, tunnelRefusals } from '../releases/consequences/mi
 import { networkLosses } from '../releases/consequences/new-networks.ts'
 import { SharedNetworks } from '../releases/shared-networks.ts'
 import { cededBy } from '../rollout/resources/takeover.ts'
+import { warningOf } from '../warning-types.ts'
 import {
   asRunning,
   type Change,
@@ -47,10 +48,16 @@ export function missingTunnels(change: Change): Consequence[] {
 
 export function lockedOutTokens(change: Change): Consequence[] {
   if (isOnlyShadow(change)) return []
-  return announce('interrupts', sharedNetworksOf(change).lockouts(change.after.services, change.now))
+  return announce(
+    'interrupts',
+    warningOf('token-restricted', sharedNetworksOf(change).lockouts(change.after.services, change.now))
+  )
 }
 
 export function newNetworks(change: Change): Consequence[] {
   if (isOnlyShadow(change)) return []
-  return announce('interrupts', networkLosses(change.app, change.after.services, change.snapshot))
+  return announce(
+    'interrupts',
+    warningOf('network-clash', networkLosses(change.app, change.after.services, change.snapshot))
+  )
 }

@@ -7,6 +7,7 @@ import { validDeployerTokens } from '../releases/scope/tokens.ts'
 import { labelOf } from '../state/ownership.ts'
 import { disposableVolumes } from '../state/preview-volumes.ts'
 import { isRestricted } from '../state/rights.ts'
+import { warningOf } from '../warning-types.ts'
 import type { Change, ChangeWith } from './change.ts'
 import { refuse, requireAdmin, requireConsent, warn } from './check.ts'
 
@@ -21,23 +22,24 @@ function newReaderLines(source: string, { app, after, caller, snapshot, now }: C
   return [caller.scope === undefined ? `${line}: ${someOf(names)}` : line]
 }
 
+function readerLosses(app: string, lines: readonly string[]): Consequence[] {
+  const remedy = 'To keep them out, choose a name that their patterns do not match.'
+  return requireConsent(lines.map(line => ({ kind: 'reveals', name: app, text: `means that ${line}`, remedy })))
+}
+
 /** `backup verify` names its copy so that it is closed like its source. An older or another client may not. */
 export function readersOfNewCopy(change: Change): Consequence[] {
   const copy = change.after.services[0]?.spec.copy
   if (change.origin !== 'copy' || copy === undefined) return []
   const lines = newReaderLines(copy.of, change)
-  const remedy = 'To keep them out, choose a name that their patterns do not match.'
-  if (!copy.isTemporary)
-    return requireConsent(
-      lines.map(line => ({ kind: 'reveals', name: change.app, text: `means that ${line}`, remedy }))
-    )
+  if (!copy.isTemporary) return readerLosses(change.app, lines)
   return refuse(
     lines.map(line => `${line}. Test the backup under another name: hivemind app restore ${copy.of} --as NAME`)
   )
 }
 
 export function readersOfRefreshedCopy(change: ChangeWith<'restore'>): Consequence[] {
-  return warn('opens', newReaderLines(change.restore.request.name, change))
+  return readerLosses(change.app, newReaderLines(change.restore.request.name, change))
 }
 
 export function adminOnlyKeptDisks({ restore: { selection } }: ChangeWith<'restore'>): Consequence[] {
@@ -62,7 +64,8 @@ export function keptDisksWithOtherRights({ app, restore: { selection } }: Change
   return selection.volumes
     .flatMap(({ undone }) => undone ?? [])
     .flatMap(row => {
-      if (isMarked(row) || !needsAdminToUndo(row)) return warn('opens', keptDiskWarnings(row))
+      if (isMarked(row) || !needsAdminToUndo(row))
+        return warn('opens', warningOf('earlier-writers', keptDiskWarnings(row)))
       return requireConsent({
         kind: 'opens',
         name: app,

@@ -3,6 +3,7 @@
 import { adviceText, type Consequence, hasOtherSource, newerDataWarnings, recoveryAdvice } from '@hivemind/contracts'
 import { listed, someOf } from '../lists.ts'
 import { usersOf } from '../restores/volumes.ts'
+import { warningOf } from '../warning-types.ts'
 import { type Change, type ChangeWith, fillingOf } from './change.ts'
 import { note, refuse, warn } from './check.ts'
 
@@ -49,7 +50,10 @@ export function healthyVolumes({
   if (healthy === undefined || lost === undefined) return []
   return warn(
     'unprotects',
-    `this also rolls back volumes that are not lost: ${someOf(healthy)}. To keep them, add --volume ${lost.join()}`
+    warningOf(
+      'confirmed-effect',
+      `this also rolls back volumes that are not lost: ${someOf(healthy)}. To keep them, add --volume ${lost.join()}`
+    )
   )
 }
 
@@ -60,8 +64,11 @@ export function newerData({ application, restore, now }: ChangeWith<'restore'>):
   const isInUse = application !== undefined
   return warn(
     'warning',
-    selection.volumes.flatMap(({ shown, backup }) =>
-      volumes.sourcesOf([shown.name], now).flatMap(sources => newerDataWarnings(sources, backup?.at, isInUse))
+    warningOf(
+      'confirmed-effect',
+      selection.volumes.flatMap(({ shown, backup }) =>
+        volumes.sourcesOf([shown.name], now).flatMap(sources => newerDataWarnings(sources, backup?.at, isInUse))
+      )
     )
   )
 }
@@ -71,7 +78,10 @@ export function mixedBackups(change: Change): Consequence[] {
   if (selection === undefined) return []
   const older = selection.volumes.filter(({ backup }) => backup !== undefined && backup !== selection.backup)
   const names = older.map(({ shown }) => shown.name)
-  return warn('warning', listed('these volumes come from earlier backups than the others', names))
+  return warn(
+    'warning',
+    warningOf('confirmed-effect', listed('these volumes come from earlier backups than the others', names))
+  )
 }
 
 export function untouchedParts({ restore: { services, restarted, left, lost } }: ChangeWith<'restore'>): Consequence[] {

@@ -7,6 +7,7 @@ import { untestedWarnings } from '../releases/consequences/untested.ts'
 import { scheduleRefusals } from '../releases/protection.ts'
 import { unsetVariableRefusals } from '../releases/unset-variables.ts'
 import { jobRefusals } from '../rollout/runs/schedules.ts'
+import { warningOf } from '../warning-types.ts'
 import { type Change, type ChangeWith, demandingServices } from './change.ts'
 import { refuse, warn } from './check.ts'
 import { adminOnlyRoutes, adminOnlyServices, adminOnlyVolumes, reservedName } from './rights.ts'
@@ -44,12 +45,18 @@ export function impossibleShadow({ application, release, snapshot, caller }: Cha
 export function untestedVersions({ release: { draft, stops } }: ChangeWith<'release'>): Consequence[] {
   const changed = draft.services.filter(({ change }) => change.action !== 'keep').map(({ name }) => name)
   const stopped = stops.isFirst ? [] : changed.filter(name => stops.stopped.includes(name))
-  return warn('warning', [
-    ...untestedWarnings(draft),
-    ...listed('these stay stopped, so the release passes without testing their new version', stopped)
-  ])
+  return warn(
+    'warning',
+    warningOf('not-tested', [
+      ...untestedWarnings(draft),
+      ...listed('these stay stopped, so the release passes without testing their new version', stopped)
+    ])
+  )
 }
 
 export function ineffectiveSettings({ release: { completion, variables } }: ChangeWith<'release'>): Consequence[] {
-  return warn('warning', [...completion.ignoredOptions, ...variables.warnings])
+  return warn('warning', [
+    ...warningOf('token-restricted', completion.ignoredOptions),
+    ...warningOf('intent-unknown', variables.warnings)
+  ])
 }

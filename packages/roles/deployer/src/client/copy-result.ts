@@ -26,12 +26,12 @@ function listed(text: string, sample: Sample | undefined): string[] {
 
 export function showCopied({ output, progress }: Context, item: FinishedCopy): ExitCode {
   const { files, bytes, direction, replica, source, leftOut, leftOutCount, dropped, deleted, nestedAt } = item
-  const warnings = [
+  const remarks = [
     ...(nestedAt === undefined ? [] : [printable(`the destination exists, so the copy is in ${nestedAt}. ${UNNEST}`)]),
     ...listed('these links point outside the copy, so writing to them changes files outside it', item.outwardLinks),
     ...listed(`${LEFT_BEHIND}. ${REMEDIES[direction]}`, item.leftBehind)
   ]
-  for (const warning of warnings) progress.print(`warning: ${warning}`)
+  for (const remark of remarks) progress.print(remark)
   const sentence =
     `copied ${files} ${files === 1 ? 'file' : 'files'} with ${formatSize(bytes)} ` +
     `${direction === 'in' ? 'to' : 'from'} ${replica}`

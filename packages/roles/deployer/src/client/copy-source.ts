@@ -65,18 +65,22 @@ export function* filesAt(path: string, followsLink = false): Generator<LocalFile
   }
 }
 
-export function sourceWarnings(files: Iterable<LocalFile>, { beganMs, endedMs, callerUid }: FinishedCopy): string[] {
+/** @returns what makes the copy a partial result, and what is only worth knowing */
+export function reviewSource(
+  files: Iterable<LocalFile>,
+  { beganMs, endedMs, callerUid }: FinishedCopy
+): Record<'flaws' | 'remarks', string[]> {
   const changed: string[] = []
   const owners = new Set<string>()
   for (const { path, uid, mtimeMs } of files) {
     if (mtimeMs > beganMs && mtimeMs < endedMs + LATER_WRITES_MS) changed.push(path)
     if (callerUid !== undefined && uid !== callerUid) owners.add(String(uid))
   }
-  return [
-    ...listed(
+  return {
+    flaws: listed(
       'the copy may be inconsistent; stop the program that is still writing to these files, and copy again',
       changed
     ),
-    ...listed('the copy belongs to the user of the container; add --archive to keep these owners', [...owners])
-  ]
+    remarks: listed('the copy belongs to the user of the container; add --archive to keep these owners', [...owners])
+  }
 }

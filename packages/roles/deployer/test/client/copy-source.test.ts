@@ -1,7 +1,7 @@
 /** Goal: `app cp` tells when the old program still writes to its source, and when the owners are lost. */
 import { relative } from 'node:path'
 import t from 'tap'
-import { expectOneTarget, filesAt, identifySource, sourceWarnings } from '../../src/client/copy-source.ts'
+import { expectOneTarget, filesAt, identifySource, reviewSource } from '../../src/client/copy-source.ts'
 
 for (const [title, file, callerUid, expected] of [
   ['is at rest', {}, 0, /^$/],
@@ -11,9 +11,11 @@ for (const [title, file, callerUid, expected] of [
   ['loses its owner', { uid: 33 }, 0, /--archive.*33$/],
   ['gets its owner from an option', { uid: 33 }, undefined, /^$/]
 ] as const) {
-  t.test(`the warnings for a file that ${title}`, async t => {
+  t.test(`the review of a file that ${title}`, async t => {
     const files = [{ path: 'db/log', uid: 0, mtimeMs: 500, ...file }]
-    t.match(sourceWarnings(files, { beganMs: 1_000, endedMs: 2_000, callerUid }).join(), expected)
+    const { flaws, remarks } = reviewSource(files, { beganMs: 1_000, endedMs: 2_000, callerUid })
+    t.match([...flaws, ...remarks].join(), expected)
+    t.equal(flaws.length > 0, title.startsWith('was written'), 'only a write makes the result partial')
   })
 }
 

@@ -297,10 +297,11 @@ t.test('a copy names the tokens that gain its data, and a temporary one lets non
   const line = 'deployer tokens that do not cover shop can read its data and secrets in'
   await t.rejects(warnings({ as: 'store' }), new RegExp(`${line} store: ci$`))
   t.strictSame(await warnings({ as: 'store' }, { ...ADMIN, accept: ['reveals:store'] }), [])
-  t.strictSame(await warnings(REFRESH), [`${line} staging: ci`])
+  await t.rejects(warnings(REFRESH), new RegExp(`${line} staging: ci$`))
+  t.strictSame(await warnings(REFRESH, { ...ADMIN, accept: ['reveals:staging'] }), [])
   t.strictSame(await warnings({ as: 'copy' }), [])
   const scope = { apps: ['s*'], hosts: [], grants: ['restores'], memoryMiB: 8_192, diskMiB: 100_000 }
-  t.strictSame(await warnings(REFRESH, { asker: { permission: 'deployer', scope } }), [`${line} staging`])
+  await t.rejects(warnings(REFRESH, { asker: { permission: 'deployer', scope } }), new RegExp(`${line} staging$`))
   await t.rejects(deployer.order('restore', { as: 'store', temporary: true }), /store: ci. Test the backup under/)
 })
 

@@ -1,24 +1,32 @@
 /** What new settings, or the end of a name server's process, take away from clients. Pure. */
+
 import { isDeepStrictEqual } from 'node:util'
-import type { Impact, ProposedChange } from '@hivemind/role'
+import type { DeclaredImpact } from '@hivemind/contracts'
+import type { Loss, ProposedChange } from '@hivemind/role'
 import { ClientFilter, LOCAL } from '../addresses.ts'
 import type { Config } from '../config.ts'
+import { warningOf } from '../warning-types.ts'
 
 export function lossesOf(
   change: ProposedChange<Config>,
   before: Config,
   nodeAddresses: readonly string[] = []
-): readonly Impact[] {
+): readonly DeclaredImpact[] {
   if (change.type === 'stop') {
     const time = change.withAgent ? 'until its agent is back' : 'for a moment'
-    return [`stops the name server on ${change.node} ${time}, so DNS clients must use another server`]
+    return [
+      warningOf(
+        'answers-stop',
+        `stops the name server on ${change.node} ${time}, so DNS clients must use another server`
+      )
+    ]
   }
   if (change.type !== 'settings') return []
   return [
-    'restarts the name servers of dns one at a time, and each is briefly unavailable',
-    ...lostNames(before, change.config),
+    warningOf('answers-stop', 'restarts the name servers of dns one at a time, and each is briefly unavailable'),
+    ...warningOf('answers-stop', [...lostNames(before, change.config)]),
     ...lostAccess(before, change.config),
-    ...lostClients(before, change.config, nodeAddresses)
+    ...warningOf('answers-stop', [...lostClients(before, change.config, nodeAddresses)])
   ]
 }
 
@@ -39,8 +47,8 @@ function* lostNames(before: Config, after: Config): Generator<string> {
 const admitsLocalClients = ({ clients }: Config): boolean =>
   clients === undefined || clients.some(one => one === LOCAL || one.endsWith('/0'))
 
-function* lostAccess(before: Config, after: Config): Generator<Impact> {
-  const opened = (text: string): Impact => ({
+function* lostAccess(before: Config, after: Config): Generator<DeclaredImpact> {
+  const opened = (text: string): Loss => ({
     kind: 'opens',
     name: 'dns/clients',
     text,
@@ -51,13 +59,14 @@ function* lostAccess(before: Config, after: Config): Generator<Impact> {
   else if (isDeepStrictEqual(after.clients, [LOCAL]) && !admitsLocalClients(before))
     yield opened('lets any client in a private network query the name servers')
   else if (after.clients === undefined && !isDeepStrictEqual(before.listen, after.listen))
-    yield `${ANY_CLIENT} at their new address; restrict this with the "clients" setting`
+    yield { ...opened(`${ANY_CLIENT} at their new address`), remedy: 'Restrict this with the "clients" setting.' }
   if (before.transfer.keyFile !== '' && after.transfer.keyFile === '' && after.transfer.allow.length > 0) {
     const text = `lets ${after.transfer.allow.join(', ')} transfer the zones without a key`
     yield { kind: 'opens', name: 'dns/transfer', text, remedy: 'Keep the "transfer.keyFile" setting.' }
   }
   for (const range of before.transfer.allow)
-    if (!after.transfer.allow.includes(range)) yield `removes the secondary ${range} from transfer.allow`
+    if (!after.transfer.allow.includes(range))
+      yield warningOf('answers-stop', `removes the secondary ${range} from transfer.allow`)
 }
 
 /** A list that admits not even one node often has a typo. */

@@ -12,7 +12,7 @@ const CASES: ReadonlyArray<readonly [before: object, after: object, losses: read
   [{}, { zone: 'b.test', zones: ['hive.internal'] }, ['removes the node and service names']],
   [{}, { driver }, []],
   [{ clients: ['local'] }, {}, ['opens:dns/clients']],
-  [{ listen: '127.0.0.1:53' }, { listen: '0.0.0.0:53' }, ['lets any client']],
+  [{ listen: '127.0.0.1:53' }, { listen: '0.0.0.0:53' }, ['opens:dns/clients']],
   [{ transfer: { allow, keyFile: '/key' } }, { transfer: { allow } }, ['opens:dns/transfer']],
   [{ transfer: { allow } }, { transfer: { allow: ['10.0.0.54'] } }, ['removes the secondary 10.0.0.53']]
 ]

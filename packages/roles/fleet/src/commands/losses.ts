@@ -1,17 +1,19 @@
 /** What a change takes away from the fleet, and which machines it leaves to cost money unattended. Pure. */
-import { isLeaving } from '@hivemind/contracts'
+
+import { isLeaving, type Warning } from '@hivemind/contracts'
 import type { ProposedChange, ResourceRow } from '@hivemind/role'
 import { type Config, hasProvider } from '../config.ts'
 import { machineLimitOf, type Statistic } from '../policy/load-policy.ts'
 import { MACHINES, type MachineRow, POOLS, type Pool, wasCreated } from '../pool.ts'
 import { amountText } from '../spending.ts'
 import type { FleetView } from '../view.ts'
+import { warningOf } from './warning-types.ts'
 
 export function fleetLosses(
   change: ProposedChange<Config>,
   { machines }: FleetView,
   config: Config
-): readonly string[] {
+): readonly Warning[] {
   switch (change.type) {
     case 'resource': {
       const { before, after } = change
@@ -37,16 +39,22 @@ export function fleetLosses(
           one => change.tags === null && one.name === change.name && (!isLeaving(one) || one.untracked !== undefined)
         )
         .map(({ name, untracked }) =>
-          untracked === undefined
-            ? `leaves machine ${name} running at its provider; to delete it: hivemind fleet delete ${name}`
-            : `forgets machine ${name} without deleting it, because its provider does not list it`
+          warningOf(
+            'machines-unmanaged',
+            untracked === undefined
+              ? `leaves machine ${name} running at its provider; to delete it: hivemind fleet delete ${name}`
+              : `forgets machine ${name} without deleting it, because its provider does not list it`
+          )
         )
   }
 }
 
-const unattended = (machines: readonly MachineRow[]): readonly string[] =>
-  [...Map.groupBy(machines.filter(wasCreated), ({ pool }) => pool)].map(
-    ([pool, some]) => `leaves ${countText(some.length)} of pool ${pool} running unmanaged, and costing money`
+const unattended = (machines: readonly MachineRow[]): readonly Warning[] =>
+  [...Map.groupBy(machines.filter(wasCreated), ({ pool }) => pool)].map(([pool, some]) =>
+    warningOf(
+      'machines-unmanaged',
+      `leaves ${countText(some.length)} of pool ${pool} running unmanaged, and costing money`
+    )
   )
 
 const countText = (count: number): string => (count === 1 ? '1 machine' : `${count} machines`)
@@ -64,30 +72,41 @@ export function surplusOf(pool: Pool, machines: readonly MachineRow[]): number {
   return Math.max(0, machines.length - limit)
 }
 
-function poolLosses(before: ResourceRow, after: ResourceRow | null, all: readonly MachineRow[]): readonly string[] {
+function poolLosses(before: ResourceRow, after: ResourceRow | null, all: readonly MachineRow[]): readonly Warning[] {
   const machines = machinesOfRow(before, all).filter(machine => wasCreated(machine) && !isLeaving(machine))
   const surplusIn = ({ definition }: ResourceRow): number => {
     const { data } = POOLS.schema.safeParse(definition)
     return data === undefined ? 0 : surplusOf(data, machines)
   }
   const lost = after === null ? machines.length : surplusIn(after) - surplusIn(before)
-  return lost > 0 ? [`drains and deletes ${countText(lost)} of pool ${before.name}`] : []
+  return lost > 0 ? [warningOf('machines-end', `drains and deletes ${countText(lost)} of pool ${before.name}`)] : []
 }
 
 /** The option `--budget` of a pool is not in cents, so a budget that is far too low is likely a mistaken unit. */
-function budgetLosses(budget: number, machines: readonly MachineRow[]): readonly string[] {
+function budgetLosses(budget: number, machines: readonly MachineRow[]): readonly Warning[] {
   const monthly = machines.reduce((sum, { price }) => sum + price, 0)
   return budget === 0 || budget >= monthly
     ? []
     : [
-        `stops all pools from growing and from replacing machines: the budget of ${budget} cents is ` +
-          `${amountText(budget)} a month, and the current machines cost ${amountText(monthly)}`
+        warningOf(
+          'machines-end',
+          `stops all pools from growing and from replacing machines: the budget of ${budget} cents is ` +
+            `${amountText(budget)} a month, and the current machines cost ${amountText(monthly)}`
+        )
       ]
 }
 
 /** What `fleet delete --force` does beyond deleting a machine. */
-export function forcedLosses(name: string, statistic: Statistic, isHidden: boolean): readonly string[] {
-  if (isHidden) return [`forgets machine ${name} without deleting it, because it is not visible with the current token`]
+export function forcedLosses(name: string, statistic: Statistic, isHidden: boolean): readonly Warning[] {
+  if (isHidden)
+    return [
+      warningOf(
+        'machines-unmanaged',
+        `forgets machine ${name} without deleting it, because it is not visible with the current token`
+      )
+    ]
   const active = typeof statistic === 'string' ? 0 : statistic.active
-  return active === 0 ? [] : [`ends ${active} ${active === 1 ? 'connection' : 'connections'} on machine ${name}`]
+  return active === 0
+    ? []
+    : [warningOf('machines-end', `ends ${active} ${active === 1 ? 'connection' : 'connections'} on machine ${name}`)]
 }

@@ -1,7 +1,9 @@
 /** Warnings about settings of a pool that are valid, but probably a mistake. Pure. */
 
+import { warningLine } from '@hivemind/contracts'
 import type { Pool } from '../pool.ts'
 import { amountText } from '../spending.ts'
+import { warningOf } from './warning-types.ts'
 
 /** Times are measured in steps of 5 %, and vary by more than that on an idle machine. */
 const MULTIPLIER_LOW = 1.3
@@ -26,7 +28,7 @@ export function targetWarnings(
     ...(ceilingMs > 0 && baselineMs !== null && ceilingMs < baselineMs * MULTIPLIER_LOW
       ? [`--ceiling is ${ceilingMs} ms, but a route takes ${baselineMs} ms without any load: machines will not help`]
       : [])
-  ].map(text => `warning: ${text}`)
+  ].map(text => warningLine(warningOf('pool-settings', text)))
 }
 
 /** @param total - the budget of all pools @param price - of a machine; null while it is not known */
@@ -40,9 +42,13 @@ export function budgetWarnings({ budget, minimum }: Pool, total: number, price: 
     ] as const
   )
     .filter(([cents]) => cents > 0 && cents < least * price)
-    .map(
-      ([cents, which]) =>
-        `warning: ${which}, ${amountText(cents)} a month, cannot pay for ` +
-        `${cents < price ? 'one machine' : `the minimum of ${least} machines`} at ${amountText(price)}`
+    .map(([cents, which]) =>
+      warningLine(
+        warningOf(
+          'pool-settings',
+          `${which}, ${amountText(cents)} a month, cannot pay for ` +
+            `${cents < price ? 'one machine' : `the minimum of ${least} machines`} at ${amountText(price)}`
+        )
+      )
     )
 }

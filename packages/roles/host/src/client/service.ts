@@ -1,6 +1,7 @@
 /** `hivemind service list`, `register` and `deregister`. */
+
 import type { Client, Role, ServiceInstance } from '@hivemind/api'
-import { EXIT, HivemindError, parseJson, parseSelector, selects } from '@hivemind/base'
+import { EXIT, HivemindError, parseJson, parseSelector, selects, type Warning } from '@hivemind/base'
 import { shippedPermission, shippedRoleOf } from '@hivemind/catalogue'
 import { defineCommand, parsedBy, usageError } from '@hivemind/command'
 import { selectorOption } from '@hivemind/command/input'
@@ -9,6 +10,7 @@ import { askRole, holdersElsewhere } from '@hivemind/command/roles'
 import { separatedByNat } from '@hivemind/contracts'
 import { parseProbe, parseProbeHeaders } from '@hivemind/system'
 import type { Health, InstanceName, Service } from '../service.ts'
+import { warningOf } from '../warning-types.ts'
 
 /** A health check as the user gives it, before the role adds its defaults. */
 type CheckDefinition =
@@ -269,14 +271,19 @@ export const serviceRegister = defineCommand({
     const { dropped = [], former } = reply.item
     if (former !== undefined && (former.port !== port || former.address !== address)) {
       const place = `${former.address === undefined ? '' : `${former.address}, `}port ${former.port}`
-      context.progress.print(`warning: this replaced the instance at ${place}. To offer both, give each its own --id.`)
+      context.progress.warn(
+        warningOf('instance-ends', `this replaced the instance at ${place}. To offer both, give each its own --id.`)
+      )
     }
     if (dropped.length > 0) context.progress.hint(`(it dropped ${dropped.join(', ')})`)
-    if (hidden !== null) context.progress.print(hidden)
+    if (hidden !== null) context.progress.warn(hidden)
     if (isShared) {
-      context.progress.print(
-        `warning: the balancers also use the DNS name ${name}, so it also resolves to their addresses. Choose ` +
-          'another name, or rename their service: hivemind role update nginx --set service=NAME'
+      context.progress.warn(
+        warningOf(
+          'name-shared',
+          `the balancers also use the DNS name ${name}, so it also resolves to their addresses. Choose ` +
+            'another name, or rename their service: hivemind role update nginx --set service=NAME'
+        )
       )
     }
     return EXIT.ok
@@ -289,16 +296,17 @@ async function balancerRole(client: Client): Promise<Role | undefined> {
 }
 
 /** @returns null unless this node is behind NAT */
-async function natWarning(client: Client, service: string, nginx: Role | undefined): Promise<string | null> {
+async function natWarning(client: Client, service: string, nginx: Role | undefined): Promise<Warning | null> {
   const [{ items }, status] = await Promise.all([client.call('member-list', {}), client.status()])
   const self = items.find(({ id }) => id === status.id)
   if (self?.behindNat !== true) return null
   const holders = new Set(nginx?.holding.map(({ id }) => id))
   const names = items.filter(member => holders.has(member.id) && separatedByNat(member, self)).map(({ name }) => name)
   const balancers = names.length === 0 ? '' : ` and balancers (${names.sort().join(', ')})`
-  return (
-    `warning: ${self.name} is behind NAT, so clients${balancers} outside its network cannot reach ${service}. ` +
-    "Run it as an application, or forward its port on the router and add the router's --address."
+  return warningOf(
+    'behind-nat',
+    `${self.name} is behind NAT, so clients${balancers} outside its network cannot reach ${service}. ` +
+      "Run it as an application, or forward its port on the router and add the router's --address."
   )
 }
 

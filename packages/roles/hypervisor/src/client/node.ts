@@ -1,9 +1,11 @@
 /** What `hivemind doctor`, `node drain` and `node remove` say about the nodes that run guests. */
+
 import type { MemberShown, Role } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import type { DoctorExtension, DrainForecast } from '@hivemind/command/clients'
 import { askWarnings } from '@hivemind/command/roles'
+import { warningOf } from '../warning-types.ts'
 
 const hasPlacement = (roles: readonly Role[]): boolean => roles.some(({ name }) => name === 'placement')
 
@@ -26,7 +28,9 @@ export async function forecastDrain(
     return reply.type === 'reply' ? (reply.reply.item.answer as unknown as DrainForecast) : undefined
   } catch (error) {
     if (!(error instanceof HivemindError)) throw error
-    context.progress.hint(`note: it is not known whether its guests fit elsewhere: ${error.message}`)
+    context.progress.warn(
+      warningOf('no-forecast', `it is not known whether its guests fit elsewhere: ${error.message}`)
+    )
     return undefined
   }
 }

@@ -2,13 +2,15 @@
  * `hivemind volume promote`: shows which writes would be lost, asks for confirmation, orders the promotion of a
  * standby, and waits until the containers work on its node.
  */
-import { EXIT, HivemindError } from '@hivemind/base'
+
+import { EXIT, HivemindError, warningLine } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import { type Context, defineCommand, pause, throwIfInterrupted } from '@hivemind/command'
 import { announce, confirm } from '@hivemind/command/input'
 import { checkOption, formatDuration, printable, reasonOf, reasonOption, yesOption } from '@hivemind/command/output'
 import { askHolder, lossesOfAsk, withRetries } from '@hivemind/command/roles'
 import { isMisdated, MISDATED_TRANSFER, type PromotionPlan, type PromotionProgress } from '@hivemind/contracts'
+import { warningOf } from '../warning-types.ts'
 
 const ROLE = 'placement'
 const ASK = 'volume-promote'
@@ -32,7 +34,7 @@ function planText(plan: PromotionPlan): string {
     `The standby on ${to} takes the place of ${namesIn(plan)}.`,
     loss,
     ...(reinstalls.length === 0 ? [] : [`These containers are reinstalled: ${reinstalls.join(', ')}.`]),
-    ...(warning === undefined ? [] : [`warning: ${warning}`])
+    ...(warning === undefined ? [] : [warningLine(warningOf('guest-stops', warning))])
   ]
     .map(printable)
     .join('\n')

@@ -7,6 +7,7 @@ import {
   BACKUP_ROLE,
   DAMAGE_SIGHTINGS,
   DEPLOYER,
+  type DeclaredImpact,
   EXACT_COPIES,
   GUEST_NETWORKS,
   IMAGE_ARCHITECTURES,
@@ -31,6 +32,7 @@ import { IMAGE_KIND } from '../shared/image.ts'
 import { NETWORK_KIND, NODE_ADDRESS_KIND } from '../shared/network.ts'
 import { TRANSFER_SECRET } from '../shared/transfer-secret.ts'
 import { VM_KIND } from '../shared/vm.ts'
+import { warningOf } from '../warning-types.ts'
 import { archiveAsks, exportAction } from './commands/archives.ts'
 import { consoleAsks } from './commands/console.ts'
 import { copyAsk } from './commands/copy.ts'
@@ -115,7 +117,10 @@ export const role = defineRole({
     { port: WIREGUARD_PORT, protocol: 'udp', from: 'nodes', onDemand: true }
   ],
   track: trackView,
-  losses: (change, view, config) => [...interruptionsOf(change, view, config), ...abandonedGuests(change, view)],
+  losses: (change, view, config): readonly DeclaredImpact[] => [
+    ...warningOf('sessions-end', [...interruptionsOf(change, view, config)]),
+    ...warningOf('guest-stops', abandonedGuests(change, view))
+  ],
   reconcile: async (view, context) => await hypervisor.reconcile(view, context),
   async release(reason, context, { isNodeRemoved }) {
     if (reason === 'removed') await hypervisor.leave(context, isNodeRemoved)

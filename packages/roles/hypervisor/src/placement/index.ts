@@ -2,10 +2,12 @@
  * The role `placement`: one node decides which hypervisor has which guest, runs the commands of users, and writes `vm`
  * resources, except that the deployer creates and removes its replicas. See docs/how-to/vms.md.
  */
+
 import { POWER_SECRETS } from '@hivemind/clouds'
 import {
   BACKUP_RECORD,
   BACKUP_REPOSITORY,
+  type DeclaredImpact,
   MACHINE,
   RELEASE_KINDS,
   RELEASE_SNAPSHOT,
@@ -24,6 +26,7 @@ import {
   nodeAddressSchema
 } from '../shared/network.ts'
 import { VM, VM_KIND, vmSchema } from '../shared/vm.ts'
+import { warningOf } from '../warning-types.ts'
 import { actions } from './actions.ts'
 import { directWriteProblem } from './checks/direct-writes.ts'
 import { ADMIN_FIELDS } from './commands/definition-options.ts'
@@ -119,11 +122,14 @@ export const role = defineRole({
   checkConfig,
   track: trackPlacement,
   checkResource: (row, view, _config, write) => directWriteProblem(row, view, write),
-  losses(change, view) {
+  losses(change, view): readonly DeclaredImpact[] {
     if (change.type === 'resource') return resourceLosses(change, view)
     if (change.type !== 'node') return []
     if (change.drains) return drainLosses(change.id, view)
-    return [...nodeLosses(change, view), ...(change.tags === null ? keptFilesLosses(change.id, view) : [])]
+    return [
+      ...warningOf('guest-stops', nodeLosses(change, view)),
+      ...(change.tags === null ? keptFilesLosses(change.id, view) : [])
+    ]
   },
   reconcile: async (view, context) => await placement.reconcile(view, context),
   metrics: ({ view }) => placementMetrics(view, standbyAges(view, steadyNow())),

@@ -1,7 +1,9 @@
 /** Makes `hivemind node drain --undo` wait for the balancer of the node. */
+
 import type { Client } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Context, errorOf, pause } from '@hivemind/command'
+import { warningOf } from '../warning-types.ts'
 
 const BALANCER_MS = { poll: 500, answer: 10_000, wait: 60_000 }
 
@@ -20,7 +22,8 @@ export async function waitForBalancer(context: Context, node: string): Promise<v
     if (stop.aborted) throw new HivemindError(errorOf('HIVE_CLI_INTERRUPTED', `${node} is still drained`))
     const obstacle = await askReadiness(client, holder.id)
     if (obstacle === '') return
-    if (performance.now() >= end) return progress.hint(`warning: the balancer of ${node} is not ready: ${obstacle}`)
+    if (performance.now() >= end)
+      return progress.warn(warningOf('serving-stops', `the balancer of ${node} is not ready: ${obstacle}`))
     if (obstacle !== shown) progress.step(`waiting for the balancer of ${node}: ${obstacle}`)
     shown = obstacle
   }

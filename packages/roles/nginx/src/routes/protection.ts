@@ -1,4 +1,5 @@
 /** Keeps the access rules that a command does not name, and tells what a write of a route opens. Pure. */
+
 import {
   type Access,
   ALLOW_OWNER_TAG,
@@ -6,6 +7,7 @@ import {
   accessFields,
   accessIn,
   audienceOf,
+  type DeclaredImpact,
   FILED_USERS_TAG,
   fallsBackTo,
   inheritanceIn,
@@ -23,10 +25,12 @@ import {
   routeTableOf,
   SERVICE_TAG,
   servingRoute,
+  type Warning,
   withInherited
 } from '@hivemind/contracts'
-import type { Impact, ResourceRow } from '@hivemind/role'
+import type { ResourceRow } from '@hivemind/role'
 import { writeImpacts } from '../route-losses.ts'
+import { warningOf } from '../warning-types.ts'
 import { type Route, readRoute } from './route.ts'
 
 type Definition = ResourceRow['definition']
@@ -193,14 +197,17 @@ export function resetDefinition({ tags, definition }: ResourceRow): Definition |
   return { ...Object.fromEntries(kept), ...accessFields(entry.access) }
 }
 
-export const returningLine = ({ tags, definition }: ResourceRow): string =>
-  `only resets the options of ${matchText(routeEntryOf(definition))} and keeps its access rules, because the route ` +
-  `stays until it leaves the Compose file of ${tags[APPLICATION_TAG]}`
+export const returningLine = ({ tags, definition }: ResourceRow): Warning =>
+  warningOf(
+    'route-removed',
+    `only resets the options of ${matchText(routeEntryOf(definition))} and keeps its access rules, because the route ` +
+      `stays until it leaves the Compose file of ${tags[APPLICATION_TAG]}`
+  )
 
 export function routeLosses(
   { before, after }: Readonly<Record<'before' | 'after', ResourceRow | null>>,
   view: { readonly routes: readonly Route[] }
-): readonly Impact[] {
+): readonly DeclaredImpact[] {
   if ((before ?? after)?.kind !== ROUTE.name) return []
   const others = view.routes.filter(({ id }) => id !== before?.id).map(entryOf)
   const [old, next] = [before, after].map(row => (row === null ? undefined : routeEntryOf(row.definition)))

@@ -4,7 +4,7 @@
  *
  * If the voter that holds it crashes, changes wait about five seconds for the role to move.
  */
-import { logSchemas, MACHINE, SSH_SUSPENSION, SSH_USAGE, USER } from '@hivemind/contracts'
+import { type DeclaredImpact, logSchemas, MACHINE, SSH_SUSPENSION, SSH_USAGE, USER } from '@hivemind/contracts'
 import { defineRole, steadyNow } from '@hivemind/role'
 import { OWN_PERIODS, SUSPENSION_EVENTS, USAGE_EVENTS } from '../compat.ts'
 import { USAGE } from '../shared/accounting.ts'
@@ -47,7 +47,7 @@ export const role = defineRole({
   config,
   track: trackAccounts,
   checkResource: (row, view, _config, write) => directWriteProblem(row, view, write),
-  losses: (change, { usage }) => lossesOf(change, steadyNow(), usage),
+  losses: (change, { usage }): readonly DeclaredImpact[] => lossesOf(change, steadyNow(), usage),
   reconcile: checkChanged,
   every: {
     reported: { ms: 200, run: checkReported },

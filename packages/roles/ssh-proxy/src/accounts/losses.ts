@@ -1,9 +1,11 @@
 /** What is lost when a user is written, or when a proxy is removed. Pure. */
-import { USER, type UserDefinition } from '@hivemind/contracts'
-import type { Impact, Loss, ProposedChange } from '@hivemind/role'
+
+import { type DeclaredImpact, USER, type UserDefinition } from '@hivemind/contracts'
+import type { Loss, ProposedChange } from '@hivemind/role'
 import { formatDecimalSize, monthOf } from '@hivemind/system'
 import { expiryTime } from '../shared/expiry.ts'
 import { readableKeys } from '../shared/public-key.ts'
+import { warningOf } from '../warning-types.ts'
 import type { UsageTable } from './usage/usage-table.ts'
 
 /** The name of a user in the id of a loss. */
@@ -13,12 +15,15 @@ export function lossesOf(
   change: ProposedChange,
   now: number,
   usage: Pick<UsageTable, 'mayOweCounts' | 'bytesByNode'>
-): readonly Impact[] {
+): readonly DeclaredImpact[] {
   // This is only announced, because nothing may hold up the removal of a stolen node.
   if (change.type === 'node' && change.tags === null && usage.mayOweCounts(change.id)) {
     return [
-      `loses the ssh traffic that ${change.name} has counted but not delivered, ` +
-        `so the usage of ${monthOf(now)} stays incomplete`
+      warningOf(
+        'counts-missing',
+        `loses the ssh traffic that ${change.name} has counted but not delivered, ` +
+          `so the usage of ${monthOf(now)} stays incomplete`
+      )
     ]
   }
   if (change.type !== 'resource' || (change.before ?? change.after)?.kind !== USER.name) return []
@@ -39,15 +44,18 @@ export function inheritedTraffic(name: string, usage: Pick<UsageTable, 'bytesByN
 }
 
 /** @param wanted - undefined if the user is removed */
-export function* lostByUser(name: string, present: unknown, wanted: unknown, now: number): Generator<Impact> {
+export function* lostByUser(name: string, present: unknown, wanted: unknown, now: number): Generator<DeclaredImpact> {
   const [before, after] = [present, wanted].map(one => USER.schema.safeParse(one).data)
   if (before?.enabled && (wanted === undefined || after?.enabled === false))
-    yield `ends the sessions of the user ${name}`
+    yield warningOf('sessions-end', `ends the sessions of the user ${name}`)
   if (before === undefined || after?.enabled !== true) return
   yield* liftedLimits(name, before, after, now)
   const groups = before.groups.filter(group => !after.groups.includes(group))
   if (groups.length > 0)
-    yield `removes the user ${name} from ${groups.join(', ')}, and ends sessions that lose a target`
+    yield warningOf(
+      'sessions-end',
+      `removes the user ${name} from ${groups.join(', ')}, and ends sessions that lose a target`
+    )
 }
 
 export function* liftedLimits(

@@ -4,9 +4,11 @@
  *
  * Each user's fingerprints are a resource of the kind `ssh-usage`, which outlives the user. Release 0.1.8 skips it.
  */
+import { warningLine } from '@hivemind/contracts'
 import type { Loss, ResourceRow, RoleFact, StateChanges } from '@hivemind/role'
 import * as z from 'zod'
 import { fingerprintsOf } from '../shared/public-key.ts'
+import { warningOf } from '../warning-types.ts'
 import { lossName } from './losses.ts'
 import { removalOf, USAGE_KIND, writeOf } from './usage/usage-log.ts'
 import type { WriteContext } from './view.ts'
@@ -136,7 +138,9 @@ export async function rememberKeys(
     removals.flatMap(change => context.view.removedKeys.remember(change, barred ? 'barred' : 'fingerprints', moved)),
     context
   )
-  return error === undefined ? [] : [`warning: a file could bring back the removed keys: ${error.message}`]
+  return error === undefined
+    ? []
+    : [warningLine(warningOf('not-remembered', `a file could bring back the removed keys: ${error.message}`))]
 }
 
 /** Call this after keys were added. A failure only means that a file needs `--accept` once more. */

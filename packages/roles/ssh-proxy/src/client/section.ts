@@ -2,7 +2,7 @@
  * The section `users` of a configuration file: the users of the ssh proxies. A file may have thousands of them, so they
  * go to the role `accounts` in batches, which it checks and writes.
  */
-import { announcementsIn, HivemindError, type Impact, type Loss } from '@hivemind/base'
+import { announcementsIn, type DeclaredImpact, HivemindError, type Loss } from '@hivemind/base'
 import { errorOf } from '@hivemind/command'
 import {
   ask,
@@ -95,7 +95,7 @@ function* batchesOf(changes: readonly Change[]): Generator<readonly Change[]> {
  *
  * @param found - by the role, which combines many losses into one
  */
-function impactsIn(batch: readonly Change[], found: readonly Loss[]): (change: Change) => readonly Impact[] {
+function impactsIn(batch: readonly Change[], found: readonly Loss[]): (change: Change) => readonly DeclaredImpact[] {
   const byName = new Map(batch.map(change => [lossName(change.key), change]))
   const byChange = Map.groupBy(found, ({ name }) => byName.get(name) ?? batch[0])
   return change => {

@@ -2,7 +2,17 @@
  * The role `ssh-proxy`: each node runs an sshd of its own, through which the users of the cluster forward connections
  * to permitted targets. See docs/how-to/ssh-proxy.md.
  */
-import { CONNECTIONS, GUEST_KINDS, HOST_KEY_SECRET, MACHINE, NAME_SERVERS, POOL, USER } from '@hivemind/contracts'
+
+import {
+  CONNECTIONS,
+  type DeclaredImpact,
+  GUEST_KINDS,
+  HOST_KEY_SECRET,
+  MACHINE,
+  NAME_SERVERS,
+  POOL,
+  USER
+} from '@hivemind/contracts'
 import { defineRole, SERVICES, steadyNow } from '@hivemind/role'
 import { LagGuard, SelfCheck } from '@hivemind/system'
 import { PUBLISHED_KIB, USAGE } from '../shared/accounting.ts'
@@ -10,6 +20,7 @@ import { ALLOWANCES } from '../shared/allowances.ts'
 import { KEPT_COUNTS } from '../shared/kept-counts.ts'
 import { USERS } from '../shared/user.ts'
 import { WITHDRAWN } from '../shared/withdrawals.ts'
+import { warningOf } from '../warning-types.ts'
 import { reportAsks, reportCommands } from './commands.ts'
 import { addressOf, config } from './config.ts'
 import { checkConfig, systemPackages } from './config-check.ts'
@@ -54,11 +65,11 @@ export const role = defineRole({
     return [address === null ? { port, from: 'nodes' } : { port, onDemand: address !== undefined }]
   },
   track: trackView,
-  losses: (change, view, config) =>
+  losses: (change, view, config): readonly DeclaredImpact[] =>
     change.type === 'settings'
       ? [...lostBySettings(config, change.config, view)]
       : change.type === 'secret'
-        ? lostBySecret(change.name, view)
+        ? warningOf('sessions-end', lostBySecret(change.name, view))
         : [],
   processes: {
     [PROGRAM]: {

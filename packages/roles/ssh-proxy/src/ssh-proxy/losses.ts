@@ -1,8 +1,9 @@
 /** The sessions and logins that new settings or a new host key end. It follows the rules of `gate/gate.ts`. Pure. */
-import { HOST_KEY_SECRET } from '@hivemind/contracts'
-import type { Impact } from '@hivemind/role'
+
+import { type DeclaredImpact, HOST_KEY_SECRET } from '@hivemind/contracts'
 import { targetsOf } from '../shared/access.ts'
 import type { User } from '../shared/user.ts'
+import { warningOf } from '../warning-types.ts'
 import { type Config, guardsAll } from './config.ts'
 import { denies, lostTargets, parseTarget } from './gate/targets.ts'
 import type { View } from './view.ts'
@@ -25,7 +26,7 @@ export function* lostBySettings(
   before: Config,
   after: Config,
   { users, adminNetworks }: Pick<View, 'users' | 'adminNetworks'>
-): Generator<Impact> {
+): Generator<DeclaredImpact> {
   const denied = (after.deny ?? []).map(parseTarget)
   for (const target of (before.deny ?? []).filter(one => !denies(denied, parseTarget(one))))
     yield { kind: 'opens', name: 'ssh-proxy/deny', text: `takes ${target} out of "deny"`, remedy: 'Keep it in "deny".' }
@@ -38,11 +39,15 @@ export function* lostBySettings(
       one => lostTargets(kept, [parseTarget(one)], [], adminNetworks).length > 0
     )
     if (lost.length > 0)
-      yield `ends all ssh-proxy sessions of ${someOf(alike.map(({ name }) => name))}, who can no longer reach ${someOf(lost)}`
+      yield warningOf(
+        'sessions-end',
+        `ends all ssh-proxy sessions of ${someOf(alike.map(({ name }) => name))}, who can no longer reach ${someOf(lost)}`
+      )
   }
   if (guardsAll(after) && !guardsAll(before))
-    yield 'ends the ssh-proxy sessions whose forwards cannot be checked for "deny" or logged'
-  if (after.port !== before.port) yield `stops new logins to ssh-proxy on port ${before.port}`
+    yield warningOf('sessions-end', 'ends the ssh-proxy sessions whose forwards cannot be checked for "deny" or logged')
+  if (after.port !== before.port)
+    yield warningOf('sessions-end', `stops new logins to ssh-proxy on port ${before.port}`)
   if (after.accounts !== before.accounts || (after.accounts === 'shared' && after.login !== before.login))
-    yield 'changes the account that ssh-proxy users must log in with'
+    yield warningOf('sessions-end', 'changes the account that ssh-proxy users must log in with')
 }

@@ -3,13 +3,13 @@
  * its role is enabled.
  */
 import type { Cause, Client, ClusterProblem, Explanation, MemberShown, Role } from '@hivemind/api'
-import type { ExitCode, TokenScope } from '@hivemind/base'
+import type { ExitCode, TokenScope, Warning } from '@hivemind/base'
 import type { LogLine } from '@hivemind/contracts'
 import type { RoleSection } from '../configuration/section.ts'
 import type { Context } from '../context.ts'
 import type { CheckRow } from '../health/checks.ts'
 import type { DiagnosedProblem } from '../health/problems.ts'
-import type { Warning } from '../roles/role-queries.ts'
+import type { Advisory } from '../roles/role-queries.ts'
 import type { Style } from '../terminal/style.ts'
 
 export interface Extensions {
@@ -32,7 +32,7 @@ export interface Extensions {
   /** Shut down the guests of a node whose agent has stopped. Resolves with the guests that were running. */
   readonly 'agent stop --guests': (dataDir: string) => Promise<readonly StoppedGuest[]>
   /** Throw if the cluster cannot enforce a token that is limited to some applications. Resolves with warnings. */
-  readonly 'access-token create --apps': (context: Context, scope: TokenScope) => Promise<readonly string[]>
+  readonly 'access-token create --apps': (context: Context, scope: TokenScope) => Promise<readonly Warning[]>
   /** Find what a revoked token or a removed person has left in use, in the order in which to remove it. */
   readonly 'access-token revoke': (client: Client, revoked: RevokedActor) => Promise<readonly Leftover[]>
   /** Do what must be done before the admin discards the old recovery key. */
@@ -51,7 +51,7 @@ export interface DoctorExtension {
   /** Advice that only `--production` shows, because a cluster that ignores it is still healthy. */
   readonly productionChecks?: (roles: readonly Role[], client: Client) => Promise<readonly CheckRow[]>
   /** A warning is left out if the cluster already reports a problem with the same object. */
-  readonly warnings?: (roles: readonly Role[], client: Client) => Promise<readonly Warning[]>
+  readonly warnings?: (roles: readonly Role[], client: Client) => Promise<readonly Advisory[]>
 }
 
 export interface WhyExtension {

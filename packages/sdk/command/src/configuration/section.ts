@@ -5,7 +5,7 @@
  * `Change` to the section twice: first as a dry run, and then, if no change was refused, to write it.
  */
 import type { Client, CronJob, Kind, Resource, Role } from '@hivemind/api'
-import { canonical, HivemindError, type Impact } from '@hivemind/base'
+import { canonical, type DeclaredImpact, HivemindError } from '@hivemind/base'
 import type * as z from 'zod'
 import type { Context } from '../context.ts'
 
@@ -77,7 +77,7 @@ export interface Outcome {
   readonly error?: HivemindError
   readonly notes?: readonly string[]
   /** What a dry run has found that the change takes away. */
-  readonly losses?: readonly Impact[]
+  readonly losses?: readonly DeclaredImpact[]
   /** The entry as the cluster would store it, for sections whose defaults only the cluster knows. */
   readonly spec?: Spec
 }

@@ -1,7 +1,9 @@
 /** The report of a shadow as text, which both `shadow report` and `apply --shadow` show. Pure. */
+import { warningLine } from '@hivemind/base'
 import type { ShadowReport, ShadowTimes } from '@hivemind/contracts'
 import { paint, printable, type Style } from '../terminal/style.ts'
 import { renderTable } from '../terminal/table.ts'
+import { warningOf } from '../warning-types.ts'
 
 const COLOURS = { same: 'green', different: 'red', 'too little traffic': 'yellow' } as const
 const NOISE_SHOWN = 8
@@ -38,7 +40,9 @@ export function shadowReportText(report: ShadowReport, style: Style): string {
       : [`noise: ${noise.slice(0, NOISE_SHOWN).join(', ')}${noise.length > NOISE_SHOWN ? ', ...' : ''}`]),
     ...(behind.length === 0 ? [] : [`not following yet: ${behind.join(', ')}`]),
     ...problems,
-    ...slowerPaths.map(path => `warning: the candidate takes more than twice as long for ${path}`)
+    ...slowerPaths.map(path =>
+      warningLine(warningOf('slower-candidate', `the candidate takes more than twice as long for ${path}`))
+    )
   ]
   return [
     table(

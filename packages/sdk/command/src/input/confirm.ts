@@ -1,5 +1,12 @@
 /** Tells the user what a command takes away, and asks to confirm a destructive action. */
-import { announcementsIn, HivemindError, type Impact, lossesIn, refusedLosses } from '@hivemind/base'
+import {
+  announcementLine,
+  announcementsIn,
+  type DeclaredImpact,
+  HivemindError,
+  lossesIn,
+  refusedLosses
+} from '@hivemind/base'
 import type { Context } from '../context.ts'
 import { errorOf } from '../errors.ts'
 import { printable } from '../terminal/style.ts'
@@ -43,11 +50,11 @@ export async function confirm(context: Context, yes: boolean, name: string, acti
  */
 export async function announce(
   context: Context,
-  impacts: readonly Impact[],
+  impacts: readonly DeclaredImpact[],
   { yes, dryRun }: { readonly yes?: boolean | undefined; readonly dryRun?: boolean | undefined }
 ): Promise<void> {
   const announcements = new Set(announcementsIn(impacts))
-  for (const text of announcements) context.progress.print(`warning: this ${printable(text)}`)
+  for (const text of announcements) context.progress.print(printable(announcementLine(text)))
   const losses = lossesIn(impacts)
   const asksAboutLosses = refusedLosses(losses, context.accepted).length > 0
   await requireAccepted(context, losses, { dryRun })

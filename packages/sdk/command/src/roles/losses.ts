@@ -4,7 +4,7 @@
  */
 
 import type { Resource, Role, RoleRequest } from '@hivemind/api'
-import { HivemindError, type Impact, inGroup, readLoss } from '@hivemind/base'
+import { type DeclaredImpact, HivemindError, inGroup, readLoss, relayedWarnings } from '@hivemind/base'
 import { type Context, throwIfInterrupted } from '../context.ts'
 import { tryAccepting } from '../input/consent.ts'
 
@@ -29,7 +29,7 @@ const TRIAL_MS = 60_000
 export async function lossesOfAsk(
   context: Context,
   { role, ask, input = {}, on, reason }: Pick<RoleRequest, 'role' | 'ask' | 'input' | 'on' | 'reason'>
-): Promise<readonly Impact[]> {
+): Promise<readonly DeclaredImpact[]> {
   const client = await context.client()
   const body = { input: input as Json, on, reason, dryRun: true }
   const options = { deadlineMs: TRIAL_MS, signal: context.io.stop }
@@ -46,7 +46,7 @@ export async function lossesOfChanges(
   context: Context,
   role: string,
   changes: readonly ProposedChange[]
-): Promise<readonly Impact[]> {
+): Promise<readonly DeclaredImpact[]> {
   const client = await context.client()
   // Definitions and settings may be confidential, so they travel in the body of a dry run, and not in a URL.
   const dryRun = changes.some(({ type }) => type === 'resource' || type === 'settings')
@@ -67,12 +67,12 @@ export async function lossesOfChanges(
   }
 }
 
-async function impactsIn(role: string, values: readonly unknown[]): Promise<readonly Impact[]> {
+async function impactsIn(role: string, values: readonly unknown[]): Promise<readonly DeclaredImpact[]> {
   if (values.length === 0) return []
   const { impactOfText } = await import('@hivemind/catalogue')
-  return values.flatMap((value): readonly Impact[] => {
-    const loss = readLoss(value)
-    return loss === null ? [impactOfText(role, String(value))] : inGroup(role, [loss])
+  return values.flatMap((value): readonly DeclaredImpact[] => {
+    const impact = readLoss(value) ?? impactOfText(role, String(value))
+    return typeof impact === 'string' ? relayedWarnings([impact]) : inGroup(role, [impact])
   })
 }
 
@@ -81,7 +81,7 @@ export async function lossesOfRole(
   context: Context,
   { name, source, holding }: Role,
   changes: readonly ProposedChange[]
-): Promise<readonly Impact[]> {
+): Promise<readonly DeclaredImpact[]> {
   if (changes.length === 0 || !holding.some(({ reachable }) => reachable)) return []
   const shipped = (await import('@hivemind/catalogue')).shippedRoleOf(name, source)
   return shipped?.asks.every(ask => ask.name !== LOSSES_ASK) ? [] : await lossesOfChanges(context, name, changes)
@@ -97,7 +97,7 @@ export async function lossesOfWrite(
   roles: readonly Role[],
   before: Row | null,
   written: Partial<Row> | null
-): Promise<readonly Impact[]> {
+): Promise<readonly DeclaredImpact[]> {
   const blank = { id: 'new', kind: '', name: '', definition: {}, tags: {}, parent: '', keys: [], version: 1 }
   const row = { ...blank, ...before, ...written }
   const change = { type: 'resource', before, after: written === null ? null : row } as const
@@ -108,7 +108,7 @@ export async function lossesOfWrite(
 const SILENT: ReadonlySet<string> = new Set(['HIVE_TIMEOUT', 'HIVE_BUSY', 'HIVE_ROLE_ELSEWHERE', 'HIVE_ROLE_ENDED'])
 
 /** A role without the hook, or of an earlier release, refuses the request. That is not worth a word. */
-function withoutAnswer({ io, progress }: Context, role: string, error: unknown): readonly string[] {
+function withoutAnswer({ io, progress }: Context, role: string, error: unknown): readonly never[] {
   throwIfInterrupted(io.stop, 'Run the command again.')
   if (!(error instanceof HivemindError)) throw error
   if (SILENT.has(error.code)) progress.hint(`(the role ${role} could not be asked about the impact of this change)`)

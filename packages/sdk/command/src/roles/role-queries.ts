@@ -71,7 +71,7 @@ export async function askHolder<Answer>(
 }
 
 /** Something that a role advises against, although it may be no problem yet. */
-export interface Warning {
+export interface Advisory {
   readonly object: string
   readonly cause: string
   readonly remedy: string
@@ -80,10 +80,10 @@ export interface Warning {
 const WARNINGS_DEADLINE_MS = 3_000
 
 /** @returns no warnings if the role is off, does not answer, or is of release 0.1.2; other checks report that */
-export async function askWarnings(client: Client, role: string): Promise<readonly Warning[]> {
+export async function askWarnings(client: Client, role: string): Promise<readonly Advisory[]> {
   try {
     const reply = await client.askRole({ role, ask: 'warnings', reads: true, deadlineMs: WARNINGS_DEADLINE_MS })
-    return reply.type === 'reply' ? (reply.reply.item.answer as unknown as readonly Warning[]) : []
+    return reply.type === 'reply' ? (reply.reply.item.answer as unknown as readonly Advisory[]) : []
   } catch (error) {
     if (error instanceof HivemindError) return []
     throw error

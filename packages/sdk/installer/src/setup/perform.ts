@@ -1,5 +1,6 @@
 /** Performs the plan of a setup: firewalls, packages, the first node, the others, and last the context. */
-import { withPort } from '@hivemind/base'
+
+import { relayedWarnings, warningLine, withPort } from '@hivemind/base'
 import * as z from 'zod'
 import { isDialable, listMembers } from '../cluster.ts'
 import { INSTALL_PACKAGE, loadPackages, receivePackage } from '../debian-package.ts'
@@ -8,6 +9,7 @@ import { type Machine, onEach, type Tools } from '../machine/machine.ts'
 import { AGENT_PORT, type Link } from '../machine/reachability.ts'
 import { quoted } from '../machine/ssh.ts'
 import { DATA_DIR, STATE_DIR } from '../machine/survey.ts'
+import { warningOf } from '../warning-types.ts'
 import { itemOf, type OpenPort, openHttpsPort, replaceToken, withToken } from './access.ts'
 import { ADMIT_APPLICATIONS, admitMembers } from './firewall.ts'
 import { linkRefusals, type NodePlan, portWarnings } from './plan.ts'
@@ -59,7 +61,8 @@ export async function performSetup(setup: Setup, keeper: SetupKeeper, tools: Too
   for (const name of promotions) {
     const output = await gateway.change([`hivemind cp add ${quoted(name)} >&3`])
     reporter.done(`${name}: became a voter`)
-    for (const warning of gateway.read(output, withWarnings).item.warnings) reporter.hint(`warning: ${warning}`)
+    for (const warning of relayedWarnings(gateway.read(output, withWarnings).item.warnings))
+      reporter.hint(warningLine(warning))
   }
   const peers = (await listMembers(gateway))
     .filter(isDialable)
@@ -81,7 +84,7 @@ export async function performSetup(setup: Setup, keeper: SetupKeeper, tools: Too
   if (request.needsContext) await addContext(setup, keeper, tools)
   if (setup.renewsToken) keeper.token(await replaceToken(setup))
   await addVoters(setup, keeper, tools)
-  for (const warning of portWarnings(nodes, links, false)) reporter.hint(`warning: ${warning}`)
+  for (const warning of portWarnings(nodes, links, false)) reporter.hint(warningLine(warningOf('port-closed', warning)))
   return cluster
 }
 
@@ -184,7 +187,8 @@ async function addVoters({ spareGateways }: Setup, keeper: SetupKeeper, tools: T
       keeper.voters([(await openHttpsPort(machine, tools, { isSpare: true })).port])
     } catch (error) {
       if (tools.ssh.signal.aborted) throw error
-      tools.reporter.hint(`warning: the context cannot use ${machine.destination}: ${(error as Error).message}`)
+      const text = `the context cannot use ${machine.destination}: ${(error as Error).message}`
+      tools.reporter.hint(warningLine(warningOf('port-closed', text)))
     }
   })
 }

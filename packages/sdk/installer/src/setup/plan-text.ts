@@ -1,6 +1,8 @@
 /** The plan of a setup, as the user reads it before agreeing. Pure. */
-import { formatSize } from '@hivemind/base'
+
+import { formatSize, warningLine } from '@hivemind/base'
 import { isPrivate } from '../machine/survey.ts'
+import { warningOf } from '../warning-types.ts'
 import { API_PORT, MEMBER_PORTS, WEB_PORTS } from './firewall.ts'
 import type { NodePlan } from './plan.ts'
 import type { Setup } from './prepare.ts'
@@ -35,9 +37,9 @@ export function setupPlanText(setup: Setup): string {
       `Replace the token of the context ${name} with an admin's token, valid for ${TOKEN_DAYS} days.`,
     spares !== '' &&
       `Let the context use more voters. ${openingText(spares)} A port that an admin has closed stays closed.`,
-    ...plan.notes.map(note => `note: ${note}`),
-    ...(cluster?.failures ?? []).map(failure => `note: the firewall is left unchanged on ${failure}`),
-    ...plan.warnings.map(warning => `\nwarning: ${warning}`)
+    ...plan.notes.map(note => warningLine(warningOf('machine-lacks', note))),
+    ...(cluster?.failures ?? []).map(failure => `The firewall is left unchanged on ${failure}`),
+    ...plan.warnings.map(warning => `\n${warningLine(warningOf('port-closed', warning))}`)
   ]
     .filter(line => line !== false)
     .join('\n')

@@ -1,9 +1,11 @@
 /** Which nodes `upgrade run` upgrades, and when it refuses to begin. Pure. */
-import { areCompatible, isOlder } from '@hivemind/base'
+
+import { areCompatible, isOlder, warningLine } from '@hivemind/base'
 import { isOfPool, isUp, type Member, machineOf } from '../cluster.ts'
 import { type PackageFacts, sourceFor } from '../debian-package.ts'
 import type { Surveyed } from '../machine/machine.ts'
 import { DISK_BYTES_MIN, lacksDisk, mixedReleaseRefusals, packageRefusals } from '../setup/plan.ts'
+import { warningOf } from '../warning-types.ts'
 
 export const BACKUP_DIR = '/var/backups/hivemind'
 
@@ -93,7 +95,14 @@ export const upgradePlanText = (
     'Each agent restarts, while its guests and load balancer keep running. During the restart, its name server ' +
       'does not answer, and its floating addresses are released.',
     ...(voters < 3
-      ? ['note: with fewer than three voters, the cluster accepts no changes while a voter restarts']
+      ? [
+          warningLine(
+            warningOf(
+              'voter-restarts',
+              'with fewer than three voters, the cluster accepts no changes while a voter restarts'
+            )
+          )
+        ]
       : []),
-    ...warnings.map(warning => `warning: ${warning}`)
+    ...warnings.map(warning => warningLine(warningOf('no-way-back', warning)))
   ].join('\n')

@@ -1,11 +1,13 @@
 /** What `role dev` prints: how to reach its cluster, each load, and the log of the role. With JSON, a line for each. */
-import { type ErrorDetails, shellWord } from '@hivemind/base'
+
+import { announcementLine, type ErrorDetails, relayedWarnings, shellWord, warningLine } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { formatDuration, printable, type Result } from '@hivemind/command/output'
 import { roleMessageLines } from '@hivemind/command/roles'
 import { programIn, suggestionsText } from '../cluster/status.ts'
 import type { Notice } from './dev-agent.ts'
 import type { Loaded } from './reloader.ts'
+import { warningOf } from './warning-types.ts'
 
 /** The name under which the agent logs the process that reads a manifest. The role's own process prints the same. */
 const MANIFEST_READER = 'described'
@@ -15,9 +17,14 @@ const COMMAND = /\\.|"(?:[^"\\\n]|\\.)*"|(?<!\w)'[^'\n]*'|(?<=^|[\s`(])hivemind(
 /** Node's inspector asks for no password, and loopback is open to all accounts. */
 function inspectorWarning(): string {
   const isRoot = process.geteuid?.() === 0
-  return (
-    'warning: the debugger needs no password, so while this runs, every account on this machine can run code ' +
-    (isRoot ? 'as root. role dev needs no root; run it as an ordinary account.' : 'with the rights of your account.')
+  return warningLine(
+    warningOf(
+      'open-debugger',
+      'the debugger needs no password, so while this runs, every account on this machine can run code ' +
+        (isRoot
+          ? 'as root. role dev needs no root; run it as an ordinary account.'
+          : 'with the rights of your account.')
+    )
   )
 }
 
@@ -62,9 +69,11 @@ export class Display {
 
   loaded(loaded: Loaded, sinceMs: number): void {
     for (const key of loaded.unknown)
-      this.#context.progress.print(`warning: ${loaded.name} has no setting ${printable(key)}, so its value is not used`)
-    for (const warning of loaded.warnings)
-      this.#context.progress.print(`warning: this ${printable(this.#forThisCluster(warning))}`)
+      this.#context.progress.warn(
+        warningOf('setting-unknown', `${loaded.name} has no setting ${printable(key)}, so its value is not used`)
+      )
+    for (const warning of relayedWarnings(loaded.warnings))
+      this.#context.progress.print(printable(this.#forThisCluster(announcementLine(warning))))
     this.#loaded = loaded
     this.#awaited = { loaded, sinceMs }
     this.#reports.clear()
@@ -73,9 +82,12 @@ export class Display {
 
   /** The role was disabled, so its revisions count from 1 again. */
   withdrawn(reason: string): void {
-    this.#context.progress.print(
-      `warning: ${printable(reason)}. A real cluster would refuse this as an update; here ` +
-        'the role is enabled from scratch, and its consumers of that type skip all earlier events.'
+    this.#context.progress.warn(
+      warningOf(
+        'reload',
+        `${printable(reason)}. A real cluster would refuse this as an update; here ` +
+          'the role is enabled from scratch, and its consumers of that type skip all earlier events.'
+      )
     )
     this.#loaded = null
     this.#awaited = null

@@ -1,4 +1,5 @@
 /** `hivemind role dev`: runs a role in a cluster of its own, reloads it at each save, and deletes the cluster. */
+
 import type { ChildProcess } from 'node:child_process'
 import type { Role } from '@hivemind/api'
 import { EXIT, type ExitCode, HivemindError } from '@hivemind/base'
@@ -10,6 +11,7 @@ import { Display } from './display.ts'
 import { Reloader } from './reloader.ts'
 import { EchoFilter, Saves } from './saves.ts'
 import { takeSlot } from './slot.ts'
+import { warningOf } from './warning-types.ts'
 
 export interface RoleDevOptions {
   /** The real path of the role's directory. */
@@ -55,8 +57,8 @@ interface Session {
 async function reloadAtSaves(session: Session, stop: AbortSignal): Promise<void> {
   const { context, display, saves } = session
   const echoes = new EchoFilter(file =>
-    context.progress.print(
-      `warning: ${printable(file)} changes after each reload, so it is ignored until it stops changing`
+    context.progress.warn(
+      warningOf('reload', `${printable(file)} changes after each reload, so it is ignored until it stops changing`)
     )
   )
   const stopped = new Promise<void>(resolve => stop.addEventListener('abort', () => resolve()))

@@ -40,16 +40,16 @@ export async function checkDeployerTokens(
   checkAccepted(losses)
 }
 
-interface Warning {
+interface Advisory {
   readonly object: string
   readonly cause: string
   readonly remedy: string
 }
 
-async function askWarnings(call: AnyCall, role: string): Promise<readonly Warning[]> {
+async function askWarnings(call: AnyCall, role: string): Promise<readonly Advisory[]> {
   try {
     const query = { role, ask: 'warnings', input: {} }
-    return (await queryHolder(call, query, Math.ceil(call.deadlineMs / 2), call.stopping)) as readonly Warning[]
+    return (await queryHolder(call, query, Math.ceil(call.deadlineMs / 2), call.stopping)) as readonly Advisory[]
   } catch (cause) {
     if (!(cause instanceof HivemindError)) throw cause
     const message = `the role ${role} cannot tell now whether the nodes have a safe runc: ${cause.message}`

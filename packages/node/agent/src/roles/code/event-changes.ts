@@ -2,7 +2,8 @@
  * What the next version or placement of a role changes about events. Each warning completes "this ...", and is given
  * only by the change that causes it. Pure.
  */
-import { canonical, type EventAuthor, isAsStrict, isNodeEventType } from '@hivemind/base'
+
+import { canonical, type EventAuthor, isAsStrict, isNodeEventType, type Loss, type Warning } from '@hivemind/base'
 import {
   addedFields,
   type Control,
@@ -18,34 +19,47 @@ import {
   typesTakenOver
 } from '@hivemind/control'
 import { consumersOf, producersOf } from '../../events/type-users.ts'
+import { warningOf } from '../../warning-types.ts'
 import { consumerWarnings, type NextRole } from './consumer-changes.ts'
-import { isShippedEvent, shippedEventWarnings } from './shipped-events.ts'
+import { isShippedEvent, shippedEventLosses, shippedEventWarnings } from './shipped-events.ts'
 
 type Tables = Pick<Control, 'roles' | 'eventTypes' | 'consumers' | 'members' | 'voters'>
 type Placed = RoleSpec & Placement
 
 const NODES_SHOWN = 5
 
-export function eventWarnings(control: Tables, next: NextRole): string[] {
+export function eventWarnings(control: Tables, next: NextRole): Warning[] {
   const present = control.roles.get(next.role)
   const known = entryTypeWarnings(present)
   return [
     ...entryTypeWarnings(next).filter(warning => !known.includes(warning)),
-    ...undeclaredWarnings(control, present, next),
-    ...typesTakenOver(control, next.role, next).map(
-      ({ id, role }) => `takes over the event type ${id} from the disabled role ${role}`
+    ...warningOf('consumer-may-stop', undeclaredWarnings(control, present, next)),
+    ...typesTakenOver(control, next.role, next).map(({ id, role }) =>
+      warningOf('event-type-shared', `takes over the event type ${id} from the disabled role ${role}`)
     ),
     ...declaredBy(next).flatMap(spec => [
-      ...affectedRoles(control, next, spec),
-      ...loosening(control, spec),
-      ...tightening(control, next, spec),
-      ...exposure(control, next, spec.type),
-      ...schemaRisks(control, next, spec)
+      ...warningOf('event-type-shared', affectedRoles(control, next, spec)),
+      ...warningOf('consumer-may-stop', tightening(control, next, spec)),
+      ...warningOf('root-acts-as-role', isGuarded(control, next, spec) ? [] : exposure(control, next, spec.type)),
+      ...warningOf('consumer-may-stop', schemaRisks(control, next, spec))
     ]),
-    ...consumerWarnings(control, next),
-    ...shippedEventWarnings(control, next)
+    ...warningOf('events-not-delivered', [...consumerWarnings(control, next), ...shippedEventWarnings(control, next)])
   ]
 }
+
+/** What the change opens of the restricted types, and the events that it takes from their consumers. */
+export const eventLosses = (control: Tables, next: NextRole): Loss[] => [
+  ...declaredBy(next).flatMap(spec =>
+    [...loosening(control, spec), ...(isGuarded(control, next, spec) ? exposure(control, next, spec.type) : [])].map(
+      (text): Loss => ({ kind: 'opens', name: `event-type/${spec.type}`, group: next.role, text })
+    )
+  ),
+  ...shippedEventLosses(control, next)
+]
+
+/** Whether the role runs, and only people may append the type so far. Only then can more holders open the type. */
+const isGuarded = (control: Tables, { role }: NextRole, { type }: EventTypeSpec): boolean =>
+  control.roles.has(role) && excludesRoles(presentNeeds(control, type))
 
 /** The types that a version uses and leaves to another role to declare. */
 function foreignTypes(version: RoleSpec | undefined): string[] {
@@ -69,7 +83,7 @@ function undeclaredWarnings({ eventTypes }: Tables, present: RoleSpec | undefine
 }
 
 /** Consumers get appended events, and never the cluster's own entries of the same name. */
-export function entryTypeWarnings(version: RoleSpec | undefined): string[] {
+export function entryTypeWarnings(version: RoleSpec | undefined): Warning[] {
   return (version?.consumes ?? []).flatMap(({ name, events }) =>
     events.filter(isEntryType).map(type => {
       const constant = NODE_EVENT_BY_ENTRY.get(type)?.replace(':', '_').toUpperCase()
@@ -77,7 +91,10 @@ export function entryTypeWarnings(version: RoleSpec | undefined): string[] {
         constant === undefined
           ? 'use "watches", or NODE_JOINED, NODE_FAILED, NODE_RETURNED and NODE_LEFT for nodes'
           : `use ${constant} from @hivemind/role`
-      return `gives the consumer ${name} only appended events named ${type}, and none of the cluster's entries; ${advice}`
+      return warningOf(
+        'events-not-delivered',
+        `gives the consumer ${name} only appended events named ${type}, and none of the cluster's entries; ${advice}`
+      )
     })
   )
 }

@@ -2,7 +2,7 @@
  * The events that a shipped role appends only if one of its settings asks for them: when its manifest declares them
  * after an upgrade, and what a change means for their consumers. Pure.
  */
-import { HivemindError } from '@hivemind/base'
+import { HivemindError, type Loss } from '@hivemind/base'
 import { enableCommandOf, SHIPPED_ROLES, shippedRoleOf } from '@hivemind/catalogue'
 import { type Control, declaredBy, errorOf, everyoneRuns, type Role, type RoleSpec } from '@hivemind/control'
 import { consumersOf } from '../../events/type-users.ts'
@@ -61,16 +61,18 @@ export function requireOwnEvents(next: NextRole): void {
 
 /** Each warning completes "this ...", and is given only by the change that causes it. */
 export const shippedEventWarnings = (control: Roles, next: NextRole): string[] =>
-  PRODUCERS.flatMap(producer =>
-    next.role === producer.name ? endedEvents(control, next, producer) : newConsumers(control, next, producer)
-  )
+  PRODUCERS.flatMap(producer => (next.role === producer.name ? [] : newConsumers(control, next, producer)))
+
+export const shippedEventLosses = (control: Roles, next: NextRole): Loss[] =>
+  PRODUCERS.flatMap(producer => (next.role === producer.name ? endedEvents(control, next, producer) : []))
 
 const isOn = (version: RoleSpec | undefined, { setting }: Producer): boolean => version?.config[setting] !== undefined
 
-function endedEvents(control: Roles, next: NextRole, producer: Producer): string[] {
+function endedEvents(control: Roles, next: NextRole, producer: Producer): Loss[] {
   const readers = consumersOf(control, producer.type)
   if (readers.length === 0 || isOn(next, producer) || !isOn(control.roles.get(next.role), producer)) return []
-  return [`turns off ${producer.setting}, so ${readers.join(', ')} will get no more ${producer.type} events`]
+  const text = `turns off ${producer.setting}, so ${readers.join(', ')} will get no more ${producer.type} events`
+  return [{ kind: 'skips', name: `event-type/${producer.type}`, text, remedy: `Keep the setting ${producer.setting}.` }]
 }
 
 function newConsumers({ roles }: Roles, next: NextRole, producer: Producer): string[] {

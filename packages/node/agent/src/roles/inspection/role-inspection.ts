@@ -1,6 +1,7 @@
 /** Runs the code of a role without granting the role: to read its manifest, to check its settings, or as a standby. */
+
 import { join } from 'node:path'
-import { canonical, type ErrorDetails, HivemindError } from '@hivemind/base'
+import { canonical, type ErrorDetails, HivemindError, type Warning } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { protectionsToLog, type Role, type RoleSpec, runsOn } from '@hivemind/control'
 import {
@@ -13,6 +14,7 @@ import {
   roleErrorOf
 } from '@hivemind/role/protocol'
 import { supportsInitialConfig } from '../../compat.ts'
+import { warningOf } from '../../warning-types.ts'
 import type { Launch, RoleSources, Sourced } from '../code/role-sources.ts'
 import { reviewSchemas } from '../code/schema-agreement.ts'
 import { setProcessTimeout, threadStateOf } from '../process/hang-detector.ts'
@@ -35,7 +37,7 @@ export interface RoleDescription extends RoleSpec {
 
 export interface ProposedRole extends RoleDescription {
   /** About its types of events. They are no part of the entry. */
-  readonly warnings?: readonly string[]
+  readonly warnings?: readonly Warning[]
 }
 
 export interface RoleExamination extends RoleDescription {
@@ -87,7 +89,7 @@ export class RoleInspection {
       throw new HivemindError(roleErrorOf('HIVE_ROLE_MANIFEST', hello.flaw))
     const found = descriptionOf(hello)
     const warnings = reviewSchemas(this.#options.control(), { ...found, source }, hello.disagreements ?? [])
-    return warnings.length === 0 ? found : { ...found, warnings }
+    return warnings.length === 0 ? found : { ...found, warnings: warningOf('consumer-may-stop', warnings) }
   }
 
   /** New settings and a rollback bring no new version. Under `role dev`, each save does. */

@@ -1,9 +1,9 @@
 /** Goal: a change of a role says what it means for events, and the same change says nothing a second time. */
-import { type EventAuthor, index, nodeId } from '@hivemind/base'
+import { type EventAuthor, index, lossId, nodeId } from '@hivemind/base'
 import { type Consumer, type ConsumerSpec, declaredBy, type EventType, type Role } from '@hivemind/control'
 import t from 'tap'
 import { type NextRole, replayError } from '../../../src/roles/code/consumer-changes.ts'
-import { eventWarnings } from '../../../src/roles/code/event-changes.ts'
+import { eventLosses, eventWarnings } from '../../../src/roles/code/event-changes.ts'
 import { applied, MANIFEST } from '../../http/fixtures/applied.ts'
 
 const VOTER = nodeId('12D3KooWa')
@@ -62,8 +62,6 @@ const CASES: Readonly<Record<string, readonly [NextRole[], NextRole, ...RegExp[]
   'a declared import': [[declaring()], importing],
   'a type in use': [[consuming({}, 'bill')], declaring(), /^declares sold, which other roles use: bill$/],
   'an excluded producer': [[producing], declaring('admin'), /till cannot append it/],
-  'a looser type': [[declaring('admin')], declaring('operator'), /^lets operators append sold.* to admins$/],
-  'an opened type': [[declaring('role')], declaring(), /^lets every node and operator append sold/],
   'a stricter type': [
     [declaring('operator'), consuming({}, 'bill')],
     declaring('admin'),
@@ -92,6 +90,22 @@ t.test('a change gives its warnings once', async t => {
     t.equal(warnings.length, expected.length, name)
     t.match(warnings, expected, name)
     t.strictSame(eventWarnings(clusterWith([...enabled, next]), next), [], name)
+  }
+})
+
+t.test('a change that lets more callers append a restricted type is a loss', async t => {
+  const cases: ReadonlyArray<readonly [NextRole[], NextRole, ...RegExp[]]> = [
+    [[declaring('admin')], declaring('operator'), /^opens:event-type\/sold lets operators append sold.* to admins$/],
+    [[declaring('role')], declaring(), /^opens:event-type\/sold lets every node and operator append sold/],
+    [[declaring('admin')], declaring('admin', { members: [PLAIN] }), /^opens:event-type\/sold lets root on b append/],
+    [[], declaring('admin', { members: [PLAIN] })],
+    [[declaring()], declaring('admin')]
+  ]
+  for (const [enabled, next, ...expected] of cases) {
+    const losses = eventLosses(clusterWith(enabled), next).map(loss => `${lossId(loss)} ${loss.text}`)
+    t.equal(losses.length, expected.length)
+    t.match(losses, expected)
+    t.strictSame(eventLosses(clusterWith([...enabled, next]), next), [])
   }
 })
 

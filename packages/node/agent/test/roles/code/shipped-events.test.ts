@@ -3,7 +3,12 @@ import { index, nodeId } from '@hivemind/base'
 import type { Role } from '@hivemind/control'
 import t from 'tap'
 import type { NextRole } from '../../../src/roles/code/consumer-changes.ts'
-import { requireOwnEvents, shippedEventWarnings, withoutEarlyEvents } from '../../../src/roles/code/shipped-events.ts'
+import {
+  requireOwnEvents,
+  shippedEventLosses,
+  shippedEventWarnings,
+  withoutEarlyEvents
+} from '../../../src/roles/code/shipped-events.ts'
 import { applied, MANIFEST } from '../../http/fixtures/applied.ts'
 
 const TYPE = 'hivemind.ssh-usage'
@@ -62,9 +67,7 @@ const WARNINGS: Readonly<Record<string, readonly [NextRole[], NextRole, ...RegEx
   'a consumer without the role': [[], BILL, /run: hivemind role enable ssh-proxy, and then: hivemind role update/],
   'a consumer without the setting': [[OFF], BILL, /run: hivemind role update accounts --set usageEvents=1h$/],
   'a consumer after the setting': [[ON], BILL, /afterwards: hivemind role restart accounts$/],
-  'the setting after a consumer': [[OFF, BILL], ON],
-  'the end of the setting': [[ON, BILL], OFF, /^turns off usageEvents, so bill will get no more/],
-  'the end of a setting that nobody needs': [[ON], OFF]
+  'the setting after a consumer': [[OFF, BILL], ON]
 }
 
 t.test('a change that leaves a consumer without totals says so once', async t => {
@@ -74,4 +77,12 @@ t.test('a change that leaves a consumer without totals says so once', async t =>
     t.match(warnings, expected, name)
     t.strictSame(shippedEventWarnings(clusterWith([...enabled, next]), next), [], name)
   }
+})
+
+t.test('turning the events off is a loss while a consumer reads them', async t => {
+  t.match(shippedEventLosses(clusterWith([ON, BILL]), OFF), [
+    { kind: 'skips', text: /^turns off usageEvents, so bill/ }
+  ])
+  t.strictSame(shippedEventLosses(clusterWith([ON]), OFF), [])
+  t.strictSame(shippedEventLosses(clusterWith([OFF, BILL]), OFF), [])
 })

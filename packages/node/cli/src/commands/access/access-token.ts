@@ -7,7 +7,8 @@ import {
   parseRange,
   readEventTypes,
   readScope,
-  type TokenScope
+  type TokenScope,
+  type Warning
 } from '@hivemind/base'
 import { type Context, chosen, defineCommand, usageError } from '@hivemind/command'
 import {
@@ -45,14 +46,14 @@ function networksIn(text: string): string[] {
 }
 
 /** @returns warnings @throws {HivemindError} if the cluster cannot enforce the scope */
-async function checkScope(context: Context, scope: TokenScope): Promise<readonly string[]> {
+async function checkScope(context: Context, scope: TokenScope): Promise<readonly Warning[]> {
   const checks = await ROLE_CLIENTS.extensionsOf('access-token create --apps')
   return (await Promise.all(checks.map(async check => await check(context, scope)))).flat()
 }
 
 const NAME = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/
 
-async function undeclaredWarnings(client: Client, types: readonly string[]): Promise<readonly string[]> {
+async function undeclaredHints(client: Client, types: readonly string[]): Promise<readonly string[]> {
   const { items } = await client.call('event-type-list', {})
   return types
     .filter(type => !items.some(declared => declared.type === type))
@@ -105,10 +106,8 @@ export const accessTokenCreate = defineCommand({
         `a ${permission} token has its own permissions: remove --person, and name the token after its user`
       )
     const client = await context.client()
-    const warnings = [
-      ...(scope === undefined ? [] : await checkScope(context, scope)),
-      ...(events === undefined ? [] : await undeclaredWarnings(client, events))
-    ]
+    const warnings = scope === undefined ? [] : await checkScope(context, scope)
+    const hints = events === undefined ? [] : await undeclaredHints(client, events)
     const limits = {
       ...(scope && { scope: { ...scope, apps: [...scope.apps], hosts: [...scope.hosts], grants: [...scope.grants] } }),
       ...(events && { events })
@@ -126,7 +125,8 @@ export const accessTokenCreate = defineCommand({
     const rights = limitText === undefined ? permission : `${permission} (${limitText})`
     if (context.output.form === 'table')
       context.progress.hint(`${name}: ${rights}, ${formatDuration(ttl)}; it is not shown again`)
-    for (const warning of warnings) context.progress.print(`warning: ${warning}`)
+    for (const warning of warnings) context.progress.warn(warning)
+    for (const hint of hints) context.progress.hint(hint)
     return EXIT.ok
   }
 })

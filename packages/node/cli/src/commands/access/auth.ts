@@ -1,4 +1,5 @@
 /** `hivemind auth`: signs in and out, tells what the caller may do, and sets the provider for single sign-on. */
+
 import { type CallerAccess, type Client, parseLoginLink, readAccessToken, readLogin } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { permissionText } from '@hivemind/catalogue'
@@ -9,6 +10,7 @@ import { routeOf } from '../../access/command-routes.ts'
 import { scopeText } from '../../access/permissions.ts'
 import { signIn, signOn } from '../../access/sign-in.ts'
 import { lacksField } from '../../compat.ts'
+import { warningOf } from '../../warning-types.ts'
 
 export const authLogin = defineCommand({
   name: 'auth login',
@@ -185,7 +187,8 @@ export const authProvider = defineCommand({
       const lost = Object.entries(Object(before.item.definition['groups']) as Record<string, string>)
         .filter(([group]) => !Object.hasOwn(definition.groups, group))
         .map(pair => pair.join('='))
-      if (lost.length > 0) context.progress.print(`warning: these groups cannot sign in any more: ${lost.join()}`)
+      if (lost.length > 0)
+        context.progress.warn(warningOf('access-ends', `these groups cannot sign in any more: ${lost.join()}`))
     } catch (error) {
       if (!(error instanceof HivemindError) || error.code !== 'HIVE_NOT_FOUND') throw error
       const body = {

@@ -1,6 +1,7 @@
 /**
  * `hivemind secret`: manages the secrets that roles read, and the key that encrypts them. No command prints a value.
  */
+
 import { type Client, newRecoveryKey, type Secret } from '@hivemind/api'
 import { EXIT, HivemindError, LIMITS } from '@hivemind/base'
 import { type Context, defineCommand, usageError } from '@hivemind/command'
@@ -22,6 +23,7 @@ import { newKeyFile, newKeyFileOption, type RecoveryKeyFile } from '../../access
 import { acceptsRecoveryKey } from '../../compat.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
 import { forecastSecret, listRoles } from '../../roles/forecast.ts'
+import { warningOf } from '../../warning-types.ts'
 
 export const secretSet = defineCommand({
   name: 'secret set',
@@ -81,9 +83,12 @@ export const secretSet = defineCommand({
     if (!keeps && secret.version > 1) context.progress.hint('(it replaced the earlier value)')
     const lost = before.filter(role => roles?.includes(role) === false)
     if (lost.length > 0) {
-      context.progress.print(
-        `warning: ${lost.join(', ')} may not read ${name} any more. To allow it again: ` +
-          `hivemind secret set ${name} --keep-value --add-roles ${lost.join()}`
+      context.progress.warn(
+        warningOf(
+          'access-ends',
+          `${lost.join(', ')} may not read ${name} any more. To allow it again: ` +
+            `hivemind secret set ${name} --keep-value --add-roles ${lost.join()}`
+        )
       )
     }
     if (isNewKey === false) recallRecoveryKey(context)
@@ -179,7 +184,7 @@ export const secretRemove = defineCommand({
       .map(
         role => `removes the secret ${name} from the ${role.name} role, which will fail wherever it needs the secret`
       )
-    await announce(context, losses, { yes: true })
+    await announce(context, warningOf('access-ends', losses), { yes: true })
     await confirm(context, yes, name, `remove the secret ${name}, whose value cannot be shown or recovered`)
     const reply = await client.call('secret-remove', { params: { name }, query: { ...reasonOf(reason) } })
     showWritten(context, reply, `removed ${name}`)
@@ -228,7 +233,7 @@ export const secretRotate = defineCommand({
       const code = await afterRotation(context)
       if (code !== EXIT.ok) return code
     }
-    return EXIT.ok
+    return file === undefined || file.isWritten ? EXIT.ok : EXIT.partial
   }
 })
 

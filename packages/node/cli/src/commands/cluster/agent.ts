@@ -301,23 +301,28 @@ export const agentReset = defineCommand({
       mkdirSync(join(archive, 'roles'), { recursive: true, mode: 0o700 })
       for (const name of names) renameDurably(join(dataDir, name), join(archive, name))
     }
-    await stopOrphans(context, dataDir)
+    const isComplete = await stopOrphans(context, dataDir)
     context.output.show({
       kind: 'AgentReset',
       item: { dataDir, archive },
       text: () =>
         archive === null ? `${dataDir} belongs to no node` : `moved identity, settings and log to ${archive}`
     })
-    return EXIT.ok
+    return isComplete ? EXIT.ok : EXIT.partial
   }
 })
 
-/** Programs outlive their agent. Without a cluster, an ssh proxy would admit the users that it knew for ever. */
-async function stopOrphans(context: Context, directory: string): Promise<void> {
-  if (!existsSync(join(directory, 'processes'))) return
+/**
+ * Programs outlive their agent. Without a cluster, an ssh proxy would admit the users that it knew for ever.
+ *
+ * @returns whether all have stopped
+ */
+async function stopOrphans(context: Context, directory: string): Promise<boolean> {
+  if (!existsSync(join(directory, 'processes'))) return true
   const { stopped, running } = await runOffline<StoppedProcesses>(context, { type: 'processes-stop', directory })
   if (stopped.length > 0) context.progress.done(`processes stopped: ${stopped.length}`)
-  for (const pid of running) context.progress.print(`warning: the process with pid ${pid} still runs: end it yourself`)
+  for (const pid of running) context.progress.failed(`the process with pid ${pid} still runs: end it yourself`)
+  return running.length === 0
 }
 
 function expectStopped(dataDir: string): void {

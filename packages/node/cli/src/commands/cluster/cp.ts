@@ -1,6 +1,6 @@
 /** `hivemind cp`: lists and changes the voters, which form the control plane. */
 import type { Client, ControlPlanePeer, Member } from '@hivemind/api'
-import { EXIT, HivemindError } from '@hivemind/base'
+import { EXIT, HivemindError, relayedWarnings } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
 import { confirm } from '@hivemind/command/input'
 import {
@@ -87,7 +87,7 @@ export const cpAdd = defineCommand({
   async run({ operands: [name = ''], options }, context) {
     const client = await context.client()
     const reply = await client.call('control-plane-add', { params: { name }, body: reasonOf(options.reason) })
-    for (const warning of reply.item.warnings ?? []) context.progress.print(`warning: ${warning}`)
+    for (const warning of relayedWarnings(reply.item.warnings)) context.progress.warn(warning)
     if (!options.detach) await waitForVoterChange(context, client, reply.item.member, 'voter', options.wait)
     showWritten(
       context,
@@ -165,7 +165,7 @@ export const cpReplace = defineCommand({
       member: found.item,
       by: (await client.call('member-show', { params: { name: by } })).item
     }
-    for (const warning of reply?.item.warnings ?? []) context.progress.print(`warning: ${warning}`)
+    for (const warning of relayedWarnings(reply?.item.warnings)) context.progress.warn(warning)
     if (!options.detach) {
       await waitForVoterChange(context, client, successor, 'voter', options.wait)
       await waitForVoterChange(context, client, member, 'none', options.wait)

@@ -102,7 +102,7 @@ async function createCluster(
     })
     showRecoveryKey(context, recoveryKey, 'first')
     if (output.form === 'table') suggestJoining(context, status.agent.advertise[0])
-    return EXIT.ok
+    return keyFile === undefined || keyFile.isWritten ? EXIT.ok : EXIT.partial
   } catch (error) {
     return cleanUpAndThrow(dataDir, started, error)
   }

@@ -1,8 +1,9 @@
 /** `hivemind join-request`: lists, approves and denies the nodes that ask to join without a token. */
+
 import type { Client, JoinRequest } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
-import { canAsk, confirmOnTerminal } from '@hivemind/command/input'
+import { confirm } from '@hivemind/command/input'
 import {
   ageText,
   emptyText,
@@ -17,6 +18,7 @@ import {
   yesOption
 } from '@hivemind/command/output'
 import { listNames } from '../../cluster/node-data.ts'
+import { warningOf } from '../../warning-types.ts'
 
 const requestOperand = {
   name: 'ID',
@@ -146,8 +148,8 @@ export const joinRequestApprove = defineCommand({
   name: 'join-request approve',
   about: 'Approve a join request.',
   details:
-    'Approving a request of hivemind join --replace removes the old node of that name permanently. On a ' +
-    'terminal, the command asks first. A member that hivemind epoch bump --require-approval has shut out waits ' +
+    'Approving a request of hivemind join --replace removes the old node of that name permanently. The ' +
+    'command asks first, or needs --yes. A member that hivemind epoch bump --require-approval has shut out waits ' +
     'here too, even while it is down. Once approved, it returns by itself, with its data and roles.',
   examples: ['hivemind join-request approve J-5512', 'hivemind join-request approve web-4'],
   operands: [requestOperand],
@@ -164,8 +166,8 @@ export const joinRequestApprove = defineCommand({
       }
     )
     if (old !== undefined) {
-      if (options.yes || !canAsk(context)) context.progress.print(`warning: this will ${replacementText(old)}`)
-      await confirmOnTerminal(context, options.yes, old.name, replacementText(old))
+      if (options.yes) context.progress.warn(warningOf('confirmed-effect', `this will ${replacementText(old)}`))
+      await confirm(context, options.yes, old.name, replacementText(old))
     }
     const reply = await client.call('join-request-approve', { params: { id }, body: reasonOf(options.reason) })
     showWritten(context, reply, `approved ${reply.item.request}`, `${reply.item.request} was approved before`)

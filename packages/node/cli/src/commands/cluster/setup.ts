@@ -119,7 +119,7 @@ export const setup = defineCommand({
       changeRecord(context.io.env, name, { id, ...(isNew && { owesKey: true }) })
       const keeper = new Keeper(context, target)
       const cluster = await performSetup(prepared, keeper, tools)
-      if (prepared.request.needsContext) await checkContext(context, name, prepared.gateway.destination)
+      const works = !prepared.request.needsContext || (await checkContext(context, name, prepared.gateway.destination))
       context.progress.clear()
       context.output.show({
         kind: 'ClusterSetUp',
@@ -127,7 +127,7 @@ export const setup = defineCommand({
         text: () => `set up ${nodes.map(node => node.name).join(', ')} in the cluster ${name} (${cluster})`
       })
       if (keeper.key !== null) changeRecord(context.io.env, name, { owesKey: false })
-      return EXIT.ok
+      return works ? EXIT.ok : EXIT.partial
     })
   }
 })
@@ -199,12 +199,16 @@ class Keeper implements SetupKeeper {
   }
 }
 
-/** Try the new context. A failure is only a warning, because the cluster itself is complete. */
-async function checkContext(context: Context, name: string, destination: string): Promise<void> {
-  await askCluster(context, locateContext(context.io.env, name), true).catch(({ message }: Error) => {
-    context.progress.print(
-      `warning: the context does not work from here: ${message}. Open its port in your provider's ` +
+/** Try the new context. If that fails, the cluster itself is still complete. */
+async function checkContext(context: Context, name: string, destination: string): Promise<boolean> {
+  try {
+    await askCluster(context, locateContext(context.io.env, name), true)
+    return true
+  } catch (error) {
+    context.progress.failed(
+      `the context does not work from here: ${(error as Error).message}. Open its port in your provider's ` +
         `firewall, or run commands on ${destination}. docs/how-to/setup.md shows a tunnel through a jump host.`
     )
-  })
+    return false
+  }
 }

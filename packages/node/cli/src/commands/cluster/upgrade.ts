@@ -1,4 +1,5 @@
 /** `hivemind upgrade`: shows, performs and finishes a rolling upgrade. */
+
 import type { Client, Member, Status } from '@hivemind/api'
 import { EXIT, HivemindError } from '@hivemind/base'
 import { defineCommand, errorOf, usageError } from '@hivemind/command'
@@ -16,6 +17,7 @@ import {
 import { followUpdate, outdatedRoles } from '@hivemind/command/roles'
 import { groupByVersion, planUpgrade, type UpgradePlan } from '../../cluster/upgrade-plan.ts'
 import { lacksRoute } from '../../compat.ts'
+import { warningOf } from '../../warning-types.ts'
 
 export const upgradeStatus = defineCommand({
   name: 'upgrade status',
@@ -199,7 +201,10 @@ export const upgradeFinish = defineCommand({
     const outdated = await outdatedRoles(client)
     const roles = outdated.map(({ name }) => name)
     const losses = [
-      `restarts ${roles.join(', ')} on one node at a time, and then no node can go back to the previous release`,
+      warningOf(
+        'no-way-back',
+        `restarts ${roles.join(', ')} on one node at a time, and then no node can go back to the previous release`
+      ),
       ...(await (await import('../../roles/forecast.ts')).forecastUpdates(context, outdated))
     ]
     if (roles.length > 0) await announce(context, losses, { yes: true })

@@ -47,6 +47,7 @@ import {
 } from '../../agent/restore.ts'
 import { startAgent } from '../../agent/start.ts'
 import { ROLE_CLIENTS } from '../../generated/role-clients.ts'
+import { warningOf } from '../../warning-types.ts'
 
 export const backupSave = defineCommand({
   name: 'backup save',
@@ -257,9 +258,12 @@ export const backupVerify = defineCommand({
         ].join('\n')
     })
     if (keyFile === undefined && secrets.unreadable.length > 0) {
-      context.progress.print(
-        `warning: ${secrets.unreadable.length} secrets were not tested. They need ` +
-          `${keysText(secrets.keys)}: add --recovery-key-file FILE`
+      context.progress.warn(
+        warningOf(
+          'not-checked',
+          `${secrets.unreadable.length} secrets were not tested. They need ` +
+            `${keysText(secrets.keys)}: add --recovery-key-file FILE`
+        )
       )
     }
     if (failed.length === 0) return EXIT.ok

@@ -1,4 +1,5 @@
 /** `hivemind event-type`: shows and removes the types of events that roles have declared. */
+
 import type { DeclaredEventType } from '@hivemind/api'
 import { EXIT, producerTokensOf, withProducerTokens } from '@hivemind/base'
 import { defineCommand } from '@hivemind/command'
@@ -15,6 +16,7 @@ import {
   yesOption
 } from '@hivemind/command/output'
 import { explainOldAgent } from '../../compat.ts'
+import { warningOf } from '../../warning-types.ts'
 
 const TYPE = { name: 'TYPE', about: 'A declared type of events.' } as const
 const explainAge = explainOldAgent('0.1.7', 'does not support declared event types')
@@ -121,7 +123,7 @@ export const eventTypeRemove = defineCommand({
     const { item } = await client.call('event-type-show', { params: { type } }).catch(explainAge)
     // The leader refuses to remove the declaration of an enabled role.
     if (!item.enabled) {
-      await announce(context, lostByRemoving(item), { yes: true })
+      await announce(context, warningOf('confirmed-effect', lostByRemoving(item)), { yes: true })
       await confirm(context, yes, type, `remove the declaration of ${type}, so that its events are no longer checked`)
     }
     const reply = await client.call('event-type-remove', { params: { type }, query: { ...reasonOf(reason) } })

@@ -4,7 +4,7 @@
  */
 import { dirname, isAbsolute, resolve } from 'node:path'
 import type { Role } from '@hivemind/api'
-import { didYouMean, EXIT, HivemindError, NAMES } from '@hivemind/base'
+import { didYouMean, EXIT, HivemindError, NAMES, relayedWarnings } from '@hivemind/base'
 import { type Property, SHIPPED_ROLES, shippedRoleOf } from '@hivemind/catalogue'
 import { errorOf, usageError } from '@hivemind/command'
 import {
@@ -162,7 +162,7 @@ async function send(change: Change, session: Session): Promise<Outcome> {
         : await forecastRole(session.context, enabled, { config, isEligible: node => isChosen(body, node) })
     return {
       spec: normalised({ ...spec, settings: config }, name),
-      losses: [...losses, ...trial.losses, ...(role.warnings ?? [])]
+      losses: [...losses, ...trial.losses, ...relayedWarnings(role.warnings)]
     }
   }
   const now = (await client.call('role-list', {})).items.find(one => one.name === name)

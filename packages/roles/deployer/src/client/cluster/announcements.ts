@@ -1,6 +1,6 @@
 /** Says what an order takes away, the heaviest first, and refuses its losses or asks the user before it is sent. */
 
-import { type Loss, lossId, refusedLosses } from '@hivemind/base'
+import { announcementLine, type Loss, lossId, refusedLosses, relayedWarnings, warningLine } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { askToGoOn, canAsk, confirm, confirmOnTerminal, requireAccepted, tryAccepting } from '@hivemind/command/input'
 import { paint, printable } from '@hivemind/command/output'
@@ -70,11 +70,11 @@ function warningsOf(plan: Plan, accepted: ReadonlySet<string>): Consequence[] {
 
 /** Scripts read the `warnings` of a plan from stdout, and what it takes away from stderr. */
 function print({ output, progress }: Context, { field, text }: Consequence): void {
-  const line = printable(text)
-  if (field === 'losses') progress.print(`warning: this deletes ${line}`)
-  else if (field === 'announcements') progress.print(`warning: this ${line}`)
-  else if (output.form === 'table') output.write(`${paint(output.style, 'yellow', 'warning:')} ${line}\n`)
-  else progress.print(`warning: ${line}`)
+  for (const warning of relayedWarnings([printable(field === 'losses' ? `deletes ${text}` : text)])) {
+    if (field !== 'warnings') progress.print(announcementLine(warning))
+    else if (output.form !== 'table') progress.warn(warning)
+    else output.write(`${warningLine(warning, label => paint(output.style, 'yellow', label))}\n`)
+  }
 }
 
 /**

@@ -38,7 +38,6 @@ export async function isUpgraded(client: Client, capability: string = RUNTIME_OP
 async function fitUpdateOrders(context: Context, project: Project): Promise<Project> {
   const isUsed = project.services.some(({ spec }) => spec.stopsFirst)
   if (!isUsed || (await isUpgraded(await context.client(), PRESENT_MEMORY))) return project
-  context.progress.hint('note: until "hivemind upgrade finish", update_config.order is ignored')
   return { ...project, services: project.services.map(one => ({ ...one, spec: withoutUpdateOrder(one.spec) })) }
 }
 
@@ -67,7 +66,6 @@ export async function fitToCluster(context: Context, given: Project): Promise<Pr
   const known = ({ spec }: ProjectService) => (knowsAppArmor ? spec : withoutAppArmor(spec))
   if (await isUpgraded(client))
     return { ...project, services: project.services.map(one => ({ ...one, spec: { runtime: {}, ...known(one) } })) }
-  context.progress.hint('note: until "hivemind upgrade finish", services get the behaviour and limits of release 0.1.2')
   return { ...project, services: project.services.map(withoutRuntime) }
 }
 
@@ -139,16 +137,14 @@ export async function askToApply(context: Context, request: ApplyRequest, option
     if (project !== undefined && declinesKey(error, 'project')) return await askToApply(context, others, options)
     if (!declinesKey(error, 'safeguards')) throw error
   }
-  const { safeguards: { volumeAliases = {}, unset = [] } = {}, commit: _commit, ...known } = request
+  const { safeguards: { volumeAliases = {} } = {}, commit: _commit, ...known } = request
   if (Object.keys(volumeAliases).length > 0) {
     const { notes } = await askDeployer<Plan>(context, 'app-apply', known, { dryRun: true })
     const message = 'release 0.1.3 ignores the "name" of a volume: keep its old key until all nodes are upgraded'
     if (notes.some(note => note.startsWith('these volumes are no longer used')))
       throw new HivemindError(errorOf('HIVE_CLI_REFUSED', message))
   }
-  const plan = await askDeployer<Plan>(context, 'app-apply', known, options)
-  const warning = 'until all nodes are upgraded, unset variables are not checked for values that would be lost'
-  return unset.length === 0 ? plan : { ...plan, warnings: [warning] }
+  return await askDeployer<Plan>(context, 'app-apply', known, options)
 }
 
 /**

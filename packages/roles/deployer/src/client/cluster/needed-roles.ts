@@ -76,9 +76,7 @@ export interface Consent {
 export async function enableRoles(context: Context, services: Specs, consent: Consent): Promise<ExitCode> {
   const missing = await findMissingRoles(context, services)
   if (consent['agree-terms'] && !missingRoles(services, []).some(isForHttps))
-    context.progress.hint(
-      'note: --agree-terms has no effect, because no route has a host name that a public CA accepts'
-    )
+    context.progress.hint('--agree-terms has no effect, because no route has a host name that a public CA accepts')
   if (missing.length === 0) return EXIT.ok
   const client = await context.client()
   const enabled: Array<Pick<Role, 'name' | 'revision'>> = []
@@ -121,6 +119,6 @@ async function chooseRoles(
   const terms = `Order certificates for HTTPS from Let's Encrypt, and accept its terms (${TERMS})?`
   const isNew = required.length > 0 && !consent.yes
   if (isAdmin && (consent['agree-terms'] || (isNew && (await agrees(context, terms))))) return missing
-  context.progress.hint(`note: ${httpsNote(https)}`)
+  context.progress.hint(httpsNote(https))
   return required
 }

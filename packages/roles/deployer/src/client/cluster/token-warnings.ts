@@ -1,11 +1,13 @@
 /**
  * Tells an admin who creates a deployer's token what that token will be refused, while there is time to plan for it.
  */
-import { HivemindError, type Loss, type TokenScope } from '@hivemind/base'
+
+import { HivemindError, type Loss, type TokenScope, type Warning } from '@hivemind/base'
 import type { Context } from '@hivemind/command'
 import { requireAccepted } from '@hivemind/command/input'
 import { askWarnings } from '@hivemind/command/roles'
 import { listed, someOf } from '../../lists.ts'
+import { warningOf } from '../../warning-types.ts'
 import { requireScopedTokens } from './compat.ts'
 import { askDeployer } from './requests.ts'
 
@@ -14,7 +16,7 @@ interface Unlimited {
   readonly unlimited: readonly string[]
 }
 
-export async function checkScope(context: Context, { apps }: TokenScope): Promise<readonly string[]> {
+export async function checkScope(context: Context, { apps }: TokenScope): Promise<readonly Warning[]> {
   await requireScopedTokens(await context.client())
   await requireAccepted(context, await runcLosses(context))
   const ask = async <Item>(name: string): Promise<readonly Item[]> =>
@@ -23,10 +25,10 @@ export async function checkScope(context: Context, { apps }: TokenScope): Promis
       throw error
     })
   const [unlimited, closed] = await Promise.all([ask<Unlimited>('app-unlimited'), ask<string>('app-closed')])
-  return [
+  return warningOf('token-restricted', [
     ...unlimited.map(limitWarning),
     ...listed('this token cannot change these applications, which share a network with one outside --apps', closed)
-  ]
+  ])
 }
 
 /** The agent refuses the token for this too, except in release 0.1.8. */

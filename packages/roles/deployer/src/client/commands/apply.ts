@@ -6,7 +6,7 @@
  * files are the configuration of a cluster instead, both commands hand them to the core.
  */
 
-import { EXIT } from '@hivemind/base'
+import { EXIT, type Warning } from '@hivemind/base'
 import { type Context, defineCommand } from '@hivemind/command'
 import type { CoreServices } from '@hivemind/command/clients'
 import { canAsk } from '@hivemind/command/input'
@@ -152,7 +152,7 @@ async function safeguardsOf(
   }
 }
 
-const withWarnings = (plan: Plan, more: readonly string[]): Plan => ({
+const withWarnings = (plan: Plan, more: readonly Warning[]): Plan => ({
   ...plan,
   warnings: [...(plan.warnings ?? []), ...more]
 })

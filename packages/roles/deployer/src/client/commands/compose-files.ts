@@ -131,7 +131,7 @@ export const appCheck = defineCommand({
         [
           servicesText(project, style),
           '',
-          ...formatNotes(notes).map(note => `note: ${note}`),
+          ...formatNotes(notes),
           `${name} is valid${services.some(({ spec }) => needsAdmin(spec)) ? ', and needs an admin' : ''}`
         ].join('\n')
     })

@@ -1,7 +1,7 @@
 /** `hivemind app cp`: this machine's end of a copy. The other end is the hypervisor of a replica. */
 
 import { pipeline } from 'node:stream/promises'
-import { HivemindError } from '@hivemind/base'
+import { EXIT, HivemindError } from '@hivemind/base'
 import { shippedPermission } from '@hivemind/catalogue'
 import { type Context, defineCommand, errorOf, throwIfInterrupted, usageError } from '@hivemind/command'
 import { printable } from '@hivemind/command/output'
@@ -20,7 +20,7 @@ import type { Tunnel } from '@hivemind/system/tunnel'
 import { declinesKey, explainOldDeployer, isUpgraded, lacksTunnelAsk } from '../cluster/compat.ts'
 import { askDeployer, fetchStatus } from '../cluster/requests.ts'
 import { showCopied } from '../copy-result.ts'
-import { expectOneTarget, filesAt, identifySource, showSource, sourceWarnings } from '../copy-source.ts'
+import { expectOneTarget, filesAt, identifySource, reviewSource, showSource } from '../copy-source.ts'
 import { awaitRunEnd, inContainer } from './run.ts'
 
 interface Paths {
@@ -115,12 +115,13 @@ export const appCopy = defineCommand({
           await openTunnel(context, { role: 'hypervisor', ask: 'copy', on, input: { ...input, ...fields } })
         return { ...(await transfer(connect)), replica, isStopped: key !== undefined }
       })
-      if (direction === 'in' && (isStopped || archive)) {
-        const finished = { beganMs, endedMs: Date.now(), callerUid: archive || user ? undefined : process.getuid?.() }
-        for (const warning of sourceWarnings(filesAt(source, manner.followsLink), finished))
-          context.progress.print(`warning: ${printable(warning)}`)
-      }
-      return showCopied(context, { ...copied, ...paths, app: name })
+      const isReviewed = direction === 'in' && (isStopped || archive)
+      const finished = { beganMs, endedMs: Date.now(), callerUid: archive || user ? undefined : process.getuid?.() }
+      const { flaws, remarks } = reviewSource(isReviewed ? filesAt(source, manner.followsLink) : [], finished)
+      for (const remark of remarks) context.progress.print(printable(remark))
+      for (const flaw of flaws) context.progress.failed(flaw)
+      const code = showCopied(context, { ...copied, ...paths, app: name })
+      return flaws.length === 0 ? code : EXIT.partial
     } catch (error) {
       throwIfInterrupted(context.io.stop, 'Existing files were replaced only by complete copies.')
       if (lacksTunnelAsk(error))
@@ -143,10 +144,6 @@ async function isExactCopyPossible(context: Context, deletes: boolean): Promise<
   if (await isUpgraded(await context.client(), EXACT_COPIES)) return true
   const advice = 'upgrade all nodes, and run: hivemind upgrade finish'
   if (deletes) throw new HivemindError(errorOf('HIVE_CLI_REFUSED', `release 0.1.5 knows no --delete; ${advice}`))
-  context.progress.print(
-    'warning: with release 0.1.5, a copy loses holes, hard links, ACLs and attributes without reporting it, and a ' +
-      `copy out of a service may give a group more access than its ACL did; ${advice}`
-  )
   return undefined
 }
 

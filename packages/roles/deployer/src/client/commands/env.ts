@@ -129,22 +129,21 @@ async function readFile(context: Context, app: string, file: string): Promise<En
       'Build such a value under "environment" in the Compose file, where it tracks the stored variable.'
     )
   }
+  if (incomplete.length > 0) {
+    throw usageError(
+      `in these values, a $ refers to an unset variable: ${someOf(incomplete)}`,
+      'Use single quotes for a literal $, or set the variable.'
+    )
+  }
   const remarks = [
-    ...listed(
-      'warning: in these values, a $ refers to an unset variable; use single quotes for a literal $',
-      incomplete
-    ),
-    ...listed(
-      'note: these are stored already expanded, and will not change with the variables that they refer to',
-      derived
-    ),
-    ...(templates.size > values.size ? ['note: lines with only the name of an unset variable are skipped'] : [])
+    ...listed('these are stored already expanded, and will not change with the variables that they refer to', derived),
+    ...(templates.size > values.size ? ['lines with only the name of an unset variable are skipped'] : [])
   ]
   for (const remark of remarks) progress.print(printable(remark))
   return [...values].map(([name, value]) => ({ name, value }))
 }
 
-const formerValueWarning = ({ app, variables }: VariablesPlan): string =>
+const formerValueAdvice = ({ app, variables }: VariablesPlan): string =>
   `${app} keeps the previous value of ${someOf(variables)}; if you have changed it elsewhere too, such as a password ` +
   'in a database, change it back there'
 
@@ -168,17 +167,14 @@ async function order(
   }
   if (plan.changed) {
     const code = await followRollout(context, plan, given)
-    if (code !== EXIT.ok) context.progress.print(printable(`warning: ${formerValueWarning(plan)}`))
+    if (code !== EXIT.ok) context.progress.print(printable(formerValueAdvice(plan)))
     return code
   }
   const { app, variables, notes } = plan
   context.output.show({
     kind: 'ApplicationPlan',
     item: plan,
-    text: () =>
-      [`${verb} ${someOf(variables)} for ${app}; no service is replaced`, ...notes.map(note => `note: ${note}`)]
-        .map(printable)
-        .join('\n')
+    text: () => [`${verb} ${someOf(variables)} for ${app}; no service is replaced`, ...notes].map(printable).join('\n')
   })
   return EXIT.ok
 }

@@ -31,6 +31,7 @@ import {
   stallWatch
 } from '@hivemind/contracts'
 import { formatSize } from '@hivemind/system'
+import { warningOf } from '../../warning-types.ts'
 import { acceptedPlan, announcePlan, tryOrder } from '../cluster/announcements.ts'
 import { explainOldDeployer } from '../cluster/compat.ts'
 import { chosenBackup } from '../cluster/release-backup.ts'
@@ -296,7 +297,7 @@ async function followRestore(
     const wait = waitingFor(plan, status)
     if (wait === null) {
       const failing = failingDependents(status)
-      if (failing !== '') context.progress.print(`warning: ${printable(failing)}`)
+      if (failing !== '') context.progress.warn(warningOf('service-stops', printable(failing)))
       return restoreResult('restored')
     }
     if (hasDamagedBackup(status.restore) || isStalled(status.restore.obstacle, nowMs))
@@ -329,7 +330,9 @@ async function awaitDiscards(context: Context, plan: RestorePlan): Promise<void>
     const status = await withRetries(context, hint, async () => await fetchProgress(context, plan))
     if (status?.restore?.id !== plan.restore.id || status.restore.discarding === undefined) return
     if (performance.now() > endMs || failingDependents(status) !== '')
-      return context.progress.print('warning: the earlier disks are not deleted yet: hivemind volume disks')
+      return context.progress.warn(
+        warningOf('disks-kept', 'the earlier disks are not deleted yet: hivemind volume disks')
+      )
     context.progress.step('deleting the disks of earlier refreshes')
   }
 }

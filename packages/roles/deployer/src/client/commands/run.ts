@@ -66,8 +66,7 @@ export const appRun = defineCommand({
     const env = options.env?.flatMap(given => variableOf(given, context))
     const request = { name, service, command, entrypoint, detach, writeVolumes }
     const run = await askDeployer<OrderedRun>(context, 'app-run', request, reasonOf(reason))
-    if (run.readOnly.length > 0)
-      context.progress.hint(`note: read-only without --write-volumes: ${run.readOnly.join(', ')}`)
+    if (run.readOnly.length > 0) context.progress.hint(`read-only without --write-volumes: ${run.readOnly.join(', ')}`)
     if (!detach) return await attach(context, name, run, { env, noTty: options['no-tty'] })
     context.output.show({
       kind: 'ApplicationRun',

@@ -130,14 +130,14 @@ async function runBuild(context: Context, builder: Builder, job: BuildJob): Prom
   const { io, progress } = context
   const { caches = [], ...uncached } = job.build
   const usable = caches.flatMap(cache => cacheOptions(builder, cache))
-  if (usable.length < caches.length) progress.hint(`note: ${builder} supports only registry caches`)
+  if (usable.length < caches.length) progress.hint(`${builder} supports only registry caches`)
   const env = { ...io.env, ...Object.fromEntries(secretsOf(job).map(({ variable, value }) => [variable, value])) }
   const status = await runShown(context, builder, argumentsOf(builder, job, env), {
     env,
     stdin: job.build.dockerfileText
   })
   if (status === 0 || usable.length === 0) return status
-  progress.hint('note: the build failed; retrying without cache_from and cache_to')
+  progress.hint('the build failed; retrying without cache_from and cache_to')
   return await runBuild(context, builder, { ...job, build: uncached })
 }
 

@@ -1,5 +1,7 @@
 /** What `apply` says about the data after a release: whether a job may have changed it, and the way back. Pure. */
+import { warningLine } from '@hivemind/base'
 import type { AppStatus, ReleaseSnapshotStatus } from '@hivemind/contracts'
+import { warningOf } from '../../warning-types.ts'
 
 export interface DataChanges {
   /** Set if the release has failed after one of its jobs had begun. */
@@ -20,7 +22,14 @@ export function dataChangesOf(release: number, { snapshots = [], failedAfterJob 
 export function dataChangeLines(app: string, { mayHaveChangedData, snapshot, firstSnapshot }: DataChanges): string[] {
   const warnings =
     snapshot?.state === 'skipped' || snapshot?.state === 'dropped'
-      ? [`warning: the snapshot before release ${snapshot.release} was ${snapshot.state}: ${snapshot.reason}`]
+      ? [
+          warningLine(
+            warningOf(
+              'data-unavailable',
+              `the snapshot before release ${snapshot.release} was ${snapshot.state}: ${snapshot.reason}`
+            )
+          )
+        ]
       : []
   if (mayHaveChangedData !== true) return warnings
   const ways = [firstSnapshot, snapshot].flatMap(one => {

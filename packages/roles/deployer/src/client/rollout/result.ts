@@ -155,7 +155,7 @@ export function planText(plan: Plan, style: Style): string {
       )
     ),
     ...lines('disk', 'bold', plan.diskMiB ? [`reserves at least ${formatSize(plan.diskMiB * 1_048_576)} more`] : []),
-    ...lines('note', 'dim', notes),
+    ...notes.map(note => paint(style, 'dim', printable(note))),
     ...lines('needs an admin', 'yellow', needsAdmin),
     ...lines('refused', 'red', refusals)
   ].join('\n')

@@ -90,7 +90,7 @@ export const ACCESS: Cases = {
   readersOfRefreshedCopy: {
     web: MOUNT,
     disturb: deployer => addToken(deployer, 'shop'),
-    line: /^opens: deployer tokens that do not cover origin can read its data and secrets in shop: ci/,
+    line: /^loss reveals:shop: means that deployer tokens that do not cover origin can read its data and secrets in shop: ci/,
     orders: ['refresh'],
     spared: ['restore']
   },

@@ -1,8 +1,10 @@
 /** What a write to a guest, a volume or a network takes away. Pure. */
-import { APPLICATION_TAG, hasDisks, isMoving, newNetworkLosses } from '@hivemind/contracts'
-import type { Impact, ResourceRow } from '@hivemind/role'
+
+import { APPLICATION_TAG, type DeclaredImpact, hasDisks, isMoving, newNetworkLosses } from '@hivemind/contracts'
+import type { ResourceRow } from '@hivemind/role'
 import { isVxlan, NETWORK_KIND, type Network, readNetwork } from '../../shared/network.ts'
 import { isVolume, readVm, type Vm } from '../../shared/vm.ts'
+import { warningOf } from '../../warning-types.ts'
 import { groupOf } from '../cluster/groups.ts'
 import type { PlacementView } from '../view.ts'
 import { droppedSnapshots, moveLosses } from './moves.ts'
@@ -12,12 +14,12 @@ interface Write {
   readonly after: ResourceRow | null
 }
 
-export function resourceLosses({ before, after }: Write, view: PlacementView): readonly Impact[] {
+export function resourceLosses({ before, after }: Write, view: PlacementView): readonly DeclaredImpact[] {
   if (after?.kind === NETWORK_KIND)
     return before?.definition['subnet'] === after.definition['subnet'] ? [] : subnetLosses(after, view)
   const vm = view.vms.get(before?.id ?? '')
   if (vm === undefined) return []
-  if (after === null) return [...applicationLosses(vm, view), ...droppedSnapshots([vm], view)]
+  if (after === null) return [...warningOf('guest-stops', applicationLosses(vm, view)), ...droppedSnapshots([vm], view)]
   const next = readVm(after)
   const beginsToMove = typeof next !== 'string' && isMoving(next) && !isMoving(vm)
   return beginsToMove ? moveLosses([vm, ...groupOf(vm, view)], view) : []
@@ -34,7 +36,7 @@ function applicationLosses(vm: Vm, { networks, rows }: PlacementView): readonly 
     : []
 }
 
-function subnetLosses(row: ResourceRow, { hosts, networks }: PlacementView): readonly string[] {
+function subnetLosses(row: ResourceRow, { hosts, networks }: PlacementView): readonly DeclaredImpact[] {
   const network = readNetwork(row)
   if (typeof network === 'string' || !isVxlan(network)) return []
   const nodes = [...hosts.values()].flatMap(({ name, offer, routes, observedAddress }) =>
@@ -42,12 +44,16 @@ function subnetLosses(row: ResourceRow, { hosts, networks }: PlacementView): rea
   )
   const [neighbour, ...others] = isOpen(network) ? networks.filter(one => one.id !== row.id && isOpen(one)) : []
   return [
-    ...newNetworkLosses(row.name, row.definition, nodes),
+    ...warningOf('network-clash', newNetworkLosses(row.name, row.definition, nodes)),
     ...(neighbour === undefined
       ? []
       : [
-          `opens the network ${neighbour.name}${others.length > 0 ? ' and others' : ''} ` +
-            `to the guests of ${row.name}; only a network that is encrypted or has no gateway is isolated`
+          {
+            kind: 'opens' as const,
+            name: `network/${row.name}`,
+            text: `opens the network ${neighbour.name}${others.length > 0 ? ' and others' : ''} to the guests of ${row.name}`,
+            remedy: 'Only a network that is encrypted or has no gateway is isolated.'
+          }
         ])
   ]
 }

@@ -36,6 +36,8 @@ t.test('network add says which route it hides, and which network it opens', asyn
   t.match(await losses('10.8.1.0/24'), [/hides those addresses in the route to 10\.8\.0\.0\/16 on b$/])
   t.same([await losses('10.9.0.0/24'), await losses('10.8.1.0/24', { bridge: 'br0' })], [[], []])
   await cluster.role.ask('network-add', { name: 'office', subnet: '10.20.0.0/24' })
-  t.match(await losses('10.9.0.0/24'), [/^opens the network office to the guests of lan/])
+  t.match(await losses('10.9.0.0/24'), [
+    { kind: 'opens', name: 'network/lan', text: /^opens the network office to the guests of lan/ }
+  ])
   t.same(await losses('10.9.0.0/24', { gateway: 'none' }), [])
 })

@@ -1,10 +1,12 @@
 /** `hivemind user usage`: the traffic of users in the period of their quota, or in a calendar month. */
+import { warningLine } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, notFound, steadyNow } from '@hivemind/role'
 import { addMonths, formatDecimalSize, MONTH_PATTERN, MONTHS_KEPT, monthOf, previousMonth } from '@hivemind/system'
 import * as z from 'zod'
 import { oldestSingleDay } from '../../shared/accounting.ts'
 import { bytesIn, parseQuota, periodAt } from '../../shared/quota.ts'
 import { type User, unknownUser } from '../../shared/user.ts'
+import { warningOf } from '../../warning-types.ts'
 import { reportersText } from '../suspension.ts'
 import { keptMonths, totalsIn } from '../usage/month-totals.ts'
 import { DAY_BYTES_MAX } from '../usage/save-budget.ts'
@@ -58,8 +60,13 @@ export function resetWarnings(user: string, { usage }: AccountsView): readonly s
   return proxies.length === 0
     ? []
     : [
-        `warning: counts from ${proxies.join(', ')} are missing, so traffic from before this reset will count ` +
-          `against ${user} when they arrive`,
+        warningLine(
+          warningOf(
+            'counts-missing',
+            `counts from ${proxies.join(', ')} are missing, so traffic from before this reset will count ` +
+              `against ${user} when they arrive`
+          )
+        ),
         `When "hivemind user usage" no longer reports them as missing, run again: hivemind user reset ${user}`
       ]
 }

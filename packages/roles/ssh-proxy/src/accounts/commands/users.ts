@@ -2,7 +2,8 @@
  * The commands of `hivemind user` that the role `accounts` answers: `user usage`, and all that change users. The
  * proxies cannot write users, and answer the other commands (`ssh-proxy/commands.ts`).
  */
-import { USER, type UserDefinition } from '@hivemind/contracts'
+
+import { USER, type UserDefinition, warningLine } from '@hivemind/contracts'
 import { type Ask, type CommandInput, defineAsk, notFound, steadyNow } from '@hivemind/role'
 import * as z from 'zod'
 import { describeUser, isSuspended, userProblem } from '../../shared/access.ts'
@@ -19,6 +20,7 @@ import {
   userOf
 } from '../../shared/user.ts'
 import { announceWithdrawn } from '../../shared/withdrawals.ts'
+import { warningOf } from '../../warning-types.ts'
 import { dueSuspension, resetUsage } from '../enforcement.ts'
 import { withImpliedFields } from '../import/plan.ts'
 import { parseField, storedKeyLines } from '../import/user-file.ts'
@@ -85,7 +87,9 @@ async function rememberLimits(before: User, after: User, context: WriteContext):
   if (context.dryRun || formerLimits.afterCommand(before, after).length === 0) return []
   await context.refresh().catch(() => {}) // The previous command may have written the record.
   const error = await writeRecords(formerLimits.afterCommand(before, after), context)
-  return error === undefined ? [] : [`warning: an outdated file could undo this change: ${error.message}`]
+  return error === undefined
+    ? []
+    : [warningLine(warningOf('not-remembered', `an outdated file could undo this change: ${error.message}`))]
 }
 
 /** The groups and keys that a change takes from a user, as sentences. */

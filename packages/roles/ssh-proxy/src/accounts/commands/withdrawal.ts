@@ -1,10 +1,12 @@
 /** A command that takes access away waits until the proxies have applied that, and names those that have not. */
+
 import { setTimeout as delay } from 'node:timers/promises'
-import type { UserDefinition } from '@hivemind/contracts'
+import { type UserDefinition, warningLine } from '@hivemind/contracts'
 import { type ResourceRow, steadyNow, type WriteResult } from '@hivemind/role'
 import { isSuspended } from '../../shared/access.ts'
 import { expiryTime } from '../../shared/expiry.ts'
 import type { User } from '../../shared/user.ts'
+import { warningOf } from '../../warning-types.ts'
 import type { LaggingProxy } from '../proxies.ts'
 import type { WriteContext } from '../view.ts'
 
@@ -85,12 +87,16 @@ function warningsAbout(proxies: readonly LaggingProxy[], who: string): readonly 
   return [
     ...proxies
       .slice(0, NAMED_MAX)
-      .map(
-        ({ name, isReachable }) =>
-          `warning: the proxy ${name} ${isReachable ? 'has not confirmed this' : 'is unreachable'}, ` +
-          `and may still admit ${who} as before`
+      .map(({ name, isReachable }) =>
+        warningLine(
+          warningOf(
+            'proxy-lags',
+            `the proxy ${name} ${isReachable ? 'has not confirmed this' : 'is unreachable'}, ` +
+              `and may still admit ${who} as before`
+          )
+        )
       ),
-    ...(more > 0 ? [`warning: so may ${more} more`] : []),
+    ...(more > 0 ? [warningLine(warningOf('proxy-lags', `so may ${more} more`))] : []),
     'Check progress with "hivemind user sync". To stop a proxy now, run this on its node: hivemind agent stop ' +
       '--processes'
   ]

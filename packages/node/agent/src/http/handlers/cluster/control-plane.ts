@@ -1,9 +1,11 @@
 /** The handlers for the control plane: list, add, remove and replace voters, and transfer the leadership. */
+
 import { setImmediate } from 'node:timers/promises'
 import type { ControlPlanePeer, MemberWritten } from '@hivemind/api'
-import { type ErrorDetails, HivemindError, type NodeId } from '@hivemind/base'
+import { type ErrorDetails, HivemindError, type NodeId, type Warning } from '@hivemind/base'
 import { errorFromCode } from '@hivemind/control'
 import { cutOffFrom, isReached, type MemberView, type NodeView, upstreamOf } from '@hivemind/kernel'
+import { warningOf } from '../../../warning-types.ts'
 import { type AnyCall, type HandlersOf, list, one } from '../../call/call.ts'
 import { votersMissedBy } from '../../call/link-checks.ts'
 import { memberNamed } from '../../call/lookups.ts'
@@ -121,7 +123,7 @@ async function voterWarnings(
   call: AnyCall,
   { id, name }: MemberView,
   replaced?: MemberView
-): Promise<{ warnings?: string[] }> {
+): Promise<{ warnings?: Warning[] }> {
   const missed = (await votersMissedBy(call, id)).filter(voter => voter !== replaced?.name)
   const warnings: string[] = []
   if (missed.length > 0)
@@ -134,7 +136,7 @@ async function voterWarnings(
       `${name} is behind NAT and should not vote, because other nodes cannot connect to it. To remove it as a ` +
         `voter: hivemind cp remove ${name}`
     )
-  return warnings.length === 0 ? {} : { warnings }
+  return warnings.length === 0 ? {} : { warnings: warningOf('poor-voter', warnings) }
 }
 
 /** The error when too few of the other voters can be reached and store entries to have a quorum without this one. */

@@ -1,6 +1,6 @@
 /** The handlers for roles: list, enable, update and disable them. */
 import { type Role as ApiRole, errorOf } from '@hivemind/api'
-import { HivemindError, type NodeId, parseSelector, selects } from '@hivemind/base'
+import { HivemindError, type NodeId, parseSelector, selects, type Warning } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import {
   copySource,
@@ -27,7 +27,7 @@ import {
 import { forAllMembers, supportsRoleSelectors } from '../../../compat.ts'
 import { timeText } from '../../../os/time.ts'
 import type { NextRole } from '../../../roles/code/consumer-changes.ts'
-import { entryTypeWarnings, eventWarnings } from '../../../roles/code/event-changes.ts'
+import { entryTypeWarnings, eventLosses, eventWarnings } from '../../../roles/code/event-changes.ts'
 import { changedParts } from '../../../roles/code/manifest-changes.ts'
 import { requireOwnEvents, withoutEarlyEvents } from '../../../roles/code/shipped-events.ts'
 import { withoutStartError } from '../../../roles/process/withheld-errors.ts'
@@ -118,8 +118,9 @@ export const handlers: HandlersOf<'roles'> = {
     const { accept } = call.body
     const settlesDebts = where.at !== role.source.at || isSameValue(fact.config, role.config)
     const consumers = await reviewConsumers(call, next, { isRollback, settlesDebts, accept })
-    if (consumers.losses.length > 0) await tryVersion(call, 'role-update-begun', fact)
-    if (!isRollback) await checkRoleLosses(call, name, { config: fact.config, losses: consumers.losses }, accept)
+    const losses = [...(isRollback ? [] : consumers.losses), ...eventLosses(call.node.control(), next)]
+    if (consumers.losses.length + losses.length > 0) await tryVersion(call, 'role-update-begun', fact)
+    await checkRoleLosses(call, name, { ...(!isRollback && { config: fact.config }), losses }, accept)
     const { written } = await writeVersion(call, 'role-update-begun', { ...fact, ...consumers.fields })
     const updated = {
       name,
@@ -194,16 +195,20 @@ const workOf = ({ actions = [], consumes = [] }: RoleSpec, { predecessors }: Con
 })
 
 /** Compare a change with the state before it is written. @throws {HivemindError} if it is refused */
-function reviewEvents({ node }: AnyCall, next: NextRole, ofSchemas: readonly string[] = []): Pick<ApiRole, 'warnings'> {
+function reviewEvents(
+  { node }: AnyCall,
+  next: NextRole,
+  ofSchemas: readonly Warning[] = []
+): Pick<ApiRole, 'warnings'> {
   requireOwnEvents(next)
   return warningsField([...eventWarnings(node.control(), next), ...ofSchemas])
 }
 
-const warningsField = (warnings: string[]): Pick<ApiRole, 'warnings'> => (warnings.length === 0 ? {} : { warnings })
+const warningsField = (warnings: Warning[]): Pick<ApiRole, 'warnings'> => (warnings.length === 0 ? {} : { warnings })
 
 interface Described extends Pick<MergedRole, 'before'> {
   readonly fact: EntryBodies['role-enabled']
-  readonly warnings: readonly string[] | undefined
+  readonly warnings: readonly Warning[] | undefined
 }
 
 /** Load the code of a role, and make the entry that enables it from its manifest. */
@@ -253,9 +258,10 @@ async function enable(call: Call<'role-enable'>, { fact, warnings, before }: Des
   const warned = reviewEvents(call, fact, warnings)
   const settlesDebts = fact.source.at !== call.node.control().roles.get(fact.role)?.source.at
   const consumers = await reviewConsumers(call, fact, { isRollback: false, settlesDebts, accept })
-  if (consumers.losses.length > 0) await tryVersion(call, 'role-enabled', fact)
+  const ofEvents = [...consumers.losses, ...eventLosses(call.node.control(), fact)]
+  if (ofEvents.length > 0) await tryVersion(call, 'role-enabled', fact)
   const account = before === undefined ? formerAccount(call.node.control(), fact.role, fact) : before.user
-  const losses = [...accountLosses(fact.role, account, fact.user), ...consumers.losses]
+  const losses = [...accountLosses(fact.role, account, fact.user), ...ofEvents]
   await checkRoleLosses(call, fact.role, { config: fact.config, placement: fact, losses }, accept)
   await inheritLastRuns(call, fact)
   const { written, adopted } = await writeVersion(call, 'role-enabled', { ...fact, ...consumers.fields })
@@ -290,7 +296,12 @@ async function moveRole(call: Call<'role-update'>, placement: Placement) {
     )
   const entry = draft(call, 'role-enabled', withPlacement(call, role, placement), { reason })
   const warned = reviewEvents(call, entry.body)
-  await checkRoleLosses(call, name, { placement }, call.body.accept)
+  await checkRoleLosses(
+    call,
+    name,
+    { placement, losses: eventLosses(call.node.control(), entry.body) },
+    call.body.accept
+  )
   const written = await (dryRun === true ? checkOne : proposeOne)(call, entry)
   await waitForApplied(call, written.index)
   const { selector } = placement

@@ -1,4 +1,5 @@
 /** `hivemind node`: shows, changes, drains and removes the nodes of the cluster. */
+
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Member, Process } from '@hivemind/api'
@@ -36,6 +37,7 @@ import { ROLE_CLIENTS } from '../../../generated/role-clients.ts'
 import { forecastNode, forecastRenaming } from '../../../roles/forecast.ts'
 import { cancelledUpdate } from '../../../roles/losses.ts'
 import { rolesText } from '../../../terminal/roles-text.ts'
+import { warningOf } from '../../../warning-types.ts'
 import { announceDrain, drainLines, tiedLines, waitForDataToMove, waitForHandover, waitForStarts } from './drain.ts'
 import { checkUnmanaged, checkVoter, removalPlan, removeProcesses } from './removal.ts'
 import { acceptedSkips, checkDeparture, tearDown, willTearDown } from './teardown.ts'
@@ -242,7 +244,7 @@ export const nodeAdd = defineCommand({
       )
     )
     for (const loss of before.filter(({ name }) => enabled.includes(name)).flatMap(cancelledUpdate))
-      context.progress.print(`warning: this ${position === null ? 'would' : 'will'} ${loss}`)
+      context.progress.warn(warningOf('role-stops', `this ${position === null ? 'would' : 'will'} ${loss}`))
     if (detach || position === null) return EXIT.ok
     return await waitForProcesses(
       context,

@@ -1,12 +1,15 @@
 /** What `node drain` says first, and what it waits for: the roles and the data of a node must move to other nodes. */
+
 import type { Client, ClusterProblem } from '@hivemind/api'
 import { underCauses } from '@hivemind/api/health'
+import { relayedWarnings, type Warning } from '@hivemind/base'
 import { type Context, pause } from '@hivemind/command'
 import type { DrainForecast } from '@hivemind/command/clients'
 import { announce } from '@hivemind/command/input'
 import { printable } from '@hivemind/command/output'
 import { listNames } from '../../../cluster/node-data.ts'
 import { ROLE_CLIENTS } from '../../../generated/role-clients.ts'
+import { warningOf } from '../../../warning-types.ts'
 
 /** Say what a drain interrupts. Its dry run comes first, so that nobody is asked about a drain that is refused. */
 export async function announceDrain(
@@ -17,18 +20,21 @@ export async function announceDrain(
   const client = await context.client()
   const { item } = await client.call('member-drain', { params: { name }, body: { dryRun: true } })
   const forecast = await (await ROLE_CLIENTS.soleExtensionOf('node drain'))(context, item.member.id)
-  const losses = forecast?.losses ?? forecast?.interrupted.map(one => `interrupts ${one} while it moves`) ?? []
-  for (const note of orderNotes(forecast?.undrained ?? [])) context.progress.hint(note)
+  const losses = relayedWarnings(forecast?.losses)
+  for (const warning of orderWarnings(forecast?.undrained ?? [])) context.progress.warn(warning)
   await announce(context, losses, options)
   return forecast
 }
 
 /** Draining all nodes in turn would interrupt these services again, unless their new nodes go first. */
-const orderNotes = (undrained: NonNullable<DrainForecast['undrained']>): readonly string[] =>
+const orderWarnings = (undrained: NonNullable<DrainForecast['undrained']>): readonly Warning[] =>
   [...Map.groupBy(undrained, ({ node }) => node)].map(([node, services]) =>
-    printable(
-      `note: ${listNames(services.map(({ title }) => title))} would move to ${node}, which has not been drained within ` +
-        `the last day. If ${node} needs maintenance too, drain it first, to avoid a second interruption`
+    warningOf(
+      'guests-move',
+      printable(
+        `${listNames(services.map(({ title }) => title))} would move to ${node}, which has not been drained within ` +
+          `the last day. If ${node} needs maintenance too, drain it first, to avoid a second interruption`
+      )
     )
   )
 
@@ -153,7 +159,7 @@ export async function waitForStarts(context: Context, id: string, awaited: Drain
     const late = (await forecast(context, id, awaited))?.starting ?? []
     if (late.length === 0) return
     const names = printable(listNames(late))
-    if (performance.now() >= end) return progress.hint(`note: moved, but not working yet: ${names}`)
+    if (performance.now() >= end) return progress.warn(warningOf('guests-move', `moved, but not working yet: ${names}`))
     if (names !== shown) progress.step(`waiting for ${names} to start`)
     shown = names
   }

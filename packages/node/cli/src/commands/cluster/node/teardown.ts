@@ -1,8 +1,10 @@
 /** What `leave` and `node remove` do before the node departs: check that it may, drain it, and tear it down. */
+
 import type { Client, MemberShown } from '@hivemind/api'
 import { HivemindError } from '@hivemind/base'
 import { type Context, throwIfInterrupted } from '@hivemind/command'
 import { reasonOf } from '@hivemind/command/output'
+import { warningOf } from '../../../warning-types.ts'
 import { waitForDataToMove, waitForHandover } from './drain.ts'
 
 /** Elected roles never hold up a departure. They move anyway once the node is gone. */
@@ -41,7 +43,7 @@ export async function tearDown(
     try {
       const { item } = await client.call('member-teardown', { params, body: reasonOf(reason) })
       if (item.isTornDown) return progress.done(`the teardown of ${name} has ended`)
-      return progress.print(`warning: ${name} is unreachable, so it is not torn down`)
+      return progress.warn(warningOf('node-unreachable', `${name} is unreachable, so it is not torn down`))
     } catch (error) {
       const isUnderWay = error instanceof HivemindError && error.code === 'HIVE_MEMBER_LEAVING'
       if (!isUnderWay || performance.now() >= untilMs) throw error

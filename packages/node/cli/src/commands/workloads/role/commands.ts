@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import type { Client, Role, RoleNode } from '@hivemind/api'
 import { consumerRows } from '@hivemind/api/consumer-rows'
-import { EXIT, HivemindError, shellWord } from '@hivemind/base'
+import { EXIT, HivemindError, relayedWarnings, shellWord } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
 import { checksText } from '@hivemind/command/health'
 import { parseJsonObject, selectorOption } from '@hivemind/command/input'
@@ -217,8 +217,10 @@ export const roleUpdate = defineCommand({
           ]
           return [
             ...settingsLosingValue(role, asked, version),
-            ...(rollback ? impacts.map(impact => (typeof impact === 'string' ? impact : impact.text)) : impacts),
-            ...(version.warnings ?? [])
+            ...(rollback
+              ? relayedWarnings(impacts.map(impact => (typeof impact === 'string' ? impact : impact.text)))
+              : impacts),
+            ...relayedWarnings(version.warnings)
           ]
         }
       )
@@ -361,10 +363,10 @@ export const roleTest = defineCommand({
       item,
       text: style => findingsText(item, style)
     })
-    if (item.undeclared.length > 0) context.progress.print(`warning: ${undeclaredText(item.undeclared)}. ${DECLARE}`)
+    if (item.undeclared.length > 0) context.progress.print(`${undeclaredText(item.undeclared)}. ${DECLARE}`)
     if (item.ignoredTests.length > 0)
       context.progress.print(
-        `warning: these files look like tests, but were not run: ${item.ignoredTests.join(', ')}\n` +
+        `these files look like tests, but were not run: ${item.ignoredTests.join(', ')}\n` +
           '  Tests must be named *.test.ts or *.test.js, and be directly in the directory that you give to role test.'
       )
     if (item.untested.length > 0)

@@ -1,5 +1,5 @@
 import type { Client, Role } from '@hivemind/api'
-import { EXIT, HivemindError, type Impact } from '@hivemind/base'
+import { type DeclaredImpact, EXIT, HivemindError, relayedWarnings } from '@hivemind/base'
 import { SHIPPED_ROLES } from '@hivemind/catalogue'
 import { defineCommand } from '@hivemind/command'
 import { announce, confirm, selectorOption, splitWords, tryAccepting } from '@hivemind/command/input'
@@ -15,6 +15,7 @@ import { cancelledUpdate, lostByDisabling } from '../../../roles/losses.ts'
 import { processesLeftRunning, reportOutdatedProcesses } from '../../../roles/role-processes.ts'
 import { distributeSource, ignorePermissionsOption, inPlaceOption, isSameOrigin } from '../../../roles/source.ts'
 import { type NextVersion, settingsLosingValue, workLosingCode } from '../../../roles/version-forecast.ts'
+import { warningOf } from '../../../warning-types.ts'
 import { initialSettings, setOption, settingsOf, type TrialFields, tryQuietly, writeSettings } from './settings.ts'
 
 const SHIPPED = SHIPPED_ROLES.filter(({ name }) => !SHIPPED_ROLES.some(({ companion }) => companion === name))
@@ -89,9 +90,9 @@ export const roleEnable = defineCommand({
     const { body, role: known } = await completeForOlderAgents(client, { ...named, ...(reset && { reset }) }, enabled)
     const write = async (fields: TrialFields) =>
       await sendEnable(context, { ...body, ...fields, ...reasonOf(reason) }, known)
-    const forecast = async (tried: NextVersion | undefined): Promise<readonly Impact[]> => {
+    const forecast = async (tried: NextVersion | undefined): Promise<readonly DeclaredImpact[]> => {
       const role = tried === undefined ? enabled.find(one => isSameOrigin(one.source, source)) : before(tried.name)
-      if (role === undefined) return tried?.warnings ?? []
+      if (role === undefined) return relayedWarnings(tried?.warnings)
       const next = tried ?? (await tryQuietly(role, write))
       const changesNodes = reset !== undefined || members.length > 0 || selector !== ''
       const change = {
@@ -102,8 +103,8 @@ export const roleEnable = defineCommand({
         ...(options.reset ? [] : settingsLosingValue(role, mergeSettings(role.config, config ?? {}), next)),
         ...(await forecastRole(context, role, change)),
         ...(await workLosingCode(client, role, next)),
-        ...cancelledUpdate(role).map(text => `will ${text}`),
-        ...(next.warnings ?? [])
+        ...cancelledUpdate(role).map(text => warningOf('role-stops', `will ${text}`)),
+        ...relayedWarnings(next.warnings)
       ]
     }
     const replaced = (name: string) => (options.reset ? before(name)?.config : undefined)
@@ -182,7 +183,7 @@ export const roleDisable = defineCommand({
       await announce(context, await processesLeftRunning(client, name, on), { yes: true })
     }
     await confirm(context, yes, name, [action, ...losses].join(', and '))
-    for (const loss of yes ? losses : []) context.progress.print(`warning: this will ${loss}`)
+    for (const loss of yes ? losses : []) context.progress.warn(warningOf('confirmed-effect', `this will ${loss}`))
     const reply = await client.call('role-disable', { params: { name }, query: { member: on, ...reasonOf(reason) } })
     showWritten(context, reply, `disabled ${name}${on === undefined ? '' : ` on ${on}`}`)
     return EXIT.ok

@@ -1,9 +1,11 @@
 /** `hivemind role seek`: moves a durable consumer of a role on, or back. */
+
 import { EXIT } from '@hivemind/base'
 import { defineCommand, usageError } from '@hivemind/command'
 import { announce, canAsk, confirm } from '@hivemind/command/input'
 import { reasonOf, reasonOption, resultOf, showWritten, yesOption } from '@hivemind/command/output'
 import { effectsOfSeeking, generalEffect } from '../../../roles/seek-effects.ts'
+import { warningOf } from '../../../warning-types.ts'
 
 const PLACES = ['next', 'oldest', 'end', 'stored'] as const
 type Place = (typeof PLACES)[number] | number
@@ -96,7 +98,8 @@ export const roleSeek = defineCommand({
     const to = readPlace(place)
     const client = await context.client()
     if (to !== 'stored') {
-      await announce(context, await effectsOfSeeking(client, name, { consumer, to, node }), { yes: true })
+      const effects = await effectsOfSeeking(client, name, { consumer, to, node })
+      await announce(context, warningOf('confirmed-effect', effects), { yes: true })
       await confirm(context, yes, consumer, `make ${consumer} of ${name} ${generalEffect(to)}`)
     }
     const reply = await client.call('role-seek', {
@@ -111,8 +114,11 @@ export const roleSeek = defineCommand({
       .map(line => (canAsk(context) ? line : forScripts(line)))
     for (const { node: holder, followedUpThrough: through } of nodes) {
       if (through === undefined) continue
-      context.progress.print(
-        `warning: on ${holder}, events up to entry ${through} get no follow-up events, even if they were skipped before`
+      context.progress.warn(
+        warningOf(
+          'confirmed-effect',
+          `on ${holder}, events up to entry ${through} get no follow-up events, even if they were skipped before`
+        )
       )
     }
     if (ahead.length === 0 && nodes.every(({ from }) => from !== null)) {

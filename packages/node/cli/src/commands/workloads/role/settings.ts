@@ -1,6 +1,14 @@
 /** `--set KEY=VALUE` and `--unset KEY`: changes single settings of a role. */
 import type { Role } from '@hivemind/api'
-import { announcementsIn, canonical, didYouMean, HivemindError, type Impact, parseJson } from '@hivemind/base'
+import {
+  announcementsIn,
+  canonical,
+  type DeclaredImpact,
+  didYouMean,
+  HivemindError,
+  parseJson,
+  relayedWarnings
+} from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type Context, parsedBy, usageError } from '@hivemind/command'
 import {
@@ -135,7 +143,7 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   options: SettingOptions & { readonly 'dry-run': boolean; readonly yes?: boolean },
   before: (role: string) => Settings | undefined,
   write: (fields: TrialFields) => Promise<Reply>,
-  forecast: (tried: Written | undefined) => Promise<readonly Impact[]>
+  forecast: (tried: Written | undefined) => Promise<readonly DeclaredImpact[]>
 ): Promise<Reply> {
   const { config, set = [], unset = '', 'dry-run': dryRun } = options
   const keys = Object.keys(parsePairs('--set', set))
@@ -167,8 +175,8 @@ export async function writeSettings<Reply extends { readonly item: { readonly ro
   const reply = dryRun && tried !== undefined ? tried : await write({})
   // A script enables a new role without a trial, which would load its code a second time.
   const said = announcementsIn(foreseen)
-  const unsaid = reply.item.role.warnings?.filter(one => !said.includes(one))
-  await announce(context, unsaid ?? [], { yes: true })
+  const unsaid = relayedWarnings(reply.item.role.warnings).filter(one => !said.includes(one))
+  await announce(context, unsaid, { yes: true })
   for (const [key, value] of lostBy(reply.item.role))
     context.progress.hint(
       `(the setting ${key} was ${JSON.stringify(value)}, and ${dryRun ? 'would get' : 'gets'} its default)`

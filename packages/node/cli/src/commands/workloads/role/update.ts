@@ -2,9 +2,10 @@
  * The parts of `role update`: it finds the next or the previous version, resumes or aborts an update, and changes the
  * nodes of a role. The state keeps only earlier code, so a rollback of settings searches the log for them.
  */
+
 import { existsSync } from 'node:fs'
 import type { Client, LogRow, Role } from '@hivemind/api'
-import { canonical, EXIT, type ExitCode, HivemindError } from '@hivemind/base'
+import { canonical, EXIT, type ExitCode, HivemindError, relayedWarnings } from '@hivemind/base'
 import { shippedRoleAt } from '@hivemind/catalogue'
 import { type Context, errorOf, usageError } from '@hivemind/command'
 import { announce, confirm, splitWords, tryAccepting } from '@hivemind/command/input'
@@ -14,6 +15,7 @@ import { lacksRoute } from '../../../compat.ts'
 import { departureOf, isChosen, type Node } from '../../../roles/departures.ts'
 import { forecastRole } from '../../../roles/forecast.ts'
 import { distributeSource, type RoleSource, type SourceOptions } from '../../../roles/source.ts'
+import { warningOf } from '../../../warning-types.ts'
 
 const READY_MS = 120_000
 
@@ -29,9 +31,8 @@ export async function resumeOrAbort(
   const reply = await client.call('role-update-decide', { params: { name }, body: { go, ...reasonOf(reason) } })
   showWritten(context, reply, go ? `resumed the update of ${name}` : `returned ${name} to ${reply.item.role.version}`)
   if (go && role.update?.source.type === 'archive')
-    context.progress.print(
-      'warning: this is the code that was packed when the update began. For changed code, use ' +
-        '--abort and update again.'
+    context.progress.hint(
+      'this is the code that was packed when the update began. For changed code, use ' + '--abort and update again.'
     )
   if (!go && isInPlace(role)) context.progress.hint(codeNote(role))
 }
@@ -124,7 +125,7 @@ export async function changeNodes(context: Context, name: string, options: NodeO
   ])
   const isEligible = (node: Node): boolean => isChosen({ members, selector }, node)
   const dropped = departureOf(name, nodes, nodes.filter(isEligible))?.nodes ?? []
-  await announce(context, [...(trial.item.role.warnings ?? []), ...losses], {
+  await announce(context, [...relayedWarnings(trial.item.role.warnings), ...losses], {
     yes: options.yes || dropped.length > 0,
     dryRun
   })
@@ -134,7 +135,8 @@ export async function changeNodes(context: Context, name: string, options: NodeO
       dryRun
     })
     const action = `disable role ${name} on ${dropped.join(', ')}, which stops what it serves there`
-    if (dryRun || options.yes) context.progress.print(`warning: this ${dryRun ? 'would' : 'will'} ${action}`)
+    if (dryRun || options.yes)
+      context.progress.warn(warningOf('role-stops', `this ${dryRun ? 'would' : 'will'} ${action}`))
     else await confirm(context, false, name, action)
   }
   const reply = dryRun ? trial : await write(false)

@@ -24,7 +24,8 @@ import {
   salvageOption,
   undoDraft,
   volumeLike,
-  volumeToRestore
+  volumeToRestore,
+  warningLine
 } from '@hivemind/contracts'
 import { defineAsk, notFound, shellLine, steadyNow } from '@hivemind/role'
 import { parseMoment } from '@hivemind/system'
@@ -33,6 +34,7 @@ import { identifierOf } from '../../../shared/advice.ts'
 import { exposureFields } from '../../../shared/exposure.ts'
 import { declared, isQemuMachine, isReplica, isVolume, type Vm } from '../../../shared/vm.ts'
 import { resourceNameOf, volumeName } from '../../../shared/volume.ts'
+import { warningOf } from '../../../warning-types.ts'
 import { expectOpen } from '../../checks/admin-only.ts'
 import { adviceFor, sourcesOf } from '../../cluster/data-sources.ts'
 import { allKept } from '../../cluster/kept-disks.ts'
@@ -161,7 +163,8 @@ async function* undo(names: readonly string[], context: PlacementAskContext): Me
     const vm = expectVm(row)
     return undoDraft(row, isVolume(vm) ? volumeLike(row) : guestLike(vm), { keepersOf, isAdmin, set })
   })
-  for (const warning of rows.flatMap(keptDiskWarnings)) yield { message: `warning: ${warning}` }
+  for (const warning of rows.flatMap(keptDiskWarnings))
+    yield { message: warningLine(warningOf('confirmed-effect', warning)) }
   yield* orderReplacements(drafts, set, context)
 }
 
@@ -194,7 +197,7 @@ async function* restoreVolumes(request: z.output<typeof volumeRequest>, context:
     yield { message: source?.message ?? `${name}: it begins empty` }
     const replaced = as === undefined ? sourcesOf([{ name, app: undefined }], context.view, steadyNow()) : []
     for (const warning of replaced.flatMap(one => newerDataWarnings(one, source?.backup.at)))
-      yield { message: `warning: ${warning}` }
+      yield { message: warningLine(warningOf('confirmed-effect', warning)) }
   }
   expectSpace(drafts, context.view)
   yield* orderReplacements(drafts, newSetId(), context)

@@ -3,10 +3,12 @@
  * release and the present ones. The log tells which of the differences came with the release. A setting that protects
  * something keeps its present value in any case.
  */
+
 import type { PreviousVersion, Role } from '@hivemind/control'
 import { History } from '../../../../history/history.ts'
 import type { ProposedRole } from '../../../../roles/inspection/role-inspection.ts'
 import type { LocalNode } from '../../../../status/local-node.ts'
+import { warningOf } from '../../../../warning-types.ts'
 import type { AnyCall } from '../../../call/call.ts'
 import { isRefusedSettings } from './kept-setup.ts'
 import { findSafeguards } from './losses.ts'
@@ -49,7 +51,7 @@ export async function describeRollback(
   const notes = safeguards
     .filter(({ path }) => isSameValue(valueAt(described.config, path), valueAt(role.config, path)))
     .map(({ path, loss }) => `keeps the setting ${path.join('.')} as it is, because its earlier value ${loss.text}`)
-  return { ...described, warnings: [...(described.warnings ?? []), ...notes] }
+  return { ...described, warnings: [...(described.warnings ?? []), ...warningOf('setting-kept', notes)] }
 }
 
 async function withLaterChanges(node: LocalNode, role: Role, earlier: Settings): Promise<Settings> {
