@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of a shell
 import t from 'tap'
-import { findSecrets, isSecretName } from '../src/index.ts'
+import { findNewSecrets, findSecrets, isSecretName } from '../src/index.ts'
 
 t.test('a name tells a secret from a file, a hash and a public key', t => {
   const secret = ['REDIS_PASSWORD', 'smtpPassword', 'apiKey', 'DB_PASS', 'X-Api-Key', '--requirepass', 'MYSQL_PWD']
@@ -22,6 +22,12 @@ t.test('secrets are found by their field or by the text around them', t => {
     [['psql', '--password=hunter2'], '1'],
     ['redis-server --requirepass hunter2', ''],
     ['PGPASSWORD=hunter2 psql', ''],
+    [{ test: ['redis-cli', '-h', 'db', '-a', 'hunter2', 'ping'] }, 'test'],
+    [['sh', '-c', 'mysqladmin ping -u root -phunter2'], '2'],
+    ['curl -fs -u ann:hunter2 localhost', ''],
+    ['#cloud-config\nusers:\n  - name: ann\n    plain_text_passwd: "hunter2"\n', ''],
+    ['#cloud-config\nchpasswd:\n  list: |\n    root:hunter2\n', ''],
+    ['#!/bin/sh\necho "root:hunter2" | chpasswd', ''],
     ['Authorization: Basic aHVudGVyMg==', ''],
     ['curl -H "Authorization: Bearer hunter" localhost', ''],
     ['Cookie: session=hunter2', ''],
@@ -45,6 +51,9 @@ t.test('references, files, hashes, switches, counts and public keys are not secr
     'sh -c \'PGPASSWORD=$(cat /run/secrets/db) psql --password "$$PW"\'',
     'postgres://shop:${PASSWORD}@db/shop?sortkey=name',
     'Authorization: Bearer ${TOKEN}',
+    ['redis-cli', '-a', '${REDIS_PASSWORD}', 'ping'],
+    'mysqladmin ping -p"$MYSQL_PASSWORD" --port 3306 && mysql -p shop; mkdir -p /data; ls -a /',
+    '#cloud-config\nchpasswd: { expire: false }\nlock_passwd: false # why\npasswd: $6$salt$hash\nssh_pwauth: true\n',
     'accepts bearer tokens',
     'keycloak:8080/health'
   ]
@@ -57,6 +66,14 @@ t.test('the name of a stored secret is not a secret', t => {
     findSecrets({ password: 'smtp', token: 'other' }, text => text === 'smtp'),
     ['token']
   )
+  t.end()
+})
+
+t.test('a secret that is stored already is not new, even if the text around it changes', t => {
+  const stored = { command: ['sh', '-c', 'serve --password hunter2'] }
+  t.same(findNewSecrets({ command: ['serve', '-v', '--password', 'hunter2'] }, stored), [])
+  t.same(findNewSecrets({ command: ['sh', '-c', 'serve --password hunter2 --token other'] }, stored), ['command.2'])
+  t.same(findNewSecrets({ password: 'serve' }, stored), ['password'])
   t.end()
 })
 
@@ -74,6 +91,11 @@ t.test('the time for hostile text grows no faster than its length', t => {
     'key="',
     'key":"',
     ' --token',
+    'curl a ',
+    'mysql -p"',
+    '\nchpasswd:',
+    '\ntoken: "',
+    'echo a:',
     '://a:'
   ]
   const cpuMs = (unit: string, length: number): number => {

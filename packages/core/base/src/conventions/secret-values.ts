@@ -28,6 +28,17 @@ interface Form {
 const named = (source: string, flags: string): Form => ({ pattern: new RegExp(source, flags), isNamed: true })
 const shaped = (pattern: RegExp): Form => ({ pattern, isNamed: false })
 
+const WORD = `"[^"]{0,512}"|'[^']{0,512}'|[^\\s"']+`
+/** The text from the name of a program up to one of its options. */
+const optionOf = (program: string, option: string): string => `\\b(?:${program}) (?:[^\\s;&|]{1,80} ){0,8}?${option}`
+
+/** Short options that take a password only in these programs. */
+const PROGRAM_FORMS: readonly Form[] = [
+  optionOf('(?:redis|valkey|keydb)-cli', '-a '),
+  optionOf('(?:mysql|mariadb)[a-z-]{0,8}', '-p'),
+  optionOf('curl', `(?:-u|--user) ["']?[^\\s:]{1,80}:`)
+].map(lead => shaped(new RegExp(`(${lead})(?:${WORD})`, 'g')))
+
 /** Passwords inside a longer text. */
 const FORMS: readonly Form[] = [
   // An HTTP header, but neither "keycloak:443" nor "Access-Control-Allow-Credentials: true".
@@ -37,6 +48,11 @@ const FORMS: readonly Form[] = [
   // In a command for a shell, and in JSON.
   named(`((?:^|\\s)(?:${OPTIONS})\\s+|\\b[Bb]earer\\s+(?!\\$))(?:"[^"]*"|'[^']*'|[^\\s"']+)`, 'g'),
   named(`((?:${WORDS}|key)"\\s*:\\s*")(?:[^"\\\\]|\\\\.)+`, 'gi'),
+  ...PROGRAM_FORMS,
+  // In YAML, and in the two ways in which user data sets the password of an account.
+  named(`(\\n[ -]{0,40}[\\w-]{0,40}(?:${WORDS}|[_-]key): {1,40})(?![{[|>#])(?:${WORD})`, 'gi'),
+  shaped(/(\nchpasswd:.{0,100}?list:[ |]{0,4}\n[ -]{1,20}[\w.-]{1,32}:)(?!R(?:ANDOM)?\b)\S+/gs),
+  shaped(/(echo ["']?[\w.-]{1,32}:)[^\s"']{1,200}(?=["']? ?\| ?(?:sudo )?chpasswd)/g),
   shaped(/(:\/\/[^\s/:@]{0,256}:)[^\s/]+(?=@)/g),
   // The path of a webhook is its password.
   shaped(/(https:\/\/(?:hooks\.[\w.-]{1,253}|[\w.-]{1,253}\/(?:api\/)?(?:web)?hook(?:s|b2))\/)[^\s"']{16,}/gi),
@@ -113,16 +129,18 @@ function isNamedSecret(before: string, value: string, isReference: IsReference):
   return (/authorization/i.test(before) || !/^[a-z]{1,15}[.,]?$/.test(value)) && !isHarmless(value, isReference)
 }
 
-function containsSecret(text: string, isReference: IsReference): boolean {
-  if (isReference(text) || /^secret:[\w.-]+$/.test(text)) return false
-  return FORMS.some(({ pattern, isNamed }) =>
-    text.matchAll(pattern).some(({ 0: all, 1: lead = '', index }) => {
+function secretsInText(text: string, isReference: IsReference, forms = FORMS): string[] {
+  if (isReference(text) || /^secret:[\w.-]+$/.test(text)) return []
+  return forms.flatMap(({ pattern, isNamed }) => [
+    ...text.matchAll(pattern).flatMap(({ 0: all, 1: lead = '', index }) => {
       const value = all.slice(lead.length)
-      if (!isNamed) return lead === '' || !isHarmless(value, isReference)
       const end = index + lead.trimEnd().length
-      return isNamedSecret(text.slice(Math.max(0, end - NAME_CHARACTERS_MAX), end), value, isReference)
+      const isSecret = isNamed
+        ? isNamedSecret(text.slice(Math.max(0, end - NAME_CHARACTERS_MAX), end), value, isReference)
+        : lead === '' || !isHarmless(value, isReference)
+      return isSecret ? [value] : []
     })
-  )
+  ])
 }
 
 /** Tells whether a text is the name of a stored secret. */
@@ -133,16 +151,31 @@ export type IsReference = (text: string) => boolean
  *
  * @returns their paths, such as `smtp.password` or `command.2`. The path of `value` itself is the empty string.
  */
-export function findSecrets(value: unknown, isReference: IsReference = () => false): string[] {
-  const paths: string[] = []
+export const findSecrets = (value: unknown, isReference: IsReference = () => false): string[] => [
+  ...secretsByPath(value, isReference).keys()
+]
+
+/** As `findSecrets`, but without the secrets that a stored value reveals already, wherever they are in it. */
+export function findNewSecrets(value: unknown, stored: unknown): string[] {
+  const known = new Set([...secretsByPath(stored, () => false).values()].flat())
+  return [...secretsByPath(value, () => false)].flatMap(([path, secrets]) =>
+    secrets.every(secret => known.has(secret)) ? [] : path
+  )
+}
+
+function secretsByPath(value: unknown, isReference: IsReference): ReadonlyMap<string, readonly string[]> {
+  const found = new Map<string, readonly string[]>()
+  const add = (path: string, secrets: readonly string[]): unknown => secrets.length > 0 && found.set(path, secrets)
   /** @param name - the field or option that says what the value is */
   const visit = (one: unknown, path: string, name: string): void => {
     const below = (key: string | number): string => (path === '' ? `${key}` : `${path}.${key}`)
     if (typeof one === 'string') {
-      if (isSecretPair(name, one, isReference) || containsSecret(one, isReference)) paths.push(path)
+      add(path, isSecretPair(name, one, isReference) ? [one] : secretsInText(one, isReference))
     } else if (typeof one === 'number') {
-      if (one > 1 && mayBeSecretField(name, one) && !HARMLESS_NAME.test(kebabCase(name))) paths.push(path)
+      if (one > 1 && mayBeSecretField(name, one) && !HARMLESS_NAME.test(kebabCase(name))) add(path, [`${one}`])
     } else if (Array.isArray(one)) {
+      const words = one.filter(word => typeof word === 'string' && !word.includes(' '))
+      add(path, secretsInText(words.join(' '), isReference, PROGRAM_FORMS))
       for (const [at, item] of one.entries())
         visit(item, below(at), mayBeSecretOption(one[at - 1]) ? one[at - 1] : name)
     } else if (typeof one === 'object' && one !== null) {
@@ -153,5 +186,5 @@ export function findSecrets(value: unknown, isReference: IsReference = () => fal
     }
   }
   visit(value, '', '')
-  return paths
+  return found
 }
